@@ -29,9 +29,8 @@ export type Action =
 export type WindowCommand =
   /** Changes a setting. An empty value shows the setting, and an empty key shows all settings. */
   | { readonly type: 'set'; readonly key: string; readonly value: string }
-  /** Adds a nick to the ignore list. An empty nick shows the list. */
-  | { readonly type: 'ignore'; readonly nick: string }
-  | { readonly type: 'unignore'; readonly nick: string }
+  /** Adds a nick to the ignore list, or removes it. An empty nick shows the list. */
+  | { readonly type: 'ignore' | 'unignore'; readonly nick: string }
   | { readonly type: 'clear' }
   /** Shows the results of the last search again. */
   | { readonly type: 'found' }
@@ -65,6 +64,11 @@ export function invite(invitation: Invitation): Action {
 
 export function sendQuery(query: Query): Action {
   return { type: 'query', query };
+}
+
+/** Sends one of the queries that the server answers with rows. @param name the room, nick or pattern that it is about */
+export function queryRows(what: Extract<Query, { readonly type: 'query' }>['what'], name = ''): Action {
+  return sendQuery({ type: 'query', what, name });
 }
 
 export function problem(message: string): Action {

@@ -1,6 +1,7 @@
 /** Parses user input, typed or JSON, into actions, and builds the text of `/help`. */
 
 import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
+import { clipped } from '../../chat/text';
 import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
 import { type Action, needs, post, problem, say, sendQuery } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
@@ -69,7 +70,7 @@ export interface JsonRequest {
 
 /** Max length of a request ID, in UTF-16 units. It is bounded because the ID is kept until the response arrives. */
 export const MAX_ID_UNITS = 256;
-const MAX_QUOTED_UNITS = 32;
+const MAX_QUOTED_UNITS = 33;
 
 export const JSON_FORMS: readonly JsonForm[] = [
   jsonForm(
@@ -107,23 +108,20 @@ export function parseJsonInput(line: string, room: string): JsonRequest {
   if (id.length > MAX_ID_UNITS) return refuse(`id has more than ${MAX_ID_UNITS} characters`);
   const form = JSON_FORMS.find((each) => each.type === type);
   if (!form) {
-    const found = type === undefined ? 'missing' : quote(JSON.stringify(type));
+    const found = type === undefined ? 'missing' : clipped(JSON.stringify(type), MAX_QUOTED_UNITS);
     return refuse(`type is ${found}; allowed: ${JSON_FORMS.map((each) => each.type).join(', ')}`, id);
   }
   const allowed = ['type', 'id', ...Object.keys(form.fields)];
   const other = Object.keys(fields).find((name) => !allowed.includes(name));
   try {
     const values = fromJson(form.fields, fields);
-    if (other !== undefined) return refuse(`unknown field ${quote(other)}; allowed: ${allowed.join(', ')}`, id);
+    if (other !== undefined)
+      return refuse(`unknown field ${clipped(other, MAX_QUOTED_UNITS)}; allowed: ${allowed.join(', ')}`, id);
     return { action: form.action(values, typeof fields.room === 'string' ? fields.room : room), id };
   } catch (error) {
     if (!(error instanceof SchemaError)) throw error;
     return refuse(error.message, id);
   }
-}
-
-function quote(found: string): string {
-  return found.length > MAX_QUOTED_UNITS ? `${found.slice(0, MAX_QUOTED_UNITS).toWellFormed()}…` : found;
 }
 
 function refuse(message: string, id = ''): JsonRequest {

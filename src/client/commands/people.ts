@@ -2,12 +2,8 @@
 
 import { optional, text } from '../../lib/schema';
 import type { Query } from '../session/queries';
-import { type Action, bareNick, invite, needs, post, sendQuery } from './actions';
+import { type Action, bareNick, invite, needs, post, queryRows } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
-
-const here = (mask: string) => sendQuery({ type: 'query', what: 'people', name: mask });
-const list = (after: string) => sendQuery({ type: 'query', what: 'accounts', name: after });
-const show = (nick: string) => sendQuery({ type: 'query', what: 'account', name: nick });
 
 export const PEOPLE: CommandEntry = {
   name: 'people',
@@ -54,9 +50,9 @@ export function reviewBefore(action: Action): { readonly query: Query; readonly 
 
 /** The `--json` forms of `/people` that are not derived from the schema of a log command. */
 export const PEOPLE_JSON: readonly JsonForm[] = [
-  jsonForm('people', { mask: optional(text) }, ({ mask = '' }) => here(mask)),
-  jsonForm('accounts', { after: optional(text) }, ({ after = '' }) => list(after)),
-  jsonForm('account', { nick: text }, ({ nick }) => show(nick)),
+  jsonForm('people', { mask: optional(text) }, ({ mask = '' }) => queryRows('people', mask)),
+  jsonForm('accounts', { after: optional(text) }, ({ after = '' }) => queryRows('accounts', after)),
+  jsonForm('account', { nick: text }, ({ nick }) => queryRows('account', nick)),
   jsonForm('invite-person', { nick: text }, ({ nick }) => invite({ type: 'invite-person', nick })),
   jsonForm('recover', { nick: text }, ({ nick }) => invite({ type: 'recover', nick })),
 ];
@@ -67,9 +63,9 @@ function people(typed: string): Action {
   const withNick = (action: Action) => (nick === '' || rest !== '' ? needs(`people ${verb}`, 'NICK') : action);
   switch (verb) {
     case 'list':
-      return list(nick);
+      return queryRows('accounts', nick);
     case 'show':
-      return withNick(show(nick));
+      return withNick(queryRows('account', nick));
     case 'invite':
       return withNick(invite({ type: 'invite-person', nick }));
     case 'recover':
@@ -86,6 +82,8 @@ function people(typed: string): Action {
       if (rest !== 'admin' && rest !== 'member') return needs('people role', 'NICK, and admin or member');
       return post({ type: 'role', who: nick, role: rest });
     default:
-      return who === '' ? here(verb) : needs('people', 'a MASK; or invite, list, show, role, recover, remove or erase');
+      return who === ''
+        ? queryRows('people', verb)
+        : needs('people', 'a MASK; or invite, list, show, role, recover, remove or erase');
   }
 }

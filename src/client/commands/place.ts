@@ -1,6 +1,7 @@
 /** Parses and formats references to a point in a room's history: positions, indexes, times and `synod://` links. */
 
 import { conversationName, fold, isConversation, nicksIn } from '../../chat/names';
+import { clipped } from '../../chat/text';
 import { toDate } from '../../lib/format';
 
 /** `position`: a position in the log. `index`: the index of a message in its room. `time`: milliseconds since the epoch. */
@@ -9,14 +10,10 @@ export type HistoryLocation =
   | { readonly type: 'index'; readonly index: number }
   | { readonly type: 'time'; readonly time: number };
 
-export interface Link {
-  readonly type: 'position';
-  readonly position: number;
-  readonly room: string;
-}
+export type Link = Required<Extract<HistoryLocation, { readonly type: 'position' }>>;
 
-/** How many characters of the input an error quotes. */
-const MAX_QUOTED_CHARS = 60;
+/** Max length of the user's input when an error quotes it, including the ellipsis. */
+const MAX_QUOTED_UNITS = 61;
 
 /**
  * A link to a message. It works for everybody, because room names and log positions are global.
@@ -50,8 +47,7 @@ export function parsePlace(text: string, now: number): HistoryLocation | undefin
 
 /** The error message for a text that `parsePlace` rejects. */
 export function placeProblem(text: string): string {
-  const typed = [...text];
-  const quoted = typed.length > MAX_QUOTED_CHARS ? `${typed.slice(0, MAX_QUOTED_CHARS).join('')}…` : text;
+  const quoted = clipped(text, MAX_QUOTED_UNITS);
   if (/^synod:/i.test(text))
     return `${quoted} is not a valid link: links look like synod://lobby/1042, with a room and a position from 1 on`;
   return `${quoted} is not a message or a time to go to: use a position (1042), a message (#12), 14:05, today, yesterday, 2026-11-24, or a synod:// link`;
@@ -60,12 +56,9 @@ export function placeProblem(text: string): string {
 /** @returns undefined if it is not a link */
 export function parseLink(text: string): Link | undefined {
   const [, encoded = '', position = '0'] = /^synod:\/\/([^/\s]+)\/(\d{1,15})$/.exec(text) ?? [];
-  return Number(position) === 0 ? undefined : placeIn(encoded, Number(position));
-}
-
-function placeIn(encoded: string, position: number): Link | undefined {
+  if (Number(position) === 0) return undefined;
   try {
-    return { type: 'position', position, room: decodeURIComponent(encoded) };
+    return { type: 'position', position: Number(position), room: decodeURIComponent(encoded) };
   } catch {
     return undefined; // The room name has invalid percent-encoding.
   }

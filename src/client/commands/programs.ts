@@ -1,6 +1,6 @@
 /** Commands for bots, webhooks and locks. */
 import { flag, text, withDefault } from '../../lib/schema';
-import { type Action, bareNick, invite, needs, ofRoom, post, problem, sendQuery } from './actions';
+import { type Action, bareNick, invite, needs, ofRoom, post, problem, queryRows } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 
 export const PROGRAMS: readonly CommandEntry[] = [
@@ -23,10 +23,8 @@ export const PROGRAMS: readonly CommandEntry[] = [
     name: 'locks',
     usage: '[NAME]',
     help: 'list who holds which lock, and who waits',
-    action: (name) => sendQuery({ type: 'query', what: 'locks', name }),
-    json: jsonForm('locks', { name: withDefault(text, '') }, ({ name }) =>
-      sendQuery({ type: 'query', what: 'locks', name }),
-    ),
+    action: (name) => queryRows('locks', name),
+    json: jsonForm('locks', { name: withDefault(text, '') }, ({ name }) => queryRows('locks', name)),
   },
   entryOf('webhook', 'list your webhooks; add gives an address that posts into this room'),
   entryOf('bot', 'list your bots; add gives the token of a new one, which starts in this room'),
@@ -42,7 +40,7 @@ function entryOf(name: 'bot' | 'webhook', help: string): CommandEntry {
   const action = (typed: string, _: string, room: string): Action => {
     const [verb = '', who = '', more] = typed.split(/\s+/);
     const [type, nick] = [`add-${name}`, bareNick(who)] as const;
-    if (verb === '') return sendQuery({ type: 'query', what: `${name}s`, name: '' });
+    if (verb === '') return queryRows(`${name}s`);
     if (nick !== '' && !more) {
       if (verb === 'add') return ofRoom(`${name}s`, room, (place) => invite({ type, nick, room: place, renew: false }));
       if (verb === 'renew') return invite({ type, nick, room: '', renew: true });

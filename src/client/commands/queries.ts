@@ -1,8 +1,9 @@
 /** Slash commands that query the servers: about people, rooms, past messages, and the log itself. */
 
+import { AUDIT_ROOM } from '../../chat/names';
 import { count, optional, text } from '../../lib/schema';
 import type { Query } from '../session/queries';
-import { type Action, bareNick, inRoom, problem, sendQuery, window } from './actions';
+import { type Action, bareNick, inRoom, problem, queryRows, sendQuery, window } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 import { PEOPLE } from './people';
 
@@ -10,6 +11,7 @@ import { PEOPLE } from './people';
 export const MAX_HISTORY = 500;
 /** The default number of results per page of a search. */
 const DEFAULT_FOUND = 20;
+const DEFAULT_AUDIT_MESSAGES = 50;
 
 export const QUERY_COMMANDS: readonly CommandEntry[] = [
   {
@@ -23,8 +25,8 @@ export const QUERY_COMMANDS: readonly CommandEntry[] = [
     name: 'names',
     usage: '[ROOM]',
     help: 'list who is in a room',
-    action: (other, _, room) => inRoom(other || room, (name) => sendQuery({ type: 'query', what: 'names', name })),
-    json: jsonForm('names', { room: optional(text) }, (_, name) => sendQuery({ type: 'query', what: 'names', name })),
+    action: (other, _, room) => inRoom(other || room, (name) => queryRows('names', name)),
+    json: jsonForm('names', { room: optional(text) }, (_, name) => queryRows('names', name)),
   },
   PEOPLE,
   {
@@ -33,16 +35,16 @@ export const QUERY_COMMANDS: readonly CommandEntry[] = [
     help: 'list all rooms, or the archived ones',
     action: (which) =>
       which === '' || which === 'archived'
-        ? sendQuery({ type: 'query', what: which || 'rooms', name: '' })
+        ? queryRows(which || 'rooms')
         : problem('/rooms takes no argument, or the word archived'),
-    json: jsonForm('rooms', {}, () => sendQuery({ type: 'query', what: 'rooms', name: '' })),
+    json: jsonForm('rooms', {}, () => queryRows('rooms')),
   },
   {
     name: 'whois',
     usage: 'NICK',
     help: "show somebody's profile",
-    action: (nick) => sendQuery({ type: 'query', what: 'whois', name: bareNick(nick) }),
-    json: jsonForm('whois', { nick: text }, ({ nick }) => sendQuery({ type: 'query', what: 'whois', name: nick })),
+    action: (nick) => queryRows('whois', bareNick(nick)),
+    json: jsonForm('whois', { nick: text }, ({ nick }) => queryRows('whois', nick)),
   },
   {
     name: 'search',
@@ -52,7 +54,8 @@ export const QUERY_COMMANDS: readonly CommandEntry[] = [
     json: jsonForm(
       'search',
       { text, room: optional(text), before: optional(count), limit: optional(count) },
-      ({ text, room = '', ...fields }) => sendQuery({ type: 'search', room, text, ...pageOf(fields, DEFAULT_FOUND) }),
+      ({ text, room = '', before, limit = DEFAULT_FOUND }) =>
+        sendQuery({ type: 'search', room, text, ...pageOf(before, limit) }),
     ),
   },
   {
@@ -73,6 +76,19 @@ export const QUERY_COMMANDS: readonly CommandEntry[] = [
     action: () => sendQuery({ type: 'cluster' }),
     json: jsonForm('cluster', {}, () => sendQuery({ type: 'cluster' })),
   },
+  {
+    name: 'audit',
+    usage: '[COUNT]',
+    admins: true,
+    help: 'show the audit log of what admins did',
+    action: (count) => {
+      const limit = count === '' ? DEFAULT_AUDIT_MESSAGES : Number(count);
+      const isCount = Number.isInteger(limit) && limit >= 1 && limit <= MAX_HISTORY;
+      return isCount
+        ? sendQuery({ type: 'history', room: AUDIT_ROOM, before: 0, limit })
+        : problem(`/audit takes a number of entries from 1 to ${MAX_HISTORY}`);
+    },
+  },
 ];
 
 export function searchFor(text: string, before = 0): Query {
@@ -83,7 +99,7 @@ export function searchFor(text: string, before = 0): Query {
 export const HISTORY_JSON = jsonForm(
   'history',
   { room: optional(text), before: optional(count), limit: optional(count) },
-  (fields, room) => sendQuery({ type: 'history', room, ...pageOf(fields, MAX_HISTORY) }),
+  ({ before, limit }, room) => sendQuery({ type: 'history', room, ...pageOf(before, limit) }),
 );
 
 /** @param place a log position (`1042`), the index of a message (`#12`), or '' */
@@ -96,10 +112,7 @@ function queryWhy(place: string, room: string): Action {
   return inRoom(room, (name) => sendQuery({ type: 'why', room: name, index, position }));
 }
 
-/** Applies the default page size if `limit` is missing, and clamps the size to between 1 and `MAX_HISTORY`. */
-function pageOf(
-  { before = 0, limit }: { readonly before?: number | undefined; readonly limit?: number | undefined },
-  messages: number,
-) {
-  return { before, limit: Math.min(Math.max(1, limit ?? messages), MAX_HISTORY) };
+/** The paging fields of a query, with the page size clamped to between 1 and `MAX_HISTORY`. */
+function pageOf(before = 0, limit = MAX_HISTORY) {
+  return { before, limit: Math.min(Math.max(1, limit), MAX_HISTORY) };
 }

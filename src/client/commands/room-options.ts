@@ -3,7 +3,7 @@
 import { isConversation } from '../../chat/names';
 import type { RoomOption } from '../../chat/rooms';
 import { text } from '../../lib/schema';
-import { type Action, bareNick, bareRoom, inRoom, needs, ofRoom, onOrOff, post, problem, sendQuery } from './actions';
+import { type Action, bareNick, bareRoom, inRoom, needs, ofRoom, onOrOff, post, problem, queryRows } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 
 /** Maps the room option names that users type to their internal names. */
@@ -21,8 +21,7 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     usage: '[NICK]',
     help: 'add somebody to this room; without NICK, list its pending invitations',
     action: (nick, _, room) => {
-      if (nick === '')
-        return ofRoom('invitations', room, (name) => sendQuery({ type: 'query', what: 'invited', name }));
+      if (nick === '') return ofRoom('invitations', room, (name) => queryRows('invited', name));
       if (isConversation(room))
         return problem('you cannot add people to a direct message; /msg with all their usernames starts a new one');
       return inRoom(room, (name) => post({ type: 'invite-to-room', room: name, nick: bareNick(nick) }));
@@ -36,7 +35,7 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     usage: '[OPTION on|off]',
     help: `show the options of this room, or change one: ${[...OPTIONS.keys()].join(', ')}`,
     action: (typed, _, room) => {
-      if (typed === '') return ofRoom('options', room, (name) => sendQuery({ type: 'query', what: 'options', name }));
+      if (typed === '') return ofRoom('options', room, (name) => queryRows('options', name));
       const [word = '', on, more] = typed.split(/\s+/);
       const option = OPTIONS.get(word) ?? [...OPTIONS.values()].find((one) => one === word);
       if (!option) return needs('options', `one of ${[...OPTIONS.keys()].join(', ')}, and on or off`);

@@ -1,7 +1,6 @@
 /** The table of all slash commands, in the order of `/help`, and their aliases. `input.ts` parses input with this table. */
 import { optional, text } from '../../lib/schema';
 import { type Action, problem } from './actions';
-import { FOR_ADMINS } from './admin';
 import { DEVICES } from './devices';
 import { type CommandEntry, jsonForm } from './entry';
 import { LOCAL } from './local';
@@ -14,10 +13,9 @@ export const COMMANDS: readonly CommandEntry[] = [
   ...TALK,
   ...QUERY_COMMANDS,
   ...OWN_POSTS,
-  ...DEVICES,
+  DEVICES,
   ...ROOM_OPTIONS,
   ...PROGRAMS,
-  ...FOR_ADMINS,
   ...LOCAL,
   {
     name: 'help',
@@ -83,7 +81,7 @@ const ALIASES: Readonly<Record<string, string>> = {
 };
 
 /** Resolves an alias to the command's canonical name. Any other word is returned unchanged. */
-export function ownName(name: string): string {
+function ownName(name: string): string {
   return meaningOf(name).split(' ')[0] as string;
 }
 

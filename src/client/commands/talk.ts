@@ -14,6 +14,7 @@ import {
   ofRoom,
   post,
   problem,
+  queryRows,
   say,
   sendQuery,
   window,
@@ -79,11 +80,8 @@ export const TALK: readonly CommandEntry[] = [
     onMessage: { title: 'Reply', key: 'q', start: ({ index }) => `/reply #${index} ` },
   },
   {
-    name: 'thread',
-    usage: '[#INDEX]',
+    ...takingIndex('thread', (room, index) => sendQuery({ type: 'thread', room, index })),
     help: 'show the thread of a message',
-    action: (reference, _, room) =>
-      ofMessage('thread', reference, room, (name, index) => sendQuery({ type: 'thread', room: name, index })),
     json: jsonForm('thread', { room: optional(text), index: count }, ({ index }, room) =>
       sendQuery({ type: 'thread', room, index }),
     ),
@@ -100,19 +98,13 @@ export const TALK: readonly CommandEntry[] = [
     onMessage: { title: 'Edit', key: 'e', of: 'own', start: ({ index, text }) => `/edit #${index} ${text}` },
   },
   {
-    name: 'delete',
-    usage: '[#INDEX]',
+    ...takingIndex('delete', (room, index) => post({ type: 'delete', room, index })),
     help: 'delete the selected message or your last one, permanently',
-    action: (reference, _, room) =>
-      ofMessage('delete', reference, room, (name, index) => post({ type: 'delete', room: name, index })),
     onMessage: { title: 'Delete', key: 'x', of: 'own', start: ({ index }) => `/delete #${index}` },
   },
   {
-    name: 'pin',
-    usage: '[#INDEX]',
+    ...takingIndex('pin', (room, index) => post({ type: 'pin', room, index })),
     help: 'pin the message that you picked, or the last one, for everybody here',
-    action: (reference, _, room) =>
-      ofMessage('pin', reference, room, (name, index) => post({ type: 'pin', room: name, index })),
     onMessage: {
       title: 'Pin or unpin',
       key: 'p',
@@ -121,26 +113,20 @@ export const TALK: readonly CommandEntry[] = [
     },
   },
   {
-    name: 'unpin',
-    usage: '[#INDEX]',
+    ...takingIndex('unpin', (room, index) => post({ type: 'unpin', room, index })),
     help: 'unpin the message that you picked, or the last one',
-    action: (reference, _, room) =>
-      ofMessage('unpin', reference, room, (name, index) => post({ type: 'unpin', room: name, index })),
   },
   {
     name: 'pins',
     usage: '[ROOM]',
     help: 'list the pinned messages of this room, or of another one',
-    action: (other, _, room) => inRoom(other || room, (name) => sendQuery({ type: 'query', what: 'pins', name })),
-    json: jsonForm('pins', { room: optional(text) }, (_, name) => sendQuery({ type: 'query', what: 'pins', name })),
+    action: (other, _, room) => inRoom(other || room, (name) => queryRows('pins', name)),
+    json: jsonForm('pins', { room: optional(text) }, (_, name) => queryRows('pins', name)),
   },
   {
-    name: 'copy',
-    usage: '[#INDEX]',
+    ...takingIndex('copy', (_room, index) => window({ type: 'copy', index })),
     ...onlyInWindow('synod history --json has the exact text'),
     help: 'copy the code of the selected or last message, or its text if it has no code',
-    action: (reference, _, room) =>
-      ofMessage('copy', reference, room, (_room, index) => window({ type: 'copy', index })),
     onMessage: { title: 'Copy', key: 'w' },
   },
   {
@@ -161,12 +147,9 @@ export const TALK: readonly CommandEntry[] = [
     },
   },
   {
-    name: 'more',
-    usage: '[#INDEX]',
+    ...takingIndex('more', (_room, index) => window({ type: 'fold', index })),
     ...onlyInWindow('long messages are printed whole'),
     help: 'expand or collapse a long message',
-    action: (reference, _, room) =>
-      ofMessage('more', reference, room, (_room, index) => window({ type: 'fold', index })),
     onMessage: { title: 'More', key: 'm' },
   },
   {
@@ -174,7 +157,7 @@ export const TALK: readonly CommandEntry[] = [
     usage: '[all|mentions|muted]',
     help: 'choose which messages of this room notify you, on all your devices; without a level: list them',
     action: (typed, _, room) => {
-      if (typed === '') return sendQuery({ type: 'query', what: 'levels', name: '' });
+      if (typed === '') return queryRows('levels');
       const level = LEVELS.find((one) => one === typed);
       return level
         ? inRoom(room, (name) => post({ type: 'level', room: name, level }))
@@ -192,8 +175,8 @@ export const TALK: readonly CommandEntry[] = [
     usage: '[TEXT]',
     help: 'show or set the topic; - removes it',
     action: (text, _, room) => {
-      if (text !== '') return setTopic(room, text === '-' ? '' : text);
-      return ofRoom('topic', room, (name) => sendQuery({ type: 'query', what: 'rooms', name }));
+      if (text === '') return ofRoom('topic', room, (name) => queryRows('rooms', name));
+      return ofRoom('topic', room, (name) => post({ type: 'topic', room: name, text: text === '-' ? '' : text }));
     },
   },
   {
@@ -234,16 +217,13 @@ function withMessage(name: string, typed: string, action: (index: number, text: 
   return text.trim() === '' ? needs(name, 'a TEXT') : action(Number(index), text);
 }
 
-/** Parses the arguments of a command that takes only `[#INDEX]`. @param action receives the index 0 if none was given */
-function ofMessage(
-  name: string,
-  reference: string,
-  room: string,
-  action: (room: string, index: number) => Action,
-): Action {
-  if (!MESSAGE_NUMBER.test(reference))
-    return problem(`/${name} takes the number of a message, such as #12, or nothing`);
-  return inRoom(room, (where) => action(where, Number(reference.replace('#', ''))));
+/** The name, usage and action of a command whose only argument is `[#INDEX]`. @param make receives 0 if no index was given */
+function takingIndex(name: string, make: (room: string, index: number) => Action): Omit<CommandEntry, 'help'> {
+  const action = (typed: string, _: string, room: string) =>
+    MESSAGE_NUMBER.test(typed)
+      ? inRoom(room, (bare) => make(bare, Number(typed.replace('#', ''))))
+      : problem(`/${name} takes the number of a message, such as #12, or nothing`);
+  return { name, usage: '[#INDEX]', action };
 }
 
 /** `/react`. The emoji may be given by name. An unknown name is accepted only if it is written with both colons. */
@@ -259,11 +239,6 @@ function react(words: string, room: string): Action {
   }
   const index = Number(reference.replace('#', ''));
   return inRoom(room, (where) => post({ type: 'react', room: where, index, emoji, on: !rest.includes('off') }));
-}
-
-/** @param text '' removes the topic */
-function setTopic(room: string, text: string): Action {
-  return ofRoom('topic', room, (name) => post({ type: 'topic', room: name, text }));
 }
 
 /** @param limits the limits as they are typed: `30d, 10MB` */
@@ -288,7 +263,7 @@ const RETENTION_UNITS: Readonly<Record<string, readonly [keyof Retention, number
 };
 const FOREVER: Retention = { ageMs: 0, count: 0, bytes: 0 };
 
-/** Parses `30d`, `1000 lines`, `10MB`, a combination such as `30d, 10MB`, or `forever`; undefined for anything else. */
+/** Parses `30d`, `1000 messages`, `10MB`, a combination such as `30d, 10MB`, or `forever`; undefined for anything else. */
 function parseRetention(typed: string): Retention | undefined {
   const text = typed.trim().toLowerCase();
   if (text === 'forever') return FOREVER;

@@ -3,11 +3,12 @@ import { type Level, usualLevel } from '../../chat/levels';
 import { fold, isConversation, nicksIn } from '../../chat/names';
 import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { linkTo } from '../commands/place';
-import type { AnswerEvent, InboxEvent, MessageEvent, TypingEvent } from '../session/events';
+import type { AnswerEvent, InboxEvent, TypingEvent } from '../session/events';
 import { latestOf } from '../session/mentions';
 import { isIgnored, isMention, withoutIgnored } from '../text/relevance';
 import { type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
+import { messagesIn } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import { changeRooms, findRoom, NO_ROOM, notice, openRoom, roomsOf, showRoom, viewerOf } from './rooms';
@@ -77,12 +78,8 @@ export type InboxItem = InboxEvent['conversations'][number] | InboxEvent['messag
 export function onInbox(model: ChatModel, { conversations, messages: found }: InboxEvent): ChatModel {
   const viewer = viewerOf(model);
   const rooms = roomsOf(model).filter(({ name, level }) => !isConversation(name) && level !== 'muted');
-  const loaded = rooms.flatMap(({ entries }) =>
-    [...entries].filter((entry): entry is MessageEvent => entry.type === 'message' && isMention(entry, viewer)),
-  );
-  const all = new Map(
-    [...loaded, ...withoutIgnored(viewer.ignored, found)].map((message) => [message.position, message]),
-  );
+  const loaded = rooms.flatMap(({ entries }) => messagesIn(entries)).filter((message) => isMention(message, viewer));
+  const all = new Map([...loaded, ...withoutIgnored(viewer.ignored, found)].map((one) => [one.position, one]));
   // Prefer the local read position, because the servers' read markers may lag behind it.
   const messages = Array.from(all.values(), ({ unread, ...message }: InboxEvent['messages'][number]) => {
     const read = findRoom(model, message.room)?.readThrough;
@@ -90,10 +87,8 @@ export function onInbox(model: ChatModel, { conversations, messages: found }: In
   });
   const waiting = conversations
     .map(({ room, unread }) => ({ room, unread: findRoom(model, room)?.unread ?? unread }))
-    .filter(
-      ({ room, unread }) =>
-        unread > 0 && (findRoom(model, room) || !nicksIn(room).some((nick) => isIgnored(viewer.ignored, nick))),
-    );
+    .filter(({ unread }) => unread > 0)
+    .filter(({ room }) => findRoom(model, room) || !nicksIn(room).some((nick) => isIgnored(viewer.ignored, nick)));
   return { ...model, inbox: { conversations: waiting, messages: latestOf(messages) } };
 }
 

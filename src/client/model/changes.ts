@@ -10,10 +10,13 @@ import {
   appendNotice,
   findMessage,
   type Listing,
+  type LoggedEntry,
   lastLoggedEntry,
+  messageAt,
   type NoticeEntry,
   type RoomEntry,
   replaceMessage,
+  viewEnd,
 } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
@@ -36,13 +39,10 @@ export function changeMessages(model: ChatModel, event: RoomEvent): ChatModel {
   if (!changesText(event)) return room ? replaceRoom(model, room, changeTarget(room, event)) : model;
   const changed = room ? replaceRoom(model, room, changeTexts(room, event, model)) : model;
   const { search, inbox } = changed;
-  const listed = changeRooms(changed, (one) => changeListings(one, event, model));
+  const isUnchanged = (message: MessageEvent) => changeList([message], event)[0] === message;
   return {
-    ...listed,
-    search: search && {
-      ...search,
-      messages: search.messages.filter((message) => changeList([message], event)[0] === message),
-    },
+    ...changeRooms(changed, (one) => changeListings(one, event, model)),
+    search: search && { ...search, messages: search.messages.filter(isUnchanged) },
     inbox: inbox && { ...inbox, messages: changeList(inbox.messages, event) },
   };
 }
@@ -88,18 +88,14 @@ function changeListings(room: RoomModel, event: RoomEvent, model: ChatModel): Ro
   const next = withEntries(room, (entry) => {
     if (entry.type !== 'notice' || !entry.listing) return entry;
     const messages = changeList(entry.listing.messages, event);
-    return messages === entry.listing.messages
-      ? entry
-      : listingEntry({ ...entry.listing, messages }, model, entry.time);
+    if (messages === entry.listing.messages) return entry;
+    return listingEntry({ ...entry.listing, messages }, model, entry.time);
   });
   return next === room ? room : { ...next, scrolled: next.scrolled && { ...next.scrolled, notices: [] } };
 }
 
 /** Applies an event to a list of messages from any rooms. @returns the same list if nothing changes */
-export function changeList(
-  messages: readonly MessageEvent[],
-  event: MessageEvent | RoomEvent,
-): readonly MessageEvent[] {
+export function changeList(messages: readonly MessageEvent[], event: LoggedEntry): readonly MessageEvent[] {
   const isErased = event.type === 'room-event' && event.event === 'erased';
   const isConcerned = (message: MessageEvent) => isErased || isInSameRoom(message, event);
   const changed = messages.map((message) => (isConcerned(message) ? afterLater(message, event) : message));
@@ -109,12 +105,8 @@ export function changeList(
 // ---- Quotations ---------------------------------------------------------------------------------------------------
 
 /** The parent message of a reply; undefined if it is neither loaded nor cached. */
-export function answeredBy(
-  { entries, quoted }: RoomModel,
-  { target = 0 }: { readonly target?: number },
-): MessageEvent | undefined {
-  const at = target > 0 ? findMessage(entries, target) : undefined;
-  const found = at === undefined ? quoted.get(target) : (entries.at(at) as MessageEvent);
+export function answeredBy(room: RoomModel, { target }: { readonly target?: number }): MessageEvent | undefined {
+  const found = target ? (messageAt(room, target) ?? room.quoted.get(target)) : undefined;
   return typeof found === 'string' ? undefined : found;
 }
 
@@ -128,7 +120,7 @@ export function fetchQuoted(before: ChatModel, model: ChatModel): Updated {
   const effects: Effect[] = [];
   const quoted = new Map(room.quoted);
   const free = MAX_REQUESTED - [...quoted.values()].filter((one) => one === 'requested').length;
-  const end = entries.length - (scrolled?.below ?? 0);
+  const end = viewEnd(room);
   for (let at = end - 1; at >= Math.max(0, end - QUOTING_ENTRIES) && effects.length < free; at -= 1) {
     const entry = entries.at(at);
     const target = entry?.type === 'message' ? entry.target : undefined;
@@ -141,10 +133,7 @@ export function fetchQuoted(before: ChatModel, model: ChatModel): Updated {
 }
 
 /** Caches a fetched parent message; an error is passed as an empty answer. @returns undefined if the query was not for one */
-export function onQuoted(
-  model: ChatModel,
-  { id = '', messages = [] }: Partial<Pick<HistoryEvent, 'id' | 'messages'>>,
-): ChatModel | undefined {
+export function onQuoted(model: ChatModel, { id = '', messages = [] }: Partial<HistoryEvent>): ChatModel | undefined {
   if (!id.startsWith(QUOTE)) return undefined;
   const [, number, name = ''] = id.split(' ');
   const [index, room] = [Number(number), model.rooms.get(fold(name))];

@@ -13,6 +13,7 @@ import type { AnswerEvent } from '../session/events';
 import { emojiNamed } from '../text/emoji';
 import { setDraft } from './drafts';
 import { type Effect, noEffects, sendQuery, type Updated } from './effects';
+import { messagesIn } from './messages';
 import type { ChatModel } from './model';
 import { findRoom, roomsOf } from './rooms';
 
@@ -45,18 +46,6 @@ export interface Candidate {
   readonly note: string;
 }
 
-/** The words that can be completed. */
-interface Vocabulary {
-  /** Nicks; people who spoke last come first. */
-  readonly people: readonly string[];
-  /** Open rooms, and conversations as `@nick`. */
-  readonly rooms: readonly string[];
-  /** Rooms that the person is not in. */
-  readonly others: readonly string[];
-  readonly ignored: readonly string[];
-  readonly preferenceNames: readonly string[];
-}
-
 /** Max candidates in a menu. More emoji than this may match, but a longer menu would be useless. */
 const MAX_CANDIDATES = 100;
 /** How many letters of an emoji's name have to be typed before it is completed. */
@@ -72,9 +61,9 @@ export const QUERY_ALL_ROOMS: Effect = sendQuery({ type: 'query', what: 'rooms',
 const JOINING = /^\/join +\S*$/i;
 
 /** For commands with completable arguments: a pattern for the text before the cursor, and the candidates that it offers. */
-const ARGUMENTS: readonly (readonly [before: RegExp, words: (words: Vocabulary) => readonly string[]])[] = [
-  [JOINING, ({ rooms, others }) => [...others, ...rooms]],
-  [/^\/(leave|names) +\S*$/i, ({ rooms }) => rooms],
+const ARGUMENTS: readonly (readonly [before: RegExp, words: (model: ChatModel) => readonly string[]])[] = [
+  [JOINING, (model) => [...model.allRooms.filter((name) => !findRoom(model, name)), ...roomNames(model)]],
+  [/^\/(leave|names) +\S*$/i, roomNames],
   [/^\/help +\S*$/i, () => COMMANDS.map(({ name }) => name)],
   [/^\/set +\S*$/i, ({ preferenceNames }) => preferenceNames],
   ...Object.entries(PREFERENCE_CHOICES).map(
@@ -84,8 +73,8 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (words: Vocabulary) 
   [/^\/goto +\S*$/i, () => ['unread', 'today', 'yesterday', 'synod://']],
   [/^\/level +\S*$/i, () => LEVELS],
   [/^\/options +\S*$/i, () => [...OPTIONS.keys()]],
-  [/^\/(msg|whois) +\S*$/i, ({ people }) => people],
-  [/^\/ignore +\S*$/i, ({ people, ignored }) => [...new Set([...people, ...ignored])]],
+  [/^\/(msg|whois) +\S*$/i, rankedNicks],
+  [/^\/ignore +\S*$/i, (model) => [...new Set([...rankedNicks(model), ...model.preferences.ignored])]],
 ];
 
 /** Opens the menu, or selects its next candidate. @param by -1 selects the previous candidate */
@@ -135,7 +124,7 @@ function openMenu(model: ChatModel): ChatModel {
 /** The completion menu for the word before the cursor; undefined if there are no candidates. */
 export function menuFor(model: ChatModel): Menu | undefined {
   const typed = typedIn(model);
-  const candidates = candidatesFor(typed.before, vocabularyOf(model));
+  const candidates = candidatesFor(typed.before, model);
   return candidates.length === 0 ? undefined : { ...typed, candidates, at: 0 };
 }
 
@@ -153,33 +142,28 @@ export function accept(model: ChatModel, { before, after, candidates, at }: Menu
   return setDraft(model, completed + after, completed.length);
 }
 
-function vocabularyOf(model: ChatModel): Vocabulary {
-  const { entries, people } = model.current;
-  const speakers = new Set<string>();
-  for (let at = 1; at <= Math.min(RECENT_MESSAGES, entries.length); at += 1) {
-    const entry = entries.at(-at);
-    if (entry?.type === 'message') speakers.add(entry.nick);
-  }
-  const here = new Set(people.map(({ nick }) => nick));
-  const recent = [...speakers].filter((nick) => here.has(nick));
-  const others = [...here].filter((nick) => !speakers.has(nick));
-  return {
-    people: [...recent, ...others].filter((nick) => nick !== model.nick),
-    rooms: roomsOf(model).map(({ name }) => name),
-    others: model.allRooms.filter((name) => !findRoom(model, name)),
-    preferenceNames: model.preferenceNames,
-    ignored: model.preferences.ignored,
-  };
+/** The nicks of the other people in the current room. Those who posted most recently come first. */
+function rankedNicks({ current: { entries, people }, nick: ownNick }: ChatModel): readonly string[] {
+  const members = new Set(people.map(({ nick }) => nick));
+  const authors = messagesIn(entries.last(RECENT_MESSAGES)).map(({ nick }) => nick);
+  return [...new Set([...authors.reverse(), ...members])].filter((nick) => members.has(nick) && nick !== ownNick);
+}
+
+/** The names of the open rooms, including direct conversations as `@nick`. */
+function roomNames(model: ChatModel): readonly string[] {
+  return roomsOf(model).map(({ name }) => name);
 }
 
 /** The completions for the word before the cursor, the likeliest first. */
-function candidatesFor(before: string, words: Vocabulary): readonly Candidate[] {
+function candidatesFor(before: string, model: ChatModel): readonly Candidate[] {
   const word = lastWord(before);
   const [, name] = /^:([a-z0-9_+-]*):?$/i.exec(word) ?? [];
   if (name !== undefined) return emojiCandidates(name.toLowerCase());
-  return candidatesOf(withOwnName(before), word, words)
-    .filter(({ text }) => text.toLowerCase().startsWith(word.toLowerCase()))
-    .slice(0, MAX_CANDIDATES);
+  const isCommandName = word.startsWith('/') && before === word;
+  const all = isCommandName
+    ? COMMANDS.map(({ name, usage, help }) => ({ text: `/${name}`, note: `${usage}  ${help}`.trimStart() }))
+    : wordsFor(withOwnName(before), word, model).map((text) => ({ text, note: '' }));
+  return all.filter(({ text }) => text.toLowerCase().startsWith(word.toLowerCase())).slice(0, MAX_CANDIDATES);
 }
 
 /** Replaces a command alias with the command's canonical name, if the text continues after it. */
@@ -192,26 +176,16 @@ function lastWord(text: string): string {
   return /(?:^|[\s,])["'“‘«(]*([^\s,]*)$/.exec(text.slice(-MAX_NAME_UNITS))?.[1] ?? '';
 }
 
-function candidatesOf(before: string, word: string, words: Vocabulary): readonly Candidate[] {
-  const { people, rooms } = words;
-  if (word.startsWith('/') && before === word) {
-    return COMMANDS.map(({ name, usage, help }) => ({ text: `/${name}`, note: `${usage}  ${help}`.trimStart() }));
-  }
-  if (isConversation(word))
-    return withoutNotes(
-      [...people, ...(people.length > 0 && word.length > 1 ? ['here'] : [])].map((nick) => `@${nick}`),
-    );
-  if (word.startsWith('#')) {
-    return withoutNotes(rooms.filter((name) => !isConversation(name)).map((name) => `#${name}`));
-  }
+/** The nicks, rooms or command arguments that make sense at the cursor, whether or not they start with `word`. */
+function wordsFor(before: string, word: string, model: ChatModel): readonly string[] {
+  const nicks = rankedNicks(model);
+  const here = nicks.length > 0 && word.length > 1 ? ['here'] : [];
+  if (isConversation(word)) return [...nicks, ...here].map((nick) => `@${nick}`);
+  if (word.startsWith('#')) return roomNames(model).flatMap((name) => (isConversation(name) ? [] : `#${name}`));
   const argument = ARGUMENTS.find(([pattern]) => pattern.test(before));
-  if (argument) return withoutNotes(argument[1](words));
+  if (argument) return argument[1](model);
   // Offer nicks only once at least one letter has been typed.
-  return word === '' ? [] : withoutNotes(people);
-}
-
-function withoutNotes(texts: readonly string[]): readonly Candidate[] {
-  return texts.map((text) => ({ text, note: '' }));
+  return word === '' ? [] : nicks;
 }
 
 function emojiCandidates(name: string): readonly Candidate[] {

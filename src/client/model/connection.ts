@@ -2,7 +2,6 @@
 
 import { isConversation } from '../../chat/names';
 import type { DiscontinuityEvent, StatusEvent } from '../session/events';
-import { missingText } from '../text/events';
 import { QUERY_LEVELS } from './attention';
 import { andThen, noEffects, type Updated } from './effects';
 import { fetchLastMessages } from './fetch-messages';
@@ -10,7 +9,7 @@ import { queriesAbout } from './joining';
 import type { ChatModel } from './model';
 import { queryMarkers } from './read-markers';
 import { isJoined } from './room';
-import { errorNotice, roomsOf } from './rooms';
+import { roomsOf } from './rooms';
 
 export interface Connection {
   readonly connection: StatusEvent;
@@ -20,10 +19,8 @@ export interface Connection {
   readonly connecting: FirstConnection | undefined;
   /** When the client next tries to reconnect, in milliseconds since the epoch; undefined if no retry is scheduled. */
   readonly nextTry: number | undefined;
-  /** The latest report of messages that were skipped in delivery; undefined if there was none. */
+  /** The latest report of messages that were skipped in delivery; undefined if there was none, or the user dismissed it. */
   readonly alarm: DiscontinuityEvent | undefined;
-  /** Whether the person has dismissed the alarm. */
-  readonly alarmHidden: boolean;
 }
 
 interface FirstConnection {
@@ -47,7 +44,6 @@ export function firstConnection(time: number, startsCluster = false): Connection
       : { what: 'connecting', until: time + CONNECT_MS },
     nextTry: undefined,
     alarm: undefined,
-    alarmHidden: false,
   };
 }
 
@@ -69,9 +65,4 @@ export function onStatus(model: ChatModel, connection: StatusEvent): Updated {
 function queryOwnRooms(model: ChatModel): Updated {
   const own = roomsOf(model).filter((room) => isJoined(room) && !isConversation(room.name));
   return { model, effects: [QUERY_LEVELS, ...own.flatMap(({ name }) => queriesAbout(name))] };
-}
-
-/** Shows an error about messages that were skipped in delivery. */
-export function onAlarm(model: ChatModel, alarm: DiscontinuityEvent): ChatModel {
-  return errorNotice({ ...model, alarm, alarmHidden: false }, `error: ${missingText(alarm)}`);
 }

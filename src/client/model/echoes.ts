@@ -4,7 +4,7 @@
  */
 import type { Command } from '../../chat/commands';
 import type { AckEvent, CancelledEvent, MessageEvent, RestoredPost, SentEvent } from '../session/events';
-import { kindOf, marksOf } from '../session/rooms';
+import { marksOf } from '../session/rooms';
 import { List } from './list';
 import { appendNotice, type DisplayedMessage, type FailedEntry, type RoomEntry, scrollToEnd } from './messages';
 import type { RoomModel } from './room';
@@ -15,8 +15,6 @@ export type EchoState = 'queued' | 'sent' | 'committed';
 export interface Echo extends DisplayedMessage {
   readonly id: string;
   readonly state: EchoState;
-  /** How often the post was sent again. */
-  readonly resends: number;
   /** The post's position in the log; 0 until it is committed. */
   readonly position: number;
 }
@@ -38,32 +36,22 @@ export function roomOfPost(command: PostCommand): string {
 
 export function addEcho(room: RoomModel, id: string, nick: string, command: PostCommand, state: EchoState): RoomModel {
   const { text, kind, target } = command;
-  return {
-    ...room,
-    echoes: [
-      ...room.echoes,
-      { id, nick, text, ...marksOf(kind), ...(target && { target }), state, resends: 0, position: 0 },
-    ],
-  };
+  const echo = { id, nick, text, ...marksOf(kind), ...(target && { target }), state, position: 0 };
+  return { ...room, echoes: [...room.echoes, echo] };
 }
 
 /** Updates a room's echoes after posts were sent, acknowledged or cancelled. Posts of other rooms are ignored. */
 export function afterPostUpdate(room: RoomModel, event: SentEvent | AckEvent | CancelledEvent): RoomModel {
+  if (room.echoes.length === 0) return room;
   switch (event.type) {
-    case 'sent': {
-      const resends = new Map(event.posts.map(({ id, again }) => [id, again]));
-      return changeEchoes(room, resends, (echo, again) => {
-        return { ...echo, state: 'sent', resends: Math.max(echo.resends, again) };
-      });
-    }
-    case 'ack': {
-      const { id, position } = event;
-      // The message may have come before its acknowledgement.
-      const isHere = room.echoes.length > 0 && hasMessage(room.entries, position);
-      return changeEcho(room, id, (echo) => (isHere ? undefined : { ...echo, state: 'committed', position }));
-    }
+    case 'sent':
+      return changeEchoes(room, event.posts, { state: 'sent' });
+    case 'ack':
+      // The message may have arrived before its acknowledgement.
+      if (hasMessage(room.entries, event.position)) return withoutEcho(room, event.id);
+      return changeEchoes(room, [event], { state: 'committed', position: event.position });
     case 'cancelled':
-      return changeEcho(room, event.id, () => undefined);
+      return withoutEcho(room, event.id);
   }
 }
 
@@ -79,21 +67,11 @@ export function withoutEchoOf(
 }
 
 /** Turns the echo of a post that was refused, or whose outcome is unknown, into a failed entry in the timeline. */
-export function failEcho(room: RoomModel, { id, nick, text, ...how }: Echo, reason: string, time: number): RoomModel {
-  const entry: FailedEntry = {
-    type: 'failed',
-    nick,
-    text,
-    ...marksOf(kindOf(how)),
-    ...(how.target && { target: how.target }),
-    reason,
-    time,
-  };
-  const without = changeEcho(room, id, () => undefined);
-  return {
-    ...appendNotice(without, entry, `${text}: ${reason}`),
-    failed: [...room.failed, entry].slice(-MAX_FAILED),
-  };
+export function failEcho(room: RoomModel, echo: Echo, reason: string, time: number): RoomModel {
+  const { id, state, position, ...message } = echo;
+  const entry: FailedEntry = { type: 'failed', ...message, reason, time };
+  const next = appendNotice(withoutEcho(room, id), entry, `${message.text}: ${reason}`);
+  return { ...next, failed: [...room.failed, entry].slice(-MAX_FAILED) };
 }
 
 /** Removes the failed entries that are being retried, and scrolls to the end of the room, where their new echoes appear. */
@@ -106,22 +84,13 @@ export function withoutFailed(room: RoomModel, retried: readonly FailedEntry[]):
   };
 }
 
-/** @param change returns the updated echo, or undefined to remove it */
-function changeEcho(room: RoomModel, id: string, change: (echo: Echo) => Echo | undefined): RoomModel {
-  return id === '' ? room : changeEchoes(room, new Map([[id, 0]]), change);
+function withoutEcho(room: RoomModel, id: string): RoomModel {
+  return { ...room, echoes: room.echoes.filter((echo) => echo.id !== id) };
 }
 
-function changeEchoes(
-  room: RoomModel,
-  ids: ReadonlyMap<string, number>,
-  change: (echo: Echo, value: number) => Echo | undefined,
-): RoomModel {
-  if (!room.echoes.some(({ id }) => ids.has(id))) return room;
-  const echoes = room.echoes.flatMap((echo) => {
-    const value = ids.get(echo.id);
-    return value === undefined ? [echo] : (change(echo, value) ?? []);
-  });
-  return { ...room, echoes };
+function changeEchoes(room: RoomModel, posts: readonly Pick<Echo, 'id'>[], change: Partial<Echo>): RoomModel {
+  const ids = new Set(posts.map(({ id }) => id));
+  return { ...room, echoes: room.echoes.map((echo) => (ids.has(echo.id) ? { ...echo, ...change } : echo)) };
 }
 
 /** Whether the message at this log position is loaded. Searches from the end, because it is usually a recent one. */

@@ -4,7 +4,15 @@ import { isConversation } from '../../chat/names';
 import type { ErrorEvent, HistoryEvent } from '../session/events';
 import { andThen, noEffects, sendQuery, type Updated } from './effects';
 import { arrive, isArrival } from './goto';
-import { findAfter, firstLoggedEntry, gapBefore, isLoggedEntry, messagesBefore, scrollToEnd } from './messages';
+import {
+  findAfter,
+  firstLoggedEntry,
+  gapBefore,
+  isLoggedEntry,
+  messagesBefore,
+  scrollToEnd,
+  viewEnd,
+} from './messages';
 import type { ChatModel } from './model';
 import { afterHistory, earlierId, earlierMessages, type RoomModel, type Scrolled } from './room';
 import { changeCurrent, changeRoom, errorNotice, findRoom, NO_ROOM, replaceRoom, roomsOf, viewerOf } from './rooms';
@@ -59,7 +67,7 @@ function fetchEarlier(model: ChatModel, room = model.current): Updated {
 /** Fills the nearest gap above the last visible entry. @returns undefined if there is none */
 export function fetchNearestGap(model: ChatModel): Updated | undefined {
   const room = model.current;
-  const last = room.entries.length - 1 - (room.scrolled?.below ?? 0);
+  const last = viewEnd(room) - 1;
   for (let at = last; at > 0; at -= 1) if (gapBefore(room, at) > 0) return fetchGap(model, room, at);
   return undefined;
 }
@@ -130,8 +138,5 @@ export function onFetchError(model: ChatModel, { id = '', code, message }: Error
   }
   const withGap = roomsOf(model).find(({ name }) => id === GAP + name);
   if (!withGap) return undefined;
-  return errorNotice(
-    changeRoom(model, withGap.name, (same) => ({ ...same, gapRequested: undefined })),
-    `error: ${message}`,
-  );
+  return errorNotice(replaceRoom(model, withGap, { ...withGap, gapRequested: undefined }), `error: ${message}`);
 }

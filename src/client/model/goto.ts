@@ -7,6 +7,7 @@ import { fold, isConversation, roomLabel } from '../../chat/names';
 import { JOIN_FIRST } from '../commands/actions';
 import { type HistoryLocation, linkedRoom, parsePlace, placeProblem } from '../commands/place';
 import type { HistoryEvent, PlaceEvent } from '../session/events';
+import type { Query } from '../session/queries';
 import { joinRoom, noEffects, sendQuery, type Updated } from './effects';
 import { findAfter, findMessage, lastLoggedEntry, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
@@ -69,9 +70,8 @@ export function goToPlace(model: ChatModel, typed: string): Updated {
   const isTime = place.type === 'time';
   const id = gotoId(room, isTime ? `@${place.time}` : `${place.position}`);
   const going = setOut(model, id, isTime ? undefined : place.position);
-  const effect = isTime
-    ? sendQuery({ type: 'place', room, time: place.time, position: 0 }, id)
-    : sendQuery({ type: 'place', room, time: 0, position: place.position }, id);
+  const target = isTime ? { time: place.time, position: 0 } : { time: 0, position: place.position };
+  const effect = sendQuery({ type: 'place', room, ...target }, id);
   if (findRoom(model, room)) return { model: going, effects: [effect] };
   if (isConversation(room)) return { model: showRoom(openRoom(going, room), room), effects: [effect] };
   // Only members may query a room, so join it first.
@@ -95,17 +95,11 @@ function gotoId(room: string, place: string): string {
   return `${GOTO}${place} ${room}`;
 }
 
-/** Extracts the room name from the ID of a `/goto` query; undefined for other IDs. */
-function roomOfId(id: string): string | undefined {
-  return id.startsWith(GOTO) ? id.slice(id.indexOf(' ', GOTO.length) + 1) : undefined;
-}
-
-/** Continues a jump once the server has resolved a position or time. @returns undefined if the query was not for a jump */
-export function onPlace(model: ChatModel, event: PlaceEvent): Updated | undefined {
+/** Continues a jump once the server has resolved a position or time. */
+export function onPlace(model: ChatModel, event: PlaceEvent): Updated {
   const { room: name, index, id = '' } = event;
-  if (!id.startsWith(GOTO)) return undefined;
-  if (id !== model.destination?.id) return noEffects(model);
-  if (index > 0) return goToIndex(withRemark(model, remarkOn(model, event)), name, index);
+  if (id === '' || id !== model.destination?.id) return noEffects(model);
+  if (index > 0) return goToIndex(changeDestination(model, { remark: remarkOn(model, event) }), name, index);
   const room = findRoom(model, name);
   const isEmpty = !room || (lastLoggedEntry(room)?.index ?? 0) === 0;
   const when =
@@ -115,8 +109,8 @@ export function onPlace(model: ChatModel, event: PlaceEvent): Updated | undefine
 
 /** Handles a failed `/goto` query. @returns undefined if the error is about something else */
 export function onGotoError(model: ChatModel, id: string, message: string): ChatModel | undefined {
-  const room = roomOfId(id);
-  if (room === undefined) return undefined;
+  if (!id.startsWith(GOTO)) return undefined;
+  const room = id.slice(id.indexOf(' ', GOTO.length) + 1);
   // The join failed and its error has already been shown, so do not add a second one.
   if (!isConversation(room) && !findRoom(model, room)) return model;
   return errorNotice(model, `error: ${message}`);
@@ -131,29 +125,30 @@ function remarkOn({ destination }: ChatModel, event: PlaceEvent): string {
   return `position ${position} is not in ${roomLabel(event.room)}: showing the previous message, at position ${event.position}`;
 }
 
-function withRemark(model: ChatModel, remark: string): ChatModel {
-  return { ...model, destination: model.destination && { ...model.destination, remark } };
+function changeDestination(model: ChatModel, change: Partial<Destination>): ChatModel {
+  return { ...model, destination: model.destination && { ...model.destination, ...change } };
+}
+
+/** Sends the next query of the current jump. From then on, only the answer with this ID continues the jump. */
+function continueWith(model: ChatModel, query: Query, id: string): Updated {
+  return { model: changeDestination(model, { id }), effects: [sendQuery(query, id)] };
 }
 
 function sayRemark(model: ChatModel): ChatModel {
-  const { destination } = model;
-  return destination && destination.remark !== '' ? notice(withRemark(model, ''), destination.remark) : model;
+  const remark = model.destination?.remark;
+  return remark ? notice(changeDestination(model, { remark: '' }), remark) : model;
 }
 
 /** Shows a message, and fetches it first if it is not loaded. @param index the index of the message, from 1 */
 function goToIndex(model: ChatModel, name: string, index: number): Updated {
   const room = findRoom(model, name);
   // The answer may arrive before the join event, which is held back until the room's history has loaded. Resume then.
-  if (!room)
-    return noEffects({ ...model, destination: model.destination && { ...model.destination, index, joining: name } });
+  if (!room) return noEffects(changeDestination(model, { index, joining: name }));
   const at = findMessage(room.entries, index);
   if (at !== undefined) return reveal(model, room, at);
   const before = index + MESSAGES_AROUND - MESSAGES_BEFORE;
-  const id = gotoId(room.name, `#${index}`);
-  return {
-    model: { ...model, destination: model.destination && { ...model.destination, id, index } },
-    effects: [sendQuery({ type: 'history', room: room.name, before, limit: MESSAGES_AROUND }, id)],
-  };
+  const query = { type: 'history', room: room.name, before, limit: MESSAGES_AROUND } as const;
+  return continueWith(changeDestination(model, { index }), query, gotoId(room.name, `#${index}`));
 }
 
 /** Resumes a jump that was waiting for the user to join this room. */
@@ -174,10 +169,9 @@ export function isArrival({ destination }: ChatModel, { id }: HistoryEvent): boo
 export function arrive(model: ChatModel, event: HistoryEvent): Updated {
   const room = findRoom(model, event.room) as RoomModel;
   const { name } = room;
-  const { destination } = model;
-  const index = destination?.index ?? 0;
+  const { id = '', index = 0 } = model.destination ?? {};
   // Clear the query ID, so that a duplicate answer does not scroll the view again.
-  const arrived: ChatModel = { ...model, destination: destination && { ...destination, id: '', uncounted: room.key } };
+  const arrived = changeDestination(model, { id: '', uncounted: room.key });
   const at = findAfter(room.entries, index - 1);
   const entry = at === undefined ? undefined : room.entries.at(at);
   if (at === undefined || entry?.type !== 'message') {
@@ -188,20 +182,12 @@ export function arrive(model: ChatModel, event: HistoryEvent): Updated {
   if (entry.index === index) return reveal(arrived, room, at);
   // The page may have been truncated before the destination, because its messages are long or have many reactions.
   const isCut = event.more && event.messages.some((one) => one.index > index);
-  if (isCut)
-    return {
-      model,
-      effects: [sendQuery({ type: 'history', room: name, before: index + 1, limit: MESSAGES_BEFORE }, event.id)],
-    };
+  if (isCut) return continueWith(model, { type: 'history', room: name, before: index + 1, limit: MESSAGES_BEFORE }, id);
   const remark = `message #${index} of ${roomLabel(name)} was deleted: the oldest one left is`;
-  if (event.messages.length > 0) return reveal(withRemark(arrived, `${remark} #${entry.index}`), room, at);
-  // Query the server for the oldest remaining message.
-  const id = gotoId(name, 'first');
-  const next = withRemark(model, remark);
-  return {
-    model: { ...next, destination: next.destination && { ...next.destination, id } },
-    effects: [sendQuery({ type: 'place', room: name, time: 0, position: 0 }, id)],
-  };
+  if (event.messages.length > 0)
+    return reveal(changeDestination(arrived, { remark: `${remark} #${entry.index}` }), room, at);
+  const oldestMessage = { type: 'place', room: name, time: 0, position: 0 } as const;
+  return continueWith(changeDestination(model, { remark }), oldestMessage, gotoId(name, 'first'));
 }
 
 /**

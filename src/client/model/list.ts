@@ -5,18 +5,14 @@
  */
 export class List<T> implements Iterable<T> {
   static of<T>(items: Iterable<T> = []): List<T> {
-    return List.owning([...items]);
-  }
-
-  private static owning<T>(items: T[]): List<T> {
-    return new List(items, 0, items.length);
+    return new List([...items]);
   }
 
   private constructor(
     private readonly shared: T[],
     /** This list is the part of the shared array from `start` to before `end`. */
-    private readonly start: number,
-    private readonly end: number,
+    private readonly start = 0,
+    private readonly end = shared.length,
   ) {}
 
   get length(): number {
@@ -36,21 +32,20 @@ export class List<T> implements Iterable<T> {
   /** Returns this list with one more item at the end. */
   with(item: T): List<T> {
     // If this list has been appended to before, the slot after its end is taken, so copy the items.
-    const shared = this.end < this.shared.length ? this.shared.slice(this.start, this.end) : this.shared;
-    const start = shared === this.shared ? this.start : 0;
-    shared.push(item);
-    return new List(shared, start, shared.length);
+    if (this.end < this.shared.length) return new List([...this.shared.slice(this.start, this.end), item]);
+    this.shared.push(item);
+    return new List(this.shared, this.start);
   }
 
   /** Returns this list with other items in place of those from index `from` to before index `to`. */
   replaced(from: number, to: number, items: readonly T[]): List<T> {
     const { shared, start, end } = this;
-    return List.owning(shared.slice(start, start + from).concat(items, shared.slice(start + to, end)));
+    return new List(shared.slice(start, start + from).concat(items, shared.slice(start + to, end)));
   }
 
   /** The first items, up to the given count. */
   first(max: number): List<T> {
-    return List.owning(this.shared.slice(this.start, Math.min(this.end, this.start + max)));
+    return new List(this.shared.slice(this.start, Math.min(this.end, this.start + max)));
   }
 
   /** The last items, up to the given count. */
@@ -58,7 +53,7 @@ export class List<T> implements Iterable<T> {
     const start = Math.max(this.start, this.end - max);
     // Copy when the dropped items outnumber the remaining ones, so that the dropped ones can be garbage-collected.
     return start > this.end - start
-      ? List.owning(this.shared.slice(start, this.end))
+      ? new List(this.shared.slice(start, this.end))
       : new List(this.shared, start, this.end);
   }
 }

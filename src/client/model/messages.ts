@@ -98,11 +98,11 @@ export function lastLoggedEntry({ entries }: Pick<RoomModel, 'entries'>): Logged
 
 /** A person's latest message that is loaded and not deleted. */
 export function lastMessageOf({ entries }: Pick<RoomModel, 'entries'>, person: number): MessageEvent | undefined {
-  for (let at = entries.length - 1; at >= 0; at -= 1) {
-    const entry = entries.at(at);
-    if (entry?.type === 'message' && entry.author === person && !entry.deleted) return entry;
-  }
-  return undefined;
+  return messagesIn(entries).findLast(({ author, deleted }) => author === person && !deleted);
+}
+
+export function messagesIn(entries: List<RoomEntry>): MessageEvent[] {
+  return [...entries].filter((entry) => entry.type === 'message');
 }
 
 export function firstLoggedEntry(entries: List<RoomEntry>): LoggedEntry | undefined {
@@ -135,6 +135,16 @@ export function findMessage(entries: List<RoomEntry>, index: number): number | u
   return at !== undefined && (entries.at(at) as MessageEvent).index === index ? at : undefined;
 }
 
+/** The message with this index; undefined if it is not loaded. */
+export function messageAt({ entries }: RoomModel, index = 0): MessageEvent | undefined {
+  return entries.at(findMessage(entries, index) ?? entries.length) as MessageEvent | undefined;
+}
+
+/** The offset in the timeline just past the last entry that is visible on the screen. */
+export function viewEnd({ entries, scrolled }: RoomModel): number {
+  return entries.length - (scrolled?.below ?? 0);
+}
+
 /** Changes the message with this index, if it is loaded. It keeps its place, and the room stays scrolled as it is. */
 export function replaceMessage(
   room: RoomModel,
@@ -143,9 +153,8 @@ export function replaceMessage(
 ): RoomModel {
   const { entries } = room;
   const at = findMessage(entries, index);
-  return at === undefined
-    ? room
-    : { ...room, entries: entries.replaced(at, at + 1, [change(entries.at(at) as MessageEvent)]) };
+  if (at === undefined) return room;
+  return { ...room, entries: entries.replaced(at, at + 1, [change(entries.at(at) as MessageEvent)]) };
 }
 
 function messageFrom(entries: List<RoomEntry>, from: number): number | undefined {
@@ -182,9 +191,8 @@ function maxEntries(entries: List<RoomEntry>, usual: number): number {
 export function appendNotice(room: RoomModel, entry: RoomEntry, text: string): RoomModel {
   const next = appendEntry(room, entry);
   const { scrolled } = next;
-  return scrolled
-    ? { ...next, scrolled: { ...scrolled, notices: [...scrolled.notices, text].slice(-MAX_NOTICES) } }
-    : next;
+  if (!scrolled) return next;
+  return { ...next, scrolled: { ...scrolled, notices: [...scrolled.notices, text].slice(-MAX_NOTICES) } };
 }
 
 /** Adds a live message or event: at the end, unless a fetched page has already added later ones. */
@@ -225,7 +233,7 @@ export function insertEntries(room: RoomModel, events: readonly LoggedEntry[]): 
   const { entries, scrolled } = room;
   const [first, last] = [events[0], events.at(-1)];
   if (!first || !last) return room;
-  const firstBelow = entries.length - (scrolled?.below ?? 0);
+  const firstBelow = viewEnd(room);
   const merged: RoomEntry[] = [];
   let next = 0;
   let below = 0;

@@ -13,11 +13,11 @@ import {
 } from '../session/events';
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
-import { answerLines, auditLines, invitationLines, outageText } from '../text/events';
+import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
 import { LEVELS_ID, onInbox, onLevels, onTyping, tellLevel } from './attention';
 import { onQuoted, showListing } from './changes';
 import { onAllRooms } from './completion';
-import { onAlarm, onStatus } from './connection';
+import { onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, afterPostUpdate, failEcho, roomOfPost } from './echoes';
 import { joinId, noEffects, sendQuery, type Updated } from './effects';
@@ -70,19 +70,17 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       if (event.code === 'no-such-room' && model.joining && model.joining.id === event.id) {
         return { model, effects: [sendQuery({ type: 'query', what: 'similar', name: model.joining.room })] };
       }
-      return noEffects(
-        onError(isOtherLog(event.code) ? forgetLogs(model) : onSearchError(model, event.id ?? ''), event),
-      );
+      return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : onSearchError(model, event), event));
     case 'answer':
       return noEffects(onAnswer(model, event));
     case 'markers':
       return noEffects(onMarkers(model, event));
     case 'place':
-      return onPlace(model, event) ?? noEffects(model);
+      return onPlace(model, event);
     case 'cluster':
       return noEffects(notice(model, clusterLines(event).join('\n')));
     case 'discontinuity':
-      return noEffects(onAlarm(model, event));
+      return noEffects(errorNotice({ ...model, alarm: event }, `error: ${missingText(event)}`));
     case 'outage': {
       const entry = { type: 'outage', outage: event, time: model.time } as const;
       return noEffects(changeCurrent(model, (room) => appendNotice(room, entry, outageText(event))));
@@ -125,7 +123,6 @@ function forgetLogs(model: ChatModel): ChatModel {
     readMarkers: undefined,
     areMarkersRequested: false,
     alarm: undefined,
-    alarmHidden: false,
     allRooms: [],
     destination: undefined,
     search: undefined,
@@ -158,7 +155,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
     if (without) return errorNotice(backInInput(without, id), `not posted: ${message}`);
   }
   const failed = onPostError(model, id, code === UNCONFIRMED ? message : `not posted: ${message}`);
-  return failed ?? errorNotice(onMarkersError(model, id) ?? backInInput(model, id), `error: ${message}`);
+  return failed ?? errorNotice(backInInput(onMarkersError(model, id), id), `error: ${message}`);
 }
 
 /** Closes the empty conversation that a failed `/msg` opened. @returns undefined if there is none, or its text would be lost */
@@ -180,7 +177,7 @@ function backInInput(model: ChatModel, id: string): ChatModel {
 
 /** Keeps a refused post on screen as a failed entry. @returns undefined if the error is not about a post */
 function onPostError(model: ChatModel, id: string, reason: string): ChatModel | undefined {
-  for (const room of id === '' ? [] : model.rooms.values()) {
+  for (const room of model.rooms.values()) {
     const echo = room.echoes.find((each) => each.id === id);
     if (!echo) continue;
     const next = replaceRoom(model, room, failEcho(room, echo, reason, model.time));

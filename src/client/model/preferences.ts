@@ -7,6 +7,9 @@ import type { ChatModel } from './model';
 import { changeRooms, errorNotice, notice, viewerOf } from './rooms';
 import { recountUnread } from './unread';
 
+/** All preferences after a change, or a one-line error if the change was rejected. */
+export type PreferenceResult = Preferences | { readonly problem: string };
+
 /** Runs `/set`: lists all preferences if `key` is empty, shows one if `value` is empty, and otherwise changes it. */
 export function setPreference(model: ChatModel, key: string, value: string): Updated {
   const { preferences, preferenceNames } = model;
@@ -20,11 +23,7 @@ export function setPreference(model: ChatModel, key: string, value: string): Upd
 }
 
 /** Applies the result of the view's attempt to store a preference. */
-export function onPreferenceSet(
-  model: ChatModel,
-  key: string,
-  result: Preferences | { readonly problem: string },
-): ChatModel {
+export function onPreferenceSet(model: ChatModel, key: string, result: PreferenceResult): ChatModel {
   if ('problem' in result) return errorNotice(model, `error: ${result.problem}`);
   const text = key === 'ignored' ? formatIgnored(result.ignored) : formatPreference(result, key);
   return notice(withPreferences(model, result), text);

@@ -2,7 +2,7 @@
 import { fold } from '../../chat/names';
 import type { MarkersEvent } from '../session/events';
 import { type Effect, noEffects, sendQuery, type Updated } from './effects';
-import { loggedEntryBefore } from './messages';
+import { loggedEntryBefore, viewEnd } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel, Scrolled } from './room';
 import { changeCurrent, changeRooms, isLooking, roomsOf, viewerOf } from './rooms';
@@ -65,9 +65,9 @@ export function queryMarkersAgain(model: ChatModel): Updated {
   return model.markersInTicks === 1 || (isDue && hasUnread(model)) ? queryMarkers(next) : noEffects(next);
 }
 
-/** Handles a failed query for read markers. @returns undefined if the error is about something else */
-export function onMarkersError(model: ChatModel, id: string): ChatModel | undefined {
-  return id === ID ? { ...model, areMarkersRequested: false } : undefined;
+/** If the query with this ID was the one for read markers, allows it to be sent again. */
+export function onMarkersError(model: ChatModel, id: string): ChatModel {
+  return id === ID ? { ...model, areMarkersRequested: false } : model;
 }
 
 export function onMarkers(model: ChatModel, { markers }: MarkersEvent): ChatModel {
@@ -88,7 +88,7 @@ export function markVisibleRead(model: ChatModel, visible: VisibleMessages): Cha
   if (room.readThrough === undefined || !isLooking(model)) return model;
   const { scrolled, entries, readThrough } = room;
   // This runs after every event, so return early, without calling the view, if there is nothing to mark.
-  const max = loggedEntryBefore(entries, entries.length - (scrolled?.below ?? 0))?.index ?? 0;
+  const max = loggedEntryBefore(entries, viewEnd(room))?.index ?? 0;
   if (max <= readThrough && (scrolled || room.unread === 0)) return model;
   if (!scrolled) return changeCurrent(model, markAllRead);
   const [first, through] = visible(model, scrolled) ?? [0, 0];
@@ -103,12 +103,10 @@ export function markVisibleRead(model: ChatModel, visible: VisibleMessages): Cha
 export function tellRead(model: ChatModel): Updated {
   const { readMarkers, newlyRead } = model;
   if (newlyRead.length === 0) return noEffects(model);
-  const effects = newlyRead.flatMap(({ key, name, readThrough: index = 0 }, at): readonly Effect[] => {
-    const isNew = readMarkers && index > (readMarkers.get(key) ?? 0);
-    return isNew && at === newlyRead.findLastIndex((room) => room.key === key)
-      ? [{ type: 'read', room: name, index }]
-      : [];
-  });
+  const latest = new Map(newlyRead.map((room) => [room.key, room]));
+  const effects = [...latest.values()]
+    .filter(({ key, readThrough = 0 }) => readMarkers && readThrough > (readMarkers.get(key) ?? 0))
+    .map(({ name, readThrough = 0 }): Effect => ({ type: 'read', room: name, index: readThrough }));
   return { model: { ...model, newlyRead: [] }, effects };
 }
 

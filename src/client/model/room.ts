@@ -144,13 +144,10 @@ export function newRoom(name: string, draftId: number): RoomModel {
   };
 }
 
-/** Adopts the log's spelling of the room name, as the user may have typed it in a different case. */
-function withLogName(room: RoomModel, name: string): RoomModel {
-  return room.name === name ? room : { ...room, name };
-}
-
 export function afterMessage(before: RoomModel, event: MessageEvent, viewer: RoomViewer): RoomModel {
-  const room = withLogName(event.target ? { ...before, hasReplies: true } : before, event.room);
+  // Adopt the log's spelling of the room name, as the user may have typed it in a different case.
+  const named = before.name === event.room ? before : { ...before, name: event.room };
+  const room = event.target ? { ...named, hasReplies: true } : named;
   const echoes = withoutEchoOf(room.echoes, event, event.session === viewer.session);
   const longer = event.earlier ? addEarlierEntry(room, event) : addNewEntry(room, event);
   if (longer === room) return { ...room, echoes };
@@ -163,11 +160,11 @@ export function afterMessage(before: RoomModel, event: MessageEvent, viewer: Roo
 }
 
 /** Applies an event other than a message, such as a join, a leave or a new topic. */
-export function afterRoomEvent(before: RoomModel, event: RoomEvent, viewer: RoomViewer): RoomModel {
-  const room = withLogName(before, event.room);
+export function afterRoomEvent(room: RoomModel, event: RoomEvent, viewer: RoomViewer): RoomModel {
   const isOwn = event.nick === viewer.nick;
   const next = {
     ...addNewEntry(room, event),
+    name: event.room,
     // A user who was kicked no longer sees the member list.
     people: isOwn && event.event === 'kick' ? [] : peopleAfter(room.people, event),
     isKicked: isOwn && (event.event === 'kick' || event.event === 'join') ? event.event === 'kick' : room.isKicked,
@@ -263,21 +260,10 @@ export function forgetLog(room: RoomModel): RoomModel {
 /** Converts a timeline entry to a read-only copy without a position or index, so that it is not tied to the current log. */
 export function asPast(entry: RoomEntry): RoomEntry {
   const { time } = entry;
-  switch (entry.type) {
-    case 'message':
-      return {
-        type: 'past',
-        nick: entry.nick,
-        ...(entry.bot && { bot: true }),
-        text: shownText(entry),
-        ...marksOf(kindOf(entry)),
-        time,
-      };
-    case 'room-event':
-      return { type: 'notice', text: eventText(entry), time };
-    default:
-      return entry;
-  }
+  if (entry.type === 'room-event') return { type: 'notice', text: eventText(entry), time };
+  if (entry.type !== 'message') return entry;
+  const { nick, bot } = entry;
+  return { type: 'past', nick, ...(bot && { bot }), text: shownText(entry), ...marksOf(kindOf(entry)), time };
 }
 
 /** Updates the member list when somebody comes online, goes offline or marks themselves away. */

@@ -23,7 +23,7 @@ import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
 import { andThen, type Effect, joinRoom, noEffects, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
 import { List } from './list';
-import { findMessage, lastMessageOf, loggedEntryBefore, scrollToEnd } from './messages';
+import { findMessage, lastMessageOf, loggedEntryBefore, messageAt, messagesIn, scrollToEnd, viewEnd } from './messages';
 import type { ChatModel } from './model';
 import { setPreference } from './preferences';
 import type { RoomModel } from './room';
@@ -144,7 +144,7 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
 function runCommand(model: ChatModel, command: Command): Updated {
   if (command.type === 'join') {
     const otherRooms = model.otherRooms.filter((name) => name !== fold(command.room));
-    const joining = { room: command.room, id: String(model.posts + 1) };
+    const joining = { room: command.room, id: nextPostId(model) };
     const next = showRoom({ ...model, joinedFrom: model.current.key, otherRooms, joining }, command.room);
     // Do not create a missing room unless the user said so: the name may be a typo.
     return post(next, { ...command, create: command.create ?? false });
@@ -154,10 +154,12 @@ function runCommand(model: ChatModel, command: Command): Updated {
     return noEffects(closeConversation(model, command.room));
   if ('index' in command) return postAboutMessage(model, command);
   if ('target' in command) return post(pick(model, undefined), command);
-  const done = post(model, command);
-  if (command.type !== 'leave') return done;
-  const leaving = { room: command.room, id: String(done.model.posts) };
-  return { ...done, model: { ...done.model, leaving } };
+  if (command.type !== 'leave') return post(model, command);
+  return post({ ...model, leaving: { room: command.room, id: nextPostId(model) } }, command);
+}
+
+function nextPostId({ posts }: ChatModel): string {
+  return String(posts + 1);
 }
 
 /** Posts a command about a message. Without an index, it applies to the selected message, or else the last visible one. */
@@ -170,8 +172,8 @@ function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly
   return post(isClick ? model : pick(model, undefined), { ...command, index, ...text });
 }
 
-function targetMessageIndex({ highlighted, entries, scrolled }: RoomModel): number | undefined {
-  return highlighted ?? (loggedEntryBefore(entries, entries.length - (scrolled?.below ?? 0))?.index || undefined);
+function targetMessageIndex(room: RoomModel): number | undefined {
+  return room.highlighted ?? (loggedEntryBefore(room.entries, viewEnd(room))?.index || undefined);
 }
 
 /** Selects the message to which the next command applies. */
@@ -188,9 +190,9 @@ export function beginCommand(model: ChatModel, { start, of, action }: MessageCom
     return noEffects(errorNotice(model, UNCONFIRMED));
   const index =
     of === 'own' ? (current.highlighted ?? lastMessageOf(current, person)?.index) : targetMessageIndex(current);
-  const at = findMessage(current.entries, index ?? 0);
-  if (at === undefined) return noEffects(notice(model, of === 'own' ? 'no message of yours is in view' : NO_MESSAGE));
-  const typed = start(current.entries.at(at) as MessageEvent);
+  const message = messageAt(current, index);
+  if (!message) return noEffects(notice(model, of === 'own' ? 'no message of yours is in view' : NO_MESSAGE));
+  const typed = start(message);
   // Select the message, so that the command keeps its target if new messages arrive while the user types.
   return noEffects(setDraft(pick(model, index), typed, typed.length));
 }
@@ -199,7 +201,7 @@ export function beginCommand(model: ChatModel, { start, of, action }: MessageCom
 function post(model: ChatModel, requested: Command): Updated {
   const command =
     requested.type === 'direct' ? { ...requested, nick: ownNameFor(model, `@${requested.nick}`).slice(1) } : requested;
-  const id = String(model.posts + 1);
+  const id = nextPostId(model);
   let next: ChatModel = { ...model, posts: model.posts + 1 };
   if (!isPost(command)) return { model: next, effects: [{ type: 'post', command, id }] };
   const name = roomOfPost(command);
@@ -227,18 +229,12 @@ function ownNameFor({ nick }: ChatModel, name: string): string {
 }
 
 /** Posts a destructive command, as confirmed only if the user has seen the warning and entered the same command again. */
-function confirmFirst(
-  model: ChatModel,
-  command: Extract<Command, { readonly confirmed: boolean }>,
-  typed: string,
-): Updated {
+function confirmFirst(model: ChatModel, command: Command & { readonly confirmed: boolean }, typed: string): Updated {
   const room = model.current.name;
   const request = model.deletion;
   const confirmed = request?.isTold === true && request.typed === typed && request.room === room;
-  return andThen(post(model, { ...command, confirmed }), (next) => {
-    const deletion = confirmed ? undefined : { typed, room, id: String(next.posts), isTold: false };
-    return noEffects({ ...next, deletion });
-  });
+  const deletion = confirmed ? undefined : { typed, room, id: nextPostId(model), isTold: false };
+  return post({ ...model, deletion }, { ...command, confirmed });
 }
 
 /** Executes an action. If it needs a review, shows the review instead, and executes the action when it is entered again. */
@@ -274,11 +270,9 @@ function queryServer(model: ChatModel, query: Query): Updated {
     const isOpen = query.index === 0 && query.position === 0;
     return { model, effects: [sendQuery(isOpen && highlighted ? { ...query, index: highlighted } : query)] };
   }
-  const isAboutPeople = query.type === 'query' && query.what === 'names' && findRoom(model, query.name);
-  const requested = isAboutPeople
-    ? changeRoom(model, query.name, (room) => ({ ...room, namesRequested: true }))
-    : model;
-  return { model: requested, effects: [sendQuery(query)] };
+  const room = query.type === 'query' && query.what === 'names' && findRoom(model, query.name);
+  const next = room ? changeRoom(model, room.name, () => ({ ...room, namesRequested: true })) : model;
+  return { model: next, effects: [sendQuery(query)] };
 }
 
 /** Prints the help on one command. How the list of all commands is shown is up to the view. */
@@ -359,10 +353,6 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
   }
 }
 
-function messageAt({ entries }: RoomModel, index = 0): MessageEvent | undefined {
-  return entries.at(findMessage(entries, index) ?? entries.length) as MessageEvent | undefined;
-}
-
 function copy(model: ChatModel, index: number): Updated {
   const message = messageAt(model.current, index || targetMessageIndex(model.current));
   if (!message || message.deleted) return noEffects(errorNotice(model, 'there is no such message in view'));
@@ -371,27 +361,22 @@ function copy(model: ChatModel, index: number): Updated {
 
 /** Saves the file of the given or selected message, or else the last file in view. */
 function save(model: ChatModel, requested: number, path: string): Updated {
-  const message = namedOrLast(model.current, requested, (one) => one.file !== undefined);
+  const message = possibleTargets(model.current, requested).findLast((one) => one.file !== undefined);
   if (!message?.file) return noEffects(errorNotice(model, 'there is no such file in view'));
   return { model: pick(model, undefined), effects: [{ type: 'save', file: message.file, path }] };
 }
 
-/** The given or selected message, or else the last one up to the bottom of the view. It must satisfy the predicate. */
-function namedOrLast(
-  room: RoomModel,
-  requested: number,
-  is: (message: MessageEvent) => boolean,
-): MessageEvent | undefined {
-  const { entries, scrolled, highlighted } = room;
-  const named = requested || highlighted;
-  const candidates = named ? [messageAt(room, named)] : [...entries.first(entries.length - (scrolled?.below ?? 0))];
-  return candidates.findLast((entry): entry is MessageEvent => entry?.type === 'message' && is(entry));
+/** The messages that a command may apply to: the given or selected one, or else all up to the bottom of the view. */
+function possibleTargets(room: RoomModel, requested: number): readonly MessageEvent[] {
+  const index = requested || room.highlighted;
+  if (!index) return messagesIn(room.entries.first(viewEnd(room)));
+  return messagesIn(room.entries).filter((message) => message.index === index);
 }
 
 /** Expands or collapses the given or selected message, or else the last long message in view. */
 function toggleFold(model: ChatModel, requested: number): ChatModel {
   const { scrolled, unfolded } = model.current;
-  const message = namedOrLast(model.current, requested, ({ text }) => folded(text) !== undefined);
+  const message = possibleTargets(model.current, requested).findLast(({ text }) => folded(text) !== undefined);
   if (!message) return errorNotice(model, 'there is no long message to expand');
   const others = unfolded.filter((index) => index !== message.index);
   const next = others.length < unfolded.length ? others : [...others, message.index].slice(-MAX_UNFOLDED);

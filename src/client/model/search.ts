@@ -2,7 +2,7 @@
 
 import { linkTo } from '../commands/place';
 import { searchFor } from '../commands/queries';
-import type { FoundEvent, FoundMessage } from '../session/events';
+import type { ErrorEvent, FoundEvent, FoundMessage } from '../session/events';
 import { withoutIgnored } from '../text/relevance';
 import { noEffects, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
@@ -41,14 +41,12 @@ export function continueSearch(model: ChatModel): Updated {
 export function onFound(model: ChatModel, { type, id, ...found }: FoundEvent): ChatModel {
   const { search } = model;
   if (!search?.isRequested || id !== idOf(search)) return model;
-  return {
-    ...model,
-    search: { ...search, ...found, messages: [...search.messages, ...found.messages], isRequested: false },
-  };
+  const messages = [...search.messages, ...found.messages];
+  return { ...model, search: { ...search, ...found, messages, isRequested: false } };
 }
 
 /** Ends the search if the error is about it. */
-export function onSearchError(model: ChatModel, id: string): ChatModel {
+export function onSearchError(model: ChatModel, { id }: ErrorEvent): ChatModel {
   return model.search && id === idOf(model.search) ? { ...model, search: undefined } : model;
 }
 

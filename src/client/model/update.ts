@@ -114,7 +114,7 @@ export function afterChange(
   const { current, connection } = changed;
   const mayLackMessages =
     connection.state === 'online' && (current.name !== before.current.name || before.connection.state !== 'online');
-  const fetched = mayLackMessages ? fetchFirstMessages(changed) : { model: changed, effects: [] };
+  const fetched = mayLackMessages ? fetchFirstMessages(changed) : noEffects(changed);
   // History from before a join arrives one message at a time. Mark it as read only once the join event has arrived.
   const isComing = cause?.type === 'message' && cause.earlier === true;
   const quoted = andThen(fetched, (model) => fetchQuoted(before, model));

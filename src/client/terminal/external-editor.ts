@@ -1,8 +1,9 @@
 /** Edits a draft in $VISUAL or $EDITOR, through a file that only the user can read. The caller must release the terminal first. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs';
+import { createReadStream, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { text as readText } from 'node:stream/consumers';
 import { MAX_DRAFT_UNITS } from './input/draft';
 import { draftInFile } from './input/editor';
 import type { EditedDraft } from './input/on-key';
@@ -36,10 +37,13 @@ export class ExternalEditor {
     const command = this.env.VISUAL || this.env.EDITOR;
     if (!command) return failed('no editor is set: set $VISUAL or $EDITOR');
     try {
-      const file = this.write(text);
+      // The file gets a folder of its own, because editors write swap and backup files beside it.
+      this.folder = mkdtempSync(path.join(tmpdir(), 'synod-draft-'));
+      const file = path.join(this.folder, 'message.txt');
+      writeFileSync(file, text, { mode: 0o600, flag: 'wx' });
       const problem = await this.run(command, file);
       if (problem !== '') return failed(`${command}: ${problem}`);
-      const edited = draftInFile(read(file));
+      const edited = draftInFile(await readText(createReadStream(file, { end: MAX_FILE_BYTES - 1 })));
       if (edited.length <= MAX_DRAFT_UNITS) return { text: edited, problem: '' };
       this.folder = undefined;
       return failed(`the text is too long: a message has at most ${MAX_DRAFT_UNITS} characters; it is in ${file}`);
@@ -64,14 +68,6 @@ export class ExternalEditor {
   dispose(): void {
     this.child?.kill('SIGKILL');
     this.remove();
-  }
-
-  /** @returns the path of the file. It has its own folder, because editors write other files beside it */
-  private write(text: string): string {
-    this.folder = mkdtempSync(path.join(tmpdir(), 'synod-draft-'));
-    const file = path.join(this.folder, 'message.txt');
-    writeFileSync(file, text, { mode: 0o600, flag: 'wx' });
-    return file;
   }
 
   /** @returns what went wrong; '' for nothing */
@@ -103,17 +99,4 @@ export class ExternalEditor {
 
 function failed(problem: string): EditedText {
   return { text: undefined, problem: `${problem}; the draft is unchanged` };
-}
-
-function read(file: string): string {
-  const bytes = Buffer.alloc(MAX_FILE_BYTES);
-  const descriptor = openSync(file, 'r');
-  try {
-    let length = 0;
-    for (let more = -1; more !== 0; length += more)
-      more = readSync(descriptor, bytes, length, bytes.length - length, null);
-    return bytes.toString('utf8', 0, length);
-  } finally {
-    closeSync(descriptor);
-  }
 }

@@ -2,6 +2,7 @@
  * Reads the terminal: key presses, which Node decodes, and each paste as one text. neo-blessed gets a dummy stream instead,
  * because two decoders on one stream would take bytes from each other.
  */
+// biome-ignore-all lint/suspicious/noControlCharactersInRegex: escape sequences consist of control characters
 import { emitKeypressEvents } from 'node:readline';
 import { PassThrough } from 'node:stream';
 import type { ReadStream } from 'node:tty';
@@ -22,18 +23,13 @@ const FIVE_LINES = /^\r*(?:[^\r]+\r+){5}/;
 const PAUSE_MS = 50;
 
 /** Matches a terminal's control strings (OSC, DCS and the like), such as title and colour reports, with their terminator. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: the sequences are made of them
 const STRINGS = /\u001b[\]P^_X][^\u0007\u001b]*(?:\u0007|\u001b\\)/g;
-// biome-ignore lint/suspicious/noControlCharactersInRegex: as above
 const SEQUENCES = /\u001b\[(?!\[)[0-?]*[ -/]*[@-~]/g;
 /** The escape sequences that Node's key decoder recognizes. It would report the tail of any other as typed text. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: as above
 const KNOWN = /^\u001b\[(?:\d\d?(?:;\d)?[~^$]|\d{3}~|(?:(?:\d;)?\d)?[A-Za-z])$/;
 /** Enter with Shift or Alt, from terminals that distinguish it from Enter. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: as above
 const LINE_BREAK = /^\u001b\[(?:27;[234];13~|13;[234]u)$/;
 /** Matches a mouse report with its button, column and row: in SGR encoding, or as three characters in the older X10 encoding. */
-// biome-ignore lint/suspicious/noControlCharactersInRegex: as above
 const MOUSE = /\u001b\[(?:<(\d+);(\d+);(\d+)([Mm])|M([\s\S]{3}))/g;
 const WHEEL: Readonly<Record<number, Mouse['type']>> = { 64: 'wheel-up', 65: 'wheel-down' };
 const LEFT = 0;

@@ -2,6 +2,7 @@
  * Paints a view on the terminal. Of neo-blessed, only the screen buffer and the drawing of changed cells are used. Its input,
  * layout, tags and wrapping count UTF-16 units instead of cells, so one message could misalign all rows after it.
  */
+// biome-ignore-all lint/suspicious/noControlCharactersInRegex: escape sequences consist of control characters
 import { PassThrough, type Writable } from 'node:stream';
 import blessed, { type Widgets } from 'neo-blessed';
 import type { Size, WindowEffect } from './state';
@@ -42,13 +43,9 @@ const MOUSE_OFF = '\u001b[?1006l\u001b[?1000l';
 const LINK = '\u001b]8;';
 const NO_LINK = `${LINK};\u001b\\`;
 const NO_CODES = '\u001b[m';
-/** Blessed has no dim attribute, so dim text is stored as blinking, which is otherwise unused. `replaceCodes` converts it back. */
-const BLINKING = '\u001b[5m';
-// biome-ignore lint/suspicious/noControlCharactersInRegex: blessed's own colours
+/** Blessed has no dim or italic attribute, so such text is stored as blinking or invisible. `replaceCodes` converts it back. */
+const SUBSTITUTES = { [SGR.dim]: '\u001b[5m', [SGR.italic]: '\u001b[8m' };
 const BLINKING_CODE = /(?<=\u001b\[(?:[14];)*)5(?=(?:;\d+)*m)/g;
-/** Blessed has no italic attribute, so italic text is stored as invisible. `replaceCodes` converts it back. */
-const INVISIBLE = '\u001b[8m';
-// biome-ignore lint/suspicious/noControlCharactersInRegex: blessed's own colours
 const INVISIBLE_CODE = /(?<=\u001b\[(?:[12457];)*)8(?=(?:;\d+)*m)/g;
 /** The attributes of plain text. */
 const PLAIN = (0x1ff << 9) | 0x1ff;
@@ -59,7 +56,6 @@ const CURSOR_MOVE_BYTES = 4;
  * link thus redraws the cell. `replaceCodes` turns the marks into OSC 8 sequences.
  */
 const [LINK_NUMBER, LINK_TEXT, LINK_STOP] = ['\u0001', '\u0002', '\u0004'];
-// biome-ignore lint/suspicious/noControlCharactersInRegex: the marks above
 const LINK_MARKS = /\u0004?\u0001(\d+)\u0002|\u0004/g;
 /** When the table of links grows past this size, it is cleared and the screen is redrawn. */
 const MAX_LINKS = 1000;
@@ -226,11 +222,6 @@ export class Painter {
     };
   }
 
-  /** Writes a sequence that draws nothing, such as a notification. */
-  signal(sequence: string): void {
-    this.write(sequence);
-  }
-
   /** Fills all cells of the screen buffer from the view. */
   private fill(): void {
     const { view } = this;
@@ -241,9 +232,7 @@ export class Painter {
     const right = left + layout.conversation;
     const bar = this.options.unicode ? '│' : '|';
     this.fillRow(0, 0, columns, view.title);
-    view.banner.forEach((row, index) => {
-      this.fillRow(1 + index, 0, columns, row);
-    });
+    for (const [row, text] of view.banner.entries()) this.fillRow(1 + row, 0, columns, text);
     for (let row = 0; row < layout.height; row += 1) {
       const y = 1 + layout.banner + row;
       this.fillRow(y, 0, layout.rooms, view.rooms[row]);
@@ -303,11 +292,7 @@ export class Painter {
     const wanted = this.view?.coloured ? sgr : withoutColours(sgr);
     // Blessed would take a sequence without codes for a reset.
     if (wanted === NO_CODES) return attributes;
-    return this.screen.attrCode(
-      wanted === SGR.dim ? BLINKING : wanted === SGR.italic ? INVISIBLE : wanted,
-      attributes,
-      PLAIN,
-    );
+    return this.screen.attrCode(SUBSTITUTES[wanted] ?? wanted, attributes, PLAIN);
   }
 
   /** @returns the column for the next symbol */
@@ -338,7 +323,8 @@ export class Painter {
     this.write(on ? MOUSE_ON : MOUSE_OFF);
   }
 
-  private write(text: string): void {
+  /** Writes to the terminal directly, bypassing blessed's screen buffer. */
+  write(text: string): void {
     this.options.output.write(text);
   }
 }

@@ -1,18 +1,17 @@
 /** Connects the window to the chat model: applies model updates, scrolls, and computes which messages are visible. Pure. */
 
-import { andThen, noEffects, type Updated } from '../model/effects';
+import { noEffects, type Updated } from '../model/effects';
 import { scrollTo } from '../model/fetch-messages';
 import { findMessage, isHidden, type RoomEntry } from '../model/messages';
 import type { ChatModel } from '../model/model';
 import type { VisibleMessages } from '../model/read-markers';
-import type { Scrolled } from '../model/room';
 import { changeRoom, notice } from '../model/rooms';
 import { pick } from '../model/run-command';
 import type { MessageEvent } from '../session/events';
 import { addKill } from './input/editor';
 import { editorOf, type WindowEffect, type WindowState, type WindowUpdated } from './state';
 import { paneOf } from './view/layout';
-import { firstVisible, lastVisible, scrollBy, scrolledTo } from './view/room-view';
+import { firstVisible, lastVisible, scrollBy, scrolledOrEnd, scrolledTo } from './view/room-view';
 
 /** Stores an updated chat model, applies its effects that only change window state, and returns the remaining effects. */
 export function withChat(before: WindowState, changed: ChatModel | Updated): WindowUpdated {
@@ -72,17 +71,11 @@ export function pickNext(state: WindowState, by: -1 | 1): WindowUpdated {
   const index = (entries.at(at) as MessageEvent | undefined)?.index;
   if (index === undefined) return scroll(state, Number.NEGATIVE_INFINITY);
   const picked = pick(chat, index);
-  const showAt = (place: Scrolled | undefined) =>
-    withChat(
-      state,
-      andThen(scrollTo(chat, place, 3 * pane.height), (next) => noEffects(pick(next, index))),
-    );
-  if (index <= firstVisible(picked.current, scrolled, pane)) {
-    return showAt(scrolledTo(picked.current, at, pane));
-  }
-  const below = entries.length - 1 - at;
-  if (index <= lastVisible(picked.current, scrolled, pane)) return withChat(state, picked);
-  return showAt(below === 0 ? undefined : { below, hidden: 0, notices: [] });
+  const isAbove = index <= firstVisible(picked.current, scrolled, pane);
+  if (!isAbove && index <= lastVisible(picked.current, scrolled, pane)) return withChat(state, picked);
+  const place = isAbove ? scrolledTo(picked.current, at, pane) : scrolledOrEnd(entries.length - 1 - at, 0);
+  const { model, effects } = scrollTo(chat, place, 3 * pane.height);
+  return withChat(state, { model: pick(model, index), effects });
 }
 
 /** Scrolls the room that is shown. @param rows positive: up */

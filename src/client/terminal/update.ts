@@ -4,11 +4,12 @@
  */
 
 import { fold } from '../../chat/names';
-import type { Preferences } from '../../config/preferences';
 import { answeredBy, changeMessages } from '../model/changes';
 import { andThen, noEffects } from '../model/effects';
+import type { ChatModel } from '../model/model';
 import { onEvent } from '../model/on-event';
-import { onPreferenceSet } from '../model/preferences';
+import { onPreferenceSet, type PreferenceResult } from '../model/preferences';
+import { hasUnread } from '../model/read-markers';
 import { findRoom, notice, viewerOf } from '../model/rooms';
 import { afterChange, type Opening, onFocus, onTick, opening } from '../model/update';
 import type { ClientEvent, RoomEvent } from '../session/events';
@@ -21,8 +22,9 @@ import { onMouse } from './input/on-mouse';
 import type { Size, WindowState, WindowUpdated } from './state';
 import { visibleIn, withChat, withNotice } from './to-model';
 import { paneOf } from './view/layout';
-import { onCluster, onClusterError, queryCluster } from './view/overlay';
+import { endClusterQuery, onCluster, queryCluster } from './view/overlay';
 import { noticeWidth } from './view/room-view';
+import { hasConnectionProblem } from './view/status';
 
 export type WindowEvent =
   | { readonly type: 'client'; readonly event: ClientEvent; readonly time: number }
@@ -37,12 +39,7 @@ export type WindowEvent =
   /** The terminal got or lost the focus. */
   | { readonly type: 'focus'; readonly focused: boolean }
   /** The result of an effect `set-preference`. */
-  | {
-      readonly type: 'preference-set';
-      readonly key: string;
-      readonly result: Preferences | { readonly problem: string };
-      readonly time: number;
-    }
+  | { readonly type: 'preference-set'; readonly key: string; readonly result: PreferenceResult; readonly time: number }
   /** A notice from the code that performs effects, such as a failure to save a file. */
   | { readonly type: 'notice'; readonly text: string; readonly time: number };
 
@@ -75,6 +72,13 @@ export function update(before: WindowState, event: WindowEvent): WindowUpdated {
   });
 }
 
+/** Whether time alone can change the screen. An idle window gets no ticks, so that it is not redrawn every second. */
+export function needsTick({ chat, overlay }: WindowState): boolean {
+  const showsTimes = hasConnectionProblem(chat) || overlay?.type === 'cluster';
+  // Keep ticking while there are unread messages, because they may have been read on another device.
+  return showsTimes || hasUnread(chat) || chat.markersInTicks > 0;
+}
+
 function handle(state: WindowState, event: WindowEvent): WindowUpdated {
   const { chat } = state;
   switch (event.type) {
@@ -103,30 +107,31 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
 
 /** Passes a session event to the chat model. A cluster report instead goes to the F2 pane, or is printed as a notice. */
 function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
+  const { chat } = state;
   if (event.type === 'cluster') {
     const shown = onCluster(state, event);
     return shown ? noEffects(shown) : withNotice(state, clusterLines(event, noticeWidth(paneOf(state))).join('\n'));
   }
-  if (event.type === 'inbox')
-    return withChat({ ...state, overlay: { type: 'inbox', at: 0, top: 0 } }, onEvent(state.chat, event));
-  if (
-    event.type === 'message' &&
-    event.invitation !== undefined &&
-    isOfOthers(viewerOf(state.chat), event) &&
-    fold(event.room) !== state.chat.current.key
-  ) {
-    const told = notice(state.chat, `${event.nick} invites you to #${event.invitation}: Alt-G joins`);
-    return withChat(state, onEvent(told, event));
-  }
-  if (event.type === 'invited' && (event.link ?? event.token) !== undefined) {
-    return andThen(withChat(state, onEvent(state.chat, event)), (told) =>
-      withNotice(told, `F3 lets you copy the ${event.token ? 'token' : 'link'}`),
-    );
-  }
-  if (event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased')) {
-    return withChat(withoutCopies(state, event), onEvent(state.chat, event));
-  }
-  return withChat(event.type === 'error' ? onClusterError(state, event.id) : state, onEvent(state.chat, event));
+  const { model, effects } = onEvent(chat, event);
+  const hint = keyHint(chat, event);
+  return withChat(windowAfter(state, event), { model: hint ? notice(model, hint) : model, effects });
+}
+
+/** Applies a session event to the parts of the window's state that are outside the chat model. */
+function windowAfter(state: WindowState, event: ClientEvent): WindowState {
+  if (event.type === 'inbox') return { ...state, overlay: { type: 'inbox', at: 0, top: 0 } };
+  if (event.type === 'error') return endClusterQuery(state, event.id);
+  const isDeletion = event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased');
+  return isDeletion ? withoutCopies(state, event) : state;
+}
+
+/** A notice that names the key with which the user can act on an event; undefined if there is no such key. */
+function keyHint(chat: ChatModel, event: ClientEvent): string | undefined {
+  if (event.type === 'invited' && (event.link ?? event.token))
+    return `F3 lets you copy the ${event.token ? 'token' : 'link'}`;
+  if (event.type !== 'message' || event.invitation === undefined) return undefined;
+  const isUnseen = isOfOthers(viewerOf(chat), event) && fold(event.room) !== chat.current.key;
+  return isUnseen ? `${event.nick} invites you to #${event.invitation}: Alt-G joins` : undefined;
 }
 
 /** Purges a deleted message from the frozen F3 view and, if the user wrote it, drops the room's input history. */

@@ -57,12 +57,9 @@ export const OUTBOX_FILE: FileKind<SavedSession> = {
   // JSON takes up to six bytes for a character.
   maxBytes: 8 * MAX_SAVED_BYTES,
   schema: SavedSession,
-  isWorthKeeping: ({ settled, done, commands }) => {
-    // Unconfirmed joins and read markers alone are not worth keeping.
-    return commands.some(({ type }, at) => {
-      return type !== 'join' && type !== 'read' && !done.includes(settled + at + 1);
-    });
-  },
+  // Unconfirmed joins and read markers alone are not worth keeping.
+  isWorthKeeping: ({ settled, done, commands }) =>
+    commands.some(({ type }, at) => type !== 'join' && type !== 'read' && !done.includes(settled + at + 1)),
   warnings: {
     damaged: 'the unsent messages saved last time cannot be read, and will not be sent',
     more: 'another chat window also left unsent messages: start synod chat once more to send them',
@@ -133,12 +130,16 @@ export function openWindowFile<Content>(
   let found: Content | undefined;
   try {
     makeFolder(folder);
-    const files = readdirSync(folder).filter((one) => markIn(one, name) !== undefined);
-    const abandoned = files.filter((one) => isAbandoned(path.join(folder, one), markIn(one, name) ?? ''));
-    for (const one of abandoned.filter(isUnfinished)) rmSync(path.join(folder, one), { force: true });
-    const left = abandoned
-      .filter((one) => !isUnfinished(one))
-      .flatMap((one) => read(path.join(folder, one), kind, warnings));
+    const left: LeftFile<Content>[] = [];
+    const elsewhere: string[] = [];
+    for (const entry of readdirSync(folder)) {
+      const [other, mark] = [path.join(folder, entry), markIn(entry, name)];
+      if (mark === undefined) continue;
+      if (isAbandoned(other, mark)) {
+        if (other.endsWith(UNFINISHED)) rmSync(other, { force: true });
+        else left.push(...read(other, kind, warnings));
+      } else if (stateOfProcess(mark) === 'unknown') elsewhere.push(other);
+    }
     const worthFirst = left.toSorted((one, other) => {
       return Number(kind.isWorthKeeping(other.content)) - Number(kind.isWorthKeeping(one.content));
     });
@@ -148,10 +149,7 @@ export function openWindowFile<Content>(
       } else if (kind.isWorthKeeping(content)) warnings.push(kind.warnings.more);
       else rmSync(from, { force: true });
     }
-    const others = files.filter(
-      (one) => !abandoned.includes(one) && stateOfProcess(markIn(one, name) ?? '') === 'unknown',
-    );
-    if (others.some((one) => isFileWorthKeeping(path.join(folder, one), kind))) warnings.push(kind.warnings.elsewhere);
+    if (elsewhere.some((other) => isFileWorthKeeping(other, kind))) warnings.push(kind.warnings.elsewhere);
   } catch (error) {
     warnings.push(notSaved(folder, kind, error));
   }
@@ -160,42 +158,26 @@ export function openWindowFile<Content>(
 
 // ---- Content ----------------------------------------------------------------------------------------------------
 
-export function encodeFile<Content>({ schema }: Pick<FileKind<Content>, 'schema'>, content: Content): string {
+export function encodeFile<Content>({ schema }: FileKind<Content>, content: Content): string {
   return `${JSON.stringify({ version: VERSION, content: toRow(schema, content) })}\n`;
 }
 
-/** Thrown if a file is damaged or has another format version. */
-class UnreadableFile extends Error {
-  constructor(
-    message: string,
-    /** Whether a later version of the program wrote the file, and can still read it. */
-    readonly isLater = false,
-  ) {
-    super(message);
-  }
-}
+/** Thrown for a file that a newer version of synod wrote. Such a file is left in place for that version. */
+class NewerFormatError extends Error {}
 
-/** @throws UnreadableFile */
-export function decodeFile<Content>(
-  { schema, prefix }: Pick<FileKind<Content>, 'schema' | 'prefix'>,
-  text: string,
-): Content {
+/** @throws SchemaError if the file is damaged or outdated; NewerFormatError */
+export function decodeFile<Content>({ schema, prefix }: FileKind<Content>, text: string): Content {
   let file: { readonly version?: unknown; readonly content?: unknown } | null;
   try {
     file = JSON.parse(text);
   } catch {
-    throw new UnreadableFile('it is not JSON');
+    throw new SchemaError('the file is not JSON');
   }
   const version = file?.version;
-  if (!isCount(version)) throw new UnreadableFile('it has no version');
-  if (version > VERSION) throw new UnreadableFile(`written by a newer version of synod (version ${version})`, true);
-  if (version < VERSION) throw new UnreadableFile(`written by an older version of synod (version ${version})`);
-  try {
-    return fromRow(schema, file?.content, prefix);
-  } catch (error) {
-    if (error instanceof SchemaError) throw new UnreadableFile(error.message);
-    throw error;
-  }
+  if (!isCount(version)) throw new SchemaError('the file has no format version');
+  if (version > VERSION) throw new NewerFormatError(`written by a newer version of synod (version ${version})`);
+  if (version < VERSION) throw new SchemaError(`written by an older version of synod (version ${version})`);
+  return fromRow(schema, file?.content, prefix);
 }
 
 // ---- Files ------------------------------------------------------------------------------------------------------
@@ -208,27 +190,27 @@ interface LeftFile<Content> {
 /** Reads a file that an earlier window left. @returns [] if it is unusable, adding a warning unless it has vanished */
 function read<Content>(file: string, kind: FileKind<Content>, warnings: string[]): readonly LeftFile<Content>[] {
   try {
-    if (statSync(file).size > kind.maxBytes) setAside(file, 'it is too large', kind, warnings);
-    else return [{ from: file, content: decodeFile(kind, readFileSync(file, 'utf8')) }];
+    return [{ from: file, content: contentOf(file, kind) }];
   } catch (error) {
-    if (error instanceof UnreadableFile) {
-      if (error.isLater) warnings.push(`${kind.warnings.damaged}: ${file}: ${error.message}`);
-      else setAside(file, error.message, kind, warnings);
+    if (error instanceof NewerFormatError) warnings.push(`${kind.warnings.damaged}: ${file}: ${error.message}`);
+    else if (error instanceof SchemaError) {
+      renameSync(file, `${file}.damaged`);
+      warnings.push(`${kind.warnings.damaged} (${error.message}); the file was moved to ${file}.damaged`);
     } else if (errorCode(error) !== 'ENOENT') warnings.push(notSaved(file, kind, error));
     // ENOENT needs no warning: another window has claimed the file first.
+    return [];
   }
-  return [];
 }
 
-function setAside(file: string, why: string, kind: Pick<FileKind<unknown>, 'warnings'>, warnings: string[]): void {
-  renameSync(file, `${file}.damaged`);
-  warnings.push(`${kind.warnings.damaged} (${why}); the file was moved to ${file}.damaged`);
+function contentOf<Content>(file: string, kind: FileKind<Content>): Content {
+  if (statSync(file).size > kind.maxBytes) throw new SchemaError('the file is too large');
+  return decodeFile(kind, readFileSync(file, 'utf8'));
 }
 
 /** Whether a file has content worth keeping. Never changes the file, because another window may still be writing it. */
 function isFileWorthKeeping<Content>(file: string, kind: FileKind<Content>): boolean {
   try {
-    return statSync(file).size <= kind.maxBytes && kind.isWorthKeeping(decodeFile(kind, readFileSync(file, 'utf8')));
+    return kind.isWorthKeeping(contentOf(file, kind));
   } catch {
     return false;
   }
@@ -290,9 +272,4 @@ function isAbandoned(file: string, mark: string): boolean {
 function isSilent(file: string): boolean {
   const touchedMs = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   return Math.abs(thisMachine.clock.wallMs() - touchedMs) > SILENT_MS;
-}
-
-/** Whether this is the temporary file of a write that has not completed. */
-function isUnfinished(file: string): boolean {
-  return file.endsWith(UNFINISHED);
 }

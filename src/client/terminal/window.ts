@@ -4,13 +4,15 @@
  */
 
 import { constants } from 'node:os';
+import { setImmediate } from 'node:timers/promises';
 import type { Attachment } from '../../chat/attachments';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences';
+import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { writeError } from '../../lib/log';
 import type { Drafts } from '../model/drafts';
 import { passToSession, type SessionOfView } from '../model/effects';
-import { hasUnread } from '../model/read-markers';
+import type { PreferenceResult } from '../model/preferences';
 import type { Opening } from '../model/update';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, UNCONFIRMED, type UploadEvent } from '../session/events';
@@ -23,8 +25,7 @@ import { Keyboard } from './keyboard';
 import { fileAt, pathOf, saveFile } from './own-files';
 import { clipboardSequence, notificationSequence, Painter, takesLinks } from './painter';
 import type { WindowEffect } from './state';
-import { openWindow, update, type WindowEvent } from './update';
-import { hasConnectionProblem } from './view/status';
+import { needsTick, openWindow, update, type WindowEvent } from './update';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from './view/style';
 import { view } from './view/view';
 
@@ -44,11 +45,8 @@ export interface WindowClient extends SessionOfView {
 
 /** Writes the user's local files: preferences and drafts. */
 export interface UserFiles {
-  /**
-   * Changes a preference in the configuration file.
-   * @returns all preferences after that, or one line that says what is wrong
-   */
-  prefer(preferences: Preferences, key: string, text: string): Preferences | { readonly problem: string };
+  /** Changes a preference in the configuration file. */
+  prefer(preferences: Preferences, key: string, text: string): PreferenceResult;
   /** Saves the drafts for the next window. @returns one line that says what went wrong; '' for nothing */
   keepDrafts(drafts: Drafts): string;
 }
@@ -116,7 +114,7 @@ class ChatWindow {
   private restored = false;
   /** The exit status (128 + signal number), once a signal has started the shutdown. */
   private stopped: number | undefined;
-  private finish: (status: number) => void = () => {};
+  private readonly exitStatus = deferred<number>();
 
   constructor(private readonly parts: WindowParts) {
     this.keyboard = new Keyboard(process.stdin, {
@@ -126,11 +124,7 @@ class ChatWindow {
       onPaste: (text) => this.onInput({ type: 'paste', text, time: parts.wallMs() }),
       onEnd: () => this.onSignal('SIGHUP'),
     });
-    this.drafts = new DraftSaver(
-      parts.drafts ?? [],
-      (drafts) => parts.keepDrafts(drafts),
-      (text) => this.notice(text),
-    );
+    this.drafts = new DraftSaver(parts.drafts ?? [], parts.keepDrafts, (text) => this.notice(text));
     const first = openWindow({ ...parts, preferences: preferencesOf(parts) }, this.painter.size, parts.wallMs());
     this.state = first.model;
     const pauses = new Pauses(() => performance.now());
@@ -139,7 +133,7 @@ class ChatWindow {
         this.handle({ type: 'client', event, time: parts.wallMs() });
         // Keep the root cause for the exit message: an unconfirmed post only results from another error.
         if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = event.message;
-        if (event.type === 'ended') this.finish(this.stopped ?? event.status);
+        if (event.type === 'ended') this.exitStatus.resolve(this.stopped ?? event.status);
       },
       () => pauses.next(),
     );
@@ -153,15 +147,12 @@ class ChatWindow {
   }
 
   async run(): Promise<number> {
-    const status = new Promise<number>((resolve) => {
-      this.finish = resolve;
-    });
     const unlisten = this.listen();
     this.painter.onResize(() => this.handle({ type: 'resize', size: this.painter.size }));
     this.keyboard.start();
     this.drawSoon();
     const ticking = setInterval(() => this.tick(), TICK_MS);
-    const ended = await status;
+    const ended = await this.exitStatus.promise;
     await this.editor.end();
     clearInterval(ticking);
     this.restore();
@@ -210,17 +201,14 @@ class ChatWindow {
     // Ctrl-C is meant for the editor, but reaches every process on the terminal.
     if (this.editor.isRunning && (signal === 'SIGINT' || signal === 'SIGQUIT')) return;
     const status = statusOf(signal);
-    if (this.stopped !== undefined) return this.finish(status);
+    if (this.stopped !== undefined) return this.exitStatus.resolve(status);
     this.stopped = status;
     this.client.close();
-    this.after(SIGNAL_MS, () => this.finish(status));
+    this.after(SIGNAL_MS, () => this.exitStatus.resolve(status));
   }
 
   private tick(): void {
-    const { chat, overlay } = this.state;
-    const showsTimes = hasConnectionProblem(chat) || overlay?.type === 'cluster';
-    // Keep ticking while there are unread messages, because they may have been read on another device.
-    if (!showsTimes && !hasUnread(chat) && chat.markersInTicks === 0) return;
+    if (!needsTick(this.state)) return;
     this.handle({ type: 'tick', time: this.parts.wallMs(), nextTryMs: this.client.nextTryMs });
   }
 
@@ -246,14 +234,16 @@ class ChatWindow {
         case 'quit':
           this.leave();
           break;
-        case 'set-preference':
-          this.setPreference(effect.key, effect.text);
+        case 'set-preference': {
+          const result = this.parts.prefer(this.state.chat.preferences, effect.key, effect.text);
+          this.handle({ type: 'preference-set', key: effect.key, result, time: this.parts.wallMs() });
           break;
+        }
         case 'notify':
-          this.painter.signal(notificationSequence(effect, process.env));
+          this.painter.write(notificationSequence(effect, process.env));
           break;
         case 'copy':
-          this.painter.signal(clipboardSequence(effect.text));
+          this.painter.write(clipboardSequence(effect.text));
           this.notice(COPIED);
           break;
         case 'open-link':
@@ -294,18 +284,13 @@ class ChatWindow {
   private readonly onFileError = ({ message }: Error) =>
     this.handle({ type: 'client', event: { type: 'error', code: 'bad-file', message }, time: this.parts.wallMs() });
 
-  private setPreference(key: string, text: string): void {
-    const result = this.parts.prefer(this.state.chat.preferences, key, text);
-    this.handle({ type: 'preference-set', key, result, time: this.parts.wallMs() });
-  }
-
   private notice(text: string): void {
     this.handle({ type: 'notice', text, time: this.parts.wallMs() });
   }
 
   /** Exits without waiting for confirmations. The exit status says whether all posts were committed. */
   private leave(): void {
-    this.finish(this.client.unconfirmedMessages > 0 ? EXIT.unconfirmed : EXIT.ok);
+    this.exitStatus.resolve(this.client.unconfirmedMessages > 0 ? EXIT.unconfirmed : EXIT.ok);
   }
 
   /** Schedules a draw after `DRAW_MS`, coalescing all changes until then. */
@@ -407,11 +392,8 @@ export class Pauses {
   /** To be called after each event. @returns a promise if it is time for a pause: the next event has to wait for it */
   next(): Promise<void> | undefined {
     if (this.nowMs() - this.busySince < BUSY_MS) return undefined;
-    return new Promise((resolve) => {
-      setImmediate(() => {
-        this.busySince = this.nowMs();
-        resolve();
-      });
+    return setImmediate().then(() => {
+      this.busySince = this.nowMs();
     });
   }
 }

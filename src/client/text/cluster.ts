@@ -61,37 +61,21 @@ export function votes({ state }: { readonly state: string }): boolean {
 }
 
 /**
- * @param there how many of `all` servers count for a majority
- * @param leader 0 for none
+ * @param voting how many of `all` servers are up and vote
+ * @param leader the leader's ID; 0 if there is none
  */
-export function formatHealth(there: number, all: number, leader: number): string {
-  const spare = there - (Math.floor(all / 2) + 1);
-  if (spare < 0) return `posting has stopped: ${countOf(there, all)}, ${needed(all)}`;
-  const text = `${present(there, all)}; ${formatSpare(spare, there === all)}`;
-  return leader === 0 ? `${text}; no leader yet: posting waits for an election` : text;
-}
-
-function present(there: number, all: number): string {
-  if (all === 1) return 'the only server is up';
-  return there === all ? `all ${all} servers are up` : countOf(there, all);
-}
-
-function countOf(there: number, all: number): string {
-  return `${there} of ${all} servers ${there === 1 ? 'is' : 'are'} up`;
-}
-
-function needed(all: number): string {
+export function formatHealth(voting: number, all: number, leader: number): string {
   const majority = Math.floor(all / 2) + 1;
-  return `${majority} ${majority === 1 ? 'is' : 'are'} needed`;
+  const someUp = `${voting} of ${all} servers ${voting === 1 ? 'is' : 'are'} up`;
+  if (voting < majority) return `posting has stopped: ${someUp}, ${majority} ${majority === 1 ? 'is' : 'are'} needed`;
+  const allUp = all === 1 ? 'the only server is up' : `all ${all} servers are up`;
+  const text = `${voting === all ? allUp : someUp}; ${formatSpare(voting - majority, voting === all)}`;
+  return leader === 0 ? `${text}; no leader yet: posting waits for an election` : text;
 }
 
 function formatSpare(spare: number, all: boolean): string {
   if (spare === 0) return all ? 'its failure stops posting' : 'one more failure stops posting';
-  return all ? `${formatCount(spare)} may fail` : `${formatCount(spare)} more may fail`;
-}
-
-function formatCount(many: number): string {
-  return NUMBER_TEXTS[many] ?? String(many);
+  return `${NUMBER_TEXTS[spare] ?? spare}${all ? '' : ' more'} may fail`;
 }
 
 /** Formats a table as lines of text, headings first. Each column is as wide as its widest cell. */

@@ -9,10 +9,7 @@ const MONTHS = [
 
 /** @param time,other milliseconds since the epoch */
 export function isSameDay(time: number, other: number): boolean {
-  const [one, two] = [toDate(time), toDate(other)];
-  return (
-    one.getDate() === two.getDate() && one.getMonth() === two.getMonth() && one.getFullYear() === two.getFullYear()
-  );
+  return dateOf(time) === dateOf(other);
 }
 
 /** Formats a date as `Tuesday, 24 November 2026`, regardless of the locale. */
@@ -32,6 +29,11 @@ export function clockOf(time: number, to: 'minutes' | 'seconds' = 'minutes'): st
   const date = toDate(time);
   const parts = [date.getHours(), date.getMinutes(), ...(to === 'seconds' ? [date.getSeconds()] : [])];
   return parts.map(two).join(':');
+}
+
+/** Formats a date and time as `2026-11-24 09:10`. */
+export function dateTimeOf(time: number): string {
+  return `${dateOf(time)} ${clockOf(time)}`;
 }
 
 function two(number: number): string {

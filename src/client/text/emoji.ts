@@ -38,14 +38,11 @@ export interface NamedEmoji {
  * Emoji whose name starts with a text, then those whose name contains it. Shorter names come first, so an exact match leads.
  */
 export function emojiNamed(part: string, max: number): readonly NamedEmoji[] {
-  const starting: NamedEmoji[] = [];
-  const containing: NamedEmoji[] = [];
-  for (const [name, emoji] of byName()) {
-    if (name.startsWith(part)) starting.push({ name, emoji });
-    else if (name.includes(part)) containing.push({ name, emoji });
-  }
-  const byLength = (a: NamedEmoji, b: NamedEmoji) => a.name.length - b.name.length;
-  return [...starting.sort(byLength), ...containing.sort(byLength)].slice(0, max);
+  const rank = ({ name }: NamedEmoji) => (name.startsWith(part) ? 0 : 1);
+  return Array.from(byName(), ([name, emoji]) => ({ name, emoji }))
+    .filter(({ name }) => name.includes(part))
+    .sort((a, b) => rank(a) - rank(b) || a.name.length - b.name.length)
+    .slice(0, max);
 }
 
 const table = new Map<string, string>();

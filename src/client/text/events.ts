@@ -21,7 +21,7 @@ import type {
   ThreadEvent,
 } from '../session/events';
 import { hasCodeBlock } from './code';
-import { clockOf, dateOf } from './dates';
+import { clockOf, dateOf, dateTimeOf } from './dates';
 import { folded } from './folding';
 import { badgesFor, isIgnored, withoutIgnored } from './relevance';
 import { sanitizeLine, sanitizeWithTabs } from './sanitize';
@@ -89,12 +89,8 @@ export function botMark({ bot }: Pick<MessageEvent, 'bot'>): string {
 }
 
 /** A message's text for display, with a note if it was edited or deleted, and with its file. */
-export function shownText({
-  text,
-  edited,
-  deleted,
-  file,
-}: Pick<MessageEvent, 'text' | 'edited' | 'deleted' | 'file'>): string {
+export function shownText(message: Pick<MessageEvent, 'text' | 'edited' | 'deleted' | 'file'>): string {
+  const { text, edited, deleted, file } = message;
   if (deleted) return '(deleted)';
   // Omit the file's link if the text already contains it, as it does when an IRC client posts a file.
   const link = file && !text.includes(file.id) ? ` (${formatFile(file, text)}) ${file.url ?? ''}`.trimEnd() : '';
@@ -104,15 +100,8 @@ export function shownText({
 /** A one-line excerpt of the message that a reply refers to. The message is undefined if it is not loaded. */
 export function quotation(index: number, message: MessageEvent | undefined, ignored: readonly string[] = []): string {
   if (!message || isIgnored(ignored, message.nick)) return `message ${index}`;
-  const text = message.deleted
-    ? shownText(message)
-    : clipped(
-        message.text
-          .slice(0, 4 * QUOTED_UNITS)
-          .replace(/(\s|`{3,}(\w+\n)?)+/g, ' ')
-          .trim(),
-        QUOTED_UNITS,
-      );
+  const start = message.text.slice(0, 4 * QUOTED_UNITS).replace(/(\s|`{3,}(\w+\n)?)+/g, ' ');
+  const text = message.deleted ? shownText(message) : clipped(start.trim(), QUOTED_UNITS);
   return `${message.nickNow ?? message.nick}: ${text}`;
 }
 
@@ -120,12 +109,6 @@ export function quotation(index: number, message: MessageEvent | undefined, igno
 export function erasedText({ erased, servers }: ErasedEvent): string {
   const rest = erased < servers ? '; the others will erase it when they catch up' : '';
   return `the deleted content is erased on ${erased} of ${counted(servers, 'server')}${rest}`;
-}
-
-/** Truncates a long message for display in a list. */
-function shortened(message: MessageEvent): MessageEvent {
-  const short = folded(message.text);
-  return short ? { ...message, text: `${short.start} … (${short.rest})` } : message;
 }
 
 /** Formats a thread, each message with its index and date. */
@@ -141,8 +124,10 @@ export function threadLines({ room, messages, more }: ThreadEvent, ignored: read
 /** Formats a message of a list, with its index and date. @param note precedes the text */
 function listedLine(message: MessageEvent, note = ''): string {
   const { index, time, nick, nickNow = nick } = message;
-  const said = `<${nickNow}${botMark(message)}> ${note}${shownText(shortened(message))}`;
-  return `  #${index} ${dateOf(time)} ${clockOf(time)} ${sanitizeLine(said)}`;
+  const short = folded(message.text);
+  const shortened = short ? { ...message, text: `${short.start} … (${short.rest})` } : message;
+  const said = `<${nickNow}${botMark(message)}> ${note}${shownText(shortened)}`;
+  return `  #${index} ${dateTimeOf(time)} ${sanitizeLine(said)}`;
 }
 
 /** Formats a room event, such as a join, as a sentence. */
@@ -201,14 +186,8 @@ export function foundParts({ text, matches, file }: FoundMessage, unitsBefore = 
   const first = Math.max(0, (matches[0]?.[0] ?? 0) - unitsBefore);
   const start = first === 0 ? 0 : first + text.slice(first, first + unitsBefore).indexOf(' ') + 1;
   const end = start + EXCERPT_UNITS;
-  const cuts = [
-    start,
-    ...matches
-      .filter(([from]) => from < end)
-      .flat()
-      .map((at) => Math.min(at, end)),
-    end,
-  ];
+  const matchBounds = matches.filter(([from]) => from < end).flat();
+  const cuts = [start, ...matchBounds.map((at) => Math.min(at, end)), end];
   const parts = cuts.slice(1).map((to, at) => text.slice(cuts[at], to));
   if (start > 0) parts[0] = `…${parts[0]}`;
   parts[parts.length - 1] += `${end < text.length ? '…' : ''}${file ? ` [${formatFile(file, text)}]` : ''}`;
@@ -218,7 +197,7 @@ export function foundParts({ text, matches, file }: FoundMessage, unitsBefore = 
 /** Formats a search result with its date. @param mark highlights a match */
 export function foundLine(message: FoundMessage, mark = (match: string) => `«${match}»`): string {
   const text = foundParts(message).map((part, at) => (at % 2 === 1 ? mark(part) : part));
-  return `${dateOf(message.time)} ${clockOf(message.time)} ${whereOf(message)} <${sanitizeLine(message.nickNow ?? message.nick)}${botMark(message)}> ${text.join('')}`;
+  return `${dateTimeOf(message.time)} ${whereOf(message)} <${sanitizeLine(message.nickNow ?? message.nick)}${botMark(message)}> ${text.join('')}`;
 }
 
 /** Formats search results. Messages from ignored people are counted but not shown. */
@@ -232,14 +211,14 @@ export function foundLines(found: FoundEvent, ignored: readonly string[]): reado
 }
 
 /** Formats a file's name and size. @param text the message's text; the name is omitted if it is the same */
-export function formatFile({ name, bytes }: Attachment, text = ''): string {
+function formatFile({ name, bytes }: Attachment, text = ''): string {
   return `${name === text ? '' : `${name}, `}${formatBytes(bytes)}`;
 }
 
 export function auditLines({ messages }: HistoryEvent): readonly string[] {
   const head = messages.length === 0 ? 'the audit log is empty' : 'audit log';
   const rows = messages.map(
-    ({ time, nick, text }) => `  ${dateOf(time)} ${clockOf(time)} ${sanitizeLine(nick)} ${sanitizeLine(text)}`,
+    ({ time, nick, text }) => `  ${dateTimeOf(time)} ${sanitizeLine(nick)} ${sanitizeLine(text)}`,
   );
   return [head, ...rows];
 }
@@ -251,8 +230,7 @@ export function datedLine(message: MessageEvent): string {
 
 /** The answer to a query, such as `/names`. */
 export function answerLines(answer: AnswerEvent, ignored: readonly string[] = []): readonly string[] {
-  const formatTime = (time: number, withClock = false) =>
-    withClock ? `${dateOf(time)} ${clockOf(time)}` : dateOf(time);
+  const formatTime = (time: number, withClock = false) => (withClock ? dateTimeOf(time) : dateOf(time));
   const messages = withoutIgnored(ignored, answer.messages ?? []).map((message) => listedLine(message));
   return [...formatQueryResult(answer, answer.name, formatTime).map(sanitizeLine), ...messages];
 }
@@ -264,7 +242,7 @@ export function inboxLines({ conversations, messages }: InboxEvent, ignored: rea
     ...waiting.map(({ room, unread }) => `${sanitizeLine(room)}: ${counted(unread, 'unread message')}`),
     ...withoutIgnored(ignored, messages).map(
       (message) =>
-        `${message.unread ? 'unread: ' : ''}${dateOf(message.time)} ${clockOf(message.time)} ${whereOf(message)} ${sanitizeLine(quotation(message.index, message))}`,
+        `${message.unread ? 'unread: ' : ''}${dateTimeOf(message.time)} ${whereOf(message)} ${sanitizeLine(quotation(message.index, message))}`,
     ),
   ];
   return rows.length === 0

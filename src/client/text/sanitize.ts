@@ -24,12 +24,7 @@ export function sanitize(text: string): string {
   const harmless = sanitizeWithTabs(text);
   if (!harmless.includes('\t')) return harmless;
   const filled = (part: string) => part + ' '.repeat(TAB_STOP - (part.length % TAB_STOP));
-  const expanded = (line: string) =>
-    line
-      .split('\t')
-      .map((part, at, all) => (at < all.length - 1 ? filled(part) : part))
-      .join('');
-  return harmless.split('\n').map(expanded).join('\n');
+  return harmless.replace(/[^\t\n]*\t?/g, (part) => (part.endsWith('\t') ? filled(part.slice(0, -1)) : part));
 }
 
 /** Sanitizes a text and puts it on one line: line breaks become ⏎. */

@@ -6,7 +6,6 @@ import {
   padTo,
   truncate,
   wrap,
-  wrapContinued,
 } from '../../../src/client/terminal/view/cells';
 
 test.each([
@@ -89,9 +88,9 @@ describe('wrapping', () => {
     expect(wrap('one two three', 20, '      | ')).toEqual(['one two three']);
     expect(wrap('one two three four', 17, '      | ')).toEqual(['one two three', '      | four']);
     expect(wrap('one two three', 8, '      | ')).toEqual(['one two', '| three']);
-    expect(wrapContinued('one two', 17, '      | ')).toEqual(['      | one two']);
-    expect(wrapContinued('one two', 6, '      | ')).toEqual(['| one', '| two']);
-    expect(wrapContinued('', 6, '  | ')).toEqual(['|']);
+    expect(wrap('one two', 17, '      | ', true)).toEqual(['      | one two']);
+    expect(wrap('one two', 6, '      | ', true)).toEqual(['| one', '| two']);
+    expect(wrap('', 6, '  | ', true)).toEqual(['|']);
   });
 
   test('no row is too wide, and no printable text is lost', () => {

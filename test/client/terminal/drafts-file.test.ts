@@ -46,7 +46,7 @@ describe('the file', () => {
   });
 
   test.each([
-    ['{', 'it is not JSON'],
+    ['{', 'the file is not JSON'],
     [JSON.stringify({ version: 4, content: [['lobby', 7]] }), 'text: not a text'],
     [encodeFile(DRAFTS_FILE, [{ name: 'x'.repeat(257), text: '' }]), 'name: not a text of at most 256'],
     [encodeFile(DRAFTS_FILE, [{ name: 'x', text: 'x'.repeat(65_537) }]), 'text: not a text of at most 65536'],

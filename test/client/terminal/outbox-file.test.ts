@@ -185,8 +185,8 @@ test('files of other clusters and people are left alone', () => {
 });
 
 test.each([
-  ['{"version":', 'it is not JSON'],
-  ['[]', 'it has no version'],
+  ['{"version":', 'the file is not JSON'],
+  ['[]', 'the file has no format version'],
   [KEPT_TEXT.replace('"version":4', '"version":1'), 'written by an older version of synod'],
   [encodeFile(OUTBOX_FILE, { ...KEPT, sent: 9 }), 'its sequence numbers are inconsistent'],
   [encodeFile(OUTBOX_FILE, { ...KEPT, logId: 'x'.repeat(16) }), 'logId: not a log ID'],

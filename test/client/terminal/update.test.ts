@@ -106,14 +106,14 @@ describe('an own post', () => {
   test('is shown at once, then confirmed, then replaced by its message', () => {
     const story = Story.online().enter('hi');
     expect(story.effects()).toEqual([post]);
-    const echo = { id: '1', nick: 'alice', text: 'hi', state: 'queued', resends: 0, position: 0 };
+    const echo = { id: '1', nick: 'alice', text: 'hi', state: 'queued', position: 0 };
     expect(room(story).echoes).toEqual([echo]);
     story.hear({ type: 'sent', posts: [{ id: '1', again: 0 }] });
     expect(room(story).echoes).toEqual([{ ...echo, state: 'sent' }]);
     story.hear({ type: 'sent', posts: [{ id: '1', again: 1 }] });
-    expect(room(story).echoes).toEqual([{ ...echo, state: 'sent', resends: 1 }]);
+    expect(room(story).echoes).toEqual([{ ...echo, state: 'sent' }]);
     story.hear(ack('1', 7));
-    expect(room(story).echoes).toEqual([{ ...echo, state: 'committed', resends: 1, position: 7 }]);
+    expect(room(story).echoes).toEqual([{ ...echo, state: 'committed', position: 7 }]);
     story.hear(message({ session: OWN, nick: 'alice', text: 'hi', seq: 7, index: 2, position: 7 }));
     expect(room(story).echoes).toEqual([]);
   });

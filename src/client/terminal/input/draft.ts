@@ -10,12 +10,6 @@ export interface Draft {
   readonly after: readonly string[];
 }
 
-/** A draft after something was cut from it, and the text that was cut. */
-export interface Cut {
-  readonly draft: Draft;
-  readonly text: string;
-}
-
 /** The longest draft, in UTF-16 units. No server accepts a longer message, however it is configured. */
 export const MAX_DRAFT_UNITS = 65_536;
 
@@ -42,8 +36,8 @@ export function moveCursor({ before, after }: Draft, position: number): Draft {
   return { before: all.slice(0, at), after: all.slice(at) };
 }
 
-/** Cuts the text between the cursor and a position, which is counted in graphemes from the start. */
-export function cutTo({ before, after }: Draft, position: number): Cut {
+/** Cuts from the cursor to a position, counted in graphemes. @returns the remaining draft, and the text that was cut */
+export function cutTo({ before, after }: Draft, position: number): { readonly draft: Draft; readonly text: string } {
   const all = [...before, ...after];
   const start = Math.max(0, Math.min(position, before.length));
   const end = Math.max(position, before.length);

@@ -125,7 +125,7 @@ const forward: Target = ({ before }) => before.length + 1;
 const toLineStart: Target = (draft) => (lineStart(draft) < draft.before.length ? lineStart(draft) : back(draft));
 const toLineEnd: Target = (draft) => (lineEnd(draft) > draft.before.length ? lineEnd(draft) : forward(draft));
 
-const MOVES: ReadonlyMap<string, Target> = /* @__PURE__ */ keyTable([
+const MOVES: ReadonlyMap<string, Target> = keyTable([
   [['left', 'C-b'], back],
   [['right', 'C-f'], forward],
   [['home', 'C-a'], lineStart],
@@ -135,18 +135,18 @@ const MOVES: ReadonlyMap<string, Target> = /* @__PURE__ */ keyTable([
   [['C-home', 'M-<'], () => 0],
   [['C-end', 'M->'], () => Number.POSITIVE_INFINITY],
 ]);
-const ERASURES: ReadonlyMap<string, Target> = /* @__PURE__ */ keyTable([
+const ERASURES: ReadonlyMap<string, Target> = keyTable([
   [['backspace', 'C-h'], back],
   [['delete', 'C-d'], forward],
 ]);
-const KILLS: ReadonlyMap<string, Target> = /* @__PURE__ */ keyTable([
+const KILLS: ReadonlyMap<string, Target> = keyTable([
   [['C-w', 'M-backspace'], wordStart],
   [['M-d', 'M-delete', 'C-delete'], wordEnd],
   [['C-u'], toLineStart],
   [['C-k'], toLineEnd],
 ]);
-const CHANGES: ReadonlyMap<string, (draft: Draft) => Draft> = /* @__PURE__ */ keyTable([
-  [['M-return', 'M-enter'], (draft) => insertText(draft, '\n')],
+const CHANGES: ReadonlyMap<string, (draft: Draft) => Draft> = keyTable([
+  [['M-return'], (draft) => insertText(draft, '\n')],
   [['C-t'], transpose],
   [['M-u'], (draft) => changeWord(draft, (word) => word.toUpperCase())],
   [['M-l'], (draft) => changeWord(draft, (word) => word.toLowerCase())],
@@ -157,7 +157,8 @@ const CHANGES: ReadonlyMap<string, (draft: Draft) => Draft> = /* @__PURE__ */ ke
 export function edit(editor: Editor, kills: KillRing, key: Key, width: number): Edited | undefined {
   const chord = chordOf(key);
   const { lastAction } = editor;
-  if (lastAction.type === 'ctrl-x') return { editor: chord === 'C-u' ? undo(editor) : endAction(editor), kills };
+  if (lastAction.type === 'ctrl-x')
+    return { editor: chord === 'C-u' ? restoreStep(editor, 'undos') : endAction(editor), kills };
   const killed = KILLS.get(chord);
   if (killed) return kill(editor, kills, killed(editor));
   if (chord === 'C-y') return yank(editor, kills, editor);
@@ -178,9 +179,9 @@ function editWithoutKills(editor: Editor, chord: string, key: Key, width: number
     case 'down':
       return moveVertically(editor, 1, width);
     case 'C-_':
-      return undo(editor);
+      return restoreStep(editor, 'undos');
     case 'M-_':
-      return redo(editor);
+      return restoreStep(editor, 'redos');
     case 'C-x':
       return { ...editor, lastAction: { type: 'ctrl-x' } };
     case 'C-r':
@@ -264,20 +265,12 @@ function moveVertically(editor: Editor, by: -1 | 1, width: number): Editor {
   return { ...editor, ...moveCursor(editor, position), lastAction: { type: 'vertical-move', column } };
 }
 
-function undo(editor: Editor): Editor {
-  const step = editor.undos.at(-1);
+/** Undoes or redoes a change: restores the top step of the stack `from`, and pushes the current draft onto the other stack. */
+function restoreStep(editor: Editor, from: 'undos' | 'redos'): Editor {
+  const step = editor[from].at(-1);
   if (!step) return endAction(editor);
-  return { ...returnTo(editor, step), undos: editor.undos.slice(0, -1), redos: withStep(editor.redos, editor) };
-}
-
-function redo(editor: Editor): Editor {
-  const step = editor.redos.at(-1);
-  if (!step) return endAction(editor);
-  return { ...returnTo(editor, step), undos: withStep(editor.undos, editor), redos: editor.redos.slice(0, -1) };
-}
-
-function returnTo(editor: Editor, { before, after, historyAt }: Step): Editor {
-  return { ...editor, before, after, historyAt, lastAction: NO_ACTION };
+  const to = from === 'undos' ? 'redos' : 'undos';
+  return { ...endAction(editor), ...step, [from]: editor[from].slice(0, -1), [to]: withStep(editor[to], editor) };
 }
 
 function withStep(steps: readonly Step[], { before, after, historyAt }: Editor): readonly Step[] {
@@ -318,7 +311,6 @@ const MAX_KILL_UNITS = 262_144;
 export const EMPTY_KILL_RING: KillRing = { texts: [], at: 0 };
 
 export function addKill({ texts }: KillRing, text: string): KillRing {
-  if (text === '') return { texts, at: texts.length - 1 };
   const kept = newest([...texts, text], MAX_KILLS, MAX_KILL_UNITS, ({ length }) => length);
   return { texts: kept, at: kept.length - 1 };
 }
@@ -433,7 +425,6 @@ function answerPaste(editor: Editor, prompt: PastePrompt, key: Key): PromptResul
   const done = { ...editor, prompt: undefined };
   switch (chordOf(key) || typedBy(key)) {
     case 'return':
-    case 'enter':
       return { editor: insertPaste(done, prompt.text), messages: [] };
     // Sending needs Alt-S, because a plain letter typed ahead would send the whole paste by accident.
     case 'M-s': {
@@ -454,24 +445,22 @@ function answerPaste(editor: Editor, prompt: PastePrompt, key: Key): PromptResul
 
 function continueSearch(editor: Editor, search: HistorySearch, key: Key): Editor | undefined {
   const { history } = editor;
-  const searching = (prompt: HistorySearch): Editor => ({ ...editor, prompt });
   switch (chordOf(key)) {
     case 'C-r':
-      return searching(nextMatch(search, history, -1));
+      return { ...editor, prompt: nextMatch(search, history, -1) };
     case 'C-s':
-      return searching(nextMatch(search, history, 1));
+      return { ...editor, prompt: nextMatch(search, history, 1) };
     case 'backspace':
     case 'C-h':
-      return searching(shortenQuery(search, history));
+      return { ...editor, prompt: shortenQuery(search, history) };
     case 'return':
-    case 'enter':
       return acceptMatch(editor);
     case 'escape':
     case 'C-g':
       return { ...editor, prompt: undefined };
     default: {
       const typed = typedBy(key);
-      return typed === '' ? undefined : searching(extendQuery(search, history, typed));
+      return typed === '' ? undefined : { ...editor, prompt: extendQuery(search, history, typed) };
     }
   }
 }

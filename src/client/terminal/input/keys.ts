@@ -24,7 +24,8 @@ export function chordOf({ name, sequence = '', ctrl, meta }: Key): string {
   if (sequence === CTRL_UNDERSCORE) return 'C-_';
   // Node's key decoder reports a lone Escape with `meta` set, so ignore the modifiers.
   if (name === 'escape') return name;
-  const bare = name ?? (meta ? sequence.slice(1) : '');
+  // Node calls a line feed `enter`, and a carriage return `return`. Both are the Enter key.
+  const bare = name === 'enter' ? 'return' : (name ?? (meta ? sequence.slice(1) : ''));
   return bare === '' ? '' : `${ctrl ? 'C-' : ''}${meta ? 'M-' : ''}${bare}`;
 }
 

@@ -1,7 +1,6 @@
 /** Updates the window's state for user input: key presses, pastes, and drafts returned from the external editor. Pure. */
 
 import { fold, isConversation } from '../../../chat/names';
-import type { Preferences } from '../../../config/preferences';
 import { type Action, post as postCommand, say, sendQuery } from '../../commands/actions';
 import { isCommand } from '../../commands/input';
 import { MESSAGE_COMMANDS, messageCommand } from '../../commands/table';
@@ -11,18 +10,17 @@ import { keepOrphanedDraft } from '../../model/drafts';
 import { andThen, noEffects, type Updated } from '../../model/effects';
 import { fetchNearestGap } from '../../model/fetch-messages';
 import { goToFirstUnread } from '../../model/goto';
-import { lastMessageOf } from '../../model/messages';
+import { lastMessageOf, messagesIn } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
 import { changeRoom, findRoom, notice, roomsOf, showNeighbour, showRoom, viewerOf } from '../../model/rooms';
 import { beginCommand, enter, pick, quit, run, tooLong } from '../../model/run-command';
 import { markAllRead } from '../../model/unread';
-import type { MessageEvent } from '../../session/events';
 import { isInCodeBlock } from '../../text/code';
 import { isOfOthers } from '../../text/relevance';
 import { editorOf, type WindowState, type WindowUpdated, withEditor } from '../state';
 import { pickNext, scroll, withChat, withNotice } from '../to-model';
 import { inputWidth } from '../view/input-view';
-import { layoutOf } from '../view/layout';
+import { pageOf } from '../view/layout';
 import { onOverlayKey, openCluster, uncover } from '../view/overlay';
 import { isAlarmShown } from '../view/status';
 import { MAX_DRAFT_UNITS, textOf } from './draft';
@@ -49,12 +47,7 @@ export interface EditedDraft {
 }
 
 const ROOM_NUMBER_DIGITS = 2;
-const NEXT_TIMESTAMPS: Readonly<Record<Preferences['timestamps'], Preferences['timestamps']>> = {
-  off: 'time',
-  time: 'seconds',
-  seconds: 'position',
-  position: 'off',
-};
+const NEXT_TIMESTAMPS = { off: 'time', time: 'seconds', seconds: 'position', position: 'off' } as const;
 
 export function onKey(state: WindowState, key: Key): WindowUpdated {
   const { name = '' } = key;
@@ -191,7 +184,6 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
       return { model: state, effects: [{ type: 'suspend' }] };
     // Inserts a line break into the draft.
     case 'M-return':
-    case 'M-enter':
       return undefined;
   }
   // These keys do the same with Ctrl or Alt.
@@ -204,7 +196,7 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
     case 'pagedown':
       return scroll(state, -pageOf(state));
     case 'escape':
-      if (isAlarmShown(chat)) return withChat(state, { ...chat, alarmHidden: true });
+      if (isAlarmShown(chat)) return withChat(state, { ...chat, alarm: undefined });
       return chat.current.highlighted === undefined ? undefined : withChat(state, pick(chat, undefined));
     case 'f1':
       return withChat(state, run(chat, { type: 'help', about: '' }));
@@ -245,11 +237,6 @@ function onEnter(state: WindowState): WindowUpdated {
   return withChat(isRefused ? state : entered, done);
 }
 
-/** How many rows PgUp and PgDn scroll. One row of the previous page stays visible for orientation. */
-function pageOf(state: WindowState): number {
-  return Math.max(1, layoutOf(state).height - 2);
-}
-
 /** Shows the next room with a mention, or else with unread messages. The current room is considered last. */
 function showNextUnread(chat: ChatModel): Updated {
   const rooms = roomsOf(chat);
@@ -267,12 +254,8 @@ function takeInvitation(chat: ChatModel): Updated {
   const viewer = viewerOf(chat);
   const all = roomsOf(chat)
     .filter(({ name }) => isConversation(name))
-    .flatMap(({ entries }) =>
-      [...entries].filter(
-        (entry): entry is MessageEvent =>
-          entry.type === 'message' && entry.invitation !== undefined && isOfOthers(viewer, entry),
-      ),
-    )
+    .flatMap(({ entries }) => messagesIn(entries))
+    .filter((message) => message.invitation !== undefined && isOfOthers(viewer, message))
     .sort((a, b) => b.position - a.position);
   const picked = all.find(({ room, index }) => fold(room) === chat.current.key && index === chat.current.highlighted);
   const taken = picked ?? all.find(({ invitation = '' }) => !findRoom(chat, invitation));

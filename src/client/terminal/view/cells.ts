@@ -5,6 +5,7 @@ import { sanitize, sanitizeLine } from '../../text/sanitize';
 
 /** The most combining marks that are kept on one letter. More would overflow into the rows above and below. */
 const MAX_MARKS = 4;
+const ASCII = /^[\n -~]*$/;
 const FLAG_LETTERS = 0x1f1e6;
 /** How many UTF-16 units the segmenter gets at once. It is slow with long texts. */
 const SLICE_UNITS = 64;
@@ -55,7 +56,7 @@ export function printableLine(text: string): string {
  * and a flag its two letters. Invisible characters are removed. A combining mark without a letter gets a dotted circle.
  */
 export function normalizeWidth(text: string): string {
-  return isAscii(text) ? text : graphemes(text.normalize('NFC')).map(normalizeGrapheme).join('');
+  return ASCII.test(text) ? text : graphemes(text.normalize('NFC')).map(normalizeGrapheme).join('');
 }
 
 function normalizeGrapheme(grapheme: string): string {
@@ -76,11 +77,6 @@ function normalizeGrapheme(grapheme: string): string {
 
 function flagLetter(character: string): string {
   return String.fromCharCode(0x41 + (character.codePointAt(0) ?? FLAG_LETTERS) - FLAG_LETTERS);
-}
-
-function isAscii(text: string): boolean {
-  for (let index = 0; index < text.length; index += 1) if (text.charCodeAt(index) > 0x7e) return false;
-  return true;
 }
 
 /** How many cells a character (a code point) takes on a terminal: 0, 1 or 2. */
@@ -125,17 +121,9 @@ export function padTo(text: string, width: number): string {
  * Breaks a text into rows of at most `width` cells, between words where possible.
  * @param margin the prefix of each row but the first. Its leading spaces are dropped if rows are narrow; within a link it is
  * blank
+ * @param isContinued whether the first row is prefixed with the margin too
  */
-export function wrap(text: string, width: number, margin: string): readonly string[] {
-  return breakRows(text, width, margin, false);
-}
-
-/** Like `wrap`, but the first row is prefixed with the margin too. */
-export function wrapContinued(text: string, width: number, margin: string): readonly string[] {
-  return breakRows(text, width, margin, true);
-}
-
-function breakRows(text: string, width: number, margin: string, isContinued: boolean): readonly string[] {
+export function wrap(text: string, width: number, margin: string, isContinued = false): readonly string[] {
   const rows: string[] = [];
   const max = Math.max(4, width);
   const before = cellsOf(margin) < max / 2 ? margin : margin.trimStart();

@@ -11,7 +11,7 @@ import { OWN_POSTS, TALK } from '../../commands/talk';
 import { wrap } from './cells';
 import { SGR } from './style';
 
-/** Rows of help by heading. */
+/** Rows of help, grouped by their heading. */
 type Sections = Readonly<Record<string, readonly HelpRow[]>>;
 
 /** With their headings, these fill the first screen of an 80x24 window exactly. */
@@ -43,7 +43,7 @@ const COMMAND_GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
   'Rooms and messages': [...TALK, ...OWN_POSTS],
   'Search and look up': QUERY_COMMANDS,
   'Manage a room': ROOM_OPTIONS,
-  'Devices, bots and locks': [...DEVICES, ...PROGRAMS],
+  'Devices, bots and locks': [DEVICES, ...PROGRAMS],
 };
 
 export const KEYS: Sections = {

@@ -1,6 +1,6 @@
 /** Renders the input area at the bottom of the window: the draft, and above it any open prompt. Pure. */
 
-import { placeOf, printedRow, rowsOfText, type ScreenPosition, type TextRow } from '../input/draft';
+import { placeOf, printedRow, rowsOfText, type ScreenPosition } from '../input/draft';
 import {
   type Editor,
   type HistorySearch,
@@ -41,18 +41,13 @@ export function inputView(state: WindowState, glyphs: Glyphs): InputView {
   const first = Math.max(0, cursor.row - height + 1);
   const visible = rows.slice(first, first + height);
   const prompt = promptRows(state, editor);
-  const shown = visible.map((row, at) => marginOf(rows, first + at, first, height, glyphs) + printedRow(text, row));
+  // Each row starts with `>` if it is the first of the draft, or with an arrow if more rows are hidden above or below.
+  const markOf = (at: number) => moreMark(at, first, height, rows.length, glyphs) || (first + at === 0 ? '>' : ' ');
+  const shown = visible.map((row, at) => `${markOf(at)} ${printedRow(text, row)}`);
   return {
     rows: [...prompt, ...shown],
     cursor: { row: prompt.length + cursor.row - first, column: MARGIN + cursor.column },
   };
-}
-
-/** The prefix of a draft row: `>` for the first row, or an arrow if more rows are hidden above or below. */
-function marginOf(rows: readonly TextRow[], at: number, first: number, height: number, glyphs: Glyphs): string {
-  const isMoreAbove = at === first && first > 0;
-  const isMoreBelow = at === first + height - 1 && at < rows.length - 1;
-  return `${moreMark(isMoreAbove, isMoreBelow, glyphs) || (at === 0 ? '>' : ' ')} `;
 }
 
 /** Renders the open prompt with its key hints; no rows if there is no prompt. */

@@ -25,6 +25,8 @@ const LIST_WIDTH = 16;
 const SEPARATOR = 1;
 /** One row for the title, one for the status line. */
 const FIXED_ROWS = 2;
+/** The appearance that is used for counting rows, whose number does not depend on colours or glyphs. */
+const UNSTYLED = { glyphs: ASCII_GLYPHS, theme: 'none', nicks: [] } as const;
 
 /** @param inputRows how many rows the input has, if the caller knows it already */
 export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_GLYPHS).rows.length): Layout {
@@ -44,9 +46,14 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
   return { rooms, people, conversation, banner, height };
 }
 
-/** The size of the message pane, with all settings that affect how messages are rendered in it. */
+/** The size and settings of the message pane. To draw it, the caller adds the real glyphs and colours. */
 export function paneOf(state: WindowState, { conversation: width, height }: Layout = layoutOf(state)): Pane {
   const { preferences, time: now, position, person } = state.chat;
   const { timestamps, joins } = preferences;
-  return { ...viewerOf(state.chat), width, height, now, timestamps, joins, position, person };
+  return { ...viewerOf(state.chat), width, height, now, timestamps, joins, position, person, ...UNSTYLED };
+}
+
+/** How many rows PgUp and PgDn scroll. One row of the previous page stays visible for orientation. */
+export function pageOf(state: WindowState): number {
+  return Math.max(1, layoutOf(state).height - 2);
 }

@@ -11,9 +11,7 @@ export function menuRows(menu: Menu, width: number, height: number, glyphs: Glyp
   const max = Math.max(1, Math.min(MAX_ROWS, height - 1));
   const first = Math.max(0, Math.min(at - Math.floor(max / 2), candidates.length - max));
   return candidates.slice(first, first + max).map((candidate, index) => {
-    const isMoreAbove = index === 0 && first > 0;
-    const isMoreBelow = index === max - 1 && first + max < candidates.length;
-    const mark = moreMark(isMoreAbove, isMoreBelow, glyphs) || ' ';
+    const mark = moreMark(index, first, max, candidates.length, glyphs) || ' ';
     const note = candidate.note === '' ? '' : `  ${candidate.note}`;
     const row = truncate(`${mark}${printableLine(candidate.text)}${note}`, width);
     return `${first + index === at ? SGR.reverse : SGR.dim}${row}${SGR.reset}`;

@@ -7,7 +7,7 @@ import { shownText } from '../../text/events';
 import { folded } from '../../text/folding';
 import { markLinks } from '../../text/links';
 import { type Block, blocksOf, type Span } from '../../text/markdown';
-import { cellsOf, graphemes, printable, wrap, wrapContinued } from './cells';
+import { cellsOf, graphemes, printable, wrap } from './cells';
 import { withLinks } from './links';
 import { CODE_STYLES, type Glyphs, SGR } from './style';
 
@@ -59,35 +59,27 @@ function rowsOf(said: DisplayedMessage, frame: Frame): readonly string[] {
   const last = lines.at(-1);
   if (said.edited && !said.deleted && !short) {
     if (last && !last.isCode) lines[lines.length - 1] = { ...last, text: `${last.text} ${styled('(edited)', DIM)}` };
-    else lines.push({ text: styled('(edited)', DIM), before: '', indent: '' });
+    else lines.push({ text: styled('(edited)', DIM) });
   }
-  if (short)
-    lines.push({
-      text: styled(`${said.edited ? '(edited) ' : ''}${short.rest}: Alt-M shows all`, DIM),
-      before: '',
-      indent: '',
-    });
+  if (short) lines.push({ text: styled(`${said.edited ? '(edited) ' : ''}${short.rest}: Alt-M shows all`, DIM) });
   const { file } = said;
   if (file) {
     // If the text is just the file name, drop it: the name is shown below, and must not be parsed as Markdown.
     if (said.text === file.name) lines.length = 0;
-    lines.push({
-      text: `${styled(printable(file.name), BOLD)} ${styled(`${formatBytes(file.bytes)}, /save or /open`, DIM)}`,
-      before: '',
-      indent: '',
-    });
-    if (file.url && !said.text.includes(file.id)) lines.push({ text: markLinks(file.url), before: '', indent: '' });
+    const hint = styled(`${formatBytes(file.bytes)}, /save or /open`, DIM);
+    lines.push({ text: `${styled(printable(file.name), BOLD)} ${hint}` });
+    if (file.url && !said.text.includes(file.id)) lines.push({ text: markLinks(file.url) });
   }
   // A multi-line list or quotation starts below the nick, so that its bullets or bars line up.
   const [top] = lines;
-  const isBeside = top !== undefined && !top.isCode && (top.before === '' || lines.length === 1);
-  const first = isBeside ? top.before + top.text : '';
+  const isBeside = top !== undefined && !top.isCode && (!top.before || lines.length === 1);
+  const first = isBeside ? (top.before ?? '') + top.text : '';
   const rows = [
     ...wrap(`${head} ${first}`, width, margin),
     ...lines.slice(isBeside ? 1 : 0).flatMap((line) => {
       if (line.isCode) return codeRows(line, frame);
-      const { text, before, indent } = line;
-      return before === '' ? wrapContinued(text, width, margin) : wrap(margin + before + text, width, margin + indent);
+      const { text, before = '', indent = '' } = line;
+      return before === '' ? wrap(text, width, margin, true) : wrap(margin + before + text, width, margin + indent);
     }),
   ];
   return carryStyles(withLinks(rows), frame.glyphs);
@@ -96,17 +88,16 @@ function rowsOf(said: DisplayedMessage, frame: Frame): readonly string[] {
 /** A line before wrapping. `before` is the prefix of its first row, and `indent` that of the others. */
 interface TextLine {
   readonly text: string;
-  readonly before: string;
-  readonly indent: string;
+  readonly before?: string;
+  readonly indent?: string;
   readonly isCode?: true;
 }
 
 function linesOf(blocks: readonly Block[], glyphs: Glyphs): TextLine[] {
-  const bare = { before: '', indent: '' };
   const within = (inner: readonly Block[], first: string, others: string) => {
     const lines = linesOf(inner, glyphs);
-    return (lines.length > 0 ? lines : [{ ...bare, text: '' }]).map((line, at) => {
-      return { ...line, before: (at === 0 ? first : others) + line.before, indent: others + line.indent };
+    return (lines.length > 0 ? lines : [{ text: '' }]).map(({ before = '', indent = '', ...line }: TextLine, at) => {
+      return { ...line, before: (at === 0 ? first : others) + before, indent: others + indent };
     });
   };
   const ownLines = (block: Block): readonly TextLine[] => {
@@ -116,12 +107,12 @@ function linesOf(blocks: readonly Block[], glyphs: Glyphs): TextLine[] {
           .map(spanText)
           .join('')
           .split('\n')
-          .map((text) => ({ ...bare, text }));
+          .map((text) => ({ text }));
       case 'code': {
         const code = printable(block.text)
           .split('\n')
-          .map((text) => ({ ...bare, text, isCode: true }) as const);
-        return block.language === '' ? code : [{ ...bare, text: styled(block.language, DIM) }, ...code];
+          .map((text) => ({ text, isCode: true }) as const);
+        return block.language === '' ? code : [{ text: styled(block.language, DIM) }, ...code];
       }
       case 'quote':
         return within(block.blocks, `${glyphs.quotation} `, `${glyphs.quotation} `);
@@ -133,7 +124,7 @@ function linesOf(blocks: readonly Block[], glyphs: Glyphs): TextLine[] {
         );
     }
   };
-  return blocks.flatMap((block) => [...(block.isSpaced ? [{ ...bare, text: '' }] : []), ...ownLines(block)]);
+  return blocks.flatMap((block) => [...(block.isSpaced ? [{ text: '' }] : []), ...ownLines(block)]);
 }
 
 /** Renders a span. A link's URL is printed after its label, because a terminal may have no other way to reveal it. */
@@ -148,7 +139,8 @@ function styled(text: string, flags: number): string {
 }
 
 /** Wraps a line of code, keeping its spaces. Its first row is prefixed with the glyph `code`, and further rows with `continued`. */
-function codeRows({ text, before, indent }: TextLine, { margin, width, glyphs }: Frame): readonly string[] {
+function codeRows(line: TextLine, { margin, width, glyphs }: Frame): readonly string[] {
+  const { text, before = '', indent = '' } = line;
   const start = cellsOf(margin + before) < width / 2 ? margin + before : margin.trimStart();
   const parts = [''];
   let cells = cellsOf(start);

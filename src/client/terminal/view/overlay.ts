@@ -8,39 +8,24 @@ import { shownNick } from '../../model/messages';
 import { continueSearch, foundItems, openFound } from '../../model/search';
 import type { ClusterEvent, StatusEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
-import { clockOf, dateOf, isSameDay } from '../../text/dates';
+import { clockOf, dateOf, dateTimeOf, isSameDay } from '../../text/dates';
 import { botMark, formatFound, foundParts, quotation } from '../../text/events';
 import type { Key } from '../input/keys';
 import type { WindowState, WindowUpdated } from '../state';
 import { withChat } from '../to-model';
 import { cellsOf, padTo, printableLine, truncate, wrap } from './cells';
 import { helpRows } from './help';
-import { type Layout, layoutOf } from './layout';
+import { type Layout, layoutOf, pageOf } from './layout';
 import { SGR } from './style';
 
-export type Overlay = HelpOverlay | ClusterOverlay | ListOverlay;
-
-export interface ListOverlay {
-  readonly type: 'inbox' | 'found';
-  /** The index of the chosen item. */
-  readonly at: number;
-  readonly top: number;
-}
-
-export interface HelpOverlay {
-  readonly type: 'help';
-  /** Whether the pane lists the commands reserved for admins and moderators, instead of the ordinary ones. */
-  readonly admins: boolean;
-  /** Rows above the first visible one. */
-  readonly top: number;
-}
-
-export interface ClusterOverlay {
-  readonly type: 'cluster';
-  /** Whether a cluster status query is in flight. */
-  readonly isRequested: boolean;
-  readonly top: number;
-}
+/** `top` is the scroll position: the number of rows above the first visible one. */
+export type Overlay =
+  /** `admins`: whether the pane lists the commands reserved for admins, instead of the ordinary ones. */
+  | { readonly type: 'help'; readonly top: number; readonly admins: boolean }
+  /** `isRequested`: whether a cluster status query is in flight. */
+  | { readonly type: 'cluster'; readonly top: number; readonly isRequested: boolean }
+  /** The inbox or the search results. `at`: the index of the selected item. */
+  | { readonly type: 'inbox' | 'found'; readonly top: number; readonly at: number };
 
 /** The indent for the continuation rows of a wrapped line. */
 const MARGIN = ' '.repeat(4);
@@ -85,17 +70,13 @@ export function queryCluster(state: WindowState): WindowUpdated {
 
 /** Stores a cluster report for the F2 pane. @returns undefined if the report answers some other query */
 export function onCluster(state: WindowState, event: ClusterEvent): WindowState | undefined {
-  return event.id === ID ? mayQueryAgain({ ...state, servers: { event, time: state.chat.time } }) : undefined;
+  return event.id === ID ? endClusterQuery({ ...state, servers: { event, time: state.chat.time } }, ID) : undefined;
 }
 
-/** Lets the F2 pane query again after its status query has failed. Errors with another ID are ignored. */
-export function onClusterError(state: WindowState, id: string | undefined): WindowState {
-  return id === ID ? mayQueryAgain(state) : state;
-}
-
-function mayQueryAgain(state: WindowState): WindowState {
+/** Lets the F2 pane query again, after its status query was answered or has failed. Other query IDs are ignored. */
+export function endClusterQuery(state: WindowState, id: string | undefined): WindowState {
   const { overlay } = state;
-  return overlay?.type === 'cluster' ? { ...state, overlay: { ...overlay, isRequested: false } } : state;
+  return id === ID && overlay?.type === 'cluster' ? { ...state, overlay: { ...overlay, isRequested: false } } : state;
 }
 
 /** @returns undefined if the key has its usual meaning */
@@ -109,12 +90,13 @@ export function onOverlayKey(
   const isEnter = (name === 'return' || name === 'enter') && state.chat.current.draft === '';
   const opened = isEnter && 'at' in overlay && openListed(state, overlay, overlay.at);
   if (opened) return opened;
-  const by = rowsBy(name, Math.max(1, layoutOf(state).height - 2));
-  return by === 0 ? undefined : scrollOverlay(state, overlay, by);
+  const [page, all] = [pageOf(state), Number.POSITIVE_INFINITY];
+  const by = { up: -1, down: 1, pageup: -page, pagedown: page, home: -all, end: all }[name];
+  return by === undefined ? undefined : scrollOverlay(state, overlay, by);
 }
 
 /** Closes the inbox or the search results, and jumps to the item at index `at`. @returns undefined if there is no such item */
-export function openListed(state: WindowState, { type }: ListOverlay, at: number): WindowUpdated | undefined {
+export function openListed(state: WindowState, { type }: Overlay, at: number): WindowUpdated | undefined {
   const { chat } = state;
   const [item, found] = [inboxItems(chat)[at], foundItems(chat)[at]];
   const opened = type === 'inbox' ? item && openItem(chat, item) : found && openFound(chat, found);
@@ -128,33 +110,12 @@ export function scrollOverlay(state: WindowState, overlay: Overlay, by: number):
     const { chat } = state;
     const last = (overlay.type === 'inbox' ? inboxItems(chat) : foundItems(chat)).length - 1;
     const at = Math.max(0, Math.min(overlay.at + by, last));
-    const moved = {
-      ...state,
-      overlay: { ...overlay, at, top: Math.min(at, Math.max(overlay.top, at - layout.height + 3)) },
-    };
+    const top = Math.min(at, Math.max(overlay.top, at - layout.height + 3));
+    const moved = { ...state, overlay: { ...overlay, at, top } };
     return overlay.type === 'found' && at >= last ? withChat(moved, continueSearch(chat)) : noEffects(moved);
   }
   const top = topOf(overlay.top + by, rowsOf(overlay, state, layout), layout);
   return noEffects({ ...state, overlay: { ...overlay, top } });
-}
-
-function rowsBy(name: string, page: number): number {
-  switch (name) {
-    case 'up':
-      return -1;
-    case 'down':
-      return 1;
-    case 'pageup':
-      return -page;
-    case 'pagedown':
-      return page;
-    case 'home':
-      return Number.NEGATIVE_INFINITY;
-    case 'end':
-      return Number.POSITIVE_INFINITY;
-    default:
-      return 0;
-  }
 }
 
 /** Closes the overlay after a key that acted on the room below it, so that the result is visible. @param before the state before the key */
@@ -201,7 +162,7 @@ function inboxRows({ chat }: WindowState, chosen: number, width: number): readon
   const rows = inboxItems(chat).map((item, at) => {
     const what =
       'position' in item
-        ? `${dateOf(item.time)} ${clockOf(item.time)}  ${quotation(item.index, item)}`
+        ? `${dateTimeOf(item.time)}  ${quotation(item.index, item)}`
         : counted(item.unread, 'unread message');
     const row = `${at === chosen ? '>' : ' '} ${item.unread ? 'new' : '   '} ${padTo(printableLine(roomLabel(item.room)), NAME_CELLS)} ${printableLine(what)}`;
     return `${item.unread ? SGR.bold : ''}${truncate(row, width)}${SGR.reset}`;
@@ -219,14 +180,13 @@ function foundRows({ chat }: WindowState, chosen: number, width: number): readon
       `${at === chosen ? '>' : ' '} ${when} ${roomLabel(message.room)} ${shownNick(message)}${botMark(message)}: `,
     );
     let left = width;
-    const parts = [head, ...foundParts(message, Math.max(0, Math.floor((width - cellsOf(head)) / 3)))].map(
-      (part, place) => {
-        const shown = left > 0 ? truncate(printableLine(part), left) : '';
-        left -= cellsOf(printableLine(part));
-        const style = place === 0 ? (at === chosen ? SGR.bold : SGR.dim) : place % 2 === 0 ? SGR.reverse : '';
-        return style + shown + SGR.reset;
-      },
-    );
+    const excerpt = foundParts(message, Math.max(0, Math.floor((width - cellsOf(head)) / 3)));
+    const parts = [head, ...excerpt].map((part, place) => {
+      const shown = left > 0 ? truncate(printableLine(part), left) : '';
+      left -= cellsOf(printableLine(part));
+      const style = place === 0 ? (at === chosen ? SGR.bold : SGR.dim) : place % 2 === 0 ? SGR.reverse : '';
+      return style + shown + SGR.reset;
+    });
     return parts.join('');
   });
   const text = !search || search.isRequested ? 'searching' : formatFound(search, items.length);
@@ -234,10 +194,8 @@ function foundRows({ chat }: WindowState, chosen: number, width: number): readon
 }
 
 /** The lines of the F2 pane: any connection problem, followed by the latest cluster report. */
-function serverLines(
-  { chat: { connection, troubleSince, nextTry, time }, servers }: WindowState,
-  width: number,
-): readonly string[] {
+function serverLines({ chat, servers }: WindowState, width: number): readonly string[] {
+  const { connection, troubleSince, nextTry, time } = chat;
   const report = servers ? clusterLines(servers.event, width) : [];
   if (troubleSince === undefined) return servers ? report : ['asking the servers'];
   const next = nextTry === undefined ? '' : `, next try in ${formatDuration(nextTry - time)}`;

@@ -3,7 +3,6 @@
  * as many as the pane can show. Pure.
  */
 
-import type { Badge } from '../../../chat/feature';
 import type { Preferences, ThemeName } from '../../../config/preferences';
 import { counted } from '../../../lib/format';
 import { answeredBy } from '../../model/changes';
@@ -18,31 +17,29 @@ import {
   messagesBefore,
   type RoomEntry,
   shownNick,
+  viewEnd,
 } from '../../model/messages';
 import { earlierMessages, type RoomModel, type Scrolled } from '../../model/room';
 import { NO_ROOM } from '../../model/rooms';
 import { isFirstUnread } from '../../model/unread';
-import type { OutageEvent } from '../../session/events';
+import type { MessageEvent, OutageEvent } from '../../session/events';
 import { clockOf, formatDay, isSameDay } from '../../text/dates';
 import { botMark, eventText, outageText, quotation, shownText } from '../../text/events';
 import { markLinks } from '../../text/links';
 import { badgesFor, isMention, isOwn, type Viewer } from '../../text/relevance';
 import { sanitize, sanitizeLine, sanitizeWithTabs } from '../../text/sanitize';
 import type { Size } from '../state';
-import { cellsOf, normalizeWidth, printable, printableLine, truncate, wrap, wrapContinued } from './cells';
+import { cellsOf, normalizeWidth, printable, printableLine, truncate, wrap } from './cells';
 import { withLinks } from './links';
 import { messageRows, withStyles } from './message-rows';
-import { ASCII_GLYPHS, colourOf, type Glyphs, SGR } from './style';
+import { colourOf, type Glyphs, SGR } from './style';
 
-export interface Appearance {
+/** The size of the message pane, with all settings that affect how messages are rendered in it. */
+export interface Pane extends Viewer {
   readonly glyphs: Glyphs;
   readonly theme: ThemeName;
-  /** The people of the room, who get different colours. */
-  readonly nicks?: readonly string[];
-}
-
-/** The size of the message pane, with all settings that affect how many rows a message takes. */
-export interface Pane extends Viewer {
+  /** The nicks of the room's members, each of whom gets a different colour. */
+  readonly nicks: readonly string[];
   /** The ID of the user who views the pane. */
   readonly person: number;
   readonly width: number;
@@ -66,33 +63,27 @@ const ERROR_MARK = '!! ';
 const MARK_WIDTH = 2;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own styles
 const STYLES = /\u001b\[\d+m/g;
-/** A placeholder appearance for counting rows, whose number does not depend on colours or glyphs. */
-const ANY_APPEARANCE: Appearance = { glyphs: ASCII_GLYPHS, theme: 'none' };
 
-export function visibleRows(room: RoomModel, appearance: Appearance, pane: Pane): readonly string[] {
+export function visibleRows(room: RoomModel, pane: Pane): readonly string[] {
   const { width, height } = pane;
-  const { scrolled, entries, echoes } = room;
+  const { scrolled, echoes } = room;
   const wanted = height - (scrolled ? 1 : 0);
   const rows: string[] = [];
   for (let index = echoes.length - 1; !scrolled && index >= 0 && rows.length < wanted; index -= 1) {
-    rows.unshift(...echoRows(echoes[index] as Echo, appearance, pane));
+    rows.unshift(...echoRows(echoes[index] as Echo, pane));
   }
-  const end = entries.length - 1 - (scrolled?.below ?? 0);
+  const end = viewEnd(room) - 1;
   for (let index = end; index >= 0 && rows.length < wanted; index -= 1) {
-    const all = rowsOf(room, index, appearance, pane);
-    rows.unshift(
-      ...(index === end && scrolled ? all.slice(0, Math.max(1, all.length - scrolled.hidden)) : all).slice(-height),
-    );
+    const all = rowsOf(room, index, pane);
+    const hidden = index === end && scrolled ? scrolled.hidden : 0;
+    rows.unshift(...all.slice(0, Math.max(1, all.length - hidden)).slice(-height));
   }
   if (rows.length < wanted) rows.unshift(`${SGR.dim}${truncate(` -- ${formatAbove(room)}`, width)}${SGR.reset}`);
   const visible = rows.slice(Math.max(0, rows.length - wanted));
   if (!scrolled) return visible;
-  const blank = Array.from({ length: Math.max(0, wanted - visible.length) }, () => '');
-  const filled = [...visible, ...blank];
-  const notices = noticeRows(scrolled, appearance.glyphs, width, Math.max(1, wanted - 1));
-  return [...filled.slice(0, filled.length - notices.length), ...notices, belowRow(room, scrolled, width)].slice(
-    -height,
-  );
+  const notices = noticeRows(scrolled, pane.glyphs, width, Math.max(1, wanted - 1));
+  const filled = Array.from({ length: wanted - notices.length }, (_, at) => visible[at] ?? '');
+  return [...filled, ...notices, belowRow(room, scrolled, width)].slice(-height);
 }
 
 /** The lines of the F3 view: as many messages as fit on the screen, as raw text for the terminal to wrap. */
@@ -120,9 +111,8 @@ function bareLine(entry: RoomEntry, pane: Pane): readonly string[] {
   if (entry.type === 'room-event') return [`${SGR.dim}${before}${eventText(entry)}${SGR.reset}`];
   const [start, end] = aroundNick(entry);
   const who = `${start}${sanitizeLine(shownNick(entry))}${botMark(entry)}${end}`;
-  return `${SGR.bold}${before}${who}${SGR.reset} ${sanitizeWithTabs(entry.deleted || entry.file ? shownText(entry) : entry.text)}`.split(
-    '\n',
-  );
+  const text = sanitizeWithTabs(entry.deleted || entry.file ? shownText(entry) : entry.text);
+  return `${SGR.bold}${before}${who}${SGR.reset} ${text}`.split('\n');
 }
 
 /** The text of the row above the oldest loaded message: whether there are earlier ones, and how to load them. */
@@ -144,7 +134,7 @@ function formatAbove(room: RoomModel): string {
 /** The last row of a scrolled pane: how many messages are below it, including unloaded ones, and how many are unread. */
 function belowRow(room: RoomModel, { below, notices }: Scrolled, width: number): string {
   const { echoes, unread } = room;
-  const count = below + missingBelow(room, below) + echoes.length - notices.length;
+  const count = below + missingBelow(room) + echoes.length - notices.length;
   // The count is 0 if only the remaining rows of the last visible message are below.
   const amount = count > 0 ? `${counted(count, 'message')} below` : 'more below';
   const text = ` ${amount}${unread > 0 ? `, ${unread} new` : ''}: PgDn, Alt-End `;
@@ -152,15 +142,9 @@ function belowRow(room: RoomModel, { below, notices }: Scrolled, width: number):
 }
 
 /** Counts the messages below the visible part of the room that are not loaded. */
-function missingBelow({ entries }: RoomModel, below: number): number {
-  let before = loggedEntryBefore(entries, entries.length - below);
+function missingBelow(room: RoomModel): number {
   let missing = 0;
-  for (let at = entries.length - below; at < entries.length; at += 1) {
-    const entry = entries.at(at);
-    if (!isLoggedEntry(entry)) continue;
-    if (before) missing += Math.max(0, messagesBefore(entry) - before.index);
-    before = entry;
-  }
+  for (let at = viewEnd(room); at < room.entries.length; at += 1) missing += gapBefore(room, at);
   return missing;
 }
 
@@ -188,7 +172,7 @@ export function scrollBy(room: RoomModel, by: number, pane: Pane): Scrolled | un
 function scrollUp(room: RoomModel, by: number, pane: Pane): Scrolled | undefined {
   const { entries, echoes } = room;
   let { below, hidden } = room.scrolled ?? { below: 0, hidden: 0 };
-  const echoed = room.scrolled ? 0 : echoes.reduce((sum, echo) => sum + echoRows(echo, ANY_APPEARANCE, pane).length, 0);
+  const echoed = room.scrolled ? 0 : echoes.reduce((sum, echo) => sum + echoRows(echo, pane).length, 0);
   hidden += Math.max(0, by - echoed);
   for (;;) {
     const high = entries.length > below ? heightOf(room, entries.length - 1 - below, pane) : 0;
@@ -211,7 +195,7 @@ function scrollDown(room: RoomModel, from: Scrolled | undefined, by: number, pan
   return hidden < 0 ? undefined : scrolledOrEnd(below, hidden);
 }
 
-function scrolledOrEnd(below: number, hidden: number): Scrolled | undefined {
+export function scrolledOrEnd(below: number, hidden: number): Scrolled | undefined {
   return below === 0 && hidden === 0 ? undefined : { below, hidden, notices: [] };
 }
 
@@ -261,34 +245,20 @@ export function lastVisible(room: RoomModel, { below, hidden }: Scrolled, pane: 
 }
 
 function heightOf(room: RoomModel, index: number, pane: Pane): number {
-  return rowsOf(room, index, ANY_APPEARANCE, pane).length;
+  return rowsOf(room, index, pane).length;
 }
 
 /** Renders one entry of the room, preceded by its separators: a date heading, a gap notice, or the unread divider. */
-function rowsOf(room: RoomModel, index: number, appearance: Appearance, pane: Pane): readonly string[] {
+function rowsOf(room: RoomModel, index: number, pane: Pane): readonly string[] {
   const entry = room.entries.at(index) as RoomEntry;
-  const isHighlighted = entry.type === 'message' && entry.index === room.highlighted;
-  const rows = isHidden(entry, pane)
-    ? []
-    : entryRows(
-        entry,
-        appearance,
-        pane,
-        isHighlighted,
-        entry.type === 'message' && room.unfolded.includes(entry.index),
-      );
-  return [
-    ...separators(room, index, pane),
-    ...(rows.length > 0 ? quoteRows(room, entry, appearance, pane) : []),
-    ...rows,
-  ];
+  return [...separators(room, index, pane), ...(isHidden(entry, pane) ? [] : entryRows(room, entry, pane))];
 }
 
 /** Renders the row above a reply, which quotes the start of the message that it replies to. */
-function quoteRows(room: RoomModel, entry: RoomEntry, { glyphs }: Appearance, pane: Pane): readonly string[] {
-  if (entry.type !== 'message' || entry.target === undefined) return [];
+function quoteRows(room: RoomModel, entry: MessageEvent, pane: Pane): readonly string[] {
+  if (entry.target === undefined) return [];
   const quoted = printableLine(quotation(entry.target, answeredBy(room, entry), pane.ignored));
-  const row = `${' '.repeat(timestampWidth(pane) + MARK_WIDTH)}${glyphs.quoted} ${quoted}`;
+  const row = `${' '.repeat(timestampWidth(pane) + MARK_WIDTH)}${pane.glyphs.quoted} ${quoted}`;
   return [`${SGR.dim}${truncate(row, pane.width)}${SGR.reset}`];
 }
 
@@ -315,70 +285,49 @@ function formatGap(gap: number, { gapRequested }: RoomModel, isDeleted: boolean)
   return `${many} not loaded: Enter loads ${gap === 1 ? 'it' : 'them'}`;
 }
 
-function entryRows(
-  entry: RoomEntry,
-  appearance: Appearance,
-  pane: Pane,
-  isHighlighted: boolean,
-  isUnfolded: boolean,
-): readonly string[] {
-  const { width } = pane;
-  const { glyphs } = appearance;
+function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly string[] {
+  const { glyphs } = pane;
   const before = timestampOf(entry, pane);
   switch (entry.type) {
     case 'notice':
-      return textRows(
-        before + (entry.isError ? ERROR_MARK : NOTICE_MARK),
-        printable(entry.text),
-        appearance,
-        width,
-        entry.isError ? SGR.red : '',
-      );
+      if (entry.isError) return textRows(before + ERROR_MARK, printable(entry.text), pane, SGR.red);
+      return textRows(before + NOTICE_MARK, printable(entry.text), pane, '');
     case 'outage':
-      return textRows(
-        `${before}${NOTICE_MARK}`,
-        outageText(entry.outage),
-        appearance,
-        width,
-        outageStyle(entry.outage),
-      );
+      return textRows(before + NOTICE_MARK, outageText(entry.outage), pane, outageStyle(entry.outage));
     case 'room-event':
-      return textRows(`${before}${NOTICE_MARK}`, normalizeWidth(eventText(entry)), appearance, width);
+      return textRows(before + NOTICE_MARK, normalizeWidth(eventText(entry)), pane, SGR.dim);
     case 'message': {
-      const mark = isHighlighted ? glyphs.highlighted : glyphs.committed;
-      // The state mark of the user's own messages is not dimmed, because users check it to see that a post arrived.
-      const markStyle = isHighlighted || isOwn(pane, entry) ? '' : SGR.dim;
-      const post = postRows({ before, mark, markStyle, isUnfolded }, entry, appearance, pane, {
-        row: isHighlighted ? SGR.bold : entry.deleted ? SGR.dim : '',
-        nick: isMention(entry, pane) ? SGR.reverse : '',
+      const isHighlighted = entry.index === room.highlighted;
+      const post = postRows(entry, pane, {
+        before,
+        mark: isHighlighted ? glyphs.highlighted : glyphs.committed,
+        // The state mark of the user's own messages is not dimmed, because users check it to see that a post arrived.
+        markStyle: isHighlighted || isOwn(pane, entry) ? '' : SGR.dim,
+        nickStyle: isMention(entry, pane) ? SGR.reverse : '',
+        rowStyle: isHighlighted ? SGR.bold : entry.deleted ? SGR.dim : '',
+        isUnfolded: room.unfolded.includes(entry.index),
       });
-      const hint =
-        entry.invitation !== undefined && !isOwn(pane, entry)
-          ? wrapContinued('Alt-G joins', width, marginOf(appearance, pane))
-          : [];
-      return [
-        ...post,
-        ...hint.map((row) => `${SGR.dim}${row}${SGR.reset}`),
-        ...badgeRows(badgesFor(entry, pane.ignored, pane.person), appearance, pane, isHighlighted),
-      ];
+      const hint = entry.invitation !== undefined && !isOwn(pane, entry) ? footerRows('Alt-G joins', pane) : [];
+      return [...quoteRows(room, entry, pane), ...post, ...hint, ...badgeRows(entry, pane, isHighlighted)];
     }
     case 'past':
-      return postRows({ before, mark: ' ' }, entry, appearance, pane);
-    case 'failed': {
-      const post = postRows({ before, mark: glyphs.failed }, entry, appearance, pane);
-      const reason = wrapContinued(printableLine(entry.reason), width, marginOf(appearance, pane));
-      return [...post, ...reason.map((row) => `${SGR.red}${row}${SGR.reset}`)];
-    }
+      return postRows(entry, pane, { before, mark: ' ' });
+    case 'failed':
+      return [...postRows(entry, pane, { before, mark: glyphs.failed }), ...footerRows(entry.reason, pane, SGR.red)];
   }
 }
 
 /** Renders a message's badges, such as reactions, with the user's own in brackets. A selected message shows their full titles. */
-function badgeRows(badges: readonly Badge[], appearance: Appearance, pane: Pane, isPicked: boolean): readonly string[] {
+function badgeRows(message: MessageEvent, pane: Pane, isSelected: boolean): readonly string[] {
+  const badges = badgesFor(message, pane.ignored, pane.person);
   if (badges.length === 0) return [];
-  const short = ({ label, isOwn: own }: Badge) => (own ? `[${label}]` : label);
-  const text = isPicked ? badges.map(({ title }) => title).join('; ') : badges.map(short).join('  ');
-  const rows = wrapContinued(printableLine(text), pane.width, marginOf(appearance, pane));
-  return rows.map((row) => `${SGR.dim}${row}${SGR.reset}`);
+  if (isSelected) return footerRows(badges.map(({ title }) => title).join('; '), pane);
+  return footerRows(badges.map((badge) => (badge.isOwn ? `[${badge.label}]` : badge.label)).join('  '), pane);
+}
+
+/** Renders a line of text below a post, indented like the post's continuation rows. */
+function footerRows(text: string, pane: Pane, style = SGR.dim): readonly string[] {
+  return wrap(printableLine(text), pane.width, marginOf(pane), true).map((row) => `${style}${row}${SGR.reset}`);
 }
 
 /** The style of an outage notice: white on red if messages were lost or duplicated, and bold otherwise. */
@@ -386,54 +335,45 @@ function outageStyle({ lost, doubled }: OutageEvent): string {
   return lost + doubled > 0 ? SGR.loud : SGR.bold;
 }
 
-function echoRows(echo: Echo, appearance: Appearance, pane: Pane): readonly string[] {
-  const head = { before: ' '.repeat(timestampWidth(pane)), mark: appearance.glyphs[echo.state] };
-  return postRows(head, echo, appearance, pane, { row: SGR.dim, nick: '' });
+function echoRows(echo: Echo, pane: Pane): readonly string[] {
+  const before = ' '.repeat(timestampWidth(pane));
+  return postRows(echo, pane, { before, mark: pane.glyphs[echo.state], rowStyle: SGR.dim });
 }
 
-/** The prefix before the nick: the timestamp, and a mark for the state of the post. */
-interface Head {
+/** How to render a post. The nick is preceded by the timestamp (`before`) and by a `mark` for the post's delivery state. */
+interface PostFormat {
   readonly before: string;
   readonly mark: string;
   readonly markStyle?: string;
+  readonly nickStyle?: string;
+  readonly rowStyle?: string;
   readonly isUnfolded?: boolean;
 }
 
 /** Renders a post with its nick in colour. Continuation rows start with a mark, so that they cannot pass for another post. */
-function postRows(
-  { before, mark, markStyle = '', isUnfolded = false }: Head,
-  said: DisplayedMessage,
-  appearance: Appearance,
-  pane: Pane,
-  style: { readonly row: string; readonly nick: string } = { row: '', nick: '' },
-): readonly string[] {
+function postRows(said: DisplayedMessage, pane: Pane, format: PostFormat): readonly string[] {
+  const { before, mark, markStyle = '', nickStyle = '', rowStyle = '', isUnfolded = false } = format;
+  const { width, glyphs, theme, nicks } = pane;
   const nick = shownNick(said);
-  const { width } = pane;
-  const margin = marginOf(appearance, pane);
   const [start, end] = aroundNick(said);
   const who = truncate(printableLine(nick), Math.max(3, Math.floor(width / 3)));
   const head = `${before}${mark} ${start}${who}`;
-  const [top = '', ...others] = messageRows(said, {
-    head: head + botMark(said) + end,
-    margin,
-    width,
-    glyphs: appearance.glyphs,
-    isUnfolded,
-  });
-  const styled = (how: string, what: string) => (how === '' ? what : `${how}${what}${SGR.reset}${style.row}`);
-  const nickStyle = colourOf(nick, appearance.theme, appearance.nicks) + style.nick;
-  const colouredHead = `${before}${styled(markStyle, mark)} ${start}${styled(nickStyle, who)}`;
+  const frame = { head: head + botMark(said) + end, margin: marginOf(pane), width, glyphs, isUnfolded };
+  const [top = '', ...others] = messageRows(said, frame);
+  const styled = (how: string, what: string) => (how === '' ? what : `${how}${what}${SGR.reset}${rowStyle}`);
+  const colouredNick = styled(colourOf(nick, theme, nicks) + nickStyle, who);
+  const colouredHead = `${before}${styled(markStyle, mark)} ${start}${colouredNick}`;
   // In a very narrow pane the nick may be wrapped across rows. It is then left uncoloured.
   const colouredTop = top.startsWith(head) ? colouredHead + top.slice(head.length) : top;
-  const { continued } = appearance.glyphs;
+  const { continued } = glyphs;
   const dimMark = styled(SGR.dim, continued);
   const parts = others.map((row) => {
     const at = row.length - row.trimStart().length;
     return row.startsWith(continued, at) ? row.slice(0, at) + dimMark + row.slice(at + continued.length) : row;
   });
   return [colouredTop, ...parts]
-    .map((row) => withStyles(row, appearance.theme, style.row))
-    .map((row) => (style.row === '' ? row : `${style.row}${row}${SGR.reset}`));
+    .map((row) => withStyles(row, theme, rowStyle))
+    .map((row) => (rowStyle === '' ? row : `${rowStyle}${row}${SGR.reset}`));
 }
 
 /** The text before and after the nick, as in `* bob waves`, `-bob- done` and `bob: hi`. */
@@ -443,13 +383,7 @@ function aroundNick({ action, notice }: DisplayedMessage): readonly [string, str
 }
 
 /** Renders a notice. Rows after a line break in its text are only indented; wrapped rows start with the continuation mark. */
-function textRows(
-  head: string,
-  text: string,
-  { glyphs }: Appearance,
-  width: number,
-  style = SGR.dim,
-): readonly string[] {
+function textRows(head: string, text: string, { glyphs, width }: Pane, style: string): readonly string[] {
   const indent = ' '.repeat(head.length);
   const margin = `${' '.repeat(head.length - 2)}${glyphs.continued} `;
   const rows = markLinks(text)
@@ -459,8 +393,8 @@ function textRows(
 }
 
 /** The prefix of a post's continuation rows, with the continuation mark in the column where a nick would start. */
-function marginOf({ glyphs }: Appearance, pane: Pane): string {
-  return `${' '.repeat(timestampWidth(pane) + MARK_WIDTH)}${glyphs.continued} `;
+function marginOf(pane: Pane): string {
+  return `${' '.repeat(timestampWidth(pane) + MARK_WIDTH)}${pane.glyphs.continued} `;
 }
 
 /** The timestamp before a line, with a space after it; '' if there is none. */

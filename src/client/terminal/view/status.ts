@@ -19,13 +19,13 @@ const HINT = 'F1 help';
 export const BANNER_FROM_ROWS = 8;
 
 /** Whether there is a problem to show: the client is not online, or a missing-messages alarm has not been dismissed. */
-export function hasConnectionProblem({ connection, alarm, alarmHidden }: ChatModel): boolean {
-  return connection.state !== 'online' || (alarm !== undefined && !alarmHidden);
+export function hasConnectionProblem({ connection, alarm }: ChatModel): boolean {
+  return connection.state !== 'online' || alarm !== undefined;
 }
 
 /** Whether the banner shows the missing-messages alarm. A connection problem takes precedence over it. */
-export function isAlarmShown({ connection, alarm, alarmHidden }: ChatModel): boolean {
-  return connection.state === 'online' && alarm !== undefined && !alarmHidden;
+export function isAlarmShown({ connection, alarm }: ChatModel): boolean {
+  return connection.state === 'online' && alarm !== undefined;
 }
 
 /** Whether the first connection attempt is still within its grace period, during which it is not styled as a problem. */
@@ -62,10 +62,8 @@ function troubleText(chat: ChatModel, posts: string): string {
  */
 export function statusRow({ chat, size, quitWarned }: WindowState, where: string, hasBanner: boolean): string {
   const { columns } = size;
-  const unconfirmed = roomsOf(chat).reduce(
-    (sum, { echoes }) => sum + echoes.filter(({ state }) => state !== 'committed').length,
-    0,
-  );
+  const echoes = roomsOf(chat).flatMap((room) => room.echoes);
+  const unconfirmed = echoes.filter(({ state }) => state !== 'committed').length;
   const posts = unconfirmed > 0 ? `${unconfirmed} not confirmed` : '';
   const after = posts === '' ? '' : ` | ${posts}`;
   const row = (style: string, text: string) => `${style}${padTo(text, columns)}${SGR.reset}`;

@@ -24,56 +24,43 @@ function isBackground(code: number): boolean {
   return (code >= 40 && code < 49) || (code >= 100 && code < 108);
 }
 
-/** The special characters of the window. There is one set for terminals with Unicode, and one for those without. */
-export interface Glyphs {
+/** The symbols that the window draws. `ASCII_GLYPHS` replaces them on terminals without Unicode. */
+export const UNICODE_GLYPHS = {
   /** Marks for the state of a post: waiting to be sent, sent but unconfirmed, committed, and refused. */
-  readonly queued: string;
-  readonly sent: string;
-  readonly committed: string;
-  readonly failed: string;
-  /** The prefix of a message's continuation rows, so that their text cannot pass for somebody else's message. */
-  readonly continued: string;
-  /** The prefix of the quotation above a reply. */
-  readonly quoted: string;
-  /** The prefixes of a line of code, a block quotation, and a list item. */
-  readonly code: string;
-  readonly quotation: string;
-  readonly bullet: string;
-  /** The suffix of a private room's name. */
-  readonly private: string;
-  /** Marks the selected message, or the target of `/goto`. */
-  readonly highlighted: string;
-  /** Marks a room with an unsent draft. */
-  readonly draft: string;
-  /** Mark the first and last visible row if there are more rows. */
-  readonly moreAbove: string;
-  readonly moreBelow: string;
-  readonly moreAround: string;
-}
-
-/** The mark for the first or last visible row; '' if nothing is hidden. */
-export function moreMark(isMoreAbove: boolean, isMoreBelow: boolean, glyphs: Glyphs): string {
-  if (isMoreAbove) return isMoreBelow ? glyphs.moreAround : glyphs.moreAbove;
-  return isMoreBelow ? glyphs.moreBelow : '';
-}
-
-export const UNICODE_GLYPHS: Glyphs = {
   queued: '◦',
   sent: '…',
   committed: '✓',
   failed: '✗',
+  /** The prefix of a message's continuation rows, so that their text cannot pass for somebody else's message. */
   continued: '┊',
+  /** The prefix of the quotation above a reply. */
   quoted: '┌',
+  /** The prefixes of a line of code, a block quotation, and a list item. */
   code: '│',
   quotation: '▎',
   bullet: '•',
+  /** The suffix of a private room's name. */
   private: '◆',
+  /** Marks the selected message, or the target of `/goto`. */
   highlighted: '▸',
+  /** Marks a room with an unsent draft. */
   draft: '✎',
+  /** Mark the first and last visible row if there are more rows. */
   moreAbove: '↑',
   moreBelow: '↓',
   moreAround: '↕',
 };
+
+export type Glyphs = Readonly<typeof UNICODE_GLYPHS>;
+
+/** The scroll arrow for visible row `at` of a list that shows `height` of its `total` rows, starting at `first`; '' for none. */
+export function moreMark(at: number, first: number, height: number, total: number, glyphs: Glyphs): string {
+  const isMoreAbove = at === 0 && first > 0;
+  const isMoreBelow = at === height - 1 && first + height < total;
+  if (isMoreAbove) return isMoreBelow ? glyphs.moreAround : glyphs.moreAbove;
+  return isMoreBelow ? glyphs.moreBelow : '';
+}
+
 export const ASCII_GLYPHS: Glyphs = {
   queued: '-',
   sent: '.',

@@ -70,11 +70,8 @@ export function view(state: WindowState, glyphs: Glyphs): View {
 /** The title row: the room and its topic. For a direct message, the other person, marked away or offline if a shared room shows that. */
 function titleOf(chat: ChatModel, glyphs: Glyphs): string {
   const { name, topic, isPrivate, level } = chat.current;
-  const partner =
-    isConversation(name) &&
-    roomsOf(chat)
-      .flatMap(({ people }) => people)
-      .find(({ nick }) => `@${nick}` === name);
+  const everybody = isConversation(name) ? roomsOf(chat).flatMap(({ people }) => people) : [];
+  const partner = everybody.find(({ nick }) => `@${nick}` === name);
   const about = partner && isAbsent(partner) ? absence(partner) : printableLine(topic);
   const remarks = [isPrivate && 'private', level === 'muted' && level, about].filter(Boolean);
   return ` ${[printableLine(roomLabel(name)) + (isPrivate ? ` ${glyphs.private}` : ''), ...remarks].join(' · ')}`;
@@ -84,13 +81,8 @@ function titleOf(chat: ChatModel, glyphs: Glyphs): string {
 function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): readonly string[] {
   const { overlay, chat } = state;
   const { menu, preferences, current } = chat;
-  const rows = overlay
-    ? overlayRows(overlay, state, layout)
-    : visibleRows(
-        current,
-        { glyphs, theme: preferences.theme, nicks: nicksOf(current, chat.nick) },
-        paneOf(state, layout),
-      );
+  const pane = { ...paneOf(state, layout), glyphs, theme: preferences.theme, nicks: nicksOf(current, chat.nick) };
+  const rows = overlay ? overlayRows(overlay, state, layout) : visibleRows(current, pane);
   if (!menu) return rows;
   const last = menuRows(menu, layout.conversation, layout.height, glyphs);
   const above = layout.height - last.length;
@@ -121,7 +113,7 @@ export function firstListedRoom(chat: ChatModel, height: number): number {
 }
 
 function roomRow(room: RoomModel, index: number, isCurrent: boolean, width: number, glyphs: Glyphs): string {
-  const { name, isPrivate, level } = room;
+  const { name, isPrivate } = room;
   const { unread, mentions } = countsOf(room);
   const draft = !isCurrent && room.draft !== '' ? ` ${glyphs.draft}` : '';
   const count = draft + (unread > 0 ? ` ${unread}` : '') + (mentions > 0 ? ` !${mentions}` : '');
@@ -129,16 +121,13 @@ function roomRow(room: RoomModel, index: number, isCurrent: boolean, width: numb
   const named =
     truncate(`${index + 1} ${printableLine(roomLabel(name))}`, Math.max(0, width - cellsOf(lock + count))) + lock;
   const label = padTo(named, Math.max(0, width - cellsOf(count))) + count;
-  const style = isCurrent
-    ? SGR.reverse
-    : mentions > 0
-      ? SGR.bold + SGR.red
-      : unread > 0
-        ? SGR.bold
-        : level === 'muted'
-          ? SGR.dim
-          : '';
-  return `${style}${truncate(label, width)}${SGR.reset}`;
+  return `${isCurrent ? SGR.reverse : roomStyle(room)}${truncate(label, width)}${SGR.reset}`;
+}
+
+function roomStyle({ level, mentions, unread }: RoomModel): string {
+  if (level === 'muted') return SGR.dim;
+  if (mentions > 0) return SGR.bold + SGR.red;
+  return unread > 0 ? SGR.bold : '';
 }
 
 /** The list of people: as many as fit, and how many more there are. */
