@@ -16,7 +16,7 @@ export type Action =
   | { readonly type: 'query'; readonly query: Query }
   /** Retry or cancel the user's posts. `which`: '' for the last one, `all`, or a number counted back from the last one. */
   | { readonly type: 'retry' | 'cancel'; readonly which: string }
-  /** Show help. `about`: the name of a command, the topic that lists the admins' commands, or '' for all other commands. */
+  /** Show help. `about`: the name of a command, `admins` for the admin commands, or '' for all other commands. */
   | { readonly type: 'help'; readonly about: string }
   | { readonly type: 'window'; readonly command: WindowCommand }
   /** Create an invitation code for a new device. */
@@ -87,7 +87,7 @@ export function inRoom(room: string, action: (room: string) => Action): Action {
   return room === '' ? problem(JOIN_FIRST) : action(bareRoom(room));
 }
 
-/** Like `inRoom`, but refuses direct conversations. @param what the feature that they lack, for the error message */
+/** Builds an action that needs a room rather than a direct conversation. @param what the feature's name, for the error */
 export function ofRoom(what: string, room: string, action: (room: string) => Action): Action {
   return isConversation(room) ? problem(`a direct message has no ${what}`) : inRoom(room, action);
 }

@@ -22,7 +22,7 @@ export interface CommandEntry {
    * @param room the current room, '' for none
    */
   action(first: string, second: string, room: string): Action;
-  /** The command's `--json` form. Omitted if the form is derived from the schema of a log command. */
+  /** The equivalent JSON request for `synod chat --json`. Omitted if it is generated from the command's schema in `src/chat`. */
   readonly json?: JsonForm;
   readonly onMessage?: MessageAction;
 }
@@ -35,7 +35,7 @@ export interface MessageAction {
   readonly key: string;
   /** Returns the text with which to prefill the draft. If undefined, the command needs no input and runs immediately. */
   readonly start?: (message: MessageEvent) => string;
-  /** The label in the web app's menu, where a click runs what `start` returns. Omitted if the web app has controls of its own. */
+  /** The label in the web app's message menu, where a click runs the command at once. Omitted if it has a dedicated button. */
   readonly menuLabel?: (message: MessageEvent) => string;
   /** With `own`, the action defaults to the user's own last message if none is selected. */
   readonly of?: 'own';

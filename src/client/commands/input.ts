@@ -10,7 +10,7 @@ import { PROGRAMS_JSON } from './programs';
 import { HISTORY_JSON } from './queries';
 import { ADMINS, COMMANDS, findCommand, helpOf, meaningOf, unknown } from './table';
 
-/** Arguments that may be many words. */
+/** The placeholders in a command's usage whose value may contain spaces. */
 const MANY_WORDS = /^(TEXT|WHY|VALUE|PLACE|PATH)$/;
 
 /** Matches a word after a leading slash that suggests a path, a regex or a code comment. Such input is posted as text. */
@@ -50,7 +50,7 @@ function withArguments(entry: CommandEntry, typed: string, room: string): Action
   if (given < wanted.filter((word) => !word.startsWith('[')).length) return needs(name, usage);
   const isTooMuch = !MANY_WORDS.test(last) && typed !== '' && typed.split(/\s+/).length > wanted.length;
   if (!isTooMuch) return entry.action(first, second, room);
-  return problem(`/${name} takes ${usage === '' ? 'nothing' : `${usage} and nothing more`}`);
+  return problem(`/${name} takes ${usage === '' ? 'no arguments' : `${usage} and nothing more`}`);
 }
 
 /** Splits a text into its first word and the rest. */
@@ -133,7 +133,7 @@ function refuse(message: string, id = ''): JsonRequest {
 /** A row of help: a command or a key, and its description. */
 export type HelpRow = readonly [what: string, does: string];
 
-/** @param about the name of a command, the topic that lists the admins' commands, or '' for all other commands */
+/** The text of `/help`. @param about a command's name, `admins` for the admin commands, or '' for all other commands */
 export function helpLines(about: string, mode: Mode): readonly string[] {
   const entry = findCommand(about);
   if (entry) return [withUsage(entry), `  ${absence(entry, mode) ?? helpOf(entry)}`];
@@ -142,7 +142,7 @@ export function helpLines(about: string, mode: Mode): readonly string[] {
   return [...rows.map(([command, help]) => `${command.padEnd(width)}  ${help}`), last];
 }
 
-/** The rows of a help page and its closing remark: for the admins' commands if the flag is set, otherwise for all others. */
+/** The command list of `/help` and its footer. @param admins true for the admin commands, false for all others */
 export function helpOn(admins: boolean, mode: Mode): { readonly rows: readonly HelpRow[]; readonly last: string } {
   const shown = COMMANDS.filter((each) => (each.admins ?? false) === admins && !absence(each, mode));
   return {

@@ -48,7 +48,7 @@ export function reviewBefore(action: Action): { readonly query: Query; readonly 
   };
 }
 
-/** The `--json` forms of `/people` that are not derived from the schema of a log command. */
+/** The JSON requests (`synod chat --json`) for `/people`, other than those generated from the schemas in `src/chat`. */
 export const PEOPLE_JSON: readonly JsonForm[] = [
   jsonForm('people', { mask: optional(text) }, ({ mask = '' }) => queryRows('people', mask)),
   jsonForm('accounts', { after: optional(text) }, ({ after = '' }) => queryRows('accounts', after)),

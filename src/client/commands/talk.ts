@@ -104,7 +104,7 @@ export const TALK: readonly CommandEntry[] = [
   },
   {
     ...takingIndex('pin', (room, index) => post({ type: 'pin', room, index })),
-    help: 'pin the message that you picked, or the last one, for everybody here',
+    help: 'pin the selected or last message, for everybody here',
     onMessage: {
       title: 'Pin or unpin',
       key: 'p',
@@ -114,7 +114,7 @@ export const TALK: readonly CommandEntry[] = [
   },
   {
     ...takingIndex('unpin', (room, index) => post({ type: 'unpin', room, index })),
-    help: 'unpin the message that you picked, or the last one',
+    help: 'unpin the selected or last message',
   },
   {
     name: 'pins',

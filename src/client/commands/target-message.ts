@@ -5,7 +5,7 @@ import { correctionIn, isCorrection } from '../text/correction';
 import { type Action, post, problem, sendQuery } from './actions';
 import { findCommand } from './table';
 
-export const NO_MESSAGE = 'there is no message here yet';
+export const NO_MESSAGE = 'this command needs a message, but this room shows none yet';
 export const UNCONFIRMED = 'your last message is still being sent; try again in a moment';
 
 /** What a client must provide about a room's displayed messages. */
@@ -47,7 +47,7 @@ export function withTargetMessage(
     const index = picked ?? lastOwn()?.index;
     return index
       ? post({ ...command, index })
-      : problem(`no message of yours is in view; name one: /${command.type} #12`);
+      : problem(`none of the loaded messages is yours; give the number of one: /${command.type} #12`);
   }
   if (command.type !== 'say' && command.type !== 'direct') return action;
   const room = command.type === 'say' ? command.room : `@${command.nick}`;

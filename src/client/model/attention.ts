@@ -16,7 +16,7 @@ import { changeRooms, findRoom, NO_ROOM, notice, openRoom, roomsOf, showRoom, vi
 export interface Attention {
   /** Notification levels that differ from the default, by room key. Kept for rooms that are opened later. */
   readonly levels: ReadonlyMap<string, Level>;
-  /** The log position at the first welcome; undefined until then. */
+  /** The log position at which this client first came online; undefined until then. Only a later `@here` is a mention. */
   readonly onlineAfter: number | undefined;
   /** The contents of the inbox; undefined unless it is open. */
   readonly inbox: Pick<InboxEvent, 'conversations' | 'messages'> | undefined;
@@ -34,7 +34,7 @@ export const NO_ATTENTION: Attention = {
   typed: undefined,
 };
 
-/** Max people tracked as typing, and max people whom the indicator names. */
+/** Limits on how many people are tracked as typing, and on how many of them the typing indicator lists by name. */
 const MAX_TYPISTS = 32;
 const MAX_NAMED = 2;
 /** The ID of the automatic query for notification levels, whose answer is not printed. */
@@ -74,7 +74,7 @@ export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'
 /** A direct conversation with unread messages, or a message that mentions the user. */
 export type InboxItem = InboxEvent['conversations'][number] | InboxEvent['messages'][number];
 
-/** Sets the inbox, adding loaded mentions that the server's search for the nick misses: `@here` and highlight words. */
+/** Stores the server's inbox. The server finds only mentions of the nick, so `@here` and highlight words are added here. */
 export function onInbox(model: ChatModel, { conversations, messages: found }: InboxEvent): ChatModel {
   const viewer = viewerOf(model);
   const rooms = roomsOf(model).filter(({ name, level }) => !isConversation(name) && level !== 'muted');
@@ -92,12 +92,12 @@ export function onInbox(model: ChatModel, { conversations, messages: found }: In
   return { ...model, inbox: { conversations: waiting, messages: latestOf(messages) } };
 }
 
-/** Conversations come first, then the mentions, the latest first. */
+/** The rows of the inbox: unread direct conversations, then mentions from newest to oldest. */
 export function inboxItems({ inbox }: ChatModel): readonly InboxItem[] {
   return inbox ? [...inbox.conversations, ...inbox.messages.filter(({ deleted }) => !deleted).toReversed()] : [];
 }
 
-/** Closes the inbox, and shows what was chosen. */
+/** Closes the inbox, and jumps to the conversation or message that the user selected in it. */
 export function openItem(before: ChatModel, item: InboxItem): Updated {
   const model = { ...before, inbox: undefined };
   if ('position' in item) return goToPlace(model, linkTo(item.room, item.position));
@@ -125,14 +125,14 @@ export function formatTyping({ typists, current, time }: ChatModel): string {
   return nicks.length === 0 ? '' : `${nicks.join(' and ')} ${nicks.length === 1 ? 'is' : 'are'} typing`;
 }
 
-/** Sends throttled typing notifications while the draft is a message, and a stop when it no longer is. Commands send none. */
+/** Reports "typing" (throttled) while the user writes a message, and "stopped" once the draft is empty or a slash command. */
 export function tellTyping(before: ChatModel, model: ChatModel): Updated {
   const { typed, time, connection } = model;
   const { name: room, draft, draftId } = model.current;
   if (draft === before.current.draft || draftId !== before.current.draftId || room === NO_ROOM) return noEffects(model);
   const on = /^(?!\/)\s*\S|^\/(reply|me) /.test(draft);
   const sinceMs = typed?.room === room ? Math.abs(time - typed.time) : Number.POSITIVE_INFINITY;
-  // No stop is sent after a post, because the message itself ends the typing indicator.
+  // Do not report "stopped typing" after the user has posted: the message itself clears the indicator for the others.
   const isNew = on ? sinceMs >= TYPING_AGAIN_MS : sinceMs < TYPING_MS && model.posts === before.posts;
   const next = { ...model, typed: !on ? undefined : isNew ? { room, time } : typed };
   return { model: next, effects: isNew && connection.state === 'online' ? [{ type: 'typing', room, on }] : [] };

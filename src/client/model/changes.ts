@@ -23,7 +23,7 @@ import type { RoomModel } from './room';
 import { changeCurrent, changeRooms, findRoom, replaceRoom, roomsOf, viewerOf } from './rooms';
 import { recountUnread } from './unread';
 
-/** Max quoted messages cached per room, and how many entries above the bottom of the view are scanned for replies. */
+/** Max cached parent messages per room, and how many entries, up from the bottom of the view, are checked for replies. */
 const MAX_QUOTED = 256;
 const QUOTING_ENTRIES = 64;
 /** Max queries for quoted messages in flight per room. */
@@ -33,7 +33,7 @@ const QUOTE = 'quote ';
 /** Applies an edit, deletion or reaction to the loaded messages. Messages fetched later come with it already applied. */
 export function changeMessages(model: ChatModel, event: RoomEvent): ChatModel {
   const { conversation } = event;
-  // During catch-up an event may carry a nick whose change has not arrived yet, so fall back to the conversation's ID.
+  // A direct conversation is named after a nick, which may have changed while offline. So also look it up by its ID.
   const renamed = () => roomsOf(model).find((one) => lastLoggedEntry(one)?.conversation === conversation);
   const room = findRoom(model, event.room) ?? (conversation === undefined ? undefined : renamed());
   if (!changesText(event)) return room ? replaceRoom(model, room, changeTarget(room, event)) : model;
@@ -47,7 +47,7 @@ export function changeMessages(model: ChatModel, event: RoomEvent): ChatModel {
   };
 }
 
-/** Applies an event to the loaded message that it refers to. @param later such as a reaction, an edit or a reply */
+/** Applies a reaction, edit or reply (`later`) to the earlier message that it refers to, if that message is loaded. */
 export function changeTarget(room: RoomModel, later: MessageEvent | RoomEvent): RoomModel {
   return later.target ? replaceMessage(room, later.target, (message) => afterLater(message, later)) : room;
 }
@@ -71,7 +71,7 @@ function withEntries(room: RoomModel, change: (entry: RoomEntry) => RoomEntry): 
 
 // ---- Lists of messages --------------------------------------------------------------------------------------------
 
-/** Prints a list of messages, which then follows their edits and deletions. */
+/** Shows a thread or other list of messages as a notice. The notice is updated when one of them is edited or deleted. */
 export function showListing(model: ChatModel, listing: Listing): ChatModel {
   const entry = listingEntry(listing, model, model.time);
   return changeCurrent(model, (room) => ({ ...appendNotice(room, entry, entry.text), hasListing: true }));
@@ -132,7 +132,7 @@ export function fetchQuoted(before: ChatModel, model: ChatModel): Updated {
   return { model: replaceRoom(model, room, { ...room, quoted: new Map([...quoted].slice(-MAX_QUOTED)) }), effects };
 }
 
-/** Caches a fetched parent message; an error is passed as an empty answer. @returns undefined if the query was not for one */
+/** Caches the fetched parent of a reply, or marks it as unavailable. @returns undefined for answers to other queries */
 export function onQuoted(model: ChatModel, { id = '', messages = [] }: Partial<HistoryEvent>): ChatModel | undefined {
   if (!id.startsWith(QUOTE)) return undefined;
   const [, number, name = ''] = id.split(' ');

@@ -18,7 +18,7 @@ import type { ChatModel } from './model';
 import { findRoom, roomsOf } from './rooms';
 
 export interface Completion {
-  /** The menu of a completion, while it is open. */
+  /** The completion menu; undefined while it is closed. */
   readonly menu: Menu | undefined;
   /** All rooms of the cluster, as the server last listed them. */
   readonly allRooms: readonly string[];

@@ -15,7 +15,7 @@ export interface Connection {
   readonly connection: StatusEvent;
   /** When the status last stopped being `online`, in milliseconds since the epoch; undefined while it is online. */
   readonly troubleSince: number | undefined;
-  /** Set until the client is first online. Being disconnected is not shown as a problem before its deadline. */
+  /** Set until the client first comes online. Before `connecting.until`, being offline is not shown as an error. */
   readonly connecting: FirstConnection | undefined;
   /** When the client next tries to reconnect, in milliseconds since the epoch; undefined if no retry is scheduled. */
   readonly nextTry: number | undefined;
@@ -32,7 +32,7 @@ interface FirstConnection {
 
 /** How long the first connection may take before an alarm is shown, milliseconds. */
 const CONNECT_MS = 5000;
-/** Replaces `CONNECT_MS` when the cluster starts together with the chat. It allows for a slow machine. */
+/** The longer time allowed for the first connection if this command also starts the cluster, as `synod demo` does. */
 const START_MS = 30_000;
 
 export function firstConnection(time: number, startsCluster = false): Connection {

@@ -1,4 +1,4 @@
-/** Unsent text: each room has its draft. Drafts are saved for the next time, and kept when a room is closed. Pure. */
+/** Drafts: the unsent text of each room. They are saved for the next run, and survive the closing of their room. Pure. */
 import { isConversation, roomLabel } from '../../chat/names';
 import { MAX_NAME_UNITS } from '../../config/client-limits';
 import type { ChatModel } from './model';
@@ -11,7 +11,7 @@ export interface ClosedDrafts {
   readonly drafts: Drafts;
   /** The latest draft whose room was closed. The user can paste it into another room. */
   readonly orphanedDraft: { readonly text: string } | undefined;
-  /** The `draftId` of the next room. */
+  /** A counter that gives each newly opened room a unique `draftId`. */
   readonly draftIds: number;
 }
 
@@ -23,7 +23,7 @@ export interface RoomDraft {
 /** Drafts in the order of the rooms. Those of rooms that are not open yet come last. */
 export type Drafts = readonly RoomDraft[];
 
-/** The most drafts that are saved, and the most UTF-16 units of their texts. */
+/** Limits on the number of saved drafts, and on their total length in UTF-16 units. */
 export const MAX_DRAFTS = 256;
 const MAX_UNITS = 1024 * 1024;
 

@@ -10,7 +10,7 @@ import type { ChatModel } from './model';
 
 export type Effect = SessionEffect | ViewEffect;
 
-/** Effects on the session. `passToSession` performs them in the same way for every view. */
+/** Effects that talk to the servers. The terminal and the web app both perform them with `passToSession`. */
 type SessionEffect =
   | { readonly type: 'post'; readonly command: Command; readonly id: string }
   /** Send a query. `id` is echoed in the answer or error. */
@@ -40,9 +40,9 @@ type ViewEffect =
   | { readonly type: 'save'; readonly file: Attachment; readonly path: string }
   /** Open a link in the browser. */
   | { readonly type: 'open-link'; readonly address: string }
-  /** List the commands: either those for moderators and admins, or all others. */
+  /** Show the list of slash commands: those reserved for admins if `admins` is set, and otherwise the rest. */
   | { readonly type: 'help'; readonly admins: boolean }
-  /** The room was scrolled to its highlighted message, which is now the last visible one. A view may move it further up. */
+  /** A jump has put the room's highlighted message at the bottom of the screen. The UI may scroll it to a better place. */
   | { readonly type: 'reveal'; readonly room: string };
 
 export interface Updated<Model = ChatModel, Wanted = Effect> {

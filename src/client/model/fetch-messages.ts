@@ -20,7 +20,7 @@ import { changeCurrent, changeRoom, errorNotice, findRoom, NO_ROOM, replaceRoom,
 /** Page sizes, in messages, for older history and for filling gaps. */
 const HISTORY_MESSAGES = 100;
 const GAP_MESSAGES = 500;
-/** A gap of at most this many messages is filled automatically. */
+/** A gap (messages missing between two loaded ones) of at most this size is fetched without the user requesting it. */
 const MAX_AUTO_FETCHED_GAP = 1000;
 
 const GAP = 'gap ';
@@ -58,13 +58,13 @@ function fetchEarlier(model: ChatModel, room = model.current): Updated {
   if (room.name === NO_ROOM || earlierMessages(room) !== 'maybe') return noEffects(model);
   const next = changeRoom(model, room.name, (same) => ({ ...same, earlier: 'requested' }));
   const oldest = firstLoggedEntry(room.entries);
-  // A room event carries the index of the message before it. Add 1 so that this message is fetched too.
+  // An event such as a join has the same index as the message before it. Add 1 so that this message is fetched too.
   const before = oldest ? oldest.index + (oldest.type === 'message' ? 0 : 1) : 0;
   const query = { type: 'history', room: room.name, before, limit: HISTORY_MESSAGES } as const;
   return { model: next, effects: [sendQuery(query, earlierId(room.name))] };
 }
 
-/** Fills the nearest gap above the last visible entry. @returns undefined if there is none */
+/** Fetches the nearest run of missing messages above the bottom of the view. @returns undefined if none are missing */
 export function fetchNearestGap(model: ChatModel): Updated | undefined {
   const room = model.current;
   const last = viewEnd(room) - 1;
@@ -72,7 +72,7 @@ export function fetchNearestGap(model: ChatModel): Updated | undefined {
   return undefined;
 }
 
-/** Fills the gap before a room's last entry, unless the gap is very long. */
+/** Fetches any messages missing just before a room's newest entry, unless there are too many. */
 export function fetchNewGap(room: RoomModel): Updated<RoomModel> {
   const at = room.entries.length - 1;
   const gap = gapBefore(room, at);
@@ -105,8 +105,8 @@ export function onHistory(model: ChatModel, event: HistoryEvent): Updated {
   if (!before) return noEffects(model);
   const isForGoto = isArrival(model, event);
   const viewer = viewerOf(model, before);
-  // A room's first page was posted before the user looked, so it does not count as seen. For `/goto`, unread messages are counted
-  // only once the destination is visible.
+  // `seesEnd` skips the recount of unread messages. A room's first page is always counted, as the user did not see it arrive.
+  // A page for `/goto` is counted later, once its destination is visible.
   const seesEnd = isForGoto || (viewer.seesEnd && firstLoggedEntry(before.entries) !== undefined);
   const next = replaceRoom(model, before, afterHistory(before, event, { ...viewer, seesEnd }));
   if (isForGoto) return arrive(next, event);

@@ -32,7 +32,7 @@ export interface Destination {
   readonly index: number | undefined;
   /** The destination's room, while the jump waits for that room to be joined. */
   readonly joining?: string;
-  /** The key of the destination's room, from the arrival of its messages until the unread ones have been counted. */
+  /** The key of the room whose unread count is stale, because this jump has just loaded messages into it. */
   readonly uncounted?: string;
   /** The key of the room that was shown when the user started the jump. */
   readonly from: string;
@@ -103,7 +103,7 @@ export function onPlace(model: ChatModel, event: PlaceEvent): Updated {
   const room = findRoom(model, name);
   const isEmpty = !room || (lastLoggedEntry(room)?.index ?? 0) === 0;
   const when =
-    model.destination.position === undefined ? 'since then' : 'up to there: /goto #1 shows its first message';
+    model.destination.position === undefined ? 'since then' : 'that early: /goto #1 shows its first message';
   return noEffects(notice(model, `${roomLabel(name)} has no messages ${isEmpty ? 'yet' : when}`));
 }
 
@@ -118,7 +118,7 @@ export function onGotoError(model: ChatModel, id: string, message: string): Chat
 
 /** The notice to show if the server resolved the jump to a different message than the user requested; '' otherwise. */
 function remarkOn({ destination }: ChatModel, event: PlaceEvent): string {
-  // A remark is already set if the message was deleted. This answer completes it with the oldest remaining index.
+  // If the requested message was deleted, the notice saying so is prepared, and lacks only the oldest remaining index.
   if (destination && destination.remark !== '') return `${destination.remark} #${event.index}`;
   const position = destination?.position;
   if (event.position === undefined || position === undefined || event.position >= position) return '';
@@ -142,7 +142,7 @@ function sayRemark(model: ChatModel): ChatModel {
 /** Shows a message, and fetches it first if it is not loaded. @param index the index of the message, from 1 */
 function goToIndex(model: ChatModel, name: string, index: number): Updated {
   const room = findRoom(model, name);
-  // The answer may arrive before the join event, which is held back until the room's history has loaded. Resume then.
+  // The room is still being joined. Remember the destination, so that `resumeAfterJoin` can continue the jump.
   if (!room) return noEffects(changeDestination(model, { index, joining: name }));
   const at = findMessage(room.entries, index);
   if (at !== undefined) return reveal(model, room, at);

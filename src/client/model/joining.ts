@@ -9,7 +9,7 @@ import type { RoomModel } from './room';
 import { changeRoom, closeRoom, findRoom, inOrder, NO_ROOM, notIn, notice, roomsOf, showRoom } from './rooms';
 
 export interface Joining {
-  /** The room to join if the user turns out to be in none; undefined once that has been decided. */
+  /** The room to join if the server reports that the user is in no room; undefined after that report. */
   readonly defaultRoom: string | undefined;
   /** Rooms shown from the web app's offline copy, until the servers report which rooms the user is in. */
   readonly assumedRooms: readonly string[];
@@ -50,7 +50,7 @@ export function showJoined(model: ChatModel, { room, session }: RoomEvent): Chat
 }
 
 export function onWelcome(model: ChatModel, { nick, person, session, position, rooms }: WelcomeEvent): Updated {
-  // The web app starts with an empty nick, so for it the nick in the welcome is no change to announce.
+  // Tell the user if the server knows them by another nick. The web app starts without a nick, so it has none to compare.
   const told = nick === model.nick || model.nick === '' ? model : notice(model, `your username here is ${nick}`);
   const next = {
     ...told,
@@ -70,7 +70,7 @@ function openOwnRoom(model: ChatModel, name: string): ChatModel {
   return changeRoom(model, name, (room) => ({ ...room, name, readThrough: room.readThrough ?? 0 }));
 }
 
-/** Closes offline-copy rooms that the user is not in. A room with pending posts stays open to show their errors. */
+/** Closes rooms restored from the browser's cache that the user is no longer in, unless they have pending posts. */
 function withoutWrongRooms(model: ChatModel, joined: readonly string[]): ChatModel {
   const own = new Set(joined.map(fold));
   const wrong = model.assumedRooms.filter((name) => !own.has(fold(name)) && findRoom(model, name)?.echoes.length === 0);

@@ -44,14 +44,14 @@ export function shownNick({ nick, nickNow }: Pick<DisplayedMessage, 'nick' | 'ni
   return nickNow ?? nick;
 }
 
-/** An own post that was refused, or that may or may not be in the log. */
+/** A post of the user that was refused, or whose outcome is unknown. */
 export interface FailedEntry extends DisplayedMessage {
   readonly type: 'failed';
   readonly reason: string;
   readonly time: number;
 }
 
-/** A read-only message from a log that has been replaced, or from the offline copy. */
+/** A message that is only displayed: it predates a restore of the cluster, or comes from the web app's offline cache. */
 export interface PastEntry extends DisplayedMessage {
   readonly type: 'past';
   readonly time: number;
@@ -65,7 +65,7 @@ export const MAX_ENTRIES_SCROLLED = 20_000;
 /** The memory budget of a timeline, as an average number of UTF-16 units per entry. */
 const UNITS_OF_ENTRY = 4096;
 
-/** The most notices that a scrolled room shows. */
+/** Max notices shown at the bottom of the screen while the user is scrolled up. */
 const MAX_NOTICES = 8;
 
 export function isLoggedEntry(entry: RoomEntry | undefined): entry is LoggedEntry {
@@ -78,7 +78,7 @@ export function isHidden(entry: RoomEntry, { ignored, joins }: Pick<Preferences,
   return (isLoggedEntry(entry) || entry.type === 'past') && isIgnored(ignored, entry.nick);
 }
 
-/** How many messages of the room come before this entry. A room event carries the index of the message before it. */
+/** How many messages of the room precede this entry. An event such as a join has the index of the message before it. */
 export function messagesBefore(entry: LoggedEntry): number {
   return entry.type === 'message' ? entry.index - 1 : entry.index;
 }
@@ -248,14 +248,14 @@ export function insertEntries(room: RoomModel, events: readonly LoggedEntry[]): 
       if (isBelow) below += 1;
     }
   };
-  // First take the events older than every loaded one. Only notices precede them, so they need no merging.
+  // Events older than all loaded ones go first, as there is nothing to interleave them with.
   take(oldest?.position ?? Number.POSITIVE_INFINITY, from >= firstBelow);
   for (let at = from; at < to; at += 1) {
     const entry = entries.at(at) as RoomEntry;
     if (isLoggedEntry(entry)) take(entry.position, at >= firstBelow);
     const again = isLoggedEntry(entry) && events[next]?.position === entry.position ? events[next] : undefined;
     if (again) next += 1;
-    // Prefer the fetched copy if it differs: it includes changes made while the user was not in the room.
+    // Prefer the fetched copy of a duplicate if it differs: it includes edits made while the user was not in the room.
     merged.push(again && JSON.stringify(again) !== JSON.stringify(entry) ? again : entry);
   }
   take(Number.POSITIVE_INFINITY, to >= firstBelow);

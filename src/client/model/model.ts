@@ -20,7 +20,7 @@ import type { Search } from './search';
 /** The whole UI state. Each interface that it extends is documented in the file that updates those fields. */
 export interface ChatModel extends Attention, Connection, Joining, Posting, ReadMarkers, ClosedDrafts, Completion {
   readonly nick: string;
-  /** The user's numeric ID; 0 until the first welcome. */
+  /** The user's numeric ID; 0 until the session has been opened. */
   readonly person: number;
   readonly session: string;
   /** The open rooms by key, in display order. Only `rooms.ts` changes this map. */
@@ -30,7 +30,7 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   /** The key of the room that was shown before. */
   readonly previous: string;
   readonly preferences: Preferences;
-  /** The preferences that apply to this kind of view. */
+  /** The names of the preferences that this UI (terminal or web app) supports. */
   readonly preferenceNames: readonly PreferenceName[];
   /** Whether the view has the input focus, as far as it can tell. */
   readonly focused: boolean;
@@ -40,7 +40,7 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   readonly notifiedAt: number;
   /** The destination of the last `/goto`. */
   readonly destination: Destination | undefined;
-  /** Notices that the view has not consumed yet, if it shows them separately. If undefined, notices go into the room's timeline. */
+  /** Queued notices, for a UI that shows them outside the timeline. If undefined, notices go into the room's timeline. */
   readonly notices?: readonly NoticeEntry[];
   readonly search: Search | undefined;
   /** Uploads in progress, in the order in which they are sent. */

@@ -105,7 +105,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
   }
 }
 
-/** Shows echoes for the unconfirmed posts of the previous run. They are sent before any new post. */
+/** Shows the unconfirmed posts that the previous run saved as pending messages. They are sent before any new post. */
 function onRestored(model: ChatModel, { posts }: RestoredEvent): ChatModel {
   const next = posts.reduce((changed, { id, command, sent }) => {
     const state = sent ? 'sent' : 'queued';
@@ -158,7 +158,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   return failed ?? errorNotice(backInInput(onMarkersError(model, id), id), `error: ${message}`);
 }
 
-/** Closes the empty conversation that a failed `/msg` opened. @returns undefined if there is none, or its text would be lost */
+/** Closes the empty conversation that a failed `/msg` opened. @returns undefined if none can be closed without losing text */
 function withoutDeadConversation(model: ChatModel, id: string): ChatModel | undefined {
   const { entered, current } = model;
   const room = roomsOf(model).find(({ echoes }) => echoes.length === 1 && echoes[0]?.id === id);

@@ -60,7 +60,7 @@ function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Up
   return { model, effects };
 }
 
-/** On a conversation's first message, resets any state under its name, which is about a previous owner of the nick. */
+/** When a new direct conversation starts, resets any state left under its name from an earlier owner of the same nick. */
 function withoutNamesake(model: ChatModel, { room: name, index, position, earlier }: MessageEvent): ChatModel {
   if (index !== 1 || earlier || !isConversation(name)) return model;
   const unmarked = { ...model, readMarkers: model.readMarkers && new Map(model.readMarkers).set(fold(name), 0) };
@@ -131,7 +131,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (event.event === 'renamed') return noEffects(renameRoom(model, event.room, event.text));
   if (!isOwnAction || event.event !== 'join') return noEffects(model);
   const effects = queriesAbout(event.room);
-  // People are listed only if the user was already in the room. A room opened by pre-join history alone is a new join.
+  // A room that already has a member list was joined before, so there is no need to switch to it or announce it.
   if (room?.people.length) return { model, effects };
   return andThen({ model: onEntered(model, event), effects }, (next) => resumeAfterJoin(next, event.room));
 }
@@ -143,7 +143,7 @@ function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
   return notice({ ...without, readMarkers }, `${nick} deleted ${roomLabel(room)}`);
 }
 
-/** Renames an open conversation, found by its ID. During catch-up, events already carry the participants' current nicks. */
+/** Gives an open conversation the name that the event uses for it. They differ if a participant changed their nick. */
 function withPresentName(model: ChatModel, { room, conversation }: MessageEvent | RoomEvent): ChatModel {
   if (conversation === undefined || findRoom(model, room)) return model;
   const known = roomsOf(model).find((one) => lastLoggedEntry(one)?.conversation === conversation);

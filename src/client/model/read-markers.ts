@@ -16,7 +16,7 @@ export interface ReadMarkers {
   readonly areMarkersRequested: boolean;
   /** When the read markers were last queried, in milliseconds since the epoch. */
   readonly markersRequestedAt: number;
-  /** Ticks until a follow-up query for the read markers; 0 if none is scheduled. */
+  /** Seconds (timer ticks) until the read markers are queried again; 0 if no such query is scheduled. */
   readonly markersInTicks: number;
 }
 
@@ -36,7 +36,7 @@ export type VisibleMessages = (model: ChatModel, scrolled: Scrolled) => readonly
 
 /** Polling interval for read markers while any room has unread messages, in milliseconds. */
 const MARKERS_MS = 60_000;
-/** Ticks to allow for another device's read markers to reach the log. */
+/** Seconds to wait before the second query, so that another device's latest read markers have reached the servers. */
 const SOON_TICKS = 3;
 
 const ID = 'markers';
@@ -78,7 +78,7 @@ export function onMarkers(model: ChatModel, { markers }: MarkersEvent): ChatMode
     const index = readMarkers.get(room.key);
     return index === undefined ? room : applyReadMarker(room, index, isFirst, room === model.current, viewer);
   });
-  // No markers were sent before this first answer, so every room must be checked for one to send.
+  // Sending read markers was held back until the servers' were known, so now check every room for an unsent one.
   return isFirst ? { ...marked, newlyRead: roomsOf(marked) } : marked;
 }
 
@@ -99,7 +99,7 @@ export function markVisibleRead(model: ChatModel, visible: VisibleMessages): Cha
   return follows ? changeCurrent(model, (same) => markReadTo(same, through, viewer)) : model;
 }
 
-/** Sends markers for the rooms read during this update. Sends none until the servers' own markers are known. */
+/** Sends the new read positions of this update to the servers, but only those known to be ahead of the servers' copy. */
 export function tellRead(model: ChatModel): Updated {
   const { readMarkers, newlyRead } = model;
   if (newlyRead.length === 0) return noEffects(model);

@@ -29,7 +29,7 @@ export interface RoomModel {
   /** The display name; `@nick` for a direct conversation. */
   readonly name: string;
   readonly entries: List<RoomEntry>;
-  /** Own posts that are not in the log yet, in the order in which they were posted. */
+  /** The user's posts that are shown as pending until they come back from the server, oldest first. */
   readonly echoes: readonly Echo[];
   /** Posts that failed. Kept even after they are evicted from the timeline, because their text is stored nowhere else. */
   readonly failed: readonly FailedEntry[];
@@ -59,10 +59,10 @@ export interface RoomModel {
   readonly highlighted: number | undefined;
   /** Cache of the parents of replies that are not in the timeline, by index. `requested`: being fetched. `gone`: unavailable. */
   readonly quoted: ReadonlyMap<number, MessageEvent | 'requested' | 'gone'>;
-  /** Whether the timeline has ever held a reply, and a list of messages. If not, scans for these are skipped. */
+  /** Whether the timeline has ever held a reply, or a notice that lists messages. If not, searching it for them is skipped. */
   readonly hasReplies: boolean;
   readonly hasListing: boolean;
-  /** undefined if the end of the room is shown. */
+  /** The scroll position; undefined if the room is scrolled to its latest message. */
   readonly scrolled: Scrolled | undefined;
   /** Whether older messages can be fetched. `unrequested`: nothing was fetched yet, so the latest page is fetched automatically. */
   readonly earlier: 'unrequested' | 'maybe' | 'requested' | 'none';
@@ -88,11 +88,11 @@ export interface Scrolled {
 
 export interface Person {
   readonly nick: string;
-  /** Whether they have marked themselves away. */
+  /** Whether this person has marked themselves as away. */
   readonly away: boolean;
-  /** Whether their client has no connection. */
+  /** Whether this person is currently disconnected. */
   readonly offline: boolean;
-  /** Whether they are a moderator of this room. */
+  /** Whether this person is a moderator of the room. */
   readonly moderator: boolean;
   /** Whether this is a bot or a webhook. */
   readonly bot: boolean;
@@ -107,7 +107,7 @@ export interface RoomViewer extends Viewer {
 /** The largest number of nick colours that any view has. */
 const MAX_COLOURS = 20;
 
-/** The initial values of a room's fields that depend on the log. */
+/** The initial values of the room fields that must be reset if the cluster is recreated or restored from a backup. */
 const NOTHING_HEARD = {
   isKicked: false,
   unread: 0,
@@ -151,7 +151,7 @@ export function afterMessage(before: RoomModel, event: MessageEvent, viewer: Roo
   const echoes = withoutEchoOf(room.echoes, event, event.session === viewer.session);
   const longer = event.earlier ? addEarlierEntry(room, event) : addNewEntry(room, event);
   if (longer === room) return { ...room, echoes };
-  // The message filled a gap, where it was already counted as an unread message that is not loaded. So count again.
+  // The message arrived out of order, and was already counted as unread while it was missing. Recount, to count it once.
   const isInserted = !event.earlier && lastLoggedEntry(longer) !== event;
   if (isInserted) return recountUnread({ ...longer, echoes }, viewer);
   // History from before the join does not count as seen, because the user was not in the room when it was posted.

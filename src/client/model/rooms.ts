@@ -134,7 +134,7 @@ export function notIn(room: string): string {
   return `you are not in ${room}; /join ${room}`;
 }
 
-/** Whether the user is looking at the messages. False until the first catch-up ends, as its messages did not arrive live. */
+/** Whether the user can be assumed to see the messages: the UI is focused, not covered, and has finished connecting. */
 export function isLooking({ focused, covered, connecting }: ChatModel): boolean {
   return focused && !covered && !connecting;
 }

@@ -42,7 +42,7 @@ export interface Posting {
   readonly joining: { readonly room: string; readonly id: string } | undefined;
   /** The room of the user's latest `/leave`, and that command's ID. */
   readonly leaving: { readonly room: string; readonly id: string } | undefined;
-  /** The latest input with a text, its room's key and its command ID. Restored to the draft if the command is refused. */
+  /** The latest input that carried a message or other text. It is put back into the draft if the server refuses it. */
   readonly entered: { readonly typed: string; readonly room: string; readonly id: string } | undefined;
   /** Whether the session is being closed. */
   readonly quitting: boolean;
@@ -99,7 +99,7 @@ export function tooLong(action: Action, max: number): string {
 /** Adds a notice if the command has to wait for a connection or for a majority of the servers. */
 function sayIfWaiting({ model, effects }: Updated, typed: string): ChatModel {
   const { state, server } = model.connection;
-  // Messages need no such notice, even if a join is posted with them: their echo already shows that they are pending.
+  // A message needs no "will run later" notice, because it is already shown as pending in the timeline.
   if (effects.some((effect) => effect.type === 'post' && isPost(effect.command))) return model;
   // A server without a majority still answers queries, so a query only waits if there is no server at all.
   const waits = effects.some(({ type }) => type === 'post' || type === 'invite' || (type === 'query' && server === 0));
@@ -167,7 +167,7 @@ function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly
   const index = command.index || targetMessageIndex(model.current);
   if (!index) return noEffects(errorNotice(model, NO_MESSAGE));
   const text = command.type === 'edit' && { text: withEmoji(command.text) };
-  // Clicking a reaction keeps the current highlight, which a link may have set. Other commands clear it.
+  // Deselect the highlighted message, unless the user only clicked a reaction, which may be on any other message.
   const isClick = command.type === 'react' && command.index > 0;
   return post(isClick ? model : pick(model, undefined), { ...command, index, ...text });
 }
@@ -185,19 +185,19 @@ export function pick(model: ChatModel, index: number | undefined): ChatModel {
 export function beginCommand(model: ChatModel, { start, of, action }: MessageCommand): Updated {
   const { current, person } = model;
   if (!start) return run(model, action('', '', current.name));
-  if (current.draft !== '') return noEffects(notice(model, 'send or delete your draft first'));
+  if (current.draft !== '') return noEffects(notice(model, 'send or clear the text in the input line first'));
   if (of === 'own' && current.echoes.length > 0 && !current.highlighted)
     return noEffects(errorNotice(model, UNCONFIRMED));
   const index =
     of === 'own' ? (current.highlighted ?? lastMessageOf(current, person)?.index) : targetMessageIndex(current);
   const message = messageAt(current, index);
-  if (!message) return noEffects(notice(model, of === 'own' ? 'no message of yours is in view' : NO_MESSAGE));
+  if (!message) return noEffects(notice(model, of === 'own' ? 'none of the loaded messages is yours; scroll up and select one' : NO_MESSAGE));
   const typed = start(message);
   // Select the message, so that the command keeps its target if new messages arrive while the user types.
   return noEffects(setDraft(pick(model, index), typed, typed.length));
 }
 
-/** Posts a command. A message is shown at once, as an echo. */
+/** Sends a command to the servers. A message is also shown at once, marked as pending. */
 function post(model: ChatModel, requested: Command): Updated {
   const command =
     requested.type === 'direct' ? { ...requested, nick: ownNameFor(model, `@${requested.nick}`).slice(1) } : requested;
@@ -237,7 +237,7 @@ function confirmFirst(model: ChatModel, command: Command & { readonly confirmed:
   return post({ ...model, deletion }, { ...command, confirmed });
 }
 
-/** Executes an action. If it needs a review, shows the review instead, and executes the action when it is entered again. */
+/** Executes an action. One that would disable somebody's bots only lists them at first, and runs when it is entered again. */
 function runAfterReview(model: ChatModel, action: Action, typed: string): Updated {
   const review = model.deletion?.typed === typed ? undefined : reviewBefore(action);
   if (!review) return run({ ...model, deletion: undefined }, action, typed);
@@ -300,7 +300,7 @@ function retry(model: ChatModel, which: string): Updated {
   }, without);
 }
 
-/** Cancels uploads or, if there are none, this room's unsent posts. @param which as for `retry` */
+/** `/cancel`: cancels uploads or, if there are none, this room's unsent posts. @param which '', `all` or a number */
 function cancel(model: ChatModel, which: string): Updated {
   const { echoes } = model.current;
   const queued: readonly { readonly id: string }[] =
@@ -314,7 +314,7 @@ function cancel(model: ChatModel, which: string): Updated {
   return noEffects(notice(model, `/cancel: ${chosen || none}`));
 }
 
-/** Selects items as for `retry`. @returns the items in order; a usage hint if `which` is invalid; '' if the list is empty */
+/** Selects the last item (''), `all`, or the nth from the end. @returns a usage hint if `which` is invalid; '' for no items */
 function choose<Item>(items: readonly Item[], which: string): readonly Item[] | string {
   if (items.length === 0) return '';
   if (which === 'all') return items;
@@ -355,14 +355,14 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
 
 function copy(model: ChatModel, index: number): Updated {
   const message = messageAt(model.current, index || targetMessageIndex(model.current));
-  if (!message || message.deleted) return noEffects(errorNotice(model, 'there is no such message in view'));
+  if (!message || message.deleted) return noEffects(errorNotice(model, 'cannot copy that message: it is deleted, or not loaded'));
   return { model: pick(model, undefined), effects: [{ type: 'copy', text: copiedOf(message.text) }] };
 }
 
 /** Saves the file of the given or selected message, or else the last file in view. */
 function save(model: ChatModel, requested: number, path: string): Updated {
   const message = possibleTargets(model.current, requested).findLast((one) => one.file !== undefined);
-  if (!message?.file) return noEffects(errorNotice(model, 'there is no such file in view'));
+  if (!message?.file) return noEffects(errorNotice(model, 'no message with a file was found; select one, or name it: /save #12'));
   return { model: pick(model, undefined), effects: [{ type: 'save', file: message.file, path }] };
 }
 
@@ -404,7 +404,7 @@ function openLink(model: ChatModel, back: number): Updated {
   );
 }
 
-/** Opens a link in the browser, or goes to its place in the log. */
+/** Opens a web link in the browser, or jumps to the message that a `synod://` link points to. */
 export function follow(model: ChatModel, address: string): Updated {
   return /^synod:/i.test(address) ? goToPlace(model, address) : { model, effects: [{ type: 'open-link', address }] };
 }

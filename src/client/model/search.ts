@@ -45,7 +45,7 @@ export function onFound(model: ChatModel, { type, id, ...found }: FoundEvent): C
   return { ...model, search: { ...search, ...found, messages, isRequested: false } };
 }
 
-/** Ends the search if the error is about it. */
+/** Discards the current search if the error is the failure of its query. */
 export function onSearchError(model: ChatModel, { id }: ErrorEvent): ChatModel {
   return model.search && id === idOf(model.search) ? { ...model, search: undefined } : model;
 }

@@ -10,7 +10,7 @@ import type { RoomModel } from './room';
 type Counts = Pick<RoomModel, 'unread' | 'mentions'>;
 type ReadPosition = Counts & Pick<RoomModel, 'readThrough' | 'divider'>;
 
-/** Marks everything in the room as read. The divider stays where it is until the person leaves the room. */
+/** Marks everything in the room as read. The "new messages" divider stays until the user switches rooms. */
 export function markAllRead(room: RoomModel): RoomModel {
   const readThrough = Math.max(room.readThrough ?? 0, lastLoggedEntry(room)?.index ?? 0);
   return { ...room, unread: 0, mentions: 0, readThrough };
@@ -60,7 +60,7 @@ export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Vi
   return {
     unread: unreadNow,
     mentions: mentions + (countsAsUnread && concerns(event, viewer) ? 1 : 0),
-    // An own message counts as read, unless there are unread messages before it.
+    // The user's own message counts as read, unless there are unread messages before it.
     readThrough: unreadNow === 0 ? Math.max(readThrough, index) : readThrough,
     divider: unread === 0 && unreadNow > 0 ? readThrough : divider,
   };
@@ -92,7 +92,7 @@ export function applyReadMarker(
   return { ...room, ...counts, readThrough: index, divider };
 }
 
-/** Whether the divider belongs before the entry at offset `at`: it is the first message of others after the divider's index. */
+/** Whether to draw the "new messages" divider above entry `at`: true for the first new message from somebody else. */
 export function isFirstUnread({ entries, divider }: RoomModel, at: number, viewer: Viewer): boolean {
   const entry = entries.at(at);
   if (divider === undefined || entry?.type !== 'message' || entry.index <= divider) return false;
@@ -106,7 +106,7 @@ export function isFirstUnread({ entries, divider }: RoomModel, at: number, viewe
   return true;
 }
 
-/** The index of the first message after `index` that is from others or not loaded. */
+/** The index of the first message after `index` that counts as unread: one from somebody else, or one that is not loaded. */
 export function firstUnreadAfter({ entries }: RoomModel, index: number, viewer: Viewer): number {
   let next = index + 1;
   for (let at = findAfter(entries, index) ?? entries.length; at < entries.length; at += 1) {

@@ -39,7 +39,7 @@ export interface Opening {
   readonly isDefaultRoom?: boolean;
   /** More rooms to join. */
   readonly otherRooms?: readonly string[];
-  /** A place to show first, as for `/goto`. */
+  /** A link to the message to jump to at startup. */
   readonly link?: string | undefined;
   /** Notices to show first. */
   readonly greeting: readonly string[];
@@ -115,7 +115,7 @@ export function afterChange(
   const mayLackMessages =
     connection.state === 'online' && (current.name !== before.current.name || before.connection.state !== 'online');
   const fetched = mayLackMessages ? fetchFirstMessages(changed) : noEffects(changed);
-  // History from before a join arrives one message at a time. Mark it as read only once the join event has arrived.
+  // On joining a room, its recent history arrives first, one message at a time. Mark nothing as read until that is over.
   const isComing = cause?.type === 'message' && cause.earlier === true;
   const quoted = andThen(fetched, (model) => fetchQuoted(before, model));
   const typing = andThen(quoted, (model) => (cause ? noEffects(model) : tellTyping(before, model)));

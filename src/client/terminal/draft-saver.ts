@@ -35,7 +35,7 @@ export class DraftSaver {
     this.timer ??= setTimeout(() => this.saveNow(), SAVE_MS);
   }
 
-  /** Does nothing if the drafts have not changed. */
+  /** Saves the drafts without waiting for the timer, unless they are unchanged since the last save. */
   saveNow(): void {
     clearTimeout(this.timer);
     this.timer = undefined;

@@ -10,7 +10,7 @@ import type { EditedDraft } from './input/on-key';
 
 /** How long an editor may take to restore the terminal after SIGTERM, milliseconds. */
 const GRACE_MS = 500;
-/** How much later than the editor this process may get a signal that the terminal sends to both, milliseconds. */
+/** Ctrl-C signals both the editor and this process. This is the longest expected delay between the two deliveries. */
 const SAME_SIGNAL_MS = 100;
 /** The read limit for the edited file: up to three bytes per UTF-16 unit, plus one byte to detect a file that is too long. */
 const MAX_FILE_BYTES = 3 * MAX_DRAFT_UNITS + 1;
@@ -70,9 +70,9 @@ export class ExternalEditor {
     this.remove();
   }
 
-  /** @returns what went wrong; '' for nothing */
+  /** Runs the editor command on a file until it exits. @returns an error message; '' on success */
   private run(command: string, file: string): Promise<string> {
-    // As in other programs, the variable is a shell command. With `exec`, signals reach the editor itself.
+    // By convention $EDITOR is a shell command, so run it with sh. `exec` lets signals reach the editor itself.
     const child = spawn('/bin/sh', ['-c', `exec env ${command} "$1"`, 'sh', file], { env: this.env, stdio: 'inherit' });
     this.child = child;
     this.ended = new Promise((resolve) => {

@@ -55,7 +55,7 @@ export class Keyboard {
   private reading = false;
   /** The cell in which the left button was pressed. */
   private pressed: Pick<Mouse, 'row' | 'column'> | undefined;
-  /** The timer that ends a paste if the terminal did not mark it. */
+  /** In terminals without bracketed paste, this timer ends a paste once input has paused. */
   private pause: NodeJS.Timeout | undefined;
 
   constructor(

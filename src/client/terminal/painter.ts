@@ -82,7 +82,7 @@ export class Painter {
   /** The title that was set for the terminal's window; '' for none. */
   private title = '';
   private hasMouse = false;
-  /** The output last written for the F3 view, or `CLEAR` if it must be rewritten; undefined while the normal view is shown. */
+  /** The output last written for the copy view (F3), or `CLEAR` if it must be rewritten; undefined while the normal view is shown. */
   private bare: string | undefined;
   /** The OSC 8 sequence that opens each link on the screen, indexed by link number. */
   private links: string[] = [];
@@ -139,7 +139,7 @@ export class Painter {
     this.screen.program.flush();
   }
 
-  /** Paints the F3 view. The terminal wraps the lines itself, so that a selected long line is copied without extra line breaks. */
+  /** Paints the copy view (F3). The terminal wraps the lines itself, so that a selected long line is copied without extra line breaks. */
   private paintBare(lines: readonly string[]): void {
     const { columns, rows } = this.size;
     const text = `${columns} ${rows}${CLEAR}${lines.join('\r\n')}`;
@@ -157,7 +157,7 @@ export class Painter {
     this.screen.program.clear();
   }
 
-  /** Restores the terminal as it was before. */
+  /** Leaves the full-screen chat, and resets the terminal's modes, title and cursor. */
   restore(): void {
     if (this.isGiven) return;
     this.setMouse(false);
@@ -169,7 +169,7 @@ export class Painter {
     this.isGiven = true;
   }
 
-  /** Takes the terminal again after `restore`. */
+  /** Switches the terminal back to the full-screen chat, after `restore` has released it to another program. */
   take(): void {
     this.isGiven = false;
     this.screen.enter();
@@ -191,14 +191,14 @@ export class Painter {
     output.rows = Math.min(size.rows, LARGEST_SIZE.rows);
   };
 
-  /** Stops blessed from repainting after a resize while another program or the F3 view is on the screen. */
+  /** Stops blessed from repainting after a resize while another program or the copy view (F3) is on the screen. */
   private keepQuiet(): void {
     const { screen } = this;
     const [alloc, render] = [screen.alloc.bind(screen), screen.render.bind(screen)];
     screen.alloc = () => {
       if (this.isGiven) return;
       alloc();
-      // `alloc` clears the terminal, so the F3 view must be rewritten even if the size has not changed.
+      // `alloc` clears the terminal, so the copy view (F3) must be rewritten even if the size has not changed.
       this.bare &&= CLEAR;
     };
     screen.render = () => this.isGiven || this.bare !== undefined || render();
@@ -295,7 +295,7 @@ export class Painter {
     return this.screen.attrCode(SUBSTITUTES[wanted] ?? wanted, attributes, PLAIN);
   }
 
-  /** @returns the column for the next symbol */
+  /** Writes one character, which may be two cells wide, into the screen buffer. @returns the column after it */
   private fillCell(line: Cells, x: number, end: number, attributes: number, symbol: string, link = ''): number {
     // A character and its combining marks share the same cells.
     const cells = cellsOf(symbol);

@@ -23,9 +23,9 @@ export interface WindowState {
   readonly overlay: Overlay | undefined;
   /** The index of the search result that was last opened. */
   readonly foundAt: number;
-  /** The snapshot of the room that the F3 view shows. It is frozen, because new messages would clear the user's text selection. */
+  /** The snapshot of the room that the copy view (F3) shows. It is frozen, because new messages would clear the user's text selection. */
   readonly bareRoom: RoomModel | undefined;
-  /** The latest cluster status report, for the F2 pane, and when it arrived. */
+  /** The latest cluster status report, for the cluster pane (F2), and when it arrived. */
   readonly servers: { readonly event: ClusterEvent; readonly time: number } | undefined;
   /** The digits of a room's number typed after Alt-J; undefined if none is being typed. */
   readonly roomNumber: string | undefined;

@@ -50,7 +50,7 @@ function showFound(state: WindowState): WindowState {
 function reveal(state: WindowState, key: string): WindowState {
   const chat = changeRoom(state.chat, key, (room) => {
     const { entries, highlighted = 0, scrolled: { notices = [] } = {} } = room;
-    // Leave out the newly added notices, which stay below the visible rows at the end of the room.
+    // Compute the scroll position without the notices that were just appended, which must stay below the visible rows.
     const earlier = { ...room, entries: entries.first(entries.length - notices.length) };
     const scrolled = scrolledTo(earlier, findMessage(entries, highlighted) ?? 0, paneOf(state));
     return { ...room, scrolled: scrolled && { ...scrolled, below: scrolled.below + notices.length, notices } };

@@ -105,7 +105,7 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
   }
 }
 
-/** Passes a session event to the chat model. A cluster report instead goes to the F2 pane, or is printed as a notice. */
+/** Passes a session event to the chat model. A cluster report instead goes to the cluster pane (F2), or is printed as a notice. */
 function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
   const { chat } = state;
   if (event.type === 'cluster') {
@@ -134,7 +134,7 @@ function keyHint(chat: ChatModel, event: ClientEvent): string | undefined {
   return isUnseen ? `${event.nick} invites you to #${event.invitation}: Alt-G joins` : undefined;
 }
 
-/** Purges a deleted message from the frozen F3 view and, if the user wrote it, drops the room's input history. */
+/** Purges a deleted message from the frozen copy view (F3) and, if the user wrote it, drops the room's input history. */
 function withoutCopies(state: WindowState, event: RoomEvent): WindowState {
   const { chat, bareRoom } = state;
   const room = findRoom(chat, event.room);

@@ -93,13 +93,13 @@ export const DRAFTS_FILE: FileKind<Drafts> = {
 /** This window's drafts file or outbox file. */
 export interface WindowFile<Content> {
   readonly file: string;
-  /** The content that an earlier window left. */
+  /** The content recovered from a chat window that has exited; undefined if there was none. */
   readonly found: Content | undefined;
   /** Warnings for the person, one line each. */
   readonly warnings: readonly string[];
-  /** @param content undefined deletes the file @returns an error in one line; '' for none */
+  /** Writes the file, or deletes it if `content` is undefined. @returns a one-line error; '' on success */
   save(content: Content | undefined): string;
-  /** To be called every `TOUCH_MS`. */
+  /** Updates the file's mtime, to show other hosts that the file is still in use. Call it every `TOUCH_MS`. */
   touch(): void;
 }
 

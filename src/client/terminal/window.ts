@@ -60,9 +60,9 @@ export type WindowOptions = Opening & UserFiles & Omit<ConnectOptions, 'onEvent'
 
 /** The least time between two draws, milliseconds. */
 const DRAW_MS = 33;
-/** How long leaving waits for the last posts to be confirmed, milliseconds. */
+/** How long to wait at exit for pending posts to be confirmed. */
 const CLOSE_MS = 3000;
-/** The notice after copying. It is conditional because a terminal does not acknowledge a clipboard write. */
+/** The notice after `/copy`. It cannot promise success, because a terminal does not acknowledge a clipboard write. */
 const COPIED = 'copied, if your terminal allows that (tmux: set -g set-clipboard on); F3 lets you select it';
 /** How long to wait for the session to close after a signal. */
 const SIGNAL_MS = 500;
@@ -76,7 +76,7 @@ const BUSY_MS = 8;
 const SLOW_BYTES = 1024 * 1024;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 
-/** Runs until the person leaves. @returns the exit status */
+/** Shows the chat window until the user quits. @returns the exit status */
 export function runWindow(options: WindowOptions): Promise<number> {
   return showWindow({
     ...options,
@@ -85,7 +85,7 @@ export function runWindow(options: WindowOptions): Promise<number> {
   });
 }
 
-/** Like `runWindow`, with any client. */
+/** Shows the chat window with a client that the caller supplies, so that tests and benchmarks need no cluster. */
 export function showWindow(parts: WindowParts): Promise<number> {
   return new ChatWindow(parts).run();
 }
@@ -106,7 +106,7 @@ class ChatWindow {
   private drawing: NodeJS.Timeout | undefined;
   private lastError = '';
   private uploads = 0;
-  /** The uploads that were under way when the person left. */
+  /** The uploads that were still in progress when the user quit. */
   private unsent: readonly UploadEvent[] = [];
   /** Whether the terminal is temporarily released to the shell or the external editor. */
   private suspended = false;
@@ -161,7 +161,7 @@ class ChatWindow {
     const { unconfirmedMessages: messages, savedIn } = this.client;
     this.client.dispose();
     if (ended === EXIT.unconfirmed || (savedIn !== '' && messages > 0)) complain(formatUnconfirmed(messages, savedIn));
-    for (const { name } of this.unsent) complain(`${name} was not sent`);
+    for (const { name } of this.unsent) complain(`the upload of ${name} was not finished; upload it again`);
     if (ended === EXIT.failure && this.lastError !== '') complain(this.lastError);
     return ended;
   }
@@ -371,7 +371,7 @@ function statusOf(signal: NodeJS.Signals): number {
 
 function formatUnconfirmed(messages: number, savedIn: string): string {
   const posts = `${messages} of your messages ${messages === 1 ? 'was' : 'were'} not confirmed`;
-  return savedIn === '' ? posts : `${posts}. The next window sends them from ${savedIn}`;
+  return savedIn === '' ? posts : `${posts}. Start synod chat again to send them from ${savedIn}`;
 }
 
 /** The preferences, with the colourless theme if NO_COLOR is set and not empty (no-color.org). `/theme` can override that. */

@@ -6,7 +6,7 @@ import { linkTo } from '../commands/place';
 import type { ClusterEvent, WhyEvent } from '../session/events';
 import { clockOf } from './dates';
 
-/** The answer to `/why`. */
+/** Formats the answer to `/why`: the Paxos round and ballot in which a message was committed. */
 export function whyLines(event: WhyEvent): readonly string[] {
   const { position, room, round, time, ballot, leader } = event;
   const where = `position ${position} was agreed on in round ${round}, at ${clockOf(time, 'seconds')} by the log's clock`;

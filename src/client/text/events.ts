@@ -32,7 +32,7 @@ const QUOTED_UNITS = 60;
 const EXCERPT_UNITS = 240;
 const EXCERPT_BEFORE = 60;
 
-/** The summary of an outage. */
+/** The notice after a reconnect: how long the outage lasted, its cause, and whether messages were lost or resent. */
 export function outageText({ reason, from, afterMs, lost, resent, doubled }: OutageEvent): string {
   const why = {
     lost: `server ${from} failed`,

@@ -180,7 +180,7 @@ type Style = Omit<Span, 'text'>;
 
 function spansOf(tokens: readonly Token[]): readonly Span[] {
   const spans: Span[] = [];
-  /** A stack with the style inside each open marker. A marker that is treated as literal text pushes the current style again. */
+  /** The style inside each open `*`, `_` or link, innermost last. A `*` or `_` kept as literal text repeats the outer style. */
   const styles: Style[] = [{}];
   let lastStyle: Style | undefined;
   const add = (text: string, style: Style) => {

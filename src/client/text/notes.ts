@@ -1,4 +1,4 @@
-/** Builds the browser notification for a message. Shared by the web app and the push gateway, so that their copies coalesce. */
+/** Builds a message's browser notification. The web app and Web Push share this code, so the browser shows it only once. */
 import { isConversation, isGroup, nicksIn } from '../../chat/names';
 import { clipped } from '../../chat/text';
 import { linkTo } from '../commands/place';
@@ -39,7 +39,7 @@ export function tagOf({ position, time }: Pick<MessageEvent, 'position' | 'time'
   return `${position}-${time}`;
 }
 
-/** @param reader the recipient's nick */
+/** Builds the notification for a message. @param reader the recipient's nick */
 export function noteOf(message: MessageEvent, reader: string): Note {
   const { room, index, position, time, nick, text, file, action, invitation } = message;
   const others = nicksIn(room).filter((one) => one !== nick);

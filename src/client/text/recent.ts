@@ -1,4 +1,4 @@
-/** A cache of recently shown messages for clients without a `ChatModel`. Used for quotations and as default command targets. */
+/** A cache of recent messages for the IRC gateway and line-based clients, which need it to quote or edit earlier messages. */
 
 import { fold } from '../../chat/names';
 import { clipped } from '../../chat/text';

@@ -109,7 +109,7 @@ describe('a line typed in #lobby', () => {
     ['/rooms archived', query('archived', '')],
     ['/autojoin on', command({ type: 'set-room-option', room: 'lobby', option: 'auto-join', on: true })],
     ['/delete-room', command({ type: 'delete-room', room: 'lobby', confirmed: true })],
-    ['/delete-room dev', problem('/delete-room takes nothing')],
+    ['/delete-room dev', problem('/delete-room takes no arguments')],
     ['/kick @bob', command({ type: 'kick', room: 'lobby', who: 'bob', text: '' })],
     ['/whois @bob', { type: 'query', query: { type: 'query', what: 'whois', name: 'bob' } }],
     ['/audit', { type: 'query', query: { type: 'history', room: '!audit', before: 0, limit: 50 } }],

@@ -331,7 +331,7 @@ describe('/goto', () => {
 
   test('says when a room has no message at or before a position', () => {
     const story = Story.online().enter('/goto 1').hear(found(1, 0));
-    expect(told(story)).toBe('#lobby has no messages up to there: /goto #1 shows its first message');
+    expect(told(story)).toBe('#lobby has no messages that early: /goto #1 shows its first message');
     const none = new Story().enter('/goto 5').hear(found(5, 0));
     expect(told(none)).toBe('#lobby has no messages yet');
     const empty = new Story().enter('/goto #1');

@@ -34,7 +34,7 @@ test('Alt-J, one digit and Enter show that room', () => {
 test('a number without a room is reported', () => {
   const story = many().press('M-j', '9', '9');
   expect(story.current).toBe('lobby');
-  expect(story.chat.current.entries.at(-1)).toMatchObject({ type: 'notice', text: 'there is no room 99' });
+  expect(story.chat.current.entries.at(-1)).toMatchObject({ type: 'notice', text: 'there is no room number 99' });
 });
 
 test('Esc cancels, and any other key does what it always does', () => {

@@ -103,7 +103,7 @@ describe('the terminal is restored after', () => {
     ['0', 0, ''],
     ['1', 75, '1 of your messages was not confirmed'],
     ['2', 75, '2 of your messages were not confirmed'],
-    ['2 kept', 75, '2 of your messages were not confirmed. The next window sends them from outbox.json'],
+    ['2 kept', 75, '2 of your messages were not confirmed. Start synod chat again to send them from outbox.json'],
   ])('leaving with %s unconfirmed posts, which are reported', async (posts, expected, complaint) => {
     const [shell] = await started(`never-ends ${posts}`);
     shell.write('/quit\r');

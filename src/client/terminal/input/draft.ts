@@ -29,7 +29,7 @@ export function insertText(draft: Draft, text: string): Draft {
   return replaceRange(draft, draft.before.length, draft.before.length, text);
 }
 
-/** @param position graphemes before the cursor */
+/** Moves the cursor to a position, which is counted in graphemes from the start and clamped to the text. */
 export function moveCursor({ before, after }: Draft, position: number): Draft {
   const all = [...before, ...after];
   const at = Math.max(0, Math.min(position, all.length));

@@ -32,7 +32,7 @@ export interface Editor extends Draft {
   readonly history: readonly string[];
   /** The index of the history entry being shown; `history.length` while the draft is shown. */
   readonly historyAt: number;
-  /** The draft, while a line of the history is shown instead. */
+  /** The user's own draft, stashed while they browse the input history. */
   readonly unsent: string;
   /** The open prompt (history search or paste confirmation), if any. While it is open, keys go to it instead of the draft. */
   readonly prompt: HistorySearch | PastePrompt | undefined;
@@ -48,12 +48,12 @@ export type LastAction =
   | { readonly type: 'none' | 'typing' | 'erasing' | 'killing' }
   /** Ctrl-X was pressed, which gives the next key another meaning. */
   | { readonly type: 'ctrl-x' }
-  /** `from`: the draft without the text that was yanked. */
+  /** Cut text was inserted with Ctrl-Y. `from` is the draft before that, so that Alt-Y can insert an older cut instead. */
   | { readonly type: 'yank'; readonly from: Draft }
-  /** `column`: the column in which the moves up or down started. */
+  /** The cursor moved up or down. It tries to stay in `column`, even across shorter rows. */
   | { readonly type: 'vertical-move'; readonly column: number };
 
-/** The editor and the kill ring after a key. */
+/** The result of a key press: the new editor state and kill ring (the list of cut texts). */
 export interface Edited {
   readonly editor: Editor;
   readonly kills: KillRing;
@@ -93,7 +93,7 @@ export function cursorIn({ before }: Editor): number {
   return before.join('').length;
 }
 
-/** Syncs the editor to the chat model's draft, as one undo step. Closes a paste prompt, as that draft already includes the paste. */
+/** Adopts a draft that was changed outside the editor, as one undo step. That draft includes any unconfirmed paste. */
 export function followDraft(editor: Editor, draft: string, cursor: number): Editor {
   if (draft === draftIn(editor) && cursor === cursorIn(editor)) return editor;
   const prompt = editor.prompt?.type === 'paste' ? undefined : editor.prompt;
@@ -153,7 +153,7 @@ const CHANGES: ReadonlyMap<string, (draft: Draft) => Draft> = keyTable([
   [['M-c'], (draft) => changeWord(draft, capitalize)],
 ]);
 
-/** @param width cells in a row of the input @returns undefined if the editor does not use this key */
+/** Applies an editing key. @param width the input's width in cells @returns undefined if the key is not an editing key */
 export function edit(editor: Editor, kills: KillRing, key: Key, width: number): Edited | undefined {
   const chord = chordOf(key);
   const { lastAction } = editor;
@@ -221,7 +221,7 @@ export function endAction(editor: Editor): Editor {
 function changeDraft(editor: Editor, { before, after }: Draft, action: LastAction = NO_ACTION): Editor {
   const next = { ...editor, before, after, lastAction: action };
   const mayContinue = action.type === 'typing' || action.type === 'erasing';
-  // A key that changed nothing must not start a run, or the next change would join that run and get no undo step.
+  // If the text is unchanged, keep `lastAction`. Otherwise the next edit would count as a continuation, with no undo step.
   if (textOf(next) === textOf(editor)) return mayContinue ? { ...next, lastAction: editor.lastAction } : next;
   const isInARow = mayContinue && action.type === editor.lastAction.type;
   return { ...next, undos: isInARow ? editor.undos : withStep(editor.undos, editor), redos: [] };
@@ -247,7 +247,7 @@ function kill(editor: Editor, kills: KillRing, position: number): Edited {
   };
 }
 
-/** @param from the draft without the text that the last key yanked */
+/** Inserts the kill ring's current text (Emacs "yank"). @param from the draft to insert it into */
 function yank(editor: Editor, kills: KillRing, from: Draft): Edited {
   const text = kills.texts[kills.at] ?? '';
   const action: LastAction = { type: 'yank', from: { before: from.before, after: from.after } };
@@ -298,7 +298,7 @@ function newest<T>(all: readonly T[], max: number, maxUnits: number, unitsOf: (i
 // The kill ring, as in Emacs: cut texts that can be inserted again. It is shared by all rooms.
 
 export interface KillRing {
-  /** The oldest first. */
+  /** The cut texts, oldest first. */
   readonly texts: readonly string[];
   /** The index of the text that Ctrl-Y inserts. */
   readonly at: number;
@@ -347,7 +347,7 @@ export interface HistorySearch {
 /** The result of a key that a prompt has handled. */
 export interface PromptResult {
   readonly editor: Editor;
-  /** Messages to post, each exactly as it is. */
+  /** Pasted lines to post verbatim, one message each. */
   readonly messages: readonly string[];
 }
 
@@ -469,7 +469,7 @@ function newSearch(history: readonly string[]): HistorySearch {
   return { type: 'search', query: '', at: history.length, isExhausted: false };
 }
 
-/** Adds to the query. The line that is shown stays if it still matches. */
+/** Appends typed text to the history search. The current match stays selected if it still matches. */
 function extendQuery(search: HistorySearch, history: readonly string[], typed: string): HistorySearch {
   const query = search.query + typed;
   return query.length > MAX_QUERY_UNITS ? search : findMatch({ ...search, query }, history, search.at, -1);

@@ -1,4 +1,4 @@
-/** Names of keys. */
+/** Types for key presses and mouse events, and the Emacs-style key names that the key bindings use. */
 
 /** A key press as Node's readline reports it. */
 export interface Key {

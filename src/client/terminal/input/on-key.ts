@@ -40,9 +40,9 @@ import { chordOf, type Key } from './keys';
 /** A draft that the person edited in their own editor. */
 export interface EditedDraft {
   readonly room: string;
-  /** undefined if the editor failed: then the draft stays as it is. */
+  /** The edited text; undefined if the editor failed, in which case the draft is unchanged. */
   readonly text: string | undefined;
-  /** What went wrong; '' for nothing. */
+  /** An error message; '' on success. */
   readonly problem: string;
 }
 
@@ -52,10 +52,10 @@ const NEXT_TIMESTAMPS = { off: 'time', time: 'seconds', seconds: 'position', pos
 export function onKey(state: WindowState, key: Key): WindowUpdated {
   const { name = '' } = key;
   if (!state.bareRoom) return giveKey(state, key);
-  // In the F3 view, Up and Down scroll too, because many terminals send them for the mouse wheel.
+  // In the copy view (F3), Up and Down scroll too, because many terminals send them for the mouse wheel.
   const rows = { pageup: pageOf(state), pagedown: -pageOf(state), up: 1, down: -1 }[name];
   if (rows !== undefined) return andThen(scroll(state, rows), (next) => noEffects(showBare(next)));
-  // Any other key leaves the F3 view and then has its usual effect, so that the user sees the result.
+  // Any other key leaves the copy view (F3) and then has its usual effect, so that the user sees the result.
   const back = { ...state, bareRoom: undefined };
   return name === 'f3' || name === 'escape' ? noEffects(back) : giveKey(back, key);
 }
@@ -132,7 +132,7 @@ function showNumber(state: WindowState, digits: string): WindowUpdated {
   const room = roomsOf(state.chat)[Number(digits) - 1];
   return room
     ? withChat(state, showRoom(state.chat, room.key))
-    : withNotice(state, `there is no room ${Number(digits)}`);
+    : withNotice(state, `there is no room number ${Number(digits)}`);
 }
 
 /** Tab opens the menu of a completion and moves in it, Esc restores the draft. */
@@ -182,11 +182,11 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
       return { model: state, effects: [{ type: 'repaint' }] };
     case 'C-z':
       return { model: state, effects: [{ type: 'suspend' }] };
-    // Inserts a line break into the draft.
+    // Leave Alt-Enter to the draft's editor, which inserts a line break.
     case 'M-return':
       return undefined;
   }
-  // These keys do the same with Ctrl or Alt.
+  // The remaining shortcuts ignore the Ctrl and Alt modifiers.
   switch (key.name) {
     case 'return':
     case 'enter':
@@ -222,7 +222,7 @@ function editLastMessage(state: WindowState): WindowUpdated | undefined {
   return withChat(state, beginCommand(pick(chat, undefined), messageCommand('Edit')));
 }
 
-/** Enter: submits the draft and adds it to the input history. With an empty draft, loads the nearest gap in the messages. */
+/** Enter: submits the draft and adds it to the input history. With an empty draft, fetches messages missing from the view. */
 function onEnter(state: WindowState): WindowUpdated {
   const editor = editorOf(state);
   // Ignore Enter while a paste awaits confirmation.

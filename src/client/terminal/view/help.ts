@@ -14,7 +14,7 @@ import { SGR } from './style';
 /** Rows of help, grouped by their heading. */
 type Sections = Readonly<Record<string, readonly HelpRow[]>>;
 
-/** With their headings, these fill the first screen of an 80x24 window exactly. */
+/** The most common tasks. With their headings, they exactly fill the first help screen of an 80x24 terminal. */
 const COMMON_TASKS: Sections = {
   Write: [
     ['Enter, Alt-Enter', 'send the message; insert a line break'],
@@ -94,7 +94,7 @@ export const KEYS: Sections = {
   ],
 };
 
-/** @param admins whether to list the commands that are reserved for admins instead */
+/** Renders the help pane. @param admins true for the page of admin commands, false for the general help */
 export function helpRows(admins: boolean, width: number): readonly string[] {
   const { rows, last } = helpOn(admins, 'window');
   const remark = wrap(last, width, '    ');
@@ -132,7 +132,7 @@ function columnOf(rows: readonly HelpRow[]): number {
   return Math.max(...rows.map(([what]) => what.length)) + 2;
 }
 
-/** Each key or command beside its explanation. In a narrow pane, the explanation comes below. */
+/** Renders each key or command with its explanation beside it, or below it if the pane is narrow. */
 function inColumns(rows: readonly HelpRow[], width: number, left = columnOf(rows)): readonly string[] {
   if (left < width / 2) return rows.flatMap(([what, does]) => wrap(what.padEnd(left) + does, width, ' '.repeat(left)));
   return rows.flatMap(([what, does]) => [...wrap(what, width, '  '), ...wrap(`  ${does}`, width, '  ')]);

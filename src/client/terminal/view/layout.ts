@@ -7,7 +7,7 @@ import type { Pane } from './room-view';
 import { BANNER_FROM_ROWS, hasConnectionProblem } from './status';
 import { ASCII_GLYPHS } from './style';
 
-/** The columns of each pane (0 if it is hidden), and its rows. */
+/** The width of each pane in columns (0 if it is hidden), and the height of the panes in rows. */
 export interface Layout {
   readonly rooms: number;
   readonly people: number;

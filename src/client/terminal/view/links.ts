@@ -5,7 +5,7 @@ import { addressOf, LINK_START, MARKED } from '../../text/links';
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours and links
 export const CODES = /(\u001b\[[\d;]*m|\u001b\]8;[^\u001b]*\u001b\\)/;
 
-/** OSC 8. All rows of a link have the same id and address, so the terminal takes them for one link. */
+/** The OSC 8 sequences around a hyperlink. The shared id makes the terminal treat a wrapped link's rows as one link. */
 const CLOSE = '\u001b]8;;\u001b\\';
 const open = (address: string) => `\u001b]8;id=synod;${address}\u001b\\`;
 

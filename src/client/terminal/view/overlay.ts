@@ -29,7 +29,7 @@ export type Overlay =
 
 /** The indent for the continuation rows of a wrapped line. */
 const MARGIN = ' '.repeat(4);
-/** The cells for the name of a room in the inbox. */
+/** The width of the inbox's room name column, in terminal cells. */
 const NAME_CELLS = 16;
 const CLOSES = {
   help: 'Esc or F1 closes',
@@ -54,7 +54,7 @@ const KEEPING_KEYS = new Set(['l', 'z']);
 /** The ID of the F2 pane's status query, which distinguishes its result from that of a typed command. */
 const ID = 'cluster pane';
 
-/** Opens the F2 pane and queries the cluster status. The query is repeated on every tick while the pane is open. */
+/** Opens the cluster pane (F2) and queries the cluster status. The query is repeated on every tick while the pane is open. */
 export function openCluster(state: WindowState): WindowUpdated {
   return queryCluster({ ...state, overlay: { type: 'cluster', isRequested: false, top: 0 } });
 }
@@ -68,18 +68,18 @@ export function queryCluster(state: WindowState): WindowUpdated {
   };
 }
 
-/** Stores a cluster report for the F2 pane. @returns undefined if the report answers some other query */
+/** Stores a cluster report for the cluster pane (F2). @returns undefined if the report answers some other query */
 export function onCluster(state: WindowState, event: ClusterEvent): WindowState | undefined {
   return event.id === ID ? endClusterQuery({ ...state, servers: { event, time: state.chat.time } }, ID) : undefined;
 }
 
-/** Lets the F2 pane query again, after its status query was answered or has failed. Other query IDs are ignored. */
+/** Lets the cluster pane (F2) query again, after its status query was answered or has failed. Other query IDs are ignored. */
 export function endClusterQuery(state: WindowState, id: string | undefined): WindowState {
   const { overlay } = state;
   return id === ID && overlay?.type === 'cluster' ? { ...state, overlay: { ...overlay, isRequested: false } } : state;
 }
 
-/** @returns undefined if the key has its usual meaning */
+/** Handles the keys that close, scroll or select in an overlay. @returns undefined for all other keys */
 export function onOverlayKey(
   state: WindowState,
   overlay: Overlay,
@@ -103,7 +103,7 @@ export function openListed(state: WindowState, { type }: Overlay, at: number): W
   return opened && withChat({ ...state, overlay: undefined, foundAt: type === 'found' ? at : state.foundAt }, opened);
 }
 
-/** @param by how many rows; positive: down */
+/** Scrolls an overlay, or moves its selection if it is a list. @param by a number of rows; positive for down */
 export function scrollOverlay(state: WindowState, overlay: Overlay, by: number): WindowUpdated {
   const layout = layoutOf(state);
   if ('at' in overlay) {
@@ -157,7 +157,7 @@ function rowsOf(overlay: Overlay, state: WindowState, { conversation: width }: L
   return serverLines(state, width).flatMap((line) => wrap(line, width, MARGIN));
 }
 
-/** One row for each item. What is unread is bold. */
+/** Renders the inbox with one row per item. Unread items are bold. */
 function inboxRows({ chat }: WindowState, chosen: number, width: number): readonly string[] {
   const rows = inboxItems(chat).map((item, at) => {
     const what =
@@ -193,7 +193,7 @@ function foundRows({ chat }: WindowState, chosen: number, width: number): readon
   return [...rows, ...wrap(`  ${printableLine(text)}`, width, MARGIN)];
 }
 
-/** The lines of the F2 pane: any connection problem, followed by the latest cluster report. */
+/** The lines of the cluster pane (F2): any connection problem, followed by the latest cluster report. */
 function serverLines({ chat, servers }: WindowState, width: number): readonly string[] {
   const { connection, troubleSince, nextTry, time } = chat;
   const report = servers ? clusterLines(servers.event, width) : [];

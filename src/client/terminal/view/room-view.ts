@@ -59,7 +59,7 @@ const POSITION_WIDTH = 4;
 /** The prefix of notices, which the client generates itself. */
 const NOTICE_MARK = '-- ';
 const ERROR_MARK = '!! ';
-/** The cells of the mark before a message, and of the space after it. */
+/** The width in terminal cells of the delivery mark (such as ✓) before a message, including the space after it. */
 const MARK_WIDTH = 2;
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own styles
 const STYLES = /\u001b\[\d+m/g;
@@ -86,7 +86,7 @@ export function visibleRows(room: RoomModel, pane: Pane): readonly string[] {
   return [...filled, ...notices, belowRow(room, scrolled, width)].slice(-height);
 }
 
-/** The lines of the F3 view: as many messages as fit on the screen, as raw text for the terminal to wrap. */
+/** The lines of the copy view (F3): as many messages as fit on the screen, as raw text for the terminal to wrap. */
 export function bareLines({ entries, scrolled }: RoomModel, pane: Pane, { columns, rows }: Size): readonly string[] {
   const shown: string[] = [];
   let left = rows;
@@ -99,7 +99,7 @@ export function bareLines({ entries, scrolled }: RoomModel, pane: Pane, { column
   return shown;
 }
 
-/** Renders one entry of the F3 view. Only client-generated text is bold or dim, so that a message cannot fake another author. */
+/** Renders one entry of the copy view (F3). Only client-generated text is bold or dim, so that a message cannot fake another author. */
 function bareLine(entry: RoomEntry, pane: Pane): readonly string[] {
   if (entry.type === 'outage') return [];
   if (entry.type === 'notice')
@@ -135,7 +135,7 @@ function formatAbove(room: RoomModel): string {
 function belowRow(room: RoomModel, { below, notices }: Scrolled, width: number): string {
   const { echoes, unread } = room;
   const count = below + missingBelow(room) + echoes.length - notices.length;
-  // The count is 0 if only the remaining rows of the last visible message are below.
+  // The count is 0 if all that is off screen is the rest of a partly visible message.
   const amount = count > 0 ? `${counted(count, 'message')} below` : 'more below';
   const text = ` ${amount}${unread > 0 ? `, ${unread} new` : ''}: PgDn, Alt-End `;
   return `${SGR.reverse}${truncate(text, width)}${SGR.reset}`;
@@ -160,7 +160,7 @@ function noticeRows({ notices }: Scrolled, { continued }: Glyphs, width: number,
   return (max > 2 ? [rule, ...answer] : answer).slice(0, max);
 }
 
-/** @param by how many rows; positive: up @returns undefined if the end of the room is visible */
+/** The scroll position after moving `by` rows (positive for up); undefined if the latest message is then visible. */
 export function scrollBy(room: RoomModel, by: number, pane: Pane): Scrolled | undefined {
   const moved = by > 0 ? scrollUp(room, by, pane) : scrollDown(room, room.scrolled, -by, pane);
   if (!moved || by <= 0) return moved;
@@ -202,7 +202,7 @@ export function scrolledOrEnd(below: number, hidden: number): Scrolled | undefin
 /** How many rows there are up to the last visible one. Stops counting at the height of the pane. */
 function rowsUpTo(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): number {
   const { entries } = room;
-  // Start at 1 to count the row above the oldest message (`formatAbove`).
+  // Start at 1 to count the row above the oldest message, which says whether there are earlier ones.
   let rows = 1 - hidden;
   for (let index = entries.length - 1 - below; index >= 0 && rows < pane.height; index -= 1) {
     rows += heightOf(room, index, pane);

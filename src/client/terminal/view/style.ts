@@ -94,12 +94,12 @@ export const CODE_STYLES: Readonly<Record<ThemeName, string>> = {
   none: '\u001b[4m',
 };
 
-/** Colours by their number among the terminal's 256. */
+/** The escape sequences for these colours of the terminal's 256-colour palette. */
 function indexed(...colours: readonly number[]): readonly string[] {
   return colours.map((colour) => `\u001b[38;5;${colour}m`);
 }
 
-/** The escape sequence for a nick's colour, the same for all users of a theme. @param nicks as for `colourNumber` */
+/** The escape sequence for a nick's colour. @param nicks the room's members, who get distinct colours where possible */
 export function colourOf(nick: string, theme: ThemeName, nicks: readonly string[] = []): string {
   const colours = NICK_COLOURS[theme];
   return colours[colourNumber(nick, nicks, colours.length)] ?? '';

@@ -36,13 +36,13 @@ export interface View {
   readonly coloured: boolean;
   /** Whether mouse reporting is on. If it is off, the terminal handles the mouse itself. */
   readonly mouse: boolean;
-  /** The lines of the F3 view, which replace all panes and are wrapped by the terminal; undefined in the normal view. */
+  /** The lines of the copy view (F3), which replace all panes and are wrapped by the terminal; undefined in the normal view. */
   readonly bare: readonly string[] | undefined;
 }
 
-/** The most room numbers in the status line. */
+/** Max rooms with unread messages that the status line lists by number. */
 const MAX_ROOM_NUMBERS = 5;
-/** The most cells of a room's name in the title of the terminal's window. */
+/** Max width of the room name in the terminal's title bar. */
 const MAX_TITLE_CELLS = 64;
 
 export function view(state: WindowState, glyphs: Glyphs): View {
