@@ -49,9 +49,9 @@ export const JOIN_FIRST = 'join a room first: /join NAME';
 
 /** Posts to a room, or to `@nick` or `@bob,carol`. @param target the index of the message to reply to; 0: the selected or last one */
 export function say(room: string, text: string, kind: MessageKind, target?: number): Action {
-  const said = { text, kind, ...(target !== undefined && { target }) };
-  if (isConversation(room)) return post({ type: 'direct', nick: room.slice(1), ...said });
-  return inRoom(room, (name) => post({ type: 'say', room: name, ...said }));
+  const content = { text, kind, ...(target !== undefined && { target }) };
+  if (isConversation(room)) return post({ type: 'direct', nick: room.slice(1), ...content });
+  return inRoom(room, (name) => post({ type: 'say', room: name, ...content }));
 }
 
 export function post(command: Command): Action {
@@ -88,7 +88,7 @@ export function inRoom(room: string, action: (room: string) => Action): Action {
 }
 
 /** Builds an action that needs a room rather than a direct conversation. @param what the feature's name, for the error */
-export function ofRoom(what: string, room: string, action: (room: string) => Action): Action {
+export function inNamedRoom(what: string, room: string, action: (room: string) => Action): Action {
   return isConversation(room) ? problem(`a direct message has no ${what}`) : inRoom(room, action);
 }
 

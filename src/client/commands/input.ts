@@ -6,9 +6,9 @@ import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '.
 import { type Action, needs, post, problem, say, sendQuery } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
 import { PEOPLE_FOR_ADMINS, PEOPLE_JSON } from './people';
-import { PROGRAMS_JSON } from './programs';
+import { BOTS_JSON } from './programs';
 import { HISTORY_JSON } from './queries';
-import { ADMINS, COMMANDS, findCommand, helpOf, meaningOf, unknown } from './table';
+import { ADMINS, COMMANDS, expandAlias, findCommand, helpOf, unknown } from './table';
 
 /** The placeholders in a command's usage whose value may contain spaces. */
 const MANY_WORDS = /^(TEXT|WHY|VALUE|PLACE|PATH)$/;
@@ -23,9 +23,9 @@ export function parseInput(line: string, room: string, mode: Mode): Action {
   if (!line.startsWith('/') || NO_COMMAND.test(name)) return say(room, line, 'message');
   const entry = findCommand(name.toLowerCase());
   if (!entry) return unknown(name);
-  const missing = absence(entry, mode);
+  const missing = whyUnavailable(entry, mode);
   if (missing !== undefined) return problem(missing);
-  const [, before] = split(meaningOf(name.toLowerCase()));
+  const [, before] = split(expandAlias(name.toLowerCase()));
   const [first, rest] = split(typed);
   if (before.includes('$') && first === '') return needs(name, entry.usage.replace(/\W*(\w+).*/, '$1'));
   const all = before.includes('$') ? `${before.replace('$', () => first)} ${rest}` : `${before} ${typed}`;
@@ -87,7 +87,7 @@ export const JSON_FORMS: readonly JsonForm[] = [
   ...COMMANDS.flatMap(({ json }) => json ?? []),
   HISTORY_JSON,
   ...PEOPLE_JSON,
-  ...PROGRAMS_JSON,
+  ...BOTS_JSON,
   jsonForm('place', { time: count, room: optional(text) }, ({ time }, room) =>
     sendQuery({ type: 'place', room, time, position: 0 }),
   ),
@@ -136,7 +136,7 @@ export type HelpRow = readonly [what: string, does: string];
 /** The text of `/help`. @param about a command's name, `admins` for the admin commands, or '' for all other commands */
 export function helpLines(about: string, mode: Mode): readonly string[] {
   const entry = findCommand(about);
-  if (entry) return [withUsage(entry), `  ${absence(entry, mode) ?? helpOf(entry)}`];
+  if (entry) return [withUsage(entry), `  ${whyUnavailable(entry, mode) ?? helpOf(entry)}`];
   const { rows, last } = helpOn(about === ADMINS, mode);
   const width = Math.max(...rows.map(([command]) => command.length));
   return [...rows.map(([command, help]) => `${command.padEnd(width)}  ${help}`), last];
@@ -144,7 +144,7 @@ export function helpLines(about: string, mode: Mode): readonly string[] {
 
 /** The command list of `/help` and its footer. @param admins true for the admin commands, false for all others */
 export function helpOn(admins: boolean, mode: Mode): { readonly rows: readonly HelpRow[]; readonly last: string } {
-  const shown = COMMANDS.filter((each) => (each.admins ?? false) === admins && !absence(each, mode));
+  const shown = COMMANDS.filter((each) => (each.admins ?? false) === admins && !whyUnavailable(each, mode));
   return {
     rows: [...(admins ? PEOPLE_FOR_ADMINS : []), ...shown.map((entry) => [withUsage(entry), helpOf(entry)] as const)],
     last: admins
@@ -158,6 +158,6 @@ export function withUsage({ name, usage }: CommandEntry): string {
 }
 
 /** The error text for a command that is unavailable in this mode; undefined if it is available. */
-function absence({ name, missing }: CommandEntry, mode: Mode): string | undefined {
+function whyUnavailable({ name, missing }: CommandEntry, mode: Mode): string | undefined {
   return missing?.in.includes(mode) ? `there is no /${name} here: ${missing.instead}` : undefined;
 }

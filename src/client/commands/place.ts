@@ -28,8 +28,8 @@ export function linkTo(room: string, position: number, nick = ''): string {
 export function linkedRoom(room: string, nick: string): string | undefined {
   const people = room.split('+');
   if (people.length < 2) return room.replace(/^#/, '');
-  const own = people.findIndex((each) => fold(each) === fold(nick));
-  return own < 0 ? undefined : conversationName(people.filter((_, at) => at !== own));
+  const ownAt = people.findIndex((each) => fold(each) === fold(nick));
+  return ownAt < 0 ? undefined : conversationName(people.filter((_, at) => at !== ownAt));
 }
 
 /** Parses a `/goto` argument. @param now milliseconds since the epoch @returns undefined if the text is invalid */

@@ -1,15 +1,15 @@
 /** Commands for bots, webhooks and locks. */
 import { flag, text, withDefault } from '../../lib/schema';
-import { type Action, bareNick, invite, needs, ofRoom, post, problem, queryRows } from './actions';
+import { type Action, bareNick, inNamedRoom, invite, needs, post, problem, queryRows } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 
-export const PROGRAMS: readonly CommandEntry[] = [
+export const BOTS_AND_LOCKS: readonly CommandEntry[] = [
   {
     name: 'lock',
     usage: 'NAME [WHY]',
     help: 'take a lock, such as staging, or wait in the queue for it',
     action: (name, why, room) =>
-      ofRoom('locks', room, (place) =>
+      inNamedRoom('locks', room, (place) =>
         post({ type: 'lock', name, claim: '', room: place, text: why, leaseMs: 0, wait: true }),
       ),
   },
@@ -26,23 +26,24 @@ export const PROGRAMS: readonly CommandEntry[] = [
     action: (name) => queryRows('locks', name),
     json: jsonForm('locks', { name: withDefault(text, '') }, ({ name }) => queryRows('locks', name)),
   },
-  entryOf('webhook', 'list your webhooks; add gives an address that posts into this room'),
-  entryOf('bot', 'list your bots; add gives the token of a new one, which starts in this room'),
+  botCommand('webhook', 'list your webhooks; add gives an address that posts into this room'),
+  botCommand('bot', 'list your bots; add gives the token of a new one, which starts in this room'),
 ];
 
-export const PROGRAMS_JSON: readonly JsonForm[] = (['add-bot', 'add-webhook'] as const).map((type) =>
+export const BOTS_JSON: readonly JsonForm[] = (['add-bot', 'add-webhook'] as const).map((type) =>
   jsonForm(type, { nick: text, room: withDefault(text, ''), renew: withDefault(flag, false) }, (fields) =>
     invite({ type, ...fields }),
   ),
 );
 
-function entryOf(name: 'bot' | 'webhook', help: string): CommandEntry {
+function botCommand(name: 'bot' | 'webhook', help: string): CommandEntry {
   const action = (typed: string, _: string, room: string): Action => {
     const [verb = '', who = '', more] = typed.split(/\s+/);
     const [type, nick] = [`add-${name}`, bareNick(who)] as const;
     if (verb === '') return queryRows(`${name}s`);
     if (nick !== '' && !more) {
-      if (verb === 'add') return ofRoom(`${name}s`, room, (place) => invite({ type, nick, room: place, renew: false }));
+      if (verb === 'add')
+        return inNamedRoom(`${name}s`, room, (place) => invite({ type, nick, room: place, renew: false }));
       if (verb === 'renew') return invite({ type, nick, room: '', renew: true });
       if (verb === 'remove') return post({ type: 'remove-bot', nick });
       if (verb === 'take-over') return post({ type: 'take-over-bot', nick });

@@ -3,7 +3,18 @@
 import { isConversation } from '../../chat/names';
 import type { RoomOption } from '../../chat/rooms';
 import { text } from '../../lib/schema';
-import { type Action, bareNick, bareRoom, inRoom, needs, ofRoom, onOrOff, post, problem, queryRows } from './actions';
+import {
+  type Action,
+  bareNick,
+  bareRoom,
+  inNamedRoom,
+  inRoom,
+  needs,
+  onOrOff,
+  post,
+  problem,
+  queryRows,
+} from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 
 /** Maps the room option names that users type to their internal names. */
@@ -21,7 +32,7 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     usage: '[NICK]',
     help: 'add somebody to this room; without NICK, list its pending invitations',
     action: (nick, _, room) => {
-      if (nick === '') return ofRoom('invitations', room, (name) => queryRows('invited', name));
+      if (nick === '') return inNamedRoom('invitations', room, (name) => queryRows('invited', name));
       if (isConversation(room))
         return problem('you cannot add people to a direct message; /msg with all their usernames starts a new one');
       return inRoom(room, (name) => post({ type: 'invite-to-room', room: name, nick: bareNick(nick) }));
@@ -35,18 +46,18 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     usage: '[OPTION on|off]',
     help: `show the options of this room, or change one: ${[...OPTIONS.keys()].join(', ')}`,
     action: (typed, _, room) => {
-      if (typed === '') return ofRoom('options', room, (name) => queryRows('options', name));
+      if (typed === '') return inNamedRoom('options', room, (name) => queryRows('options', name));
       const [word = '', on, more] = typed.split(/\s+/);
       const option = OPTIONS.get(word) ?? [...OPTIONS.values()].find((one) => one === word);
       if (!option) return needs('options', `one of ${[...OPTIONS.keys()].join(', ')}, and on or off`);
       if ((on !== 'on' && on !== 'off') || more) return needs(`options ${word}`, 'on or off');
-      return ofRoom('options', room, (place) =>
+      return inNamedRoom('options', room, (place) =>
         post({ type: 'set-room-option', room: place, option, on: on === 'on' }),
       );
     },
   },
-  ofRoomModerators('voice', 'let-speak', 'let somebody post here while the room is moderated'),
-  ofRoomModerators('op', 'set-moderator', 'make somebody a moderator of this room'),
+  moderatorCommand('voice', 'let-speak', 'let somebody post here while the room is moderated'),
+  moderatorCommand('op', 'set-moderator', 'make somebody a moderator of this room'),
   {
     name: 'mute',
     usage: 'NICK [everywhere] [off] [WHY]',
@@ -64,7 +75,7 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     usage: 'NAME',
     help: 'rename this room',
     action: (name, _, room) =>
-      ofRoom('name', room, (place) => post({ type: 'rename-room', room: place, name: bareRoom(name) })),
+      inNamedRoom('name', room, (place) => post({ type: 'rename-room', room: place, name: bareRoom(name) })),
   },
   {
     name: 'delete-room',
@@ -90,7 +101,7 @@ function mute(nick: string, rest: string, room: string): Action {
 }
 
 /** Defines a moderators' command of the form `/name NICK [off]`, which applies to the current room. */
-function ofRoomModerators(name: string, type: 'set-moderator' | 'let-speak', help: string): CommandEntry {
+function moderatorCommand(name: string, type: 'set-moderator' | 'let-speak', help: string): CommandEntry {
   const action = (who: string, off: string, room: string) =>
     onOrOff(name, off, (on) => inRoom(room, (place) => post({ type, room: place, who: bareNick(who), on })));
   return { name, usage: 'NICK [off]', help, action };

@@ -4,18 +4,18 @@ import { type Action, problem } from './actions';
 import { DEVICES } from './devices';
 import { type CommandEntry, jsonForm } from './entry';
 import { LOCAL } from './local';
-import { PROGRAMS } from './programs';
+import { BOTS_AND_LOCKS } from './programs';
 import { QUERY_COMMANDS } from './queries';
 import { ROOM_OPTIONS } from './room-options';
-import { OWN_POSTS, TALK } from './talk';
+import { MESSAGING, UNSENT_MESSAGES } from './talk';
 
 export const COMMANDS: readonly CommandEntry[] = [
-  ...TALK,
+  ...MESSAGING,
   ...QUERY_COMMANDS,
-  ...OWN_POSTS,
+  ...UNSENT_MESSAGES,
   DEVICES,
   ...ROOM_OPTIONS,
-  ...PROGRAMS,
+  ...BOTS_AND_LOCKS,
   ...LOCAL,
   {
     name: 'help',
@@ -81,23 +81,23 @@ const ALIASES: Readonly<Record<string, string>> = {
 };
 
 /** Resolves an alias to the command's canonical name. Any other word is returned unchanged. */
-function ownName(name: string): string {
-  return meaningOf(name).split(' ')[0] as string;
+function canonicalName(name: string): string {
+  return expandAlias(name).split(' ')[0] as string;
 }
 
 /** Expands an alias to its command, including any arguments. Any other word is returned unchanged. */
-export function meaningOf(name: string): string {
+export function expandAlias(name: string): string {
   return (Object.hasOwn(ALIASES, name) && ALIASES[name]) || name;
 }
 
 /** @param name the command's name or one of its aliases */
 export function findCommand(name: string): CommandEntry | undefined {
-  return COMMANDS.find((command) => command.name === ownName(name));
+  return COMMANDS.find((command) => command.name === canonicalName(name));
 }
 
 /** A command's help text, followed by its aliases. */
 export function helpOf({ name, help }: CommandEntry): string {
-  const others = Object.keys(ALIASES).filter((alias) => ownName(alias) === name);
+  const others = Object.keys(ALIASES).filter((alias) => canonicalName(alias) === name);
   return others.length === 0 ? help : `${help}; also ${others.map((alias) => `/${alias}`).join(', ')}`;
 }
 

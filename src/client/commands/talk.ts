@@ -9,9 +9,9 @@ import {
   type Action,
   bareNick,
   bareRoom,
+  inNamedRoom,
   inRoom,
   needs,
-  ofRoom,
   post,
   problem,
   queryRows,
@@ -23,7 +23,7 @@ import { type CommandEntry, jsonForm, onlyInWindow } from './entry';
 
 const MESSAGE_NUMBER = /^(#?[1-9]\d{0,14})?$/;
 
-export const TALK: readonly CommandEntry[] = [
+export const MESSAGING: readonly CommandEntry[] = [
   {
     name: 'join',
     usage: 'ROOM',
@@ -175,8 +175,8 @@ export const TALK: readonly CommandEntry[] = [
     usage: '[TEXT]',
     help: 'show or set the topic; - removes it',
     action: (text, _, room) => {
-      if (text === '') return ofRoom('topic', room, (name) => queryRows('rooms', name));
-      return ofRoom('topic', room, (name) => post({ type: 'topic', room: name, text: text === '-' ? '' : text }));
+      if (text === '') return inNamedRoom('topic', room, (name) => queryRows('rooms', name));
+      return inNamedRoom('topic', room, (name) => post({ type: 'topic', room: name, text: text === '-' ? '' : text }));
     },
   },
   {
@@ -194,7 +194,7 @@ export const TALK: readonly CommandEntry[] = [
   },
 ];
 
-export const OWN_POSTS: readonly CommandEntry[] = [
+export const UNSENT_MESSAGES: readonly CommandEntry[] = [
   {
     name: 'retry',
     usage: '[all|NUMBER]',
@@ -246,7 +246,7 @@ function setRetention(room: string, limits: string): Action {
   const retention = parseRetention(limits);
   if (!retention)
     return needs('retain', '30d (or h, m), 1000 messages, 10MB (or kB, GB), each at most once, or forever');
-  return ofRoom('retention', room, (name) => post({ type: 'retain', room: name, ...retention, confirmed: true }));
+  return inNamedRoom('retention', room, (name) => post({ type: 'retain', room: name, ...retention, confirmed: true }));
 }
 
 type Retention = Pick<Extract<Command, { readonly type: 'retain' }>, 'ageMs' | 'count' | 'bytes'>;

@@ -42,8 +42,8 @@ export function withTargetMessage(
   if (needsLookup(command) && 'index' in command && command.index === 0) {
     const { picked, isPosting, lastOwn } = messagesIn(command.room);
     if (isPosting && !picked) return problem(UNCONFIRMED);
-    const isOfOwn = findCommand(command.type)?.onMessage?.of === 'own';
-    if (!isOfOwn) return anyIn(command.room, (index) => post({ ...command, index }));
+    const targetsOwnMessage = findCommand(command.type)?.onMessage?.of === 'own';
+    if (!targetsOwnMessage) return anyIn(command.room, (index) => post({ ...command, index }));
     const index = picked ?? lastOwn()?.index;
     return index
       ? post({ ...command, index })

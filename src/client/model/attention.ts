@@ -59,7 +59,7 @@ export function onLevels(model: ChatModel, { rows }: AnswerEvent<'levels'>): Cha
 }
 
 /** Adds a notice if the current room's notification level has changed, here or on another device. */
-export function tellLevel({ current: before }: ChatModel, model: ChatModel): ChatModel {
+export function announceLevelChange({ current: before }: ChatModel, model: ChatModel): ChatModel {
   const { level } = model.current;
   return level === before.level ? model : notice(model, LEVEL_TEXTS[level]);
 }

@@ -8,7 +8,7 @@ import { MAX_NAME_UNITS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
 import { PREFERENCE_CHOICES } from '../../config/preferences';
 import { OPTIONS } from '../commands/room-options';
-import { COMMANDS, meaningOf } from '../commands/table';
+import { COMMANDS, expandAlias } from '../commands/table';
 import type { AnswerEvent } from '../session/events';
 import { emojiNamed } from '../text/emoji';
 import { setDraft } from './drafts';
@@ -107,7 +107,7 @@ export function onAllRooms(model: ChatModel, { what, rows, id }: AnswerEvent): C
 }
 
 function isJoining(model: ChatModel): boolean {
-  return JOINING.test(withOwnName(typedIn(model).before));
+  return JOINING.test(withCanonicalName(typedIn(model).before));
 }
 
 function typedIn({ current: { draft, cursor } }: ChatModel): Typed {
@@ -162,13 +162,16 @@ function candidatesFor(before: string, model: ChatModel): readonly Candidate[] {
   const isCommandName = word.startsWith('/') && before === word;
   const all = isCommandName
     ? COMMANDS.map(({ name, usage, help }) => ({ text: `/${name}`, note: `${usage}  ${help}`.trimStart() }))
-    : wordsFor(withOwnName(before), word, model).map((text) => ({ text, note: '' }));
+    : wordsFor(withCanonicalName(before), word, model).map((text) => ({ text, note: '' }));
   return all.filter(({ text }) => text.toLowerCase().startsWith(word.toLowerCase())).slice(0, MAX_CANDIDATES);
 }
 
 /** Replaces a command alias with the command's canonical name, if the text continues after it. */
-function withOwnName(text: string): string {
-  return text.replace(/^\/(\S+)(?=\s)/, (_, name: string) => `/${meaningOf(name.toLowerCase()).replace(/ \$.*/, '')}`);
+function withCanonicalName(text: string): string {
+  return text.replace(
+    /^\/(\S+)(?=\s)/,
+    (_, name: string) => `/${expandAlias(name.toLowerCase()).replace(/ \$.*/, '')}`,
+  );
 }
 
 /** The last word of a text, without a leading bracket or quotation mark; '' for none. */

@@ -57,12 +57,12 @@ export function onStatus(model: ChatModel, connection: StatusEvent): Updated {
     nextTry: undefined,
   };
   if (!isOnline || model.connection.state === 'online') return noEffects(next);
-  const updated = andThen(queryMarkers(next), queryOwnRooms);
+  const updated = andThen(queryMarkers(next), refreshJoinedRooms);
   return model.connecting ? andThen(updated, fetchLastMessages) : updated;
 }
 
 /** Refreshes members, topics and notification levels after a reconnect, as changes of presence and levels are not replayed. */
-function queryOwnRooms(model: ChatModel): Updated {
-  const own = roomsOf(model).filter((room) => isJoined(room) && !isConversation(room.name));
-  return { model, effects: [QUERY_LEVELS, ...own.flatMap(({ name }) => queriesAbout(name))] };
+function refreshJoinedRooms(model: ChatModel): Updated {
+  const joined = roomsOf(model).filter((room) => isJoined(room) && !isConversation(room.name));
+  return { model, effects: [QUERY_LEVELS, ...joined.flatMap(({ name }) => queriesAbout(name))] };
 }

@@ -3,7 +3,7 @@
 import { isConversation } from '../../chat/names';
 import type { ErrorEvent, HistoryEvent } from '../session/events';
 import { andThen, noEffects, sendQuery, type Updated } from './effects';
-import { arrive, isArrival } from './goto';
+import { finishJump, isPageForJump } from './goto';
 import {
   findAfter,
   firstLoggedEntry,
@@ -50,8 +50,8 @@ export function fetchFirstMessages(model: ChatModel): Updated {
 
 /** Fetches the latest messages of all rooms that the user was already in at startup, so that unread ones can be counted. */
 export function fetchLastMessages(model: ChatModel): Updated {
-  const own = roomsOf(model).filter(({ name, readThrough }) => readThrough !== undefined || isConversation(name));
-  return own.reduce<Updated>((done, room) => andThen(done, (next) => fetchEarlier(next, room)), noEffects(model));
+  const joined = roomsOf(model).filter(({ name, readThrough }) => readThrough !== undefined || isConversation(name));
+  return joined.reduce<Updated>((done, room) => andThen(done, (next) => fetchEarlier(next, room)), noEffects(model));
 }
 
 function fetchEarlier(model: ChatModel, room = model.current): Updated {
@@ -103,13 +103,13 @@ function queryGap(room: RoomModel, at: number, part: 'first' | 'last'): Updated<
 export function onHistory(model: ChatModel, event: HistoryEvent): Updated {
   const before = findRoom(model, event.room);
   if (!before) return noEffects(model);
-  const isForGoto = isArrival(model, event);
+  const isForGoto = isPageForJump(model, event);
   const viewer = viewerOf(model, before);
   // `seesEnd` skips the recount of unread messages. A room's first page is always counted, as the user did not see it arrive.
   // A page for `/goto` is counted later, once its destination is visible.
   const seesEnd = isForGoto || (viewer.seesEnd && firstLoggedEntry(before.entries) !== undefined);
   const next = replaceRoom(model, before, afterHistory(before, event, { ...viewer, seesEnd }));
-  if (isForGoto) return arrive(next, event);
+  if (isForGoto) return finishJump(next, event);
   return event.id === GAP + before.name ? continueGap(next, event) : noEffects(next);
 }
 

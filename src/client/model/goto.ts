@@ -55,7 +55,7 @@ export function goToFirstUnread(model: ChatModel): Updated {
   if (name === NO_ROOM) return noEffects(model);
   const after = unread > 0 ? readThrough : divider;
   if (after === undefined) return noEffects(changeCurrent(notice(model, 'you have read everything here'), scrollToEnd));
-  return goToIndex(setOut(model), name, firstUnreadAfter(room, after, viewerOf(model)));
+  return goToIndex(startJump(model), name, firstUnreadAfter(room, after, viewerOf(model)));
 }
 
 /** Jumps to a message. @param typed `unread`, a log position, an index, a time or a link */
@@ -66,10 +66,10 @@ export function goToPlace(model: ChatModel, typed: string): Updated {
   const room = roomOfPlace(model, place);
   if (room === undefined) return noEffects(notice(model, 'this link points to a direct message between other people'));
   if (room === NO_ROOM) return noEffects(errorNotice(model, JOIN_FIRST));
-  if (place.type === 'index') return goToIndex(setOut(model), room, place.index);
+  if (place.type === 'index') return goToIndex(startJump(model), room, place.index);
   const isTime = place.type === 'time';
   const id = gotoId(room, isTime ? `@${place.time}` : `${place.position}`);
-  const going = setOut(model, id, isTime ? undefined : place.position);
+  const going = startJump(model, id, isTime ? undefined : place.position);
   const target = isTime ? { time: place.time, position: 0 } : { time: 0, position: place.position };
   const effect = sendQuery({ type: 'place', room, ...target }, id);
   if (findRoom(model, room)) return { model: going, effects: [effect] };
@@ -87,7 +87,7 @@ function roomOfPlace({ search, current, nick }: ChatModel, place: HistoryLocatio
 }
 
 /** Starts a jump. @param position the log position that the user typed, if any */
-function setOut(model: ChatModel, id = '', position?: number): ChatModel {
+function startJump(model: ChatModel, id = '', position?: number): ChatModel {
   return { ...model, destination: { id, from: model.current.key, position, index: undefined, remark: '' } };
 }
 
@@ -102,8 +102,7 @@ export function onPlace(model: ChatModel, event: PlaceEvent): Updated {
   if (index > 0) return goToIndex(changeDestination(model, { remark: remarkOn(model, event) }), name, index);
   const room = findRoom(model, name);
   const isEmpty = !room || (lastLoggedEntry(room)?.index ?? 0) === 0;
-  const when =
-    model.destination.position === undefined ? 'since then' : 'that early: /goto #1 shows its first message';
+  const when = model.destination.position === undefined ? 'since then' : 'that early: /goto #1 shows its first message';
   return noEffects(notice(model, `${roomLabel(name)} has no messages ${isEmpty ? 'yet' : when}`));
 }
 
@@ -134,7 +133,7 @@ function continueWith(model: ChatModel, query: Query, id: string): Updated {
   return { model: changeDestination(model, { id }), effects: [sendQuery(query, id)] };
 }
 
-function sayRemark(model: ChatModel): ChatModel {
+function showRemark(model: ChatModel): ChatModel {
   const remark = model.destination?.remark;
   return remark ? notice(changeDestination(model, { remark: '' }), remark) : model;
 }
@@ -161,12 +160,12 @@ export function resumeAfterJoin(model: ChatModel, name: string): Updated {
 }
 
 /** Whether this page of history was fetched for the current jump. */
-export function isArrival({ destination }: ChatModel, { id }: HistoryEvent): boolean {
+export function isPageForJump({ destination }: ChatModel, { id }: HistoryEvent): boolean {
   return id?.startsWith(GOTO) === true && id === destination?.id;
 }
 
 /** Completes a jump once the messages around the destination have arrived: shows the message, or says why it cannot. */
-export function arrive(model: ChatModel, event: HistoryEvent): Updated {
+export function finishJump(model: ChatModel, event: HistoryEvent): Updated {
   const room = findRoom(model, event.room) as RoomModel;
   const { name } = room;
   const { id = '', index = 0 } = model.destination ?? {};
@@ -194,7 +193,7 @@ export function arrive(model: ChatModel, event: HistoryEvent): Updated {
  * Counts the unread messages among those fetched for a jump. This runs after the visible ones have been marked as read.
  * @param seen the model after that marking
  */
-export function countAfterArrival(before: ChatModel, seen: ChatModel): ChatModel {
+export function recountAfterJump(before: ChatModel, seen: ChatModel): ChatModel {
   if (seen.destination?.uncounted === undefined) return seen;
   const { uncounted, ...destination } = seen.destination;
   const model = { ...seen, destination };
@@ -218,7 +217,7 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
   const isWanted = model.current.key === key || model.current.key === model.destination?.from;
   return {
     model: isWanted
-      ? sayRemark(showRoom(moved, key))
+      ? showRemark(showRoom(moved, key))
       : notice(moved, `${roomLabel(name)} has jumped to the message that you asked for`),
     effects: [{ type: 'reveal', room: key }],
   };

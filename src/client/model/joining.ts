@@ -51,9 +51,9 @@ export function showJoined(model: ChatModel, { room, session }: RoomEvent): Chat
 
 export function onWelcome(model: ChatModel, { nick, person, session, position, rooms }: WelcomeEvent): Updated {
   // Tell the user if the server knows them by another nick. The web app starts without a nick, so it has none to compare.
-  const told = nick === model.nick || model.nick === '' ? model : notice(model, `your username here is ${nick}`);
+  const announced = nick === model.nick || model.nick === '' ? model : notice(model, `your username here is ${nick}`);
   const next = {
-    ...told,
+    ...announced,
     nick,
     person,
     session,
@@ -61,20 +61,22 @@ export function onWelcome(model: ChatModel, { nick, person, session, position, r
     onlineAfter: model.onlineAfter ?? position,
   };
   const wanted = rooms.filter((name) => !isConversation(name) || !isIgnored(model.preferences.ignored, name.slice(1)));
-  const opened = wanted.reduce(openOwnRoom, next);
-  return orDefaultRoom(model.session === '' ? inJoinedOrder(withoutWrongRooms(opened, rooms), rooms) : opened);
+  const opened = wanted.reduce(openJoinedRoom, next);
+  return orDefaultRoom(model.session === '' ? inJoinedOrder(closeStaleRooms(opened, rooms), rooms) : opened);
 }
 
 /** Opens a room that the user is in. It counts as entirely unread until its read marker arrives. */
-function openOwnRoom(model: ChatModel, name: string): ChatModel {
+function openJoinedRoom(model: ChatModel, name: string): ChatModel {
   return changeRoom(model, name, (room) => ({ ...room, name, readThrough: room.readThrough ?? 0 }));
 }
 
 /** Closes rooms restored from the browser's cache that the user is no longer in, unless they have pending posts. */
-function withoutWrongRooms(model: ChatModel, joined: readonly string[]): ChatModel {
-  const own = new Set(joined.map(fold));
-  const wrong = model.assumedRooms.filter((name) => !own.has(fold(name)) && findRoom(model, name)?.echoes.length === 0);
-  const kept = wrong.reduce((next, name) => notice(closeRoom(next, name), notIn(name)), model);
+function closeStaleRooms(model: ChatModel, joined: readonly string[]): ChatModel {
+  const joinedKeys = new Set(joined.map(fold));
+  const stale = model.assumedRooms.filter(
+    (name) => !joinedKeys.has(fold(name)) && findRoom(model, name)?.echoes.length === 0,
+  );
+  const kept = stale.reduce((next, name) => notice(closeRoom(next, name), notIn(name)), model);
   return { ...kept, assumedRooms: [] };
 }
 

@@ -63,7 +63,7 @@ export const MAX_ENTRIES = 2000;
 export const MAX_ENTRIES_SCROLLED = 20_000;
 
 /** The memory budget of a timeline, as an average number of UTF-16 units per entry. */
-const UNITS_OF_ENTRY = 4096;
+const UNITS_PER_ENTRY = 4096;
 
 /** Max notices shown at the bottom of the screen while the user is scrolled up. */
 const MAX_NOTICES = 8;
@@ -181,9 +181,9 @@ function maxEntries(entries: List<RoomEntry>, usual: number): number {
     const entry = entries.at(at);
     return entry && 'text' in entry ? entry.text.length : 0;
   };
-  if (unitsAt(-1) <= UNITS_OF_ENTRY) return usual;
+  if (unitsAt(-1) <= UNITS_PER_ENTRY) return usual;
   let [count, units] = [0, 0];
-  for (; count < entries.length && units < MAX_ENTRIES * UNITS_OF_ENTRY; count += 1) units += unitsAt(-1 - count);
+  for (; count < entries.length && units < MAX_ENTRIES * UNITS_PER_ENTRY; count += 1) units += unitsAt(-1 - count);
   return Math.min(count, usual);
 }
 

@@ -14,7 +14,7 @@ import {
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
-import { LEVELS_ID, onInbox, onLevels, onTyping, tellLevel } from './attention';
+import { announceLevelChange, LEVELS_ID, onInbox, onLevels, onTyping } from './attention';
 import { onQuoted, showListing } from './changes';
 import { onAllRooms } from './completion';
 import { onStatus } from './connection';
@@ -145,21 +145,21 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   if (refused) return errorNotice(leaveRoom(model, refused.name), `error: ${message}`);
   const next = onFetchError(model, event) ?? onGotoError(model, id, message) ?? onQuoted(model, { id });
   if (next) return next;
-  const request = model.deletion;
+  const request = model.confirmation;
   if (needsConfirmation(code) && request?.id === id) {
-    const told = { ...model, deletion: { ...request, isTold: true } };
-    return notice(told, `${message}. Nothing was changed: enter ${request.typed} again to confirm`);
+    const warned = { ...model, confirmation: { ...request, isWarned: true } };
+    return notice(warned, `${message}. Nothing was changed: enter ${request.typed} again to confirm`);
   }
   if (['no-such-nick', 'too-many-people', 'no-anonymous-users'].includes(code)) {
-    const without = withoutDeadConversation(model, id);
-    if (without) return errorNotice(backInInput(without, id), `not posted: ${message}`);
+    const without = closeFailedConversation(model, id);
+    if (without) return errorNotice(restoreRefusedInput(without, id), `not posted: ${message}`);
   }
   const failed = onPostError(model, id, code === UNCONFIRMED ? message : `not posted: ${message}`);
-  return failed ?? errorNotice(backInInput(onMarkersError(model, id), id), `error: ${message}`);
+  return failed ?? errorNotice(restoreRefusedInput(onMarkersError(model, id), id), `error: ${message}`);
 }
 
 /** Closes the empty conversation that a failed `/msg` opened. @returns undefined if none can be closed without losing text */
-function withoutDeadConversation(model: ChatModel, id: string): ChatModel | undefined {
+function closeFailedConversation(model: ChatModel, id: string): ChatModel | undefined {
   const { entered, current } = model;
   const room = roomsOf(model).find(({ echoes }) => echoes.length === 1 && echoes[0]?.id === id);
   const isEmpty = room && room !== current && room.entries.length === 0 && room.draft === '';
@@ -169,7 +169,7 @@ function withoutDeadConversation(model: ChatModel, id: string): ChatModel | unde
 }
 
 /** Restores the input of a refused command to the draft, unless the user has typed something new. */
-function backInInput(model: ChatModel, id: string): ChatModel {
+function restoreRefusedInput(model: ChatModel, id: string): ChatModel {
   const { entered } = model;
   const room = entered?.id === id ? model.rooms.get(entered.room) : undefined;
   return entered && room?.draft === '' ? setDraft(model, entered.typed, entered.typed.length, room) : model;
@@ -194,7 +194,7 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
     const next = onLevels(model, event);
     if (event.id === LEVELS_ID) return next;
     // Levels arrive both as an answer to the user's query, which is printed, and as a push after a change (`isNews`).
-    return event.isNews ? tellLevel(model, next) : notice(next, answerLines(event).join('\n'));
+    return event.isNews ? announceLevelChange(model, next) : notice(next, answerLines(event).join('\n'));
   }
   const completed = onAllRooms(model, event);
   if (completed) return completed;

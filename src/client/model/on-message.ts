@@ -35,8 +35,8 @@ const MAX_CONVERSATIONS = 100;
 const MAX_NOTIFICATION_CHARS = 120;
 
 export function onMessage(earlier: ChatModel, event: MessageEvent): Updated {
-  const before = withPresentName(earlier, event);
-  const model = { ...withoutNamesake(before, event), position: Math.max(before.position, event.position) };
+  const before = withCurrentName(earlier, event);
+  const model = { ...resetReusedConversation(before, event), position: Math.max(before.position, event.position) };
   const room = findRoom(model, event.room);
   if (room) return addMessage(model, room, event);
   const isDirect = isConversation(event.room);
@@ -61,7 +61,7 @@ function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Up
 }
 
 /** When a new direct conversation starts, resets any state left under its name from an earlier owner of the same nick. */
-function withoutNamesake(model: ChatModel, { room: name, index, position, earlier }: MessageEvent): ChatModel {
+function resetReusedConversation(model: ChatModel, { room: name, index, position, earlier }: MessageEvent): ChatModel {
   if (index !== 1 || earlier || !isConversation(name)) return model;
   const unmarked = { ...model, readMarkers: model.readMarkers && new Map(model.readMarkers).set(fold(name), 0) };
   const room = findRoom(model, name);
@@ -120,7 +120,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (isOwnAction && event.event === 'leave') return noEffects(leaveRoom(before, event.room));
   if (event.event === 'room-deleted') return noEffects(onDeleted(before, event));
   const isDirect = isConversation(event.room);
-  const open = isDirect ? withPresentName(followNick(before, event), event) : before;
+  const open = isDirect ? withCurrentName(followNick(before, event), event) : before;
   // An event such as a nick change must not open a direct conversation.
   const room = findRoom(open, event.room) ?? (isDirect ? undefined : roomToOpen(open, event.room));
   const model = {
@@ -144,7 +144,7 @@ function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
 }
 
 /** Gives an open conversation the name that the event uses for it. They differ if a participant changed their nick. */
-function withPresentName(model: ChatModel, { room, conversation }: MessageEvent | RoomEvent): ChatModel {
+function withCurrentName(model: ChatModel, { room, conversation }: MessageEvent | RoomEvent): ChatModel {
   if (conversation === undefined || findRoom(model, room)) return model;
   const known = roomsOf(model).find((one) => lastLoggedEntry(one)?.conversation === conversation);
   return known ? renameRoom(model, known.name, room) : model;

@@ -11,7 +11,7 @@ import { applyReadMarker, firstUnreadAfter, markAllRead, markReadTo } from './un
 export interface ReadMarkers {
   /** The servers' copy of the user's read markers, by room key; undefined until the servers have answered. */
   readonly readMarkers: ReadonlyMap<string, number> | undefined;
-  /** The rooms whose read position moved during the current update. `tellRead` empties this list. */
+  /** The rooms whose read position moved during the current update. `sendReadMarkers` empties this list. */
   readonly newlyRead: readonly RoomModel[];
   readonly areMarkersRequested: boolean;
   /** When the read markers were last queried, in milliseconds since the epoch. */
@@ -100,7 +100,7 @@ export function markVisibleRead(model: ChatModel, visible: VisibleMessages): Cha
 }
 
 /** Sends the new read positions of this update to the servers, but only those known to be ahead of the servers' copy. */
-export function tellRead(model: ChatModel): Updated {
+export function sendReadMarkers(model: ChatModel): Updated {
   const { readMarkers, newlyRead } = model;
   if (newlyRead.length === 0) return noEffects(model);
   const latest = new Map(newlyRead.map((room) => [room.key, room]));
@@ -111,7 +111,7 @@ export function tellRead(model: ChatModel): Updated {
 }
 
 /** Posts read markers immediately. The session's periodic batch would be too late for a user who is switching devices. */
-export function tellReadNow(model: ChatModel): Updated {
+export function flushReadMarkers(model: ChatModel): Updated {
   if (!model.readMarkers || model.connection.state !== 'online' || model.quitting) return noEffects(model);
   const readMarkers = new Map(model.readMarkers);
   const effects: Effect[] = [];

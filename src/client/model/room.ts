@@ -108,7 +108,7 @@ export interface RoomViewer extends Viewer {
 const MAX_COLOURS = 20;
 
 /** The initial values of the room fields that must be reset if the cluster is recreated or restored from a backup. */
-const NOTHING_HEARD = {
+const INITIAL_LOG_STATE = {
   isKicked: false,
   unread: 0,
   mentions: 0,
@@ -126,7 +126,7 @@ const NOTHING_HEARD = {
 
 export function newRoom(name: string, draftId: number): RoomModel {
   return {
-    ...NOTHING_HEARD,
+    ...INITIAL_LOG_STATE,
     key: fold(name),
     name,
     entries: List.of(),
@@ -227,9 +227,11 @@ export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
   };
 }
 
-/** The nicks that should get distinct colours, in the order in which colours are assigned. @param own the user's nick */
-export function nicksOf({ name, people }: RoomModel, own: string): readonly string[] {
-  return isConversation(name) ? [own, ...nicksIn(name)].sort() : people.slice(0, MAX_COLOURS).map(({ nick }) => nick);
+/** The nicks that should get distinct colours, in the order in which colours are assigned. @param ownNick the user's nick */
+export function nicksOf({ name, people }: RoomModel, ownNick: string): readonly string[] {
+  return isConversation(name)
+    ? [ownNick, ...nicksIn(name)].sort()
+    : people.slice(0, MAX_COLOURS).map(({ nick }) => nick);
 }
 
 /** The ID of the query for a room's older messages. */
@@ -254,7 +256,7 @@ export function withoutOldDivider(room: RoomModel): RoomModel {
  * sorted together with new ones.
  */
 export function forgetLog(room: RoomModel): RoomModel {
-  return { ...room, ...NOTHING_HEARD, entries: List.of([...room.entries].map(asPast)) };
+  return { ...room, ...INITIAL_LOG_STATE, entries: List.of([...room.entries].map(asPast)) };
 }
 
 /** Converts a timeline entry to a read-only copy without a position or index, so that it is not tied to the current log. */

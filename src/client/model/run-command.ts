@@ -37,7 +37,7 @@ export interface Posting {
   /** The longest message, in bytes of UTF-8. */
   readonly maxTextBytes: number;
   /** The command that is awaiting the user's confirmation. Cleared when they enter something else. */
-  readonly deletion: Deletion | undefined;
+  readonly confirmation: PendingConfirmation | undefined;
   /** The room of the user's latest `/join`, and that command's ID. */
   readonly joining: { readonly room: string; readonly id: string } | undefined;
   /** The room of the user's latest `/leave`, and that command's ID. */
@@ -49,21 +49,21 @@ export interface Posting {
 }
 
 /** A destructive command, which is executed only when it is entered a second time. */
-interface Deletion {
+interface PendingConfirmation {
   readonly typed: string;
   readonly room: string;
   /** The ID under which the unconfirmed command was posted. */
   readonly id: string;
   /** Whether the user has been warned of what the command would delete. */
-  readonly isTold: boolean;
+  readonly isWarned: boolean;
 }
 
 /** Max long messages per room that are expanded at the same time. */
 const MAX_UNFOLDED = 8;
 
-export const NOTHING_POSTED = {
+export const INITIAL_POSTING = {
   posts: 0,
-  deletion: undefined,
+  confirmation: undefined,
   joining: undefined,
   leaving: undefined,
   entered: undefined,
@@ -85,7 +85,7 @@ export function enter(model: ChatModel): Updated {
     return { ...done, model: setDraft(done.model, draft, model.current.cursor) };
   const hasText = action.type === 'command' && 'text' in action.command && action.command.text !== '';
   const entered = hasText ? { typed: draft, room: model.current.key, id: String(done.model.posts) } : undefined;
-  return { ...done, model: { ...sayIfWaiting(done, draft), entered } };
+  return { ...done, model: { ...warnIfOffline(done, draft), entered } };
 }
 
 /** Checks a post against a length limit in UTF-8 bytes. @returns an error that says how far over it is; '' if it fits */
@@ -97,7 +97,7 @@ export function tooLong(action: Action, max: number): string {
 }
 
 /** Adds a notice if the command has to wait for a connection or for a majority of the servers. */
-function sayIfWaiting({ model, effects }: Updated, typed: string): ChatModel {
+function warnIfOffline({ model, effects }: Updated, typed: string): ChatModel {
   const { state, server } = model.connection;
   // A message needs no "will run later" notice, because it is already shown as pending in the timeline.
   if (effects.some((effect) => effect.type === 'post' && isPost(effect.command))) return model;
@@ -121,7 +121,7 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
     case 'command':
       return runCommand(model, action.command);
     case 'switch':
-      return noEffects(switchTo(model, ownNameFor(model, action.room)));
+      return noEffects(switchTo(model, canonicalRoomName(model, action.room)));
     case 'query':
       return queryServer(model, action.query);
     case 'help':
@@ -191,7 +191,10 @@ export function beginCommand(model: ChatModel, { start, of, action }: MessageCom
   const index =
     of === 'own' ? (current.highlighted ?? lastMessageOf(current, person)?.index) : targetMessageIndex(current);
   const message = messageAt(current, index);
-  if (!message) return noEffects(notice(model, of === 'own' ? 'none of the loaded messages is yours; scroll up and select one' : NO_MESSAGE));
+  if (!message)
+    return noEffects(
+      notice(model, of === 'own' ? 'none of the loaded messages is yours; scroll up and select one' : NO_MESSAGE),
+    );
   const typed = start(message);
   // Select the message, so that the command keeps its target if new messages arrive while the user types.
   return noEffects(setDraft(pick(model, index), typed, typed.length));
@@ -200,20 +203,22 @@ export function beginCommand(model: ChatModel, { start, of, action }: MessageCom
 /** Sends a command to the servers. A message is also shown at once, marked as pending. */
 function post(model: ChatModel, requested: Command): Updated {
   const command =
-    requested.type === 'direct' ? { ...requested, nick: ownNameFor(model, `@${requested.nick}`).slice(1) } : requested;
+    requested.type === 'direct'
+      ? { ...requested, nick: canonicalRoomName(model, `@${requested.nick}`).slice(1) }
+      : requested;
   const id = nextPostId(model);
   let next: ChatModel = { ...model, posts: model.posts + 1 };
   if (!isPost(command)) return { model: next, effects: [{ type: 'post', command, id }] };
   const name = roomOfPost(command);
   if (!isConversation(name) && !findRoom(model, name)) return noEffects(errorNotice(model, notIn(name)));
-  const said = { ...command, text: withEmoji(command.text) };
-  const effects: Effect[] = [{ type: 'post', command: said, id }];
+  const message = { ...command, text: withEmoji(command.text) };
+  const effects: Effect[] = [{ type: 'post', command: message, id }];
   // If the user posts in the default room before their membership is known, join it first: they evidently want to be there.
   if (fold(name) === fold(model.defaultRoom ?? '')) {
     effects.unshift(joinRoom(name));
     next = { ...next, defaultRoom: undefined };
   }
-  const echoed = changeRoom(next, name, (room) => scrollToEnd(addEcho(room, id, model.nick, said, 'queued')));
+  const echoed = changeRoom(next, name, (room) => scrollToEnd(addEcho(room, id, model.nick, message, 'queued')));
   if (fold(name) === model.current.key) return { model: echoed, effects };
   // Do not switch to the post's room: the user's next message is meant for the current one.
   const partner = name.slice(1);
@@ -224,25 +229,25 @@ function post(model: ChatModel, requested: Command): Updated {
 }
 
 /** Normalizes a group conversation's name to the form that the servers use, as the nicks may be typed in any order. */
-function ownNameFor({ nick }: ChatModel, name: string): string {
+function canonicalRoomName({ nick }: ChatModel, name: string): string {
   return isGroup(name) ? conversationName(nicksIn(name), nick) : name;
 }
 
 /** Posts a destructive command, as confirmed only if the user has seen the warning and entered the same command again. */
 function confirmFirst(model: ChatModel, command: Command & { readonly confirmed: boolean }, typed: string): Updated {
   const room = model.current.name;
-  const request = model.deletion;
-  const confirmed = request?.isTold === true && request.typed === typed && request.room === room;
-  const deletion = confirmed ? undefined : { typed, room, id: nextPostId(model), isTold: false };
-  return post({ ...model, deletion }, { ...command, confirmed });
+  const request = model.confirmation;
+  const confirmed = request?.isWarned === true && request.typed === typed && request.room === room;
+  const confirmation = confirmed ? undefined : { typed, room, id: nextPostId(model), isWarned: false };
+  return post({ ...model, confirmation }, { ...command, confirmed });
 }
 
 /** Executes an action. One that would disable somebody's bots only lists them at first, and runs when it is entered again. */
 function runAfterReview(model: ChatModel, action: Action, typed: string): Updated {
-  const review = model.deletion?.typed === typed ? undefined : reviewBefore(action);
-  if (!review) return run({ ...model, deletion: undefined }, action, typed);
-  const deletion = { typed, room: model.current.name, id: '', isTold: true };
-  return { model: notice({ ...model, deletion }, review.advice), effects: [sendQuery(review.query)] };
+  const review = model.confirmation?.typed === typed ? undefined : reviewBefore(action);
+  if (!review) return run({ ...model, confirmation: undefined }, action, typed);
+  const confirmation = { typed, room: model.current.name, id: '', isWarned: true };
+  return { model: notice({ ...model, confirmation }, review.advice), effects: [sendQuery(review.query)] };
 }
 
 /** Closes a conversation, unless it has a pending post, whose outcome the user would then never see. */
@@ -355,14 +360,16 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
 
 function copy(model: ChatModel, index: number): Updated {
   const message = messageAt(model.current, index || targetMessageIndex(model.current));
-  if (!message || message.deleted) return noEffects(errorNotice(model, 'cannot copy that message: it is deleted, or not loaded'));
+  if (!message || message.deleted)
+    return noEffects(errorNotice(model, 'cannot copy that message: it is deleted, or not loaded'));
   return { model: pick(model, undefined), effects: [{ type: 'copy', text: copiedOf(message.text) }] };
 }
 
 /** Saves the file of the given or selected message, or else the last file in view. */
 function save(model: ChatModel, requested: number, path: string): Updated {
   const message = possibleTargets(model.current, requested).findLast((one) => one.file !== undefined);
-  if (!message?.file) return noEffects(errorNotice(model, 'no message with a file was found; select one, or name it: /save #12'));
+  if (!message?.file)
+    return noEffects(errorNotice(model, 'no message with a file was found; select one, or name it: /save #12'));
   return { model: pick(model, undefined), effects: [{ type: 'save', file: message.file, path }] };
 }
 

@@ -15,20 +15,20 @@ import { firstConnection } from './connection';
 import type { Drafts } from './drafts';
 import { andThen, joinRoom, noEffects, type Updated } from './effects';
 import { fetchFirstMessages } from './fetch-messages';
-import { countAfterArrival, goToPlace } from './goto';
+import { goToPlace, recountAfterJump } from './goto';
 import type { ChatModel } from './model';
 import {
+  flushReadMarkers,
   markVisibleRead,
   NO_MARKERS,
   queryMarkersAgain,
   queryMarkersTwice,
-  tellRead,
-  tellReadNow,
+  sendReadMarkers,
   type VisibleMessages,
 } from './read-markers';
 import { newRoom, withoutOldDivider } from './room';
 import { changeCurrent, NO_ROOM, notice, openRoom, showRoom } from './rooms';
-import { NOTHING_POSTED } from './run-command';
+import { INITIAL_POSTING } from './run-command';
 
 /** Options for the initial model. */
 export interface Opening {
@@ -54,11 +54,11 @@ export interface Opening {
   readonly textBytes?: number;
 }
 
-export function opening(how: Opening, time: number): Updated {
-  const { room, greeting, link, drafts = [], isDefaultRoom = false, otherRooms = [] } = how;
+export function opening(options: Opening, time: number): Updated {
+  const { room, greeting, link, drafts = [], isDefaultRoom = false, otherRooms = [] } = options;
   // Rooms are opened once they are joined. Direct conversations saved by the previous run are reopened immediately.
   const names = [room, ...drafts.map(({ name }) => name).filter(isConversation)];
-  const opened = showRoom(names.reduce(openRoom, emptyModel(how, time)), room);
+  const opened = showRoom(names.reduce(openRoom, emptyModel(options, time)), room);
   const joining: Updated = {
     model: notice(opened, ...greeting),
     effects: isDefaultRoom ? [] : [room, ...otherRooms].map((name) => joinRoom(name)),
@@ -66,11 +66,11 @@ export function opening(how: Opening, time: number): Updated {
   return link === undefined ? joining : andThen(joining, (model) => goToPlace(model, link));
 }
 
-function emptyModel(how: Opening, time: number): ChatModel {
-  const { nick, room, preferences = DEFAULT_PREFERENCES, drafts = [], otherRooms = [] } = how;
+function emptyModel(options: Opening, time: number): ChatModel {
+  const { nick, room, preferences = DEFAULT_PREFERENCES, drafts = [], otherRooms = [] } = options;
   return {
-    ...firstConnection(time, how.startsCluster),
-    ...NOTHING_POSTED,
+    ...firstConnection(time, options.startsCluster),
+    ...INITIAL_POSTING,
     ...NO_MARKERS,
     ...NO_COMPLETION,
     ...NO_ATTENTION,
@@ -80,16 +80,16 @@ function emptyModel(how: Opening, time: number): ChatModel {
     rooms: new Map(),
     current: newRoom(NO_ROOM, 0),
     previous: fold(room),
-    defaultRoom: how.isDefaultRoom ? room : undefined,
+    defaultRoom: options.isDefaultRoom ? room : undefined,
     assumedRooms: [],
     joinedFrom: undefined,
     otherRooms: otherRooms.map(fold),
     drafts,
     orphanedDraft: undefined,
     draftIds: 1,
-    maxTextBytes: how.textBytes ?? MAX_STRING_BYTES,
+    maxTextBytes: options.textBytes ?? MAX_STRING_BYTES,
     preferences,
-    preferenceNames: how.preferenceNames ?? PREFERENCE_NAMES,
+    preferenceNames: options.preferenceNames ?? PREFERENCE_NAMES,
     focused: true,
     covered: false,
     notifiedAt: 0,
@@ -116,11 +116,11 @@ export function afterChange(
     connection.state === 'online' && (current.name !== before.current.name || before.connection.state !== 'online');
   const fetched = mayLackMessages ? fetchFirstMessages(changed) : noEffects(changed);
   // On joining a room, its recent history arrives first, one message at a time. Mark nothing as read until that is over.
-  const isComing = cause?.type === 'message' && cause.earlier === true;
+  const isJoinHistory = cause?.type === 'message' && cause.earlier === true;
   const quoted = andThen(fetched, (model) => fetchQuoted(before, model));
   const typing = andThen(quoted, (model) => (cause ? noEffects(model) : tellTyping(before, model)));
   return andThen(typing, (model) =>
-    tellRead(isComing ? model : countAfterArrival(model, markVisibleRead(model, visible))),
+    sendReadMarkers(isJoinHistory ? model : recountAfterJump(model, markVisibleRead(model, visible))),
   );
 }
 
@@ -132,7 +132,7 @@ export function onTick(model: ChatModel, nextTryMs: number | undefined): Updated
 /** Syncs read markers when the view gains or loses the focus, because the user may also read on another device. */
 export function onFocus(model: ChatModel, focused: boolean): Updated {
   const next = { ...model, focused };
-  if (!focused) return tellReadNow(next);
+  if (!focused) return flushReadMarkers(next);
   const isBack = !model.focused && model.current.key !== NO_ROOM;
   return queryMarkersTwice(isBack ? changeCurrent(next, withoutOldDivider) : next);
 }

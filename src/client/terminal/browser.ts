@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 
 /** If a browser command exits with an error within this time, the next command is tried. */
-const FAILS_MS = 3000;
+const FAILURE_WINDOW_MS = 3000;
 
 /**
  * Opens a URL with the commands in `BROWSER`, falling back to `xdg-open` and `open`.
@@ -11,8 +11,8 @@ const FAILS_MS = 3000;
  */
 export function openInBrowser(address: string, env: NodeJS.ProcessEnv, onDone: (text: string) => void) {
   const { BROWSER = '' } = env;
-  const own = BROWSER.split(':').map((command) => command.split(/\s+/).filter((word) => word !== ''));
-  const commands = [...own.filter(({ length }) => length > 0), ['xdg-open'], ['open']].map((words) => {
+  const configured = BROWSER.split(':').map((command) => command.split(/\s+/).filter((word) => word !== ''));
+  const commands = [...configured.filter(({ length }) => length > 0), ['xdg-open'], ['open']].map((words) => {
     const isPlaced = words.some((word) => word.includes('%s'));
     return isPlaced ? words.map((word) => word.replaceAll('%s', () => address)) : [...words, address];
   });
@@ -25,7 +25,7 @@ export function openInBrowser(address: string, env: NodeJS.ProcessEnv, onDone: (
     browser.on('error', next);
     browser.on('exit', onExit);
     browser.on('spawn', () => onDone(`opening ${address}`));
-    setTimeout(() => browser.off('exit', onExit), FAILS_MS).unref();
+    setTimeout(() => browser.off('exit', onExit), FAILURE_WINDOW_MS).unref();
     browser.unref();
   };
   next();

@@ -63,7 +63,7 @@ const MAX_LINKS = 1000;
 const COVERED = '\u0003';
 
 /** The fallback size if the terminal reports none or a single cell, as a serial line or a newly started container may. */
-const USUAL_SIZE: Size = { columns: 80, rows: 24 };
+const DEFAULT_SIZE: Size = { columns: 80, rows: 24 };
 /** The reported terminal size is capped at this, because each cell takes memory and a terminal may report any size. */
 const LARGEST_SIZE: Size = { columns: 1000, rows: 500 };
 
@@ -78,7 +78,7 @@ export class Painter {
   private readonly screen: Widgets.Screen & Internals;
   private view: View | undefined;
   /** True between `restore` and `take`, while another program uses the terminal. */
-  private isGiven = false;
+  private isReleased = false;
   /** The title that was set for the terminal's window; '' for none. */
   private title = '';
   private hasMouse = false;
@@ -109,7 +109,7 @@ export class Painter {
     this.screen.tput.brokenACS = true;
     const canvas = blessed.box({ parent: this.screen, top: 0, left: 0, width: '100%', height: '100%' });
     canvas.render = () => this.fill() as never;
-    this.keepQuiet();
+    this.suppressRepaints();
     this.replaceCodes();
     this.write(MODES_ON);
   }
@@ -130,7 +130,7 @@ export class Painter {
     }
     this.setTitle(view.windowTitle);
     this.setMouse(view.mouse);
-    if (view.bare) return this.paintBare(view.bare);
+    if (view.bare) return this.paintCopyView(view.bare);
     if (this.bare !== undefined) this.forget();
     this.screen.render();
     const { row, column } = view.cursor;
@@ -140,7 +140,7 @@ export class Painter {
   }
 
   /** Paints the copy view (F3). The terminal wraps the lines itself, so that a selected long line is copied without extra line breaks. */
-  private paintBare(lines: readonly string[]): void {
+  private paintCopyView(lines: readonly string[]): void {
     const { columns, rows } = this.size;
     const text = `${columns} ${rows}${CLEAR}${lines.join('\r\n')}`;
     if (text === this.bare) return;
@@ -159,19 +159,19 @@ export class Painter {
 
   /** Leaves the full-screen chat, and resets the terminal's modes, title and cursor. */
   restore(): void {
-    if (this.isGiven) return;
+    if (this.isReleased) return;
     this.setMouse(false);
     this.write(MODES_OFF);
     this.title = '';
     this.screen.program.showCursor();
     this.screen.leave();
     this.screen.program.flush();
-    this.isGiven = true;
+    this.isReleased = true;
   }
 
   /** Switches the terminal back to the full-screen chat, after `restore` has released it to another program. */
   take(): void {
-    this.isGiven = false;
+    this.isReleased = false;
     this.screen.enter();
     this.forget();
     this.write(MODES_ON);
@@ -186,22 +186,22 @@ export class Painter {
   private readonly boundSize = (): void => {
     const { output } = this.options;
     const { columns = 0, rows = 0 } = output;
-    const size = columns * rows > 1 ? { columns, rows } : USUAL_SIZE;
+    const size = columns * rows > 1 ? { columns, rows } : DEFAULT_SIZE;
     output.columns = Math.min(size.columns, LARGEST_SIZE.columns);
     output.rows = Math.min(size.rows, LARGEST_SIZE.rows);
   };
 
   /** Stops blessed from repainting after a resize while another program or the copy view (F3) is on the screen. */
-  private keepQuiet(): void {
+  private suppressRepaints(): void {
     const { screen } = this;
     const [alloc, render] = [screen.alloc.bind(screen), screen.render.bind(screen)];
     screen.alloc = () => {
-      if (this.isGiven) return;
+      if (this.isReleased) return;
       alloc();
       // `alloc` clears the terminal, so the copy view (F3) must be rewritten even if the size has not changed.
       this.bare &&= CLEAR;
     };
-    screen.render = () => this.isGiven || this.bare !== undefined || render();
+    screen.render = () => this.isReleased || this.bare !== undefined || render();
   }
 
   /** Rewrites blessed's output to add the features that it lacks: dim text, italics and links. */
@@ -312,13 +312,13 @@ export class Painter {
   }
 
   private setTitle(title: string): void {
-    if (this.isGiven || title === this.title) return;
+    if (this.isReleased || title === this.title) return;
     this.title = title;
     if (terminalName() !== 'linux') this.write(`\u001b]2;${title}\u0007`);
   }
 
   private setMouse(on: boolean): void {
-    if (this.isGiven || on === this.hasMouse) return;
+    if (this.isReleased || on === this.hasMouse) return;
     this.hasMouse = on;
     this.write(on ? MOUSE_ON : MOUSE_OFF);
   }

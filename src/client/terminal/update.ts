@@ -43,8 +43,8 @@ export type WindowEvent =
   /** A notice from the code that performs effects, such as a failure to save a file. */
   | { readonly type: 'notice'; readonly text: string; readonly time: number };
 
-export function openWindow(how: Opening, size: Size, time: number): WindowUpdated {
-  const opened = opening(how, time);
+export function openWindow(options: Opening, size: Size, time: number): WindowUpdated {
+  const opened = opening(options, time);
   const state: WindowState = {
     chat: opened.model,
     size,
@@ -122,7 +122,7 @@ function windowAfter(state: WindowState, event: ClientEvent): WindowState {
   if (event.type === 'inbox') return { ...state, overlay: { type: 'inbox', at: 0, top: 0 } };
   if (event.type === 'error') return endClusterQuery(state, event.id);
   const isDeletion = event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased');
-  return isDeletion ? withoutCopies(state, event) : state;
+  return isDeletion ? purgeDeleted(state, event) : state;
 }
 
 /** A notice that names the key with which the user can act on an event; undefined if there is no such key. */
@@ -135,7 +135,7 @@ function keyHint(chat: ChatModel, event: ClientEvent): string | undefined {
 }
 
 /** Purges a deleted message from the frozen copy view (F3) and, if the user wrote it, drops the room's input history. */
-function withoutCopies(state: WindowState, event: RoomEvent): WindowState {
+function purgeDeleted(state: WindowState, event: RoomEvent): WindowState {
   const { chat, bareRoom } = state;
   const room = findRoom(chat, event.room);
   const editors = new Map(state.editors);

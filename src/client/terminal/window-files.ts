@@ -28,7 +28,7 @@ const VERSION = 4;
 const FILE_MODE = 0o600;
 /** How often a window touches its files as a heartbeat, and after how long without one another window may claim them. */
 export const TOUCH_MS = 5000;
-const SILENT_MS = 30_000;
+const STALE_MS = 30_000;
 /** The suffix of the temporary file that is written and then renamed. */
 const UNFINISHED = '.next';
 
@@ -145,7 +145,7 @@ export function openWindowFile<Content>(
     });
     for (const { from, content } of worthFirst) {
       if (found === undefined && isOwn(content)) {
-        if (take(from, file)) found = content;
+        if (claim(from, file)) found = content;
       } else if (kind.isWorthKeeping(content)) warnings.push(kind.warnings.more);
       else rmSync(from, { force: true });
     }
@@ -217,7 +217,7 @@ function isFileWorthKeeping<Content>(file: string, kind: FileKind<Content>): boo
 }
 
 /** Claims a file by renaming it. @returns false if another window claimed it first */
-function take(from: string, to: string): boolean {
+function claim(from: string, to: string): boolean {
   try {
     renameSync(from, to);
     return true;
@@ -265,11 +265,11 @@ function markIn(file: string, name: string): string | undefined {
 function isAbandoned(file: string, mark: string): boolean {
   if (mark === processMark(process.pid)) return true;
   const state = stateOfProcess(mark);
-  return state === 'gone' || (state === 'unknown' && isSilent(file));
+  return state === 'gone' || (state === 'unknown' && isStale(file));
 }
 
-/** Whether a file was not touched for `SILENT_MS`. With more clock skew than that, one host may claim another's live files. */
-function isSilent(file: string): boolean {
+/** Whether a file was not touched for `STALE_MS`. With more clock skew than that, one host may claim another's live files. */
+function isStale(file: string): boolean {
   const touchedMs = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
-  return Math.abs(thisMachine.clock.wallMs() - touchedMs) > SILENT_MS;
+  return Math.abs(thisMachine.clock.wallMs() - touchedMs) > STALE_MS;
 }

@@ -113,7 +113,7 @@ class ChatWindow {
   /** Whether the terminal has been restored for good, at exit. */
   private restored = false;
   /** The exit status (128 + signal number), once a signal has started the shutdown. */
-  private stopped: number | undefined;
+  private signalStatus: number | undefined;
   private readonly exitStatus = deferred<number>();
 
   constructor(private readonly parts: WindowParts) {
@@ -133,7 +133,7 @@ class ChatWindow {
         this.handle({ type: 'client', event, time: parts.wallMs() });
         // Keep the root cause for the exit message: an unconfirmed post only results from another error.
         if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = event.message;
-        if (event.type === 'ended') this.exitStatus.resolve(this.stopped ?? event.status);
+        if (event.type === 'ended') this.exitStatus.resolve(this.signalStatus ?? event.status);
       },
       () => pauses.next(),
     );
@@ -160,9 +160,10 @@ class ChatWindow {
     for (const timer of this.timers) clearTimeout(timer);
     const { unconfirmedMessages: messages, savedIn } = this.client;
     this.client.dispose();
-    if (ended === EXIT.unconfirmed || (savedIn !== '' && messages > 0)) complain(formatUnconfirmed(messages, savedIn));
-    for (const { name } of this.unsent) complain(`the upload of ${name} was not finished; upload it again`);
-    if (ended === EXIT.failure && this.lastError !== '') complain(this.lastError);
+    if (ended === EXIT.unconfirmed || (savedIn !== '' && messages > 0))
+      printError(formatUnconfirmed(messages, savedIn));
+    for (const { name } of this.unsent) printError(`the upload of ${name} was not finished; upload it again`);
+    if (ended === EXIT.failure && this.lastError !== '') printError(this.lastError);
     return ended;
   }
 
@@ -184,7 +185,7 @@ class ChatWindow {
     process.stdout.removeAllListeners('error').on('error', this.onNoTerminal);
     return () => {
       // After a signal, keep the listeners, so that another signal or a terminal error cannot interrupt the remaining cleanup.
-      if (this.stopped !== undefined) return;
+      if (this.signalStatus !== undefined) return;
       process.stdout.off('error', this.onNoTerminal);
       for (const listener of others) process.stdout.on('error', listener);
       for (const signal of SIGNALS) process.off(signal, onSignal);
@@ -201,8 +202,8 @@ class ChatWindow {
     // Ctrl-C is meant for the editor, but reaches every process on the terminal.
     if (this.editor.isRunning && (signal === 'SIGINT' || signal === 'SIGQUIT')) return;
     const status = statusOf(signal);
-    if (this.stopped !== undefined) return this.exitStatus.resolve(status);
-    this.stopped = status;
+    if (this.signalStatus !== undefined) return this.exitStatus.resolve(status);
+    this.signalStatus = status;
     this.client.close();
     this.after(SIGNAL_MS, () => this.exitStatus.resolve(status));
   }
@@ -305,15 +306,15 @@ class ChatWindow {
   /** Gives the terminal to the person's own editor. Events are handled meanwhile, but nothing is drawn. */
   private async editDraft(room: string, text: string): Promise<void> {
     if (this.suspended || this.restored) return;
-    this.giveBack();
+    this.releaseTerminal();
     const edited = await this.editor.edit(text);
-    if (this.stopped !== undefined) return;
+    if (this.signalStatus !== undefined) return;
     this.resume();
     this.handle({ type: 'draft-edited', room, ...edited, time: this.parts.wallMs() });
   }
 
   /** Releases the terminal to another program. The SIGTSTP handler is removed, so that Ctrl-Z there suspends this process too. */
-  private giveBack(): void {
+  private releaseTerminal(): void {
     this.suspended = true;
     this.stopDrawing();
     this.keyboard.stop();
@@ -324,7 +325,7 @@ class ChatWindow {
   /** Ctrl-Z: releases the terminal, and suspends this process's whole process group. */
   private suspend(): void {
     if (this.suspended || this.restored) return;
-    this.giveBack();
+    this.releaseTerminal();
     process.kill(0, 'SIGTSTP');
     // Without a job-control shell, SIGTSTP does not suspend the process, so reopen the window after a short delay.
     this.after(STOPPED_MS, () => this.resume());
@@ -350,7 +351,7 @@ class ChatWindow {
     this.drafts.saveNow();
     this.editor.dispose();
     this.stopDrawing();
-    if (this.stopped === statusOf('SIGHUP')) this.keyboard.abandon();
+    if (this.signalStatus === statusOf('SIGHUP')) this.keyboard.abandon();
     else this.keyboard.stop();
     this.painter.destroy();
   }
@@ -379,7 +380,7 @@ function preferencesOf({ preferences = DEFAULT_PREFERENCES }: WindowParts): Pref
   return process.env.NO_COLOR ? { ...preferences, theme: 'none' } : preferences;
 }
 
-function complain(message: string): void {
+function printError(message: string): void {
   writeError(`synod chat: ${sanitizeLine(message)}\n`);
 }
 

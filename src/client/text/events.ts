@@ -79,8 +79,8 @@ function messageLine(
     target === undefined ? shownText(message) : `[re ${quotation(target, answered, ignored)}] ${shownText(message)}`;
   const who = sanitizeLine(nickNow) + botMark(message);
   const badges = badgesFor(message, ignored).map(({ label }) => ` [${sanitizeLine(label)}]`);
-  const said = `${action ? `* ${who}` : notice ? `-${who}-` : `<${who}>`} ${shown(text)}`;
-  return `${clockOf(time)} ${whereOf(message)} ${said}${badges.join('')}`;
+  const body = `${action ? `* ${who}` : notice ? `-${who}-` : `<${who}>`} ${shown(text)}`;
+  return `${clockOf(time)} ${whereOf(message)} ${body}${badges.join('')}`;
 }
 
 /** The suffix after the nick of a bot or a webhook. */
@@ -126,8 +126,8 @@ function listedLine(message: MessageEvent, note = ''): string {
   const { index, time, nick, nickNow = nick } = message;
   const short = folded(message.text);
   const shortened = short ? { ...message, text: `${short.start} … (${short.rest})` } : message;
-  const said = `<${nickNow}${botMark(message)}> ${note}${shownText(shortened)}`;
-  return `  #${index} ${dateTimeOf(time)} ${sanitizeLine(said)}`;
+  const body = `<${nickNow}${botMark(message)}> ${note}${shownText(shortened)}`;
+  return `  #${index} ${dateTimeOf(time)} ${sanitizeLine(body)}`;
 }
 
 /** Formats a room event, such as a join, as a sentence. */

@@ -38,14 +38,14 @@ const MAY_BE_MARKED = /[*_`[]|^[ \t]*(?:[>+-]|\d+[.)])/m;
 /** Matches lines that start with `>` but are not quotations, such as `>= 5` and `>_<`. */
 const NO_QUOTATION = /^[ \t]*>[=_<.:]/m;
 /** After one of these characters, `*` and `_` are part of a word, a multiplication or a path, and do not start emphasis. */
-const GLUED = /[\w/\\.]$/;
+const MID_WORD = /[\w/\\.]$/;
 
-let made: { readonly flat: Parser; readonly nested: Parser } | undefined;
+let cachedParsers: { readonly flat: Parser; readonly nested: Parser } | undefined;
 
 /** Creates the parsers on first use, so that the web app starts faster. */
 function parsers() {
-  made ??= { flat: newParser([]), nested: newParser(['blockquote', 'list']) };
-  return made;
+  cachedParsers ??= { flat: newParser([]), nested: newParser(['blockquote', 'list']) };
+  return cachedParsers;
 }
 
 function newParser(more: readonly string[]): Parser {
@@ -209,7 +209,7 @@ function spansOf(tokens: readonly Token[]): readonly Span[] {
     else if (
       markup === '__' ||
       next?.content.startsWith('/') ||
-      (style === lastStyle && GLUED.test(spans.at(-1)?.text.slice(-1) ?? ''))
+      (style === lastStyle && MID_WORD.test(spans.at(-1)?.text.slice(-1) ?? ''))
     ) {
       add(markup, style);
       styles.push(style);

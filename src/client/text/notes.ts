@@ -46,12 +46,12 @@ export function noteOf(message: MessageEvent, reader: string): Note {
   const place = isGroup(room) ? ` with ${others.join(', ')}` : isConversation(room) ? '' : ` in #${room}`;
   const description =
     invitation === undefined ? plainOf(clipped(text, 2 * BODY_UNITS)) : `invites you to #${invitation}`;
-  const said = clipped(`${action ? `${nick} ` : ''}${description || file?.name || ''}`, BODY_UNITS);
+  const excerpt = clipped(`${action ? `${nick} ` : ''}${description || file?.name || ''}`, BODY_UNITS);
   const link = linkTo(room, position, reader);
   return {
     tag: tagOf(message),
     title: clipped(nick + place, TITLE_UNITS),
-    body: sanitizeLine(said.replace(/\s+/g, ' ')),
+    body: sanitizeLine(excerpt.replace(/\s+/g, ' ')),
     time,
     room: clipped(room, TITLE_UNITS),
     index,

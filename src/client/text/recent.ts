@@ -6,13 +6,13 @@ import type { MessageEvent, RoomEvent } from '../session/events';
 import { afterLater, changesText } from '../session/rooms';
 
 /** Cached texts are truncated to this many UTF-16 units. */
-const KEPT_UNITS = 4096;
+const MAX_CACHED_UNITS = 4096;
 
 export type RecentMessage = MessageEvent & { readonly isCut?: true };
 
-function kept(message: MessageEvent): RecentMessage {
-  return message.text.length > KEPT_UNITS
-    ? { ...message, text: clipped(message.text, KEPT_UNITS), isCut: true }
+function truncated(message: MessageEvent): RecentMessage {
+  return message.text.length > MAX_CACHED_UNITS
+    ? { ...message, text: clipped(message.text, MAX_CACHED_UNITS), isCut: true }
     : message;
 }
 
@@ -26,10 +26,10 @@ export class RecentMessages {
   add(event: MessageEvent | RoomEvent): void {
     if (event.type === 'message') {
       if (this.messages.length >= 2 * this.max) this.messages = this.messages.slice(this.max);
-      this.messages.push(kept(event));
+      this.messages.push(truncated(event));
     } else if (changesText(event)) {
       this.messages = this.messages.map((message) =>
-        isInSameRoom(message, event) ? kept(afterLater(message, event)) : message,
+        isInSameRoom(message, event) ? truncated(afterLater(message, event)) : message,
       );
     } else if (event.event === 'renamed' || event.event === 'room-deleted') {
       // Drop the room's messages, because another room may reuse the name.

@@ -1,7 +1,7 @@
 /** Formats the reason why a connection was refused. */
 import type { Refusal, RefusalReason } from '../../protocol/transport/security';
 
-const OF_THE_OTHER: Readonly<Partial<Record<RefusalReason, string>>> = {
+const PEER_PROBLEMS: Readonly<Partial<Record<RefusalReason, string>>> = {
   key: 'its key is not among the allowed keys',
   'other key': 'it expects a different public key from this process',
   mechanism: 'it does not use CURVE encryption',
@@ -10,7 +10,7 @@ const OF_THE_OTHER: Readonly<Partial<Record<RefusalReason, string>>> = {
 
 /** @param self how the text refers to this process when the other end refuses it */
 export function formatRefusal({ address, bound, why }: Refusal, self = 'this process'): string {
-  if (bound) return `refused a connection to ${address}: ${OF_THE_OTHER[why]}`;
+  if (bound) return `refused a connection to ${address}: ${PEER_PROBLEMS[why]}`;
   switch (why) {
     case 'key':
       return `${address} does not admit ${self}'s key: is it on the list of this cluster?`;

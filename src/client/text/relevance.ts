@@ -82,11 +82,11 @@ function folded(ignored: readonly string[]): ReadonlySet<string> {
   return nicks;
 }
 
-/** Applies `/ignore` or `/unignore`: returns the new list, or a reply to show if it is unchanged. @param own the user's nick */
+/** Applies `/ignore` or `/unignore`: returns the new list, or a reply to show if it is unchanged. @param ownNick the user's nick */
 export function ignoredAfter(
   ignored: readonly string[],
   { type, nick }: Extract<WindowCommand, { readonly type: 'ignore' | 'unignore' }>,
-  own: string,
+  ownNick: string,
 ): { readonly ignored: readonly string[] } | { readonly say: string } {
   const isThere = isIgnored(ignored, nick);
   if (type === 'unignore') {
@@ -95,7 +95,7 @@ export function ignoredAfter(
   }
   if (nick === '') return { say: formatIgnored(ignored) };
   if (isThere) return { say: `${nick} is ignored already` };
-  return fold(nick) === fold(own) ? { say: 'you cannot ignore yourself' } : { ignored: [...ignored, nick] };
+  return fold(nick) === fold(ownNick) ? { say: 'you cannot ignore yourself' } : { ignored: [...ignored, nick] };
 }
 
 export function formatIgnored(ignored: readonly string[]): string {

@@ -223,8 +223,8 @@ function changeDraft(editor: Editor, { before, after }: Draft, action: LastActio
   const mayContinue = action.type === 'typing' || action.type === 'erasing';
   // If the text is unchanged, keep `lastAction`. Otherwise the next edit would count as a continuation, with no undo step.
   if (textOf(next) === textOf(editor)) return mayContinue ? { ...next, lastAction: editor.lastAction } : next;
-  const isInARow = mayContinue && action.type === editor.lastAction.type;
-  return { ...next, undos: isInARow ? editor.undos : withStep(editor.undos, editor), redos: [] };
+  const isConsecutive = mayContinue && action.type === editor.lastAction.type;
+  return { ...next, undos: isConsecutive ? editor.undos : withStep(editor.undos, editor), redos: [] };
 }
 
 /** Shows a line of the history, or the draft again. */
@@ -240,10 +240,10 @@ function kill(editor: Editor, kills: KillRing, position: number): Edited {
   const { draft, text } = cutTo(editor, position);
   if (text === '') return { editor, kills };
   const side = position < editor.before.length ? 'before' : 'after';
-  const isInARow = editor.lastAction.type === 'killing';
+  const isConsecutive = editor.lastAction.type === 'killing';
   return {
     editor: changeDraft(editor, draft, { type: 'killing' }),
-    kills: isInARow ? extendKill(kills, text, side) : addKill(kills, text),
+    kills: isConsecutive ? extendKill(kills, text, side) : addKill(kills, text),
   };
 }
 

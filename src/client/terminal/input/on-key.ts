@@ -51,28 +51,28 @@ const NEXT_TIMESTAMPS = { off: 'time', time: 'seconds', seconds: 'position', pos
 
 export function onKey(state: WindowState, key: Key): WindowUpdated {
   const { name = '' } = key;
-  if (!state.bareRoom) return giveKey(state, key);
+  if (!state.bareRoom) return dispatchKey(state, key);
   // In the copy view (F3), Up and Down scroll too, because many terminals send them for the mouse wheel.
   const rows = { pageup: pageOf(state), pagedown: -pageOf(state), up: 1, down: -1 }[name];
-  if (rows !== undefined) return andThen(scroll(state, rows), (next) => noEffects(showBare(next)));
+  if (rows !== undefined) return andThen(scroll(state, rows), (next) => noEffects(showCopyView(next)));
   // Any other key leaves the copy view (F3) and then has its usual effect, so that the user sees the result.
   const back = { ...state, bareRoom: undefined };
-  return name === 'f3' || name === 'escape' ? noEffects(back) : giveKey(back, key);
+  return name === 'f3' || name === 'escape' ? noEffects(back) : dispatchKey(back, key);
 }
 
 /** F3: shows only the room's messages, without panes, so that they can be selected with the mouse. */
-function showBare(state: WindowState): WindowState {
+function showCopyView(state: WindowState): WindowState {
   return { ...state, bareRoom: state.chat.current };
 }
 
 /** Passes a key to the first handler that uses it: an overlay, a prompt, completion, the window, or the draft's editor. */
-function giveKey(before: WindowState, key: Key): WindowUpdated {
+function dispatchKey(before: WindowState, key: Key): WindowUpdated {
   if (key.ctrl === true && key.name === 'c') return onCtrlC(before);
   const state = { ...before, quitWarned: false };
   const special =
     (state.overlay && onOverlayKey(state, state.overlay, key)) ??
     onEditorKey(state, key) ??
-    onAnswerKey(state, key) ??
+    onPromptKey(state, key) ??
     onRoomNumberKey(state, key) ??
     onCompletionKey(state, key);
   if (special) return special;
@@ -101,7 +101,7 @@ function onEditorKey(state: WindowState, key: Key): WindowUpdated | undefined {
 }
 
 /** Handles a key for the editor's open prompt. Pasted lines are posted verbatim, even if they start with `/`. */
-function onAnswerKey(state: WindowState, key: Key): WindowUpdated | undefined {
+function onPromptKey(state: WindowState, key: Key): WindowUpdated | undefined {
   const answer = answerPrompt(editorOf(state), key);
   if (!answer) return undefined;
   const posts = answer.messages.map((text) => say(state.chat.current.name, text, 'message'));
@@ -171,7 +171,7 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
     case 'M-a':
       return withChat(state, showNextUnread(chat));
     case 'M-g':
-      return withChat(state, takeInvitation(chat));
+      return withChat(state, acceptInvitation(chat));
     case 'M-n':
       return withChat(state, goToFirstUnread(chat));
     case 'M-t':
@@ -205,7 +205,7 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
     case 'f4':
       return withChat(state, run(chat, sendQuery({ type: 'inbox' })));
     case 'f3':
-      return noEffects(showBare(state));
+      return noEffects(showCopyView(state));
     default:
       return undefined;
   }
@@ -216,9 +216,9 @@ function editLastMessage(state: WindowState): WindowUpdated | undefined {
   const { chat } = state;
   const { current, person } = chat;
   const last = editorOf(state).history.at(-1) ?? '';
-  const isOfText = !isCommand(last) || /^\/(edit|reply|me)\s/.test(last);
+  const wasMessage = !isCommand(last) || /^\/(edit|reply|me)\s/.test(last);
   const isReady = current.draft === '' && current.echoes.length === 0 && current.failed.length === 0;
-  if (!isReady || !isOfText || !lastMessageOf(current, person)) return undefined;
+  if (!isReady || !wasMessage || !lastMessageOf(current, person)) return undefined;
   return withChat(state, beginCommand(pick(chat, undefined), messageCommand('Edit')));
 }
 
@@ -250,7 +250,7 @@ function showNextUnread(chat: ChatModel): Updated {
 }
 
 /** Alt-G: joins the room of the selected invitation, or else of the latest invitation to a room that is not open yet. */
-function takeInvitation(chat: ChatModel): Updated {
+function acceptInvitation(chat: ChatModel): Updated {
   const viewer = viewerOf(chat);
   const all = roomsOf(chat)
     .filter(({ name }) => isConversation(name))

@@ -3,11 +3,11 @@
 import { DEVICES } from '../../commands/devices';
 import type { CommandEntry } from '../../commands/entry';
 import { type HelpRow, helpOn, withUsage } from '../../commands/input';
-import { PROGRAMS } from '../../commands/programs';
+import { BOTS_AND_LOCKS } from '../../commands/programs';
 import { QUERY_COMMANDS } from '../../commands/queries';
 import { ROOM_OPTIONS } from '../../commands/room-options';
 import { COMMANDS, helpOf, MESSAGE_COMMANDS } from '../../commands/table';
-import { OWN_POSTS, TALK } from '../../commands/talk';
+import { MESSAGING, UNSENT_MESSAGES } from '../../commands/talk';
 import { wrap } from './cells';
 import { SGR } from './style';
 
@@ -40,10 +40,10 @@ const COMMON_TASKS: Sections = {
 };
 
 const COMMAND_GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
-  'Rooms and messages': [...TALK, ...OWN_POSTS],
+  'Rooms and messages': [...MESSAGING, ...UNSENT_MESSAGES],
   'Search and look up': QUERY_COMMANDS,
   'Manage a room': ROOM_OPTIONS,
-  'Devices, bots and locks': [DEVICES, ...PROGRAMS],
+  'Devices, bots and locks': [DEVICES, ...BOTS_AND_LOCKS],
 };
 
 export const KEYS: Sections = {

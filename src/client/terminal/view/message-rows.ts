@@ -27,19 +27,19 @@ const PLAIN = 0x80;
 const [BOLD, ITALIC, CODE, DIM] = [1, 2, 4, 8];
 const STYLE_MARKS = /[\u0080-\u008f]/g;
 /** The rendered rows are cached for messages of at least this many UTF-16 units. */
-const KEPT_FROM_UNITS = 200;
-const kept = new WeakMap<DisplayedMessage, Map<string, readonly string[]>>();
+const MIN_CACHED_UNITS = 200;
+const cache = new WeakMap<DisplayedMessage, Map<string, readonly string[]>>();
 /** Cache entries per message. Measuring, drawing and highlighting a message each use a different `Frame`. */
 const MAX_FRAMES = 4;
 
 /** Renders a message as rows with placeholder characters for styles, which `withStyles` turns into escape sequences. */
-export function messageRows(said: DisplayedMessage, frame: Frame): readonly string[] {
-  if (said.text.length < KEPT_FROM_UNITS) return rowsOf(said, frame);
-  const known = kept.get(said) ?? new Map<string, readonly string[]>();
+export function messageRows(message: DisplayedMessage, frame: Frame): readonly string[] {
+  if (message.text.length < MIN_CACHED_UNITS) return rowsOf(message, frame);
+  const known = cache.get(message) ?? new Map<string, readonly string[]>();
   const key = [frame.head, frame.margin, frame.width, frame.isUnfolded].join();
-  const rows = known.get(key) ?? rowsOf(said, frame);
+  const rows = known.get(key) ?? rowsOf(message, frame);
   if (known.size >= MAX_FRAMES && !known.has(key)) known.clear();
-  kept.set(said, known.set(key, rows));
+  cache.set(message, known.set(key, rows));
   return rows;
 }
 
@@ -52,23 +52,23 @@ export function withStyles(row: string, theme: ThemeName, after: string): string
   });
 }
 
-function rowsOf(said: DisplayedMessage, frame: Frame): readonly string[] {
+function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
   const { head, margin, width, isUnfolded } = frame;
-  const short = isUnfolded ? undefined : folded(said.text);
-  const lines = linesOf(blocksOf(said.deleted ? shownText(said) : (short?.start ?? said.text)), frame.glyphs);
+  const short = isUnfolded ? undefined : folded(message.text);
+  const lines = linesOf(blocksOf(message.deleted ? shownText(message) : (short?.start ?? message.text)), frame.glyphs);
   const last = lines.at(-1);
-  if (said.edited && !said.deleted && !short) {
+  if (message.edited && !message.deleted && !short) {
     if (last && !last.isCode) lines[lines.length - 1] = { ...last, text: `${last.text} ${styled('(edited)', DIM)}` };
     else lines.push({ text: styled('(edited)', DIM) });
   }
-  if (short) lines.push({ text: styled(`${said.edited ? '(edited) ' : ''}${short.rest}: Alt-M shows all`, DIM) });
-  const { file } = said;
+  if (short) lines.push({ text: styled(`${message.edited ? '(edited) ' : ''}${short.rest}: Alt-M shows all`, DIM) });
+  const { file } = message;
   if (file) {
     // If the text is just the file name, drop it: the name is shown below, and must not be parsed as Markdown.
-    if (said.text === file.name) lines.length = 0;
+    if (message.text === file.name) lines.length = 0;
     const hint = styled(`${formatBytes(file.bytes)}, /save or /open`, DIM);
     lines.push({ text: `${styled(printable(file.name), BOLD)} ${hint}` });
-    if (file.url && !said.text.includes(file.id)) lines.push({ text: markLinks(file.url) });
+    if (file.url && !message.text.includes(file.id)) lines.push({ text: markLinks(file.url) });
   }
   // A multi-line list or quotation starts below the nick, so that its bullets or bars line up.
   const [top] = lines;

@@ -31,14 +31,14 @@ export type Overlay =
 const MARGIN = ' '.repeat(4);
 /** The width of the inbox's room name column, in terminal cells. */
 const NAME_CELLS = 16;
-const CLOSES = {
+const KEY_HINTS = {
   help: 'Esc or F1 closes',
   cluster: 'Esc or F2 closes',
   inbox: 'Up and Down select, Enter opens, Esc closes',
   found: 'Enter jumps to the message, /search returns here',
 };
 
-const TROUBLES: Readonly<Record<StatusEvent['state'], string>> = {
+const CONNECTION_PROBLEMS: Readonly<Record<StatusEvent['state'], string>> = {
   online: '',
   connecting: 'not connected',
   waiting: 'no server available',
@@ -132,7 +132,7 @@ export function overlayRows(overlay: Overlay, state: WindowState, layout: Layout
   const visible = rows.slice(top, top + Math.max(0, layout.height - 1));
   const isCut = visible.length < rows.length;
   const which = isCut ? ` ${top + 1}-${top + visible.length} of ${rows.length}` : '';
-  const heading = ` ${titleOf(overlay, state)}${which}: ${CLOSES[overlay.type]}${isCut ? ', PgDn scrolls' : ''} `;
+  const heading = ` ${titleOf(overlay, state)}${which}: ${KEY_HINTS[overlay.type]}${isCut ? ', PgDn scrolls' : ''} `;
   return [`${SGR.reverse}${truncate(heading, layout.conversation)}${SGR.reset}`, ...visible];
 }
 
@@ -199,6 +199,6 @@ function serverLines({ chat, servers }: WindowState, width: number): readonly st
   const report = servers ? clusterLines(servers.event, width) : [];
   if (troubleSince === undefined) return servers ? report : ['asking the servers'];
   const next = nextTry === undefined ? '' : `, next try in ${formatDuration(nextTry - time)}`;
-  const trouble = `${TROUBLES[connection.state]} for ${formatDuration(time - troubleSince)}${next}: ${printableLine(connection.reason)}`;
+  const trouble = `${CONNECTION_PROBLEMS[connection.state]} for ${formatDuration(time - troubleSince)}${next}: ${printableLine(connection.reason)}`;
   return servers ? [trouble, '', 'the latest report:', ...report] : [trouble];
 }

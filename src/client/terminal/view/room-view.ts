@@ -87,11 +87,15 @@ export function visibleRows(room: RoomModel, pane: Pane): readonly string[] {
 }
 
 /** The lines of the copy view (F3): as many messages as fit on the screen, as raw text for the terminal to wrap. */
-export function bareLines({ entries, scrolled }: RoomModel, pane: Pane, { columns, rows }: Size): readonly string[] {
+export function copyViewLines(
+  { entries, scrolled }: RoomModel,
+  pane: Pane,
+  { columns, rows }: Size,
+): readonly string[] {
   const shown: string[] = [];
   let left = rows;
   for (let at = entries.length - 1 - (scrolled?.below ?? 0); at >= 0; at -= 1) {
-    const texts = bareLine(entries.at(at) as RoomEntry, pane);
+    const texts = copyViewEntry(entries.at(at) as RoomEntry, pane);
     for (const text of texts) left -= Math.max(1, Math.ceil(cellsOf(printable(text.replace(STYLES, ''))) / columns));
     if (left < 0 && shown.length > 0) break;
     shown.unshift(...texts);
@@ -100,7 +104,7 @@ export function bareLines({ entries, scrolled }: RoomModel, pane: Pane, { column
 }
 
 /** Renders one entry of the copy view (F3). Only client-generated text is bold or dim, so that a message cannot fake another author. */
-function bareLine(entry: RoomEntry, pane: Pane): readonly string[] {
+function copyViewEntry(entry: RoomEntry, pane: Pane): readonly string[] {
   if (entry.type === 'outage') return [];
   if (entry.type === 'notice')
     return sanitize(entry.text)
@@ -351,15 +355,15 @@ interface PostFormat {
 }
 
 /** Renders a post with its nick in colour. Continuation rows start with a mark, so that they cannot pass for another post. */
-function postRows(said: DisplayedMessage, pane: Pane, format: PostFormat): readonly string[] {
+function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): readonly string[] {
   const { before, mark, markStyle = '', nickStyle = '', rowStyle = '', isUnfolded = false } = format;
   const { width, glyphs, theme, nicks } = pane;
-  const nick = shownNick(said);
-  const [start, end] = aroundNick(said);
+  const nick = shownNick(message);
+  const [start, end] = aroundNick(message);
   const who = truncate(printableLine(nick), Math.max(3, Math.floor(width / 3)));
   const head = `${before}${mark} ${start}${who}`;
-  const frame = { head: head + botMark(said) + end, margin: marginOf(pane), width, glyphs, isUnfolded };
-  const [top = '', ...others] = messageRows(said, frame);
+  const frame = { head: head + botMark(message) + end, margin: marginOf(pane), width, glyphs, isUnfolded };
+  const [top = '', ...others] = messageRows(message, frame);
   const styled = (how: string, what: string) => (how === '' ? what : `${how}${what}${SGR.reset}${rowStyle}`);
   const colouredNick = styled(colourOf(nick, theme, nicks) + nickStyle, who);
   const colouredHead = `${before}${styled(markStyle, mark)} ${start}${colouredNick}`;

@@ -14,7 +14,7 @@ import { inputView } from './input-view';
 import { type Layout, layoutOf, paneOf } from './layout';
 import { menuRows } from './menu';
 import { overlayRows } from './overlay';
-import { bareLines, visibleRows } from './room-view';
+import { copyViewLines, visibleRows } from './room-view';
 import { bannerRow, statusRow } from './status';
 import { colourOf, type Glyphs, SGR } from './style';
 
@@ -53,7 +53,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
   return {
     layout,
     banner: layout.banner > 0 ? [bannerRow(state)] : [],
-    status: statusRow(state, whereabouts(chat, layout), layout.banner > 0),
+    status: statusRow(state, locationText(chat, layout), layout.banner > 0),
     conversation: conversationRows(state, layout, glyphs),
     title: `${SGR.bold}${padTo(titleOf(chat, glyphs), size.columns)}${SGR.reset}`,
     rooms: roomRows(chat, layout, glyphs),
@@ -63,7 +63,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
     windowTitle: windowTitleOf(chat),
     coloured: theme !== 'none',
     mouse: mouse === 'on' && !bareRoom,
-    bare: bareRoom && bareLines(bareRoom, paneOf(state), size),
+    bare: bareRoom && copyViewLines(bareRoom, paneOf(state), size),
   };
 }
 
@@ -159,7 +159,7 @@ function isAbsent({ away, offline }: Person): boolean {
 }
 
 /** For the status line: the user's nick, the current room, and the numbers of other rooms with unread messages. */
-function whereabouts(chat: ChatModel, layout: Layout): string {
+function locationText(chat: ChatModel, layout: Layout): string {
   const { current, nick } = chat;
   const isAway = roomsOf(chat).some(({ people }) => people.some((person) => person.nick === nick && person.away));
   const who = `${printableLine(nick)}${isAway ? ' (away)' : ''}`;
