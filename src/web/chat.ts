@@ -2,10 +2,10 @@
 
 import { DEFAULT_ROOM, isConversation, roomLabel } from '../chat/names';
 import { JOIN_FIRST } from '../client/commands/actions';
-import { changeList } from '../client/model/changes';
 import { draftsOf } from '../client/model/drafts';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
 import { goToPlace } from '../client/model/goto';
+import { changeList } from '../client/model/message-changes';
 import { loggedEntryBefore, type NoticeEntry } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
 import { onEvent } from '../client/model/on-event';

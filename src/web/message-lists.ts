@@ -2,7 +2,7 @@
 
 import { fold } from '../chat/names';
 import { messageListOf, type QueryKind } from '../chat/queries';
-import { changeList } from '../client/model/changes';
+import { changeList } from '../client/model/message-changes';
 import type { ClientEvent, MessageEvent } from '../client/session/events';
 import { changesText } from '../client/session/rooms';
 import type { Chat } from './chat';

@@ -6,7 +6,7 @@ import { MAX_IGNORED, MAX_IGNORED_UNITS } from '../chat/features/push';
 import { fold } from '../chat/names';
 import { errorNotice, findRoom, roomsOf } from '../client/model/rooms';
 import type { MessageEvent, RoomEvent } from '../client/session/events';
-import { isSafariEndpoint, type Note, noteOf } from '../client/text/notes';
+import { isSafariEndpoint, type Note, noteOf } from '../client/text/notifications';
 import { keyText } from '../lib/signer';
 import type { Chat } from './chat';
 import { load, save } from './storage';

@@ -3,7 +3,7 @@
 import { hostname } from 'node:os';
 import path from 'node:path';
 import { badNick, badRoom, DEFAULT_ROOM, fold, nickName, roomName } from '../../chat/names';
-import { parseLink } from '../../client/commands/place';
+import { parseLink } from '../../client/commands/history-location';
 import { jsonFormat, plainFormat } from '../../client/headless/formats';
 import { type HeadlessOptions, runHeadless } from '../../client/headless/headless';
 import type { ConnectOptions } from '../../client/session/client';

@@ -8,7 +8,7 @@ import { bareRoom } from '../../client/commands/actions';
 import { formatUpload } from '../../client/model/uploads';
 import type { UploadEvent } from '../../client/session/events';
 import type { FileToSend } from '../../client/session/transfers';
-import { fileAt } from '../../client/terminal/own-files';
+import { fileAt } from '../../client/terminal/local-files';
 import { asCodeBlock } from '../../client/text/code';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { EXIT, ExitError } from '../../lib/exit';

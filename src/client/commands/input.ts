@@ -4,9 +4,9 @@ import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
 import { clipped } from '../../chat/text';
 import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
 import { type Action, needs, post, problem, say, sendQuery } from './actions';
+import { BOTS_JSON } from './bots-and-locks';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
 import { PEOPLE_FOR_ADMINS, PEOPLE_JSON } from './people';
-import { BOTS_JSON } from './programs';
 import { HISTORY_JSON } from './queries';
 import { ADMINS, COMMANDS, expandAlias, findCommand, helpOf, unknown } from './table';
 

@@ -1,13 +1,13 @@
 /** The table of all slash commands, in the order of `/help`, and their aliases. `input.ts` parses input with this table. */
 import { optional, text } from '../../lib/schema';
 import { type Action, problem } from './actions';
+import { BOTS_AND_LOCKS } from './bots-and-locks';
 import { DEVICES } from './devices';
 import { type CommandEntry, jsonForm } from './entry';
 import { LOCAL } from './local';
-import { BOTS_AND_LOCKS } from './programs';
+import { MESSAGING, UNSENT_MESSAGES } from './messaging';
 import { QUERY_COMMANDS } from './queries';
 import { ROOM_OPTIONS } from './room-options';
-import { MESSAGING, UNSENT_MESSAGES } from './talk';
 
 export const COMMANDS: readonly CommandEntry[] = [
   ...MESSAGING,

@@ -16,7 +16,7 @@ import {
   outageText,
   threadLines,
 } from '../text/events';
-import type { RecentMessages } from '../text/recent';
+import type { RecentMessages } from '../text/recent-messages';
 import { formatIgnored, ignoredAfter, isIgnored, type Viewer, withoutIgnored } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
 

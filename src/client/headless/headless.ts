@@ -13,7 +13,7 @@ import { reviewBefore } from '../commands/people';
 import { type DisplayedMessages, withTargetMessage } from '../commands/target-message';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, idOf, type Origin, SESSION_GONE, UNCONFIRMED } from '../session/events';
-import { RecentMessages } from '../text/recent';
+import { RecentMessages } from '../text/recent-messages';
 import { NOTIFY_PAUSE_MS, notifies } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
 import type { LineFormat } from './formats';

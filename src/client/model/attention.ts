@@ -2,7 +2,7 @@
 import { type Level, usualLevel } from '../../chat/levels';
 import { fold, isConversation, nicksIn } from '../../chat/names';
 import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
-import { linkTo } from '../commands/place';
+import { linkTo } from '../commands/history-location';
 import type { AnswerEvent, InboxEvent, TypingEvent } from '../session/events';
 import { latestOf } from '../session/mentions';
 import { isIgnored, isMention, withoutIgnored } from '../text/relevance';

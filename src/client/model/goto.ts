@@ -5,7 +5,7 @@
 
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import { JOIN_FIRST } from '../commands/actions';
-import { type HistoryLocation, linkedRoom, parsePlace, placeProblem } from '../commands/place';
+import { type HistoryLocation, linkedRoom, parsePlace, placeProblem } from '../commands/history-location';
 import type { HistoryEvent, PlaceEvent } from '../session/events';
 import type { Query } from '../session/queries';
 import { joinRoom, noEffects, sendQuery, type Updated } from './effects';

@@ -1,6 +1,6 @@
 /** The state and results of the latest search. Pure. */
 
-import { linkTo } from '../commands/place';
+import { linkTo } from '../commands/history-location';
 import { searchFor } from '../commands/queries';
 import type { ErrorEvent, FoundEvent, FoundMessage } from '../session/events';
 import { withoutIgnored } from '../text/relevance';

@@ -9,13 +9,13 @@ import { fold, isConversation } from '../../chat/names';
 import { DEFAULT_PREFERENCES, PREFERENCE_NAMES, type PreferenceName, type Preferences } from '../../config/preferences';
 import type { ClientEvent } from '../session/events';
 import { NO_ATTENTION, tellTyping } from './attention';
-import { fetchQuoted } from './changes';
 import { NO_COMPLETION } from './completion';
 import { firstConnection } from './connection';
 import type { Drafts } from './drafts';
 import { andThen, joinRoom, noEffects, type Updated } from './effects';
 import { fetchFirstMessages } from './fetch-messages';
 import { goToPlace, recountAfterJump } from './goto';
+import { fetchQuoted } from './message-changes';
 import type { ChatModel } from './model';
 import {
   flushReadMarkers,

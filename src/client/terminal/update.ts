@@ -4,8 +4,8 @@
  */
 
 import { fold } from '../../chat/names';
-import { answeredBy, changeMessages } from '../model/changes';
 import { andThen, noEffects } from '../model/effects';
+import { answeredBy, changeMessages } from '../model/message-changes';
 import type { ChatModel } from '../model/model';
 import { onEvent } from '../model/on-event';
 import { onPreferenceSet, type PreferenceResult } from '../model/preferences';
@@ -19,8 +19,8 @@ import { EMPTY_KILL_RING } from './input/editor';
 import type { Key, Mouse } from './input/keys';
 import { type EditedDraft, onEditedDraft, onKey, onPaste } from './input/on-key';
 import { onMouse } from './input/on-mouse';
+import { visibleIn, withChat, withNotice } from './model-adapter';
 import type { Size, WindowState, WindowUpdated } from './state';
-import { visibleIn, withChat, withNotice } from './to-model';
 import { paneOf } from './view/layout';
 import { endClusterQuery, onCluster, queryCluster } from './view/overlay';
 import { noticeWidth } from './view/room-view';

@@ -22,7 +22,7 @@ import { openInBrowser } from './browser';
 import { DraftSaver } from './draft-saver';
 import { ExternalEditor } from './external-editor';
 import { Keyboard } from './keyboard';
-import { fileAt, pathOf, saveFile } from './own-files';
+import { fileAt, pathOf, saveFile } from './local-files';
 import { clipboardSequence, notificationSequence, Painter, takesLinks } from './painter';
 import type { WindowEffect } from './state';
 import { needsTick, openWindow, update, type WindowEvent } from './update';

@@ -2,7 +2,7 @@
 import { isConversation } from '../../chat/names';
 import { counted } from '../../lib/format';
 import type { SummaryState } from '../../protocol/wire/client';
-import { linkTo } from '../commands/place';
+import { linkTo } from '../commands/history-location';
 import type { ClusterEvent, WhyEvent } from '../session/events';
 import { clockOf } from './dates';
 

@@ -1,6 +1,6 @@
 /** The `s/old/new/` shorthand, which edits the user's last message. */
 import type { CommandOf } from '../../chat/commands';
-import type { RecentMessage } from './recent';
+import type { RecentMessage } from './recent-messages';
 
 const CORRECTION = /^s\/([^/\n]+)\/([^/\n]*)\/$/;
 

@@ -18,7 +18,7 @@ import type {
   WelcomeEvent,
 } from '../../client/session/events';
 import { answerLines, erasedText, outageText } from '../../client/text/events';
-import { RecentMessages } from '../../client/text/recent';
+import { RecentMessages } from '../../client/text/recent-messages';
 import { deferred } from '../../lib/deferred';
 import { settledWithin } from '../../lib/machine';
 import { addTo, removeFrom } from '../../lib/multimap';

@@ -5,7 +5,7 @@ import { clipped } from '../../chat/text';
 import type { MessageEvent, RoomEvent, TypingEvent } from '../../client/session/events';
 import { clockOf, dateOf } from '../../client/text/dates';
 import { eventText, quotation, shownText } from '../../client/text/events';
-import type { RecentMessages } from '../../client/text/recent';
+import type { RecentMessages } from '../../client/text/recent-messages';
 import { toDate } from '../../lib/format';
 import type { GatewayCache, Who } from './cache';
 import { MAX_LINES } from './capabilities';

@@ -2,7 +2,7 @@
 import { eventsOf } from '../../chat/events';
 import type { MessageEvent } from '../../client/session/events';
 import { eventOf } from '../../client/session/rooms';
-import { isSafariEndpoint, noteOf, tagOf, type WebAppPush } from '../../client/text/notes';
+import { isSafariEndpoint, noteOf, tagOf, type WebAppPush } from '../../client/text/notifications';
 import type { DuePush, EndedNotification } from '../../protocol/wire/pushes';
 import type { PushMessage } from './sender';
 

@@ -4,9 +4,9 @@
  */
 
 import { Component, createRef, type VNode } from 'preact';
-import { answeredBy } from '../../client/model/changes';
 import { andThen, noEffects, type Updated } from '../../client/model/effects';
 import { fetchGap, scrollTo } from '../../client/model/fetch-messages';
+import { answeredBy } from '../../client/model/message-changes';
 import { gapBefore, isHidden, isLoggedEntry, messagesBefore, type RoomEntry } from '../../client/model/messages';
 import type { ChatModel } from '../../client/model/model';
 import { earlierMessages, type RoomModel } from '../../client/model/room';

@@ -1,10 +1,10 @@
 /** The actions on a message: the common ones in a hover toolbar, and all of them in a menu. */
 
 import { post } from '../../client/commands/actions';
+import { linkTo } from '../../client/commands/history-location';
 import { parseInput } from '../../client/commands/input';
-import { linkTo } from '../../client/commands/place';
 import { MESSAGE_COMMANDS } from '../../client/commands/table';
-import { answeredBy } from '../../client/model/changes';
+import { answeredBy } from '../../client/model/message-changes';
 import { shownNick } from '../../client/model/messages';
 import { run } from '../../client/model/run-command';
 import type { MessageEvent } from '../../client/session/events';

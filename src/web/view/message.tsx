@@ -1,8 +1,8 @@
 /** Renders one row of a room or a thread: a message, a pending or failed post, or an event. */
 
-import { linkTo } from '../../client/commands/place';
-import { answeredBy } from '../../client/model/changes';
+import { linkTo } from '../../client/commands/history-location';
 import { type Echo, withoutFailed } from '../../client/model/echoes';
+import { answeredBy } from '../../client/model/message-changes';
 import {
   type DisplayedMessage,
   type FailedEntry,

@@ -3,7 +3,7 @@
  * it arrives. Browsers revoke the subscription of a site whose pushes show nothing. So a push with nothing new silently shows an
  * existing notification again, or else briefly shows a placeholder.
  */
-import type { Note, WebAppPush } from '../../client/text/notes';
+import type { Note, WebAppPush } from '../../client/text/notifications';
 
 declare const self: ServiceWorkerGlobalScope;
 

@@ -1,7 +1,7 @@
 /** The divider before new messages, gaps, and /goto. */
 
 import fc from 'fast-check';
-import { linkTo } from '../../../src/client/commands/place';
+import { linkTo } from '../../../src/client/commands/history-location';
 import { appendEntry, insertEntries } from '../../../src/client/model/messages';
 import type { RoomModel } from '../../../src/client/model/room';
 import type { MessageEvent } from '../../../src/client/session/events';

@@ -17,8 +17,8 @@ import { beginCommand, enter, pick, quit, run, tooLong } from '../../model/run-c
 import { markAllRead } from '../../model/unread';
 import { isInCodeBlock } from '../../text/code';
 import { isOfOthers } from '../../text/relevance';
+import { pickNext, scroll, withChat, withNotice } from '../model-adapter';
 import { editorOf, type WindowState, type WindowUpdated, withEditor } from '../state';
-import { pickNext, scroll, withChat, withNotice } from '../to-model';
 import { inputWidth } from '../view/input-view';
 import { pageOf } from '../view/layout';
 import { onOverlayKey, openCluster, uncover } from '../view/overlay';

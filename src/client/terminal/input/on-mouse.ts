@@ -3,8 +3,8 @@
 import { noEffects } from '../../model/effects';
 import { roomsOf, showRoom } from '../../model/rooms';
 import { follow } from '../../model/run-command';
+import { scroll, withChat, withNotice } from '../model-adapter';
 import type { WindowState, WindowUpdated } from '../state';
-import { scroll, withChat, withNotice } from '../to-model';
 import { cellsOf } from '../view/cells';
 import { CODES } from '../view/links';
 import { openListed, scrollOverlay } from '../view/overlay';

@@ -1,13 +1,13 @@
 /** The contents of the help pane (F1): the most common tasks, followed by all commands and keys under headings. Pure. */
 
+import { BOTS_AND_LOCKS } from '../../commands/bots-and-locks';
 import { DEVICES } from '../../commands/devices';
 import type { CommandEntry } from '../../commands/entry';
 import { type HelpRow, helpOn, withUsage } from '../../commands/input';
-import { BOTS_AND_LOCKS } from '../../commands/programs';
+import { MESSAGING, UNSENT_MESSAGES } from '../../commands/messaging';
 import { QUERY_COMMANDS } from '../../commands/queries';
 import { ROOM_OPTIONS } from '../../commands/room-options';
 import { COMMANDS, helpOf, MESSAGE_COMMANDS } from '../../commands/table';
-import { MESSAGING, UNSENT_MESSAGES } from '../../commands/talk';
 import { wrap } from './cells';
 import { SGR } from './style';
 

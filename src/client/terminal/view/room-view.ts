@@ -5,8 +5,8 @@
 
 import type { Preferences, ThemeName } from '../../../config/preferences';
 import { counted } from '../../../lib/format';
-import { answeredBy } from '../../model/changes';
 import type { Echo } from '../../model/echoes';
+import { answeredBy } from '../../model/message-changes';
 import {
   type DisplayedMessage,
   firstLoggedEntry,

@@ -2,7 +2,7 @@
 
 import { fold, isConversation } from '../../../chat/names';
 import type { RoomEvent } from '../../../client/session/events';
-import { RecentMessages } from '../../../client/text/recent';
+import { RecentMessages } from '../../../client/text/recent-messages';
 import { toDate } from '../../../lib/format';
 import type { Connection } from '../connection';
 import { type LoggedEvent, type Range, readEvents } from '../history';

@@ -3,7 +3,7 @@ import { fold } from '../../chat/names';
 import type { HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { afterLater, changesText } from '../session/rooms';
 import { answerLines, threadLines } from '../text/events';
-import { isInSameRoom } from '../text/recent';
+import { isInSameRoom } from '../text/recent-messages';
 import { type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { List } from './list';
 import {

@@ -1,6 +1,6 @@
 /** What can be typed as a place in a conversation. */
 import fc from 'fast-check';
-import { linkedRoom, linkTo, parseLink, parsePlace } from '../../../src/client/commands/place';
+import { linkedRoom, linkTo, parseLink, parsePlace } from '../../../src/client/commands/history-location';
 
 /** Ten past nine where the tests run. */
 const NOW = new Date(2026, 10, 23, 9, 10).getTime();

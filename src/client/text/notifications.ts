@@ -1,7 +1,7 @@
 /** Builds a message's browser notification. The web app and Web Push share this code, so the browser shows it only once. */
 import { isConversation, isGroup, nicksIn } from '../../chat/names';
 import { clipped } from '../../chat/text';
-import { linkTo } from '../commands/place';
+import { linkTo } from '../commands/history-location';
 import type { MessageEvent } from '../session/events';
 import { plainOf } from './markdown';
 import { sanitizeLine } from './sanitize';
