@@ -269,8 +269,8 @@ function parseRetention(typed: string): Retention | undefined {
   if (text === 'forever') return FOREVER;
   if (!/^(\d+ *[a-z]+[, ]*)+$/.test(text)) return undefined;
   const retention = { ...FOREVER };
-  for (const [, number, unit] of text.matchAll(/(\d+) *([a-z]+)/g)) {
-    const [kind, size] = RETENTION_UNITS[unit as string] ?? [];
+  for (const [, number, unit = ''] of text.matchAll(/(\d+) *([a-z]+)/g)) {
+    const [kind, size] = (Object.hasOwn(RETENTION_UNITS, unit) && RETENTION_UNITS[unit]) || [];
     const limit = Number(number) * (size ?? 0);
     if (!kind || retention[kind] > 0 || limit === 0 || !Number.isSafeInteger(limit)) return undefined;
     retention[kind] = limit;

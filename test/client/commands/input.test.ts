@@ -149,6 +149,7 @@ test.each([
   '1.5d',
   '30d 7d',
   '30d forever',
+  '5constructor',
   'messages',
   '9999999999999999 messages',
 ])('/retain %s is not taken, in one line', (limits) => {
