@@ -4,6 +4,7 @@
  */
 
 import { fold } from '../../chat/names';
+import { formatTyping } from '../model/attention';
 import { andThen, noEffects } from '../model/effects';
 import { answeredBy, changeMessages } from '../model/message-changes';
 import type { ChatModel } from '../model/model';
@@ -74,9 +75,9 @@ export function update(before: WindowState, event: WindowEvent): WindowUpdated {
 
 /** Whether time alone can change the screen. An idle window gets no ticks, so that it is not redrawn every second. */
 export function needsTick({ chat, overlay }: WindowState): boolean {
-  const showsTimes = hasConnectionProblem(chat) || overlay?.type === 'cluster';
+  const dependsOnTime = hasConnectionProblem(chat) || overlay?.type === 'cluster' || formatTyping(chat) !== '';
   // Keep ticking while there are unread messages, because they may have been read on another device.
-  return showsTimes || hasUnread(chat) || chat.markersInTicks > 0;
+  return dependsOnTime || hasUnread(chat) || chat.markersInTicks > 0;
 }
 
 function handle(state: WindowState, event: WindowEvent): WindowUpdated {

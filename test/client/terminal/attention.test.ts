@@ -1,5 +1,6 @@
 /** Markdown, levels, the inbox, typing, conversations of several, and what is refused. */
 import { formatTyping } from '../../../src/client/model/attention';
+import { needsTick } from '../../../src/client/terminal/update';
 import { SGR, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { colourNumber } from '../../../src/client/text/events';
@@ -142,6 +143,12 @@ describe('attention', () => {
     expect(
       formatTyping(story.hear(typing).happen({ type: 'tick', time: TIME + 6000, nextTryMs: undefined }).chat),
     ).toBe('');
+  });
+
+  test('an idle window gets ticks until its typing indicator has expired', () => {
+    const story = Story.online().hear({ type: 'typing', room: 'lobby', nick: 'bob', author: 2, on: true });
+    expect(needsTick(story.state)).toBe(true);
+    expect(needsTick(story.happen({ type: 'tick', time: TIME + 6000, nextTryMs: undefined }).state)).toBe(false);
   });
 });
 
