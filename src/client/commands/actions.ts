@@ -88,7 +88,7 @@ export function inRoom(room: string, action: (room: string) => Action): Action {
 }
 
 /** Builds an action that needs a room rather than a direct conversation. @param what the feature's name, for the error */
-export function inNamedRoom(what: string, room: string, action: (room: string) => Action): Action {
+export function roomOnly(what: string, room: string, action: (room: string) => Action): Action {
   return isConversation(room) ? problem(`a direct message has no ${what}`) : inRoom(room, action);
 }
 

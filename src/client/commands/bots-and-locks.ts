@@ -1,6 +1,6 @@
 /** Commands for bots, webhooks and locks. */
 import { flag, text, withDefault } from '../../lib/schema';
-import { type Action, bareNick, inNamedRoom, invite, needs, post, problem, queryRows } from './actions';
+import { type Action, bareNick, invite, needs, post, problem, queryRows, roomOnly } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 
 export const BOTS_AND_LOCKS: readonly CommandEntry[] = [
@@ -9,7 +9,7 @@ export const BOTS_AND_LOCKS: readonly CommandEntry[] = [
     usage: 'NAME [WHY]',
     help: 'take a lock, such as staging, or wait in the queue for it',
     action: (name, why, room) =>
-      inNamedRoom('locks', room, (place) =>
+      roomOnly('locks', room, (place) =>
         post({ type: 'lock', name, claim: '', room: place, text: why, leaseMs: 0, wait: true }),
       ),
   },
@@ -43,7 +43,7 @@ function botCommand(name: 'bot' | 'webhook', help: string): CommandEntry {
     if (verb === '') return queryRows(`${name}s`);
     if (nick !== '' && !more) {
       if (verb === 'add')
-        return inNamedRoom(`${name}s`, room, (place) => invite({ type, nick, room: place, renew: false }));
+        return roomOnly(`${name}s`, room, (place) => invite({ type, nick, room: place, renew: false }));
       if (verb === 'renew') return invite({ type, nick, room: '', renew: true });
       if (verb === 'remove') return post({ type: 'remove-bot', nick });
       if (verb === 'take-over') return post({ type: 'take-over-bot', nick });

@@ -9,12 +9,12 @@ import {
   type Action,
   bareNick,
   bareRoom,
-  inNamedRoom,
   inRoom,
   needs,
   post,
   problem,
   queryRows,
+  roomOnly,
   say,
   sendQuery,
   window,
@@ -175,8 +175,8 @@ export const MESSAGING: readonly CommandEntry[] = [
     usage: '[TEXT]',
     help: 'show or set the topic; - removes it',
     action: (text, _, room) => {
-      if (text === '') return inNamedRoom('topic', room, (name) => queryRows('rooms', name));
-      return inNamedRoom('topic', room, (name) => post({ type: 'topic', room: name, text: text === '-' ? '' : text }));
+      if (text === '') return roomOnly('topic', room, (name) => queryRows('rooms', name));
+      return roomOnly('topic', room, (name) => post({ type: 'topic', room: name, text: text === '-' ? '' : text }));
     },
   },
   {
@@ -246,7 +246,7 @@ function setRetention(room: string, limits: string): Action {
   const retention = parseRetention(limits);
   if (!retention)
     return needs('retain', '30d (or h, m), 1000 messages, 10MB (or kB, GB), each at most once, or forever');
-  return inNamedRoom('retention', room, (name) => post({ type: 'retain', room: name, ...retention, confirmed: true }));
+  return roomOnly('retention', room, (name) => post({ type: 'retain', room: name, ...retention, confirmed: true }));
 }
 
 type Retention = Pick<Extract<Command, { readonly type: 'retain' }>, 'ageMs' | 'count' | 'bytes'>;

@@ -3,18 +3,7 @@
 import { isConversation } from '../../chat/names';
 import type { RoomOption } from '../../chat/rooms';
 import { text } from '../../lib/schema';
-import {
-  type Action,
-  bareNick,
-  bareRoom,
-  inNamedRoom,
-  inRoom,
-  needs,
-  onOrOff,
-  post,
-  problem,
-  queryRows,
-} from './actions';
+import { type Action, bareNick, bareRoom, inRoom, needs, onOrOff, post, problem, queryRows, roomOnly } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 
 /** Maps the room option names that users type to their internal names. */
@@ -32,7 +21,7 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     usage: '[NICK]',
     help: 'add somebody to this room; without NICK, list its pending invitations',
     action: (nick, _, room) => {
-      if (nick === '') return inNamedRoom('invitations', room, (name) => queryRows('invited', name));
+      if (nick === '') return roomOnly('invitations', room, (name) => queryRows('invited', name));
       if (isConversation(room))
         return problem('you cannot add people to a direct message; /msg with all their usernames starts a new one');
       return inRoom(room, (name) => post({ type: 'invite-to-room', room: name, nick: bareNick(nick) }));
@@ -46,12 +35,12 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     usage: '[OPTION on|off]',
     help: `show the options of this room, or change one: ${[...OPTIONS.keys()].join(', ')}`,
     action: (typed, _, room) => {
-      if (typed === '') return inNamedRoom('options', room, (name) => queryRows('options', name));
+      if (typed === '') return roomOnly('options', room, (name) => queryRows('options', name));
       const [word = '', on, more] = typed.split(/\s+/);
       const option = OPTIONS.get(word) ?? [...OPTIONS.values()].find((one) => one === word);
       if (!option) return needs('options', `one of ${[...OPTIONS.keys()].join(', ')}, and on or off`);
       if ((on !== 'on' && on !== 'off') || more) return needs(`options ${word}`, 'on or off');
-      return inNamedRoom('options', room, (place) =>
+      return roomOnly('options', room, (place) =>
         post({ type: 'set-room-option', room: place, option, on: on === 'on' }),
       );
     },
@@ -75,7 +64,7 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
     usage: 'NAME',
     help: 'rename this room',
     action: (name, _, room) =>
-      inNamedRoom('name', room, (place) => post({ type: 'rename-room', room: place, name: bareRoom(name) })),
+      roomOnly('name', room, (place) => post({ type: 'rename-room', room: place, name: bareRoom(name) })),
   },
   {
     name: 'delete-room',

@@ -103,8 +103,8 @@ export function markVisibleRead(model: ChatModel, visible: VisibleMessages): Cha
 export function sendReadMarkers(model: ChatModel): Updated {
   const { readMarkers, newlyRead } = model;
   if (newlyRead.length === 0) return noEffects(model);
-  const latest = new Map(newlyRead.map((room) => [room.key, room]));
-  const effects = [...latest.values()]
+  const effects = newlyRead
+    .filter(({ key }, at) => at === newlyRead.findLastIndex((room) => room.key === key))
     .filter(({ key, readThrough = 0 }) => readMarkers && readThrough > (readMarkers.get(key) ?? 0))
     .map(({ name, readThrough = 0 }): Effect => ({ type: 'read', room: name, index: readThrough }));
   return { model: { ...model, newlyRead: [] }, effects };

@@ -121,7 +121,7 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
     case 'command':
       return runCommand(model, action.command);
     case 'switch':
-      return noEffects(switchTo(model, canonicalRoomName(model, action.room)));
+      return noEffects(switchTo(model, normalizeName(model, action.room)));
     case 'query':
       return queryServer(model, action.query);
     case 'help':
@@ -204,7 +204,7 @@ export function beginCommand(model: ChatModel, { start, of, action }: MessageCom
 function post(model: ChatModel, requested: Command): Updated {
   const command =
     requested.type === 'direct'
-      ? { ...requested, nick: canonicalRoomName(model, `@${requested.nick}`).slice(1) }
+      ? { ...requested, nick: normalizeName(model, `@${requested.nick}`).slice(1) }
       : requested;
   const id = nextPostId(model);
   let next: ChatModel = { ...model, posts: model.posts + 1 };
@@ -229,12 +229,16 @@ function post(model: ChatModel, requested: Command): Updated {
 }
 
 /** Normalizes a group conversation's name to the form that the servers use, as the nicks may be typed in any order. */
-function canonicalRoomName({ nick }: ChatModel, name: string): string {
+function normalizeName({ nick }: ChatModel, name: string): string {
   return isGroup(name) ? conversationName(nicksIn(name), nick) : name;
 }
 
 /** Posts a destructive command, as confirmed only if the user has seen the warning and entered the same command again. */
-function confirmFirst(model: ChatModel, command: Command & { readonly confirmed: boolean }, typed: string): Updated {
+function confirmFirst(
+  model: ChatModel,
+  command: Extract<Command, { readonly confirmed: boolean }>,
+  typed: string,
+): Updated {
   const room = model.current.name;
   const request = model.confirmation;
   const confirmed = request?.isWarned === true && request.typed === typed && request.room === room;
@@ -368,8 +372,7 @@ function copy(model: ChatModel, index: number): Updated {
 /** Saves the file of the given or selected message, or else the last file in view. */
 function save(model: ChatModel, requested: number, path: string): Updated {
   const message = possibleTargets(model.current, requested).findLast((one) => one.file !== undefined);
-  if (!message?.file)
-    return noEffects(errorNotice(model, 'no message with a file was found; select one, or name it: /save #12'));
+  if (!message?.file) return noEffects(errorNotice(model, 'no file to save; select a message that has one'));
   return { model: pick(model, undefined), effects: [{ type: 'save', file: message.file, path }] };
 }
 

@@ -74,7 +74,7 @@ test('a file has its name, its size and a link; /save and /open mean the last on
     { type: 'save', file, path: '~/my files' },
     { type: 'open-link', address: file.url },
   ]);
-  expect(rows(story.enter('/save #3')).at(-1)).toContain('no message with a file was found; select one, or name it: /save #12');
+  expect(rows(story.enter('/save #3')).at(-1)).toContain('no file to save; select a message that has one');
 });
 
 test('an upload shows its progress, and /cancel stops it', () => {
