@@ -3,7 +3,7 @@
 import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
 import type { Application, Request } from './application';
-import { applyAccess, applyOpen, NOBODY } from './apply-open';
+import { applyAccess, applyOpen, NO_ACCOUNT } from './apply-open';
 import { isExempt, sessionsInPool } from './budgets';
 import { withChange, withVersion } from './cluster';
 import {
@@ -27,7 +27,7 @@ import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
 import { applyActive, applySenderCommand, isSenderCommand } from './features/push';
 import { applyChunk } from './features/uploads';
-import { endRescueLinks, forgetOverdue } from './forgetting';
+import { cancelRescueLinks, forgetOverdue } from './forgetting';
 import { HOST_ADMIN_COMMANDS, NOT_A_MEMBER } from './host-admin';
 import { HOST_ADMIN } from './ids';
 import { endSlowMode } from './legacy-slow-mode';
@@ -56,7 +56,7 @@ export function applyBatch(application: Application, batch: Batch): void {
   for (const entry of batch.entries) {
     const hadAdmin = state.admins.size > 0;
     applyEntry(application, entry);
-    if (!hadAdmin && state.admins.size > 0) endRescueLinks(application);
+    if (!hadAdmin && state.admins.size > 0) cancelRescueLinks(application);
   }
   if (batch.entries.some(({ type }) => type === 'erase')) application.erasure = state.takeErasure(round + 1);
 }
@@ -70,15 +70,16 @@ function applyEntry(application: Application, entry: Entry): void {
     if (entry.access) state.setAccess(entry.access);
     return;
   }
-  // Paxos obeys a membership change even if the entry with the log ID was lost in a leader change, so the state must too.
+  // Entries before the log ID are ignored, except a change of the voting servers: Paxos acts on that anyway, so the state must too.
   if (!hasLogId(state.logId) && entry.type !== 'members') return;
   switch (entry.type) {
     case 'group':
       return applyGroup(application, entry, NO_MESSAGES);
     case 'checked':
-      return isStale(state, entry)
-        ? skipStale(application, entry.group)
-        : applyGroup(application, entry.group, entry.messages);
+      if (!isStale(state, entry)) return applyGroup(application, entry.group, entry.messages);
+      application.stale.add(entry.group.session);
+      state.unerased.hasCopies = true;
+      return;
     case 'chunk':
       return applyChunk(application, entry);
     case 'expire':
@@ -166,7 +167,7 @@ function applyGroup(application: Application, group: Group, checked: readonly Ch
     session.outcomes.add(outcome);
     pushOutcome(outcomes, outcome);
   }
-  // Cap `settled` at `lastSeq`: a client must not acknowledge outcomes that do not exist yet.
+  // Drop the outcomes that the client has acknowledged (`settled`), but never beyond the last command that was applied.
   session.outcomes.drop(Math.max(Math.min(settled, session.lastSeq), session.lastSeq - state.limits.sessionWindow));
   limitOutcomes(application, session);
 }
@@ -185,11 +186,6 @@ function isStale(
   // Deleting a message a second time is harmless.
   const needsMessage = (one: { readonly type: string }) => needsLookup(one) && one.type !== 'delete';
   return erasedAt !== lastErasure.round && isNew && group.commands.flatMap(carriedBy).some(needsMessage);
-}
-
-function skipStale({ state, stale }: Application, { session }: Group): void {
-  stale.add(session);
-  state.unerased.hasCopies = true;
 }
 
 /** Whether the command with this sequence number may already have been applied before `round`. */
@@ -237,7 +233,7 @@ function applyNewCommand(
     if (isSenderCommand(command)) return addOutcome(1, position, applySenderCommand(application, id, command));
     const isEnd = command.type === 'close';
     for (let left = countOf(command) - repeated; left > 0; left -= 1)
-      addOutcome(1, position, isEnd ? undefined : NOBODY);
+      addOutcome(1, position, isEnd ? undefined : NO_ACCOUNT);
     if (isEnd) application.end(session);
   } else if (session.person === HOST_ADMIN && !HOST_ADMIN_COMMANDS.has(command.type)) {
     for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, NOT_A_MEMBER);
@@ -253,7 +249,7 @@ function applyNewCommand(
     const first = runs.length;
     const result = applyCommand(application, session, command, checked);
     work.charge(session.person, runs, first);
-    // If a session's first command ended it, `lastSeq` was still 0, so `removeSession` did not record it as ended.
+    // Record a session that this command closed. `removeSession` misses that if this was the session's first command.
     if (!state.sessions.has(id)) state.rememberEnded(id);
     if (typeof result === 'number') addOutcome(1, result);
     else addOutcome(1, state.position > position ? position + 1 : position, result);

@@ -1,5 +1,6 @@
 /** The base class of `ChatState`: log position, clocks, limits, cluster membership, and the changes made by the current batch. */
 
+import { invariant } from '../lib/assert';
 import { NEW_CLUSTER } from './cluster';
 import { Epochs } from './epochs';
 import { Erasure, NEVER_ERASED } from './erasure';
@@ -31,7 +32,7 @@ export abstract class LogState {
   lastNumber = 0;
   limits: ChatLimits = FIRST_LIMITS;
   cluster = NEW_CLUSTER;
-  /** What was deleted since the last erasure. */
+  /** The deleted data that has not been erased from disk yet. */
   unerased = new Erasure();
   lastErasure = NEVER_ERASED;
   /** Records when server processes started, to detect a log that was rolled back. Change it only with `beginEpoch`. */
@@ -46,9 +47,31 @@ export abstract class LogState {
   /** What the present batch has changed. */
   protected edited: Edited = { people: [], sessions: [], rooms: [], notes: [] };
 
-  /** Whether rounds are still applied by the rules of release 0.2.0, to match its servers and to replay its journals (ADR 26). */
+  /**
+   * Whether the cluster is in 0.2.0 compatibility mode: until an upgrade completes, entries must be applied exactly as 0.2.0
+   * does (ADR 26).
+   */
   get isLegacy(): boolean {
     return this.cluster.version < BUDGETS_VERSION;
+  }
+
+  /** Returns an item that this batch may modify, and lists it once in `edited`. An item that a snapshot shares is copied first. */
+  protected copyOnWrite<Item extends { edition: number }>(
+    items: Map<string, Item>,
+    key: string,
+    copy: (item: NoInfer<Item>, edition: number) => Item,
+    edited: { push(item: NoInfer<Item>): void },
+  ): Item {
+    let item = items.get(key);
+    invariant(item, 'a person, session or room must exist in the chat state before it is modified');
+    if (item.edition === this.edition) return item;
+    if (item.edition <= this.frozen) {
+      item = copy(item, this.edition);
+      items.set(key, item);
+    }
+    item.edition = this.edition;
+    edited.push(item);
+    return item;
   }
 
   /** Adds a change to the digest of this batch. The string must contain no user-written text (ADR 13). */
@@ -56,7 +79,10 @@ export abstract class LogState {
     this.edited.notes.push(change);
   }
 
-  /** Allocates a unique ID. IDs track the log's time, so a restored log never reuses one unless a clock was wrong (`--fence-above`). */
+  /**
+   * Allocates a unique, increasing ID. It is at least the current time, so a cluster restored from an old backup reuses none
+   * unless a clock was wrong.
+   */
   newNumber(): number {
     this.lastNumber = Math.max(this.lastNumber + 1, this.time);
     return this.lastNumber;

@@ -8,13 +8,13 @@ import { firstOf } from '../../lib/first-of';
 import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { invitationsLeft, OwnBudgets, pathToRoot, refuseTreeShare } from '../budgets';
-import { refuseCode, refuseMuted, refuseNewPerson } from '../checks';
 import { command, feature, internal, listed, query, type Result } from '../feature';
-import { endConnection } from '../forgetting';
+import { cancelLink } from '../forgetting';
 import { syntheticKey } from '../ids';
 import { nickName } from '../names';
 import { refuseNick } from '../nicks';
 import { isBot, newPerson, type Person } from '../people';
+import { refuseCode, refuseMuted, refuseNewPerson } from '../preconditions';
 import type { Refusal } from '../refusals';
 import type { ChatState } from '../state';
 import { excerpt } from '../text';
@@ -27,21 +27,21 @@ const BOT_NAMES_FACTOR = 4;
 /** Creates an account that the one-time code with hash `code` can claim. For an invitee who has not joined yet, replaces their link. */
 const invitePerson = command('invite-person', { nick: text, code: text }, (request, { nick, code }): Result => {
   const { application, state, person: inviter, author } = request;
-  const known = state.people.get(state.nicks.holderOf(nick) ?? '');
+  const known = state.personNamed(nick);
   const key = known?.key ?? syntheticKey('link', author.session, application.round, author.seq);
   const refusal =
     refuseInviter(state, inviter) ??
     (known
-      ? refuseAgain(state, inviter, known)
+      ? refuseNewLink(state, inviter, known)
       : (refuseOneMore(request) ?? refuseByTree(state, inviter) ?? refuseNick(state, nick, ''))) ??
-    // The generated key may be taken after an import, which keeps person keys but restarts round numbers. Then refuse.
+    // After an import, the generated account key may already exist. Passing '' then forces a refusal.
     refuseCode(state, !known && state.people.has(key) ? '' : code);
   if (refusal) return refusal;
   const until = application.monotonicTime + LINK_MS;
   const person = known
     ? state.editPerson(key)
     : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), until });
-  // An imported person has messages and must never be forgotten, so their `until` stays 0.
+  // Extend the account's expiry. An imported account has none (0), because it has messages and must never be deleted.
   if (person.until > 0) person.until = until;
   state.setInviter(person, inviter.key);
   state.setCode(person, code, until, inviter.key);
@@ -50,7 +50,7 @@ const invitePerson = command('invite-person', { nick: text, code: text }, (reque
 
 /** Revokes an invitation link. If the account was created by that invitation, it is deleted and its nick becomes free. */
 const uninvite = command('uninvite', { nick: text }, ({ application, state, person, author }, { nick }): Result => {
-  const invited = state.people.get(state.nicks.holderOf(nick) ?? '');
+  const invited = state.personNamed(nick);
   if (
     !invited ||
     isBot(invited) ||
@@ -64,37 +64,31 @@ const uninvite = command('uninvite', { nick: text }, ({ application, state, pers
     return { code: 'bad-code', message: `${invited.nick} ${what}` };
   }
   application.audit(author, `took back the link for ${invited.nick}`);
-  endConnection(application, state.editPerson(invited.key));
+  cancelLink(application, state.editPerson(invited.key));
 });
 
 /** Lists the sender's unexpired invitation links for other people, newest first; admins get everybody's. `by`: the creator's nick. */
-const openLinks = query(
-  'invitations',
-  { name: text, by: text, until: count },
-  {
-    answer: ({ state, person, limit }) => {
-      const all = state.isAdmin(person)
-        ? [...state.people.values()]
-        : state.linksOf(person).flatMap((key) => state.people.get(key) ?? []);
-      const open = all.filter(
-        ({ key, code, codeBy, codeUntil }) => code !== '' && codeBy !== key && codeUntil > state.monotonicTime,
-      );
-      return firstOf(open, limit, (a, b) => b.codeUntil - a.codeUntil || b.number - a.number).map(
-        ({ nick, codeBy, codeUntil }) => ({
-          name: nick,
-          by: codeBy && state.nickOf(codeBy),
-          until: state.time + codeUntil - state.monotonicTime,
-        }),
-      );
-    },
-    scans: ({ state, person }) => (state.isAdmin(person) ? state.people.size : 0),
-    format: (rows, _, dateOf) =>
-      listed(
-        'open invitations',
-        rows.map(({ name, by, until }) => `${name}: ${by && `by ${by}, `}until ${dateOf(until)}`),
-      ),
+const openLinks = query('invitations', {
+  row: { name: text, by: text, until: count },
+  answer: ({ state, person, limit }) => {
+    const all = state.isAdmin(person)
+      ? [...state.people.values()]
+      : state.linksOf(person).flatMap((key) => state.people.get(key) ?? []);
+    const open = all.filter(
+      ({ key, code, codeBy, codeUntil }) => code !== '' && codeBy !== key && codeUntil > state.monotonicTime,
+    );
+    return firstOf(open, limit, (a, b) => b.codeUntil - a.codeUntil || b.number - a.number).map(
+      ({ nick, codeBy, codeUntil }) => ({
+        name: nick,
+        by: codeBy && state.nickOf(codeBy),
+        until: state.time + codeUntil - state.monotonicTime,
+      }),
+    );
   },
-);
+  scans: ({ state, person }) => (state.isAdmin(person) ? state.people.size : 0),
+  format: (rows, _, dateOf) =>
+    listed('open invitations', rows, ({ name, by, until }) => `${name}: ${by && `by ${by}, `}until ${dateOf(until)}`),
+});
 
 export const invitations = feature({ commands: [internal(invitePerson), uninvite], queries: [openLinks] });
 
@@ -107,7 +101,7 @@ function refuseInviter(state: ChatState, { key, role }: Person): Refusal | undef
 }
 
 /** The creator of a link can use it to take the account. So a non-admin may renew a link only for a plain member whom they invited. */
-function refuseAgain(
+function refuseNewLink(
   state: ChatState,
   inviter: Person,
   { nick, role, state: now, ...known }: Person,
@@ -136,14 +130,8 @@ export function refuseOneMore({ application, state, person: { key } }: Request):
       max === 0 ? 'only admins may invite people' : `you have invited ${max} people and bots, the most allowed`;
     return tooManyPeople(`${why}; ask an admin`);
   }
-  const table = {
-    name: 'accounts',
-    code: 'too-many-people',
-    capacity: limits.people,
-    used: people.size,
-    usedBy: () => 1,
-  } as const;
-  return refuseNewPerson(state, false) ?? refuseTreeShare(application, key, table);
+  const usage = { capacity: limits.people, used: people.size, usedBy: () => 1 };
+  return refuseNewPerson(state, false) ?? refuseTreeShare(application, key, 'accounts', usage);
 }
 
 /** Refuses a bot with a new name if the member has already used up their limit of bot names. */
@@ -155,7 +143,7 @@ export function refuseBotName(state: ChatState, { key }: Person): Refusal | unde
   );
 }
 
-/** Invitations count against everybody above the inviter in their invitation tree, too. */
+/** Refuses an invitation if the quota is used up that the person shares with their inviter and everybody else whom that one brought in. */
 function refuseByTree(state: ChatState, { key }: Person): Refusal | undefined {
   if (state.isLegacy || state.isAdmin(key) || state.isUnlimited(key) || invitationsLeft(state, key) > 0)
     return undefined;

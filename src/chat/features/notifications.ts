@@ -1,0 +1,92 @@
+/** Notification levels per room, unread counts, and whether mentioned people will see a message. */
+import { count, flag, oneOf, text } from '../../lib/schema';
+import { command, feature, listed, query, type Result } from '../feature';
+import { Level, MAX_LEVELS, usualLevel } from '../levels';
+import { MAX_IN_CONVERSATION } from '../limits';
+import { isConversation, roomLabel } from '../names';
+import type { Person } from '../people';
+import { noSuchRoom, notInRoom, readableRoom, roomOrConversation } from '../preconditions';
+import { listenersOf } from '../rooms';
+import type { ChatState } from '../state';
+import { withReason } from '../text';
+import { listOwnRooms } from './read-markers';
+
+/** Sets the sender's notification level for a room. The level is private, so no event is emitted. */
+const setLevel = command('level', { room: text, level: Level }, (request, { room: name, level }): Result => {
+  const { application, state, person } = request;
+  const room = roomOrConversation(state, person, name);
+  if (!room) return notInRoom(name);
+  const others = levelsOf(state, person).filter((one) => one.room !== room.key);
+  const isUsual = level === usualLevel(room.key);
+  if (!isUsual && others.length >= MAX_LEVELS) {
+    return {
+      code: 'list-full',
+      message: `you have changed the notification level of ${MAX_LEVELS} rooms, the most allowed; reset one first`,
+    };
+  }
+  person.levels = isUsual ? others : [...others, { room: room.key, level }];
+  application.newLevels.add(person.key);
+  application.work.addOutcomes(person.levels.length);
+});
+
+/** The person's notification levels, without those for rooms that they have left. */
+function levelsOf({ roomsByKey }: ChatState, { levels, rooms }: Person): Person['levels'] {
+  return levels.filter(({ room }) => (isConversation(room) ? roomsByKey : rooms).has(room));
+}
+
+/** The rows of the query `levels`. */
+export function levelRows(state: ChatState, key: string): readonly { readonly room: string; readonly level: Level }[] {
+  const person = state.people.get(key);
+  return (person ? levelsOf(state, person) : []).map(({ room, level }) => ({ room: state.nameFor(key, room), level }));
+}
+
+/** Lists the sender's notification levels that differ from the default. After a change, the server sends the result unprompted. */
+const levels = query('levels', {
+  row: { room: text, level: Level },
+  answer: ({ state, person }) => levelRows(state, person),
+  format: (rows) =>
+    listed(
+      'notification levels that differ from the default (mentions in rooms, all in direct messages)',
+      rows,
+      ({ room, level }) => `${roomLabel(room)}: ${level}`,
+    ),
+});
+
+/** Lists the sender's rooms, and their conversations with unread messages, except muted ones. `read`: the last index read. */
+const unread = query('unread', {
+  row: { name: text, messages: count, read: count },
+  answer: ({ state, person }) => {
+    const muted = new Set(levelRows(state, person).flatMap(({ room, level }) => (level === 'muted' ? [room] : [])));
+    return listOwnRooms(state, person).filter(({ name }) => !muted.has(name));
+  },
+  scans: ({ state, person }) => state.conversations(person).length,
+  format: (rows) =>
+    listed('unread messages', rows, ({ name, messages, read }) => `${roomLabel(name)}: ${messages - read}`),
+});
+
+/** Returns which of the given people are not in the room, away or offline. `name` is a room followed by nicks: `lobby bob carol`. */
+const absent = query('absent', {
+  row: { name: text, room: text, why: oneOf(['outside', 'away', 'offline']), away: text, private: flag },
+  answer: (context) => {
+    const { state } = context;
+    const [name = '', ...nicks] = context.name.split(' ', 1 + MAX_IN_CONVERSATION);
+    const room = readableRoom({ ...context, name });
+    if (!room) return noSuchRoom(name);
+    return nicks.flatMap((nick) => {
+      const person = state.personNamed(nick);
+      if (person?.state !== 'active') return [];
+      const isIn = isConversation(room.key) ? listenersOf(room).includes(person.key) : person.rooms.has(room.key);
+      const why = !isIn ? 'outside' : person.away ? 'away' : state.isOnline(person.key) ? undefined : 'offline';
+      const hidden = isConversation(room.key) || room.options.includes('invite-only');
+      return why ? [{ name: person.nick, room: name, why, away: person.away, private: hidden } as const] : [];
+    });
+  },
+  format: (rows) =>
+    rows.map(({ name, room, why, away, private: hidden }) => {
+      if (why !== 'outside') return withReason(`${name} is ${why}`, away);
+      if (isConversation(room)) return `${name} is not in this direct message, and cannot read it`;
+      return `${name} is not in #${room}, and ${hidden ? 'cannot read it' : 'is not notified'}; /invite ${name} invites them`;
+    }),
+});
+
+export const notifications = feature({ commands: [setLevel], queries: [levels, unread, absent] });
