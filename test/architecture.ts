@@ -135,7 +135,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   'gateway/push': {
     lib: 'all',
     gateway: ['remember'],
-    client: ['session/', 'text/notes'],
+    client: ['session/', 'text/notifications'],
     chat: ['events'],
     'protocol/wire': ['pushes'],
   },
