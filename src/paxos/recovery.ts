@@ -18,13 +18,13 @@
  * server votes once all other servers have reported everything, since no further information exists.
  */
 import { type Ballot, compareBallots, NO_BALLOT, type Round, type ServerId } from './ballot';
+import type { ReplicaContext } from './context';
 import type { Page } from './log';
 import type { AcceptedValue, Recover, RecoverReply, VoterStanding } from './messages';
 import { ROUNDS_AHEAD } from './options';
-import type { Parts } from './parts';
 
 /** The progress of one peer's recovery replies, in that peer's current incarnation. */
-interface Told {
+interface Report {
   readonly standing: VoterStanding;
   readonly incarnation: number;
   /** Whether the peer has recorded this server's new incarnation. */
@@ -37,76 +37,77 @@ interface Told {
 
 export class Recovery {
   readonly requests: RecoveryRequests;
-  private readonly told = new Map<ServerId, Told>();
+  private readonly reports = new Map<ServerId, Report>();
   /** The highest ballot that a peer has promised. */
   private promised: Ballot = NO_BALLOT;
   /** For each round, the value with the highest ballot that a peer has accepted. */
   private readonly accepted = new Map<Round, AcceptedValue>();
-  /** The peers that have replied since the last check in `checkHope`. `hopelessAsOf` lists those that had lost their state then. */
+  /** The peers that have replied since the last check in `haltIfUnrecoverable`. */
   private readonly heard = new Set<ServerId>();
-  private hopelessAsOf = '';
+  /** The peers that had lost their state at the last check, if that made recovery impossible; otherwise ''. */
+  private lostAtLastCheck = '';
   private halted = false;
 
   constructor(
-    private readonly parts: Parts,
+    private readonly context: ReplicaContext,
     /** How many rounds this server is known to be behind. */
     private readonly behind: () => number,
   ) {
-    this.requests = new RecoveryRequests(parts, parts.memory.incarnation);
+    this.requests = new RecoveryRequests(context, context.memory.incarnation);
     this.requests.requestAll();
   }
 
   onReply(from: ServerId, reply: RecoverReply): void {
-    const { memory, membership, limits } = this.parts;
+    const { memory, membership, limits } = this.context;
     const end = memory.committed + ROUNDS_AHEAD;
     const tooFar = reply.next >= end || reply.accepted.some(({ round }) => round >= end);
     const isLast = reply.next < 0 && !tooFar;
-    const before = this.told.get(from);
-    const hasToldAll = isLast || (before?.complete === true && before.standing === reply.standing);
-    this.told.set(from, {
+    const before = this.reports.get(from);
+    const isComplete = isLast || (before?.complete === true && before.standing === reply.standing);
+    this.reports.set(from, {
       standing: reply.standing,
       incarnation: reply.vector[membership.position(from)] ?? 0,
-      noted: (reply.vector[membership.position(this.parts.me)] ?? 0) >= memory.incarnation,
-      complete: remembersAll(reply.standing) && hasToldAll,
+      noted: (reply.vector[membership.position(this.context.me)] ?? 0) >= memory.incarnation,
+      complete: remembersAll(reply.standing) && isComplete,
       first: Math.max(before?.first ?? 0, reply.first > reply.from ? reply.first : 0),
     });
     this.heard.add(from);
-    if (tooFar) return this.parts.ignore('too far ahead');
+    if (tooFar) return this.context.ignore('too far ahead');
     this.collect(reply);
     // If this server is far behind, delay the next page until catch-up has run, which fetches each committed round only once.
     if (!isLast) this.requests.turnPage(from, reply.next, this.behind() <= limits.pageRounds);
   }
 
   /** Called when a peer turns out to be reachable. Sends it a request soon, unless its report is already complete. */
-  onSign(peer: ServerId): void {
-    const told = this.told.get(peer);
-    const isDone = told?.noted && (told.complete || this.parts.memory.standing === 'new');
+  onReachable(peer: ServerId): void {
+    const report = this.reports.get(peer);
+    const isDone = report?.noted && (report.complete || this.context.memory.standing === 'new');
     if (!isDone) this.requests.requestSoon(peer);
   }
 
   /** Discards the reports of peers that have lost their state since, and requests them again from the start. */
   onIncarnations(): void {
-    for (const [peer, { incarnation }] of this.told) {
-      if (incarnation >= this.parts.incarnationOf(peer)) continue;
-      this.told.delete(peer);
+    for (const [peer, { incarnation }] of this.reports) {
+      if (incarnation >= this.context.incarnationOf(peer)) continue;
+      this.reports.delete(peer);
       this.requests.requestAnew(peer);
     }
   }
 
   /** Whether this server knows enough to vote. */
   get isComplete(): boolean {
-    const { memory, membership } = this.parts;
-    const told = [...this.told.values()];
+    const { memory, membership } = this.context;
+    const reports = [...this.reports.values()];
     const all = membership.peers.length;
-    if (memory.standing === 'new') return told.length === all && told.every(({ noted }) => noted);
-    const whole = told.filter(({ noted, complete, first }) => noted && complete && first <= memory.committed);
+    if (memory.standing === 'new') return reports.length === all && reports.every(({ noted }) => noted);
+    const whole = reports.filter(({ noted, complete, first }) => noted && complete && first <= memory.committed);
     const voters = whole.filter(({ standing }) => standing === 'voter');
     return voters.length >= membership.majority || (memory.standing === 'outdated' && whole.length === all);
   }
 
   /** Adopts the highest promise and values that the peers reported. They must be written atomically with the `voter` standing. */
   takeOver(): void {
-    const { memory } = this.parts;
+    const { memory } = this.context;
     if (compareBallots(this.promised, memory.promised) > 0) memory.promise(this.promised);
     for (const value of [...this.accepted.values()].sort((a, b) => a.round - b.round)) {
       const held = memory.log.get(value.round);
@@ -120,18 +121,18 @@ export class Recovery {
    * replies are from different moments, and a peer that was recovering may be a voter by now, so two consecutive sets of replies
    * from all peers must show the same result.
    */
-  checkHope(): void {
-    const { membership, memory } = this.parts;
+  haltIfUnrecoverable(): void {
+    const { membership, memory } = this.context;
     const { peers, majority } = membership;
-    if (this.heard.size < peers.length || this.told.size < peers.length) return;
+    if (this.heard.size < peers.length || this.reports.size < peers.length) return;
     this.heard.clear();
-    const lost = [...this.told].filter(([, { standing }]) => standing === 'recovering' || standing === 'outdated');
+    const lost = [...this.reports].filter(([, { standing }]) => standing === 'recovering' || standing === 'outdated');
     const standings = [memory.standing, ...lost.map(([, { standing }]) => standing)];
-    const isHopeless =
+    const isUnrecoverable =
       memory.standing !== 'new' && peers.length - lost.length < majority && standings.includes('recovering');
-    const asOf = isHopeless ? JSON.stringify(lost.map(([peer, { incarnation }]) => [peer, incarnation])) : '';
-    if (isHopeless && asOf === this.hopelessAsOf && !this.halted) this.halt(lost.map(([peer]) => peer));
-    this.hopelessAsOf = asOf;
+    const asOf = isUnrecoverable ? JSON.stringify(lost.map(([peer, { incarnation }]) => [peer, incarnation])) : '';
+    if (isUnrecoverable && asOf === this.lostAtLastCheck && !this.halted) this.halt(lost.map(([peer]) => peer));
+    this.lostAtLastCheck = asOf;
   }
 
   private collect(reply: RecoverReply): void {
@@ -144,13 +145,13 @@ export class Recovery {
   }
 
   private halt(others: readonly ServerId[]): void {
-    const { me, membership, outbox } = this.parts;
+    const { me, membership, outbox } = this.context;
     const lost = [me, ...others].sort((a, b) => a - b).join(', ');
     this.halted = true;
     const who = `servers ${lost} of ${membership.servers.length}`;
     outbox.emit({
       type: 'halt',
-      reason: `${who} lost their memory, and maybe committed values with it: reset the cluster`,
+      reason: `${who} lost their stored state, and maybe committed values with it: reset the cluster`,
     });
   }
 }
@@ -161,17 +162,17 @@ export class RecoveryRequests {
 
   /** @param incarnation 0 to request only what the peers have recorded about this server */
   constructor(
-    private readonly parts: Parts,
+    private readonly context: ReplicaContext,
     private readonly incarnation: number,
   ) {}
 
   requestAll(): void {
-    for (const peer of this.parts.membership.peers) this.sendRequest(peer);
+    for (const peer of this.context.membership.peers) this.sendRequest(peer);
   }
 
   /** Sends a request once this server's incarnation is durable. It skips the rounds that are committed here. */
   sendRequest(to: ServerId): void {
-    const { memory, outbox, nowMs } = this.parts;
+    const { memory, outbox, nowMs } = this.context;
     const requested = this.requested.get(to);
     // A retry requests the same page, so that a late reply to the first attempt (from a slow disk) still matches.
     const isSame = requested?.isOpen && memory.committed < requested.from + ROUNDS_AHEAD;
@@ -183,7 +184,7 @@ export class RecoveryRequests {
 
   /** Sends a request unless one was sent within a heartbeat interval. Two recovering servers would otherwise ping-pong requests. */
   requestSoon(peer: ServerId): void {
-    if (this.sinceRequestMs(peer) >= this.parts.limits.heartbeatMs) this.sendRequest(peer);
+    if (this.sinceRequestMs(peer) >= this.context.limits.heartbeatMs) this.sendRequest(peer);
   }
 
   /** Restarts the requests to a peer from the first page. */
@@ -194,14 +195,14 @@ export class RecoveryRequests {
 
   /** Advances to the peer's page that starts at `next`. @param isNow false to leave the request to the next retry */
   turnPage(peer: ServerId, next: Round, isNow: boolean): void {
-    this.requested.set(peer, { from: next, sentMs: this.parts.nowMs, isOpen: false });
+    this.requested.set(peer, { from: next, sentMs: this.context.nowMs, isOpen: false });
     if (isNow) this.sendRequest(peer);
   }
 
   /** Retries the requests that have timed out. */
   tick(): void {
-    for (const peer of this.parts.membership.peers) {
-      if (this.sinceRequestMs(peer) >= this.parts.limits.requestTimeoutMs) this.sendRequest(peer);
+    for (const peer of this.context.membership.peers) {
+      if (this.sinceRequestMs(peer) >= this.context.limits.requestTimeoutMs) this.sendRequest(peer);
     }
   }
 
@@ -216,7 +217,7 @@ export class RecoveryRequests {
   }
 
   private sinceRequestMs(peer: ServerId): number {
-    return this.parts.nowMs - (this.requested.get(peer)?.sentMs ?? Number.NEGATIVE_INFINITY);
+    return this.context.nowMs - (this.requested.get(peer)?.sentMs ?? Number.NEGATIVE_INFINITY);
   }
 }
 
@@ -224,12 +225,12 @@ export class RecoveryRequests {
  * Builds the reply to a Recover request. Records the requester's incarnation, and includes a page of this server's accepted
  * values if its own standing makes them reliable.
  */
-export function replyTo(parts: Parts, from: ServerId, { incarnation, from: start }: Recover): RecoverReply {
-  const { memory, membership } = parts;
-  const known = parts.incarnationOf(from);
+export function replyTo(context: ReplicaContext, from: ServerId, { incarnation, from: start }: Recover): RecoverReply {
+  const { memory, membership } = context;
+  const known = context.incarnationOf(from);
   // Record it only if this server has an incarnation itself. Otherwise no peer could detect a later loss of the record.
   if (incarnation > 0 && memory.incarnation > 0) memory.noteIncarnation(membership.position(from), incarnation);
-  const tells = incarnation > 0 && remembersAll(memory.standing);
+  const includesValues = incarnation > 0 && remembersAll(memory.standing);
   return {
     type: 'RecoverReply',
     incarnation,
@@ -238,7 +239,7 @@ export function replyTo(parts: Parts, from: ServerId, { incarnation, from: start
     standing: memory.standing,
     promised: memory.promised,
     from: start,
-    ...(tells ? pageFrom(parts, start) : { accepted: [], next: -1 }),
+    ...(includesValues ? pageFrom(context, start) : { accepted: [], next: -1 }),
     first: memory.log.first,
     committed: memory.committed,
     vector: memory.vector,
@@ -249,7 +250,7 @@ export function replyTo(parts: Parts, from: ServerId, { incarnation, from: start
  * The requested page of accepted values. If `start` is below the truncation point, the page is empty and only says where the log
  * starts: the requester has to catch up first, and may need the rest much later.
  */
-function pageFrom({ memory, limits }: Parts, start: Round): Page {
+function pageFrom({ memory, limits }: ReplicaContext, start: Round): Page {
   const { first } = memory.log;
   return start < first ? { accepted: [], next: first } : memory.log.page(start, limits);
 }

@@ -14,15 +14,15 @@ import type { ServerMessage } from '../../src/protocol/wire/client';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { createPeerCodec, type PeerEnvelope } from '../../src/protocol/wire/peer';
 import { NONCE_BYTES } from '../../src/protocol/wire/proof';
+import type { ServerCoreOptions, ServerEffect } from '../../src/server/context';
 import { ServerCore } from '../../src/server/core';
-import type { ServerCoreOptions, ServerEffect } from '../../src/server/parts';
 import { isToolMessage } from '../../src/server/reports/tool-requests';
 import { loadStored } from '../../src/store/data-folder/stored';
+import { executeTask, type FileTask } from '../../src/store/journal/file-tasks';
 import { KINDS } from '../../src/store/journal/files';
 import { JOURNAL } from '../../src/store/journal/journal';
 import { MemoryDisk } from '../../src/store/journal/memory-disk';
 import { isDamagedFile, type Storage } from '../../src/store/journal/storage';
-import { executeTask, type FileTask } from '../../src/store/journal/work';
 import type { IndexDatabase } from '../../src/store/search/database';
 import { openRequest, personKey, sessionId } from '../people';
 import { memoryDatabase } from '../store/search/in-memory';
@@ -364,7 +364,7 @@ export class VirtualCluster {
       const { message: arrived, logId } = envelope;
       if (!node || isToolMessage(arrived)) return;
       node.core.logClock.onHeard(from, envelope.wallMs);
-      node.core.members.onSpeaks(from, this.options.isUpgrading ? OLDEST_VERSION : PROTOCOL_VERSION);
+      node.core.members.onPeerVersion(from, this.options.isUpgrading ? OLDEST_VERSION : PROTOCOL_VERSION);
       this.perform(to, node.core.onPeer(from, logId, arrived, requestId, envelope.tip));
     });
   }

@@ -7,10 +7,10 @@ import { fold } from '../../chat/names';
 import { listenersOf } from '../../chat/rooms';
 import { addTo } from '../../lib/multimap';
 import type { Presence } from '../../protocol/wire/client';
-import type { ServerParts } from '../parts';
-import { type AssignedClient, address } from './assigned';
+import type { ServerContext } from '../context';
+import type { AssignedClient } from './assigned';
 
-const EVERY_MS = 300;
+const BATCH_INTERVAL_MS = 300;
 /** The maximum number of people in one batch of updates. The rest wait for the next batch. */
 const MAX_AT_ONCE = 1000;
 
@@ -26,19 +26,19 @@ export class PresenceUpdates {
   private dueMs = 0;
   private edition = 0;
 
-  constructor(private readonly parts: ServerParts) {}
+  constructor(private readonly context: ServerContext) {}
 
   onChanged(people: ReadonlyMap<PersonKey, string>): void {
-    const { position } = this.parts.chat;
+    const { position } = this.context.chat;
     for (const [person, nick] of people)
       this.changed.set(person, { before: this.changed.get(person)?.before ?? nick, position });
   }
 
   tick(nowMs: number): void {
     if (this.changed.size === 0 || nowMs < this.dueMs) return;
-    this.dueMs = nowMs + EVERY_MS;
+    this.dueMs = nowMs + BATCH_INTERVAL_MS;
     this.edition += 1;
-    const { chat, clients } = this.parts;
+    const { chat, clients } = this.context;
     const byRoom = new Map<string, Set<Presence>>();
     const byNick = new Map<string, Set<Presence>>();
     for (const [key, { before, position }] of [...this.changed].slice(0, MAX_AT_ONCE)) {
@@ -51,24 +51,21 @@ export class PresenceUpdates {
       );
       for (const room of [...rooms.map(([one]) => one), ...chat.conversations(key)]) addTo(byRoom, room, updates);
       for (const nick of [before, updates.nick]) addTo(byNick, fold(nick), updates);
-      if (rooms.length === 0) this.tell([...clients.ofPerson(key)], [updates]);
+      if (rooms.length === 0) this.send(clients.liveOf(key), [updates]);
     }
     for (const [key, updates] of byRoom) {
       const room = chat.roomsByKey.get(key);
-      if (room)
-        this.tell(
-          listenersOf(room).flatMap((person) => [...clients.ofPerson(person)]),
-          [...updates],
-        );
+      const listeners = room ? listenersOf(room).flatMap((person) => clients.liveOf(person)) : [];
+      this.send(listeners, [...updates]);
     }
     for (const client of clients.all()) {
       const updates = client.watched.flatMap((nick) => [...(byNick.get(nick) ?? [])]);
-      if (updates.length > 0) this.tell([client], [...new Set(updates)]);
+      if (client.live && updates.length > 0) this.send([client], [...new Set(updates)]);
     }
   }
 
   private presenceOf(key: PersonKey, before: string): Presence | undefined {
-    const { chat } = this.parts;
+    const { chat } = this.context;
     const person = chat.people.get(key);
     if (person)
       return { before, nick: person.nick, person: person.number, online: chat.isOnline(key), away: person.away };
@@ -76,10 +73,8 @@ export class PresenceUpdates {
     return chat.nicks.holderOf(before) ? undefined : { before, nick: before, person: 0, online: false, away: '' };
   }
 
-  private tell(clients: readonly AssignedClient[], people: readonly Presence[]): void {
-    const { chat, send } = this.parts;
-    const to = clients.filter(({ live }) => live).map(address);
-    const message = { type: 'presence', position: chat.position, edition: this.edition, people } as const;
-    if (to.length > 0) send({ type: 'toClients', to, message });
+  private send(clients: readonly AssignedClient[], people: readonly Presence[]): void {
+    const { chat, sendToAll } = this.context;
+    sendToAll(clients, { type: 'presence', position: chat.position, edition: this.edition, people });
   }
 }

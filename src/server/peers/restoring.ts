@@ -12,10 +12,10 @@
  * Files that are already on disk are not fetched again: the hash in a file's name verifies its content.
  */
 import { areSameLog } from '../../chat/log-id';
-import type { FileChunk, FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
+import type { FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
 import { openSnapshot, type Snapshot } from '../../store/data-folder/snapshot-file';
+import type { ServerContext } from '../context';
 import type { Checkpoints } from '../disk/checkpoints';
-import type { ServerParts } from '../parts';
 import { Fetching, Sources } from './fetching';
 
 /** Backoff for a peer that has no newer snapshot, in request timeouts. */
@@ -24,13 +24,13 @@ const BACKOFF_TIMEOUTS = 6;
 interface Job {
   /** The number of rounds committed here when the job began; undefined if the job only replaces a damaged segment. */
   readonly committed: number | undefined;
-  /** Peers whose latest snapshot does not help. */
+  /** Peers whose latest snapshot is too old, or lists the same unavailable segment. */
   readonly useless: Set<number>;
   /** The outstanding request for a peer's latest snapshot, if any. */
   requested: { readonly peer: number; readonly atMs: number } | undefined;
   /** The snapshot whose files are being fetched, and the peer that offered it. */
   file: FileInfo | undefined;
-  namedBy: number;
+  offeredBy: number;
   snapshot: Snapshot | undefined;
   /** The names of the snapshot's segments that have not arrived yet. */
   readonly missing: Set<string>;
@@ -48,20 +48,20 @@ interface Damage {
 export class Restoring {
   private job: Job | undefined;
   readonly sources: Sources;
-  private readonly fetching: Fetching;
+  readonly fetching: Fetching;
   /** The damaged files, by name. */
   private readonly damaged = new Map<string, Damage>();
   /** The files that the job has got so far, by name. */
   private readonly fetched = new Map<string, FileInfo>();
 
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly checkpoints: Checkpoints,
   ) {
-    const { id, servers } = parts.options;
+    const { id, servers } = context.options;
     this.sources = new Sources(servers.filter((peer) => peer !== id));
     this.fetching = new Fetching(
-      parts,
+      context,
       this.sources,
       (file) => this.onFetched(file),
       (file, isCertain) => this.onGone(file, isCertain),
@@ -86,14 +86,10 @@ export class Restoring {
 
   /** Starts a restore from a snapshot, because `peer` no longer has the rounds that this server lacks. */
   start(peer: number): void {
-    // A server must not write to its data folder until it has an incarnation number.
-    if (this.active || this.parts.view().standing === 'new') return;
-    this.parts.send({
-      type: 'log',
-      level: 'info',
-      text: `this server is too far behind: asking server ${peer} for a snapshot`,
-    });
-    this.findSnapshot(this.begin(this.parts.view().committed), peer);
+    // A server must not write to its data folder until its peers have recorded that it exists (paxos/identity.ts).
+    if (this.active || this.context.view().standing === 'new') return;
+    this.context.log('info', `this server is too far behind: asking server ${peer} for a snapshot`);
+    this.findSnapshot(this.begin(this.context.view().committed), peer);
   }
 
   /** Starts fetching a replacement for a damaged or missing file. */
@@ -101,8 +97,7 @@ export class Restoring {
     if (this.damaged.has(file.name)) return;
     if (this.sources.count === 0) return this.giveUp(file.name);
     this.damaged.set(file.name, { file, againAtMs: undefined, refusedBy: 'nobody' });
-    const text = `${file.name} is damaged or missing: fetching it from another server`;
-    this.parts.send({ type: 'log', level: 'warn', text });
+    this.context.log('warn', `${file.name} is damaged or missing: fetching it from another server`);
     this.fetching.add([file]);
   }
 
@@ -112,11 +107,11 @@ export class Restoring {
     if (!this.active) this.requestAgain();
     if (!job) return;
     // The job is obsolete if a peer supplied the missing rounds or files after all.
-    const isOver = this.active ? this.parts.view().committed > (job.committed ?? 0) : this.damaged.size === 0;
+    const isOver = this.active ? this.context.view().committed > (job.committed ?? 0) : this.damaged.size === 0;
     if (isOver) return this.stop();
-    const { requestTimeoutMs } = this.parts.options.limits.paxos;
-    if (job.requested && job.requested.atMs <= this.nowMs() - 2 * requestTimeoutMs)
-      this.setAside(job, job.requested.peer);
+    const { requestTimeoutMs } = this.context.options.limits.paxos;
+    if (job.requested && job.requested.atMs <= this.context.nowMs() - 2 * requestTimeoutMs)
+      this.backOff(job, job.requested.peer);
     if (!job.file || (job.snapshot && job.missing.size === 0)) this.findSnapshot(job);
   }
 
@@ -129,18 +124,14 @@ export class Restoring {
       this.complete(job, job.snapshot, from);
     } else {
       job.file = file;
-      job.namedBy = from;
+      job.offeredBy = from;
       job.snapshot = undefined;
       this.fetching.add([file]);
     }
   }
 
-  onChunk(from: number, chunk: FileChunk): void {
-    this.fetching.onChunk(from, chunk);
-  }
-
   private begin(committed: number | undefined): Job {
-    const nothing = { requested: undefined, file: undefined, namedBy: 0, snapshot: undefined };
+    const nothing = { requested: undefined, file: undefined, offeredBy: 0, snapshot: undefined };
     if (this.job) this.forgetFiles();
     this.checkpoints.keepsAll = true;
     this.job = { committed, useless: new Set(), ...nothing, missing: new Set() };
@@ -164,7 +155,7 @@ export class Restoring {
 
   private requestAgain(): void {
     for (const damage of this.damaged.values()) {
-      if (damage.againAtMs === undefined || damage.againAtMs > this.nowMs()) continue;
+      if (damage.againAtMs === undefined || damage.againAtMs > this.context.nowMs()) continue;
       damage.againAtMs = undefined;
       this.fetching.add([damage.file]);
     }
@@ -173,9 +164,9 @@ export class Restoring {
   /** Installs the snapshot, now that it and all its segments are on disk. */
   private complete(job: Job, snapshot: Snapshot, from: number): void {
     // When only replacing a segment, wait until this server has committed the rounds before the snapshot, which will be soon.
-    if (job.committed === undefined && this.parts.view().committed < snapshot.round) return this.setAside(job, from);
+    if (job.committed === undefined && this.context.view().committed < snapshot.round) return this.backOff(job, from);
     this.stop();
-    this.parts.restored(snapshot);
+    this.context.restored(snapshot);
     // Work that waits for a damaged file starts again. If it still needs the file, that is fetched again.
     for (const name of this.damaged.keys()) this.onRepaired(name);
   }
@@ -190,23 +181,23 @@ export class Restoring {
   }
 
   private open(job: Job, file: FileInfo): void {
-    this.parts.files.runOnce(
+    this.context.files.runOnce(
       () => openSnapshot(file),
       (opened = { bad: 'it is damaged' }) => {
         if (this.job !== job || job.file !== file) return;
-        const isOther = !('bad' in opened) && !areSameLog(opened.chat, this.parts.chat);
+        const isOther = !('bad' in opened) && !areSameLog(opened.chat, this.context.chat);
         const snapshot = isOther ? { bad: 'it does not continue the log of this server' } : opened;
         if ('bad' in snapshot) {
-          this.parts.send({ type: 'log', level: 'warn', text: `cannot use ${file.name}: ${snapshot.bad}` });
+          this.context.log('warn', `cannot use ${file.name}: ${snapshot.bad}`);
           job.file = undefined;
           // Back off from this peer, which may be running another version.
-          return this.setAside(job, job.namedBy);
+          return this.backOff(job, job.offeredBy);
         }
         const refusals = this.active ? [] : snapshot.segments.map(({ name }) => this.damaged.get(name)?.refusedBy);
         if (refusals.includes('all') || refusals.includes('some')) {
           job.file = undefined;
-          // The snapshot lists the unavailable segment too. If a peer was silent, it may still have that, so retry later.
-          return refusals.includes('all') ? this.onUseless(job, job.namedBy) : this.setAside(job, job.namedBy);
+          // This snapshot also needs the unavailable segment. A peer that did not respond may still have it, so retry later.
+          return refusals.includes('all') ? this.onUseless(job, job.offeredBy) : this.backOff(job, job.offeredBy);
         }
         job.snapshot = snapshot;
         job.missing.clear();
@@ -232,9 +223,9 @@ export class Restoring {
   private onRefused(damage: Damage, isCertain: boolean): void {
     const { name } = damage.file;
     // Only a segment needs repair. A damaged snapshot can be dropped: there is a second one, and the next is written soon.
-    if (!this.parts.history.segments.some((segment) => segment.name === name)) return this.onRepaired(name);
+    if (!this.context.history.segments.some((segment) => segment.name === name)) return this.onRepaired(name);
     damage.refusedBy = isCertain ? 'all' : 'some';
-    damage.againAtMs = this.nowMs() + this.backoffMs;
+    damage.againAtMs = this.context.nowMs() + this.backoffMs;
     if (!this.job) this.findSnapshot(this.begin(undefined));
   }
 
@@ -247,7 +238,7 @@ export class Restoring {
 
   /** Records that the peer's latest snapshot does not help. If no peer's does, gives up on the files that none of them has. */
   private onUseless(job: Job, peer: number): void {
-    this.setAside(job, peer);
+    this.backOff(job, peer);
     job.useless.add(peer);
     if (job.committed !== undefined || job.useless.size < this.sources.count) return;
     this.stop();
@@ -257,32 +248,28 @@ export class Restoring {
   /** Marks the file as lost, so that work continues without it. Fetching it is still retried periodically. */
   private giveUp(name: string): void {
     const text = `${name} is damaged or missing, and no other server has it: its messages cannot be read; run synod verify`;
-    if (this.parts.files.onLost(name)) this.parts.send({ type: 'log', level: 'warn', text });
+    if (this.context.files.onLost(name)) this.context.log('warn', text);
   }
 
   private onRepaired(name: string): void {
     this.damaged.delete(name);
-    this.parts.files.onRepaired(name);
+    this.context.files.onRepaired(name);
   }
 
-  private findSnapshot(job: Job, peer = this.sources.next(this.nowMs(), [])): void {
+  private findSnapshot(job: Job, peer = this.sources.next(this.context.nowMs(), [])): void {
     // Wait while unused files are being removed, because the peer's snapshot might list one of them.
     if (job.requested || peer === undefined || this.checkpoints.removing) return;
-    job.requested = { peer, atMs: this.nowMs() };
-    this.parts.send({ type: 'request', to: peer, message: { type: 'FindSnapshot' } });
+    job.requested = { peer, atMs: this.context.nowMs() };
+    this.context.send({ type: 'request', to: peer, message: { type: 'FindSnapshot' } });
   }
 
   /** Puts the peer in backoff. */
-  private setAside(job: Job, peer: number): void {
+  private backOff(job: Job, peer: number): void {
     job.requested = undefined;
-    this.sources.backOff(peer, this.nowMs(), this.backoffMs);
+    this.sources.backOff(peer, this.context.nowMs(), this.backoffMs);
   }
 
   private get backoffMs(): number {
-    return BACKOFF_TIMEOUTS * this.parts.options.limits.paxos.requestTimeoutMs;
-  }
-
-  private nowMs(): number {
-    return this.parts.options.clock.monotonicMs();
+    return BACKOFF_TIMEOUTS * this.context.options.limits.paxos.requestTimeoutMs;
   }
 }
