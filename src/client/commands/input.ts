@@ -1,15 +1,16 @@
 /** Parses user input, typed or JSON, into actions, and builds the text of `/help`. */
 
 import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
+import { clipped } from '../../chat/text';
 import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
 import { type Action, needs, post, problem, say, sendQuery } from './actions';
+import { BOTS_JSON } from './bots-and-locks';
 import { type CommandEntry, type JsonForm, jsonForm, type Mode } from './entry';
 import { PEOPLE_FOR_ADMINS, PEOPLE_JSON } from './people';
-import { PROGRAMS_JSON } from './programs';
 import { HISTORY_JSON } from './queries';
-import { ADMINS, COMMANDS, findCommand, helpOf, meaningOf, unknown } from './table';
+import { ADMINS, COMMANDS, expandAlias, findCommand, helpOf, unknown } from './table';
 
-/** Arguments that may be many words. */
+/** The placeholders in a command's usage whose value may contain spaces. */
 const MANY_WORDS = /^(TEXT|WHY|VALUE|PLACE|PATH)$/;
 
 /** Matches a word after a leading slash that suggests a path, a regex or a code comment. Such input is posted as text. */
@@ -22,9 +23,9 @@ export function parseInput(line: string, room: string, mode: Mode): Action {
   if (!line.startsWith('/') || NO_COMMAND.test(name)) return say(room, line, 'message');
   const entry = findCommand(name.toLowerCase());
   if (!entry) return unknown(name);
-  const missing = absence(entry, mode);
+  const missing = whyUnavailable(entry, mode);
   if (missing !== undefined) return problem(missing);
-  const [, before] = split(meaningOf(name.toLowerCase()));
+  const [, before] = split(expandAlias(name.toLowerCase()));
   const [first, rest] = split(typed);
   if (before.includes('$') && first === '') return needs(name, entry.usage.replace(/\W*(\w+).*/, '$1'));
   const all = before.includes('$') ? `${before.replace('$', () => first)} ${rest}` : `${before} ${typed}`;
@@ -49,7 +50,7 @@ function withArguments(entry: CommandEntry, typed: string, room: string): Action
   if (given < wanted.filter((word) => !word.startsWith('[')).length) return needs(name, usage);
   const isTooMuch = !MANY_WORDS.test(last) && typed !== '' && typed.split(/\s+/).length > wanted.length;
   if (!isTooMuch) return entry.action(first, second, room);
-  return problem(`/${name} takes ${usage === '' ? 'nothing' : `${usage} and nothing more`}`);
+  return problem(`/${name} takes ${usage === '' ? 'no arguments' : `${usage} and nothing more`}`);
 }
 
 /** Splits a text into its first word and the rest. */
@@ -69,7 +70,7 @@ export interface JsonRequest {
 
 /** Max length of a request ID, in UTF-16 units. It is bounded because the ID is kept until the response arrives. */
 export const MAX_ID_UNITS = 256;
-const MAX_QUOTED_UNITS = 32;
+const MAX_QUOTED_UNITS = 33;
 
 export const JSON_FORMS: readonly JsonForm[] = [
   jsonForm(
@@ -86,7 +87,7 @@ export const JSON_FORMS: readonly JsonForm[] = [
   ...COMMANDS.flatMap(({ json }) => json ?? []),
   HISTORY_JSON,
   ...PEOPLE_JSON,
-  ...PROGRAMS_JSON,
+  ...BOTS_JSON,
   jsonForm('place', { time: count, room: optional(text) }, ({ time }, room) =>
     sendQuery({ type: 'place', room, time, position: 0 }),
   ),
@@ -107,23 +108,20 @@ export function parseJsonInput(line: string, room: string): JsonRequest {
   if (id.length > MAX_ID_UNITS) return refuse(`id has more than ${MAX_ID_UNITS} characters`);
   const form = JSON_FORMS.find((each) => each.type === type);
   if (!form) {
-    const found = type === undefined ? 'missing' : quote(JSON.stringify(type));
+    const found = type === undefined ? 'missing' : clipped(JSON.stringify(type), MAX_QUOTED_UNITS);
     return refuse(`type is ${found}; allowed: ${JSON_FORMS.map((each) => each.type).join(', ')}`, id);
   }
   const allowed = ['type', 'id', ...Object.keys(form.fields)];
   const other = Object.keys(fields).find((name) => !allowed.includes(name));
   try {
     const values = fromJson(form.fields, fields);
-    if (other !== undefined) return refuse(`unknown field ${quote(other)}; allowed: ${allowed.join(', ')}`, id);
+    if (other !== undefined)
+      return refuse(`unknown field ${clipped(other, MAX_QUOTED_UNITS)}; allowed: ${allowed.join(', ')}`, id);
     return { action: form.action(values, typeof fields.room === 'string' ? fields.room : room), id };
   } catch (error) {
     if (!(error instanceof SchemaError)) throw error;
     return refuse(error.message, id);
   }
-}
-
-function quote(found: string): string {
-  return found.length > MAX_QUOTED_UNITS ? `${found.slice(0, MAX_QUOTED_UNITS).toWellFormed()}…` : found;
 }
 
 function refuse(message: string, id = ''): JsonRequest {
@@ -135,18 +133,18 @@ function refuse(message: string, id = ''): JsonRequest {
 /** A row of help: a command or a key, and its description. */
 export type HelpRow = readonly [what: string, does: string];
 
-/** @param about the name of a command, the topic that lists the admins' commands, or '' for all other commands */
+/** The text of `/help`. @param about a command's name, `admins` for the admin commands, or '' for all other commands */
 export function helpLines(about: string, mode: Mode): readonly string[] {
   const entry = findCommand(about);
-  if (entry) return [withUsage(entry), `  ${absence(entry, mode) ?? helpOf(entry)}`];
+  if (entry) return [withUsage(entry), `  ${whyUnavailable(entry, mode) ?? helpOf(entry)}`];
   const { rows, last } = helpOn(about === ADMINS, mode);
   const width = Math.max(...rows.map(([command]) => command.length));
   return [...rows.map(([command, help]) => `${command.padEnd(width)}  ${help}`), last];
 }
 
-/** The rows of a help page and its closing remark: for the admins' commands if the flag is set, otherwise for all others. */
+/** The command list of `/help` and its footer. @param admins true for the admin commands, false for all others */
 export function helpOn(admins: boolean, mode: Mode): { readonly rows: readonly HelpRow[]; readonly last: string } {
-  const shown = COMMANDS.filter((each) => (each.admins ?? false) === admins && !absence(each, mode));
+  const shown = COMMANDS.filter((each) => (each.admins ?? false) === admins && !whyUnavailable(each, mode));
   return {
     rows: [...(admins ? PEOPLE_FOR_ADMINS : []), ...shown.map((entry) => [withUsage(entry), helpOf(entry)] as const)],
     last: admins
@@ -160,6 +158,6 @@ export function withUsage({ name, usage }: CommandEntry): string {
 }
 
 /** The error text for a command that is unavailable in this mode; undefined if it is available. */
-function absence({ name, missing }: CommandEntry, mode: Mode): string | undefined {
+function whyUnavailable({ name, missing }: CommandEntry, mode: Mode): string | undefined {
   return missing?.in.includes(mode) ? `there is no /${name} here: ${missing.instead}` : undefined;
 }

@@ -5,7 +5,7 @@ import { correctionIn, isCorrection } from '../text/correction';
 import { type Action, post, problem, sendQuery } from './actions';
 import { findCommand } from './table';
 
-export const NO_MESSAGE = 'there is no message here yet';
+export const NO_MESSAGE = 'this command needs a message, but this room shows none yet';
 export const UNCONFIRMED = 'your last message is still being sent; try again in a moment';
 
 /** What a client must provide about a room's displayed messages. */
@@ -42,12 +42,12 @@ export function withTargetMessage(
   if (needsLookup(command) && 'index' in command && command.index === 0) {
     const { picked, isPosting, lastOwn } = messagesIn(command.room);
     if (isPosting && !picked) return problem(UNCONFIRMED);
-    const isOfOwn = findCommand(command.type)?.onMessage?.of === 'own';
-    if (!isOfOwn) return anyIn(command.room, (index) => post({ ...command, index }));
+    const targetsOwnMessage = findCommand(command.type)?.onMessage?.of === 'own';
+    if (!targetsOwnMessage) return anyIn(command.room, (index) => post({ ...command, index }));
     const index = picked ?? lastOwn()?.index;
     return index
       ? post({ ...command, index })
-      : problem(`no message of yours is in view; name one: /${command.type} #12`);
+      : problem(`none of the loaded messages is yours; give the number of one: /${command.type} #12`);
   }
   if (command.type !== 'say' && command.type !== 'direct') return action;
   const room = command.type === 'say' ? command.room : `@${command.nick}`;

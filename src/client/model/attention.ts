@@ -2,12 +2,13 @@
 import { type Level, usualLevel } from '../../chat/levels';
 import { fold, isConversation, nicksIn } from '../../chat/names';
 import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
-import { linkTo } from '../commands/place';
-import type { AnswerEvent, InboxEvent, MessageEvent, TypingEvent } from '../session/events';
+import { linkTo } from '../commands/history-location';
+import type { AnswerEvent, InboxEvent, TypingEvent } from '../session/events';
 import { latestOf } from '../session/mentions';
 import { isIgnored, isMention, withoutIgnored } from '../text/relevance';
 import { type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
+import { messagesIn } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import { changeRooms, findRoom, NO_ROOM, notice, openRoom, roomsOf, showRoom, viewerOf } from './rooms';
@@ -15,7 +16,7 @@ import { changeRooms, findRoom, NO_ROOM, notice, openRoom, roomsOf, showRoom, vi
 export interface Attention {
   /** Notification levels that differ from the default, by room key. Kept for rooms that are opened later. */
   readonly levels: ReadonlyMap<string, Level>;
-  /** The log position at the first welcome; undefined until then. */
+  /** The log position at which this client first came online; undefined until then. Only a later `@here` is a mention. */
   readonly onlineAfter: number | undefined;
   /** The contents of the inbox; undefined unless it is open. */
   readonly inbox: Pick<InboxEvent, 'conversations' | 'messages'> | undefined;
@@ -33,7 +34,7 @@ export const NO_ATTENTION: Attention = {
   typed: undefined,
 };
 
-/** Max people tracked as typing, and max people whom the indicator names. */
+/** Limits on how many people are tracked as typing, and on how many of them the typing indicator lists by name. */
 const MAX_TYPISTS = 32;
 const MAX_NAMED = 2;
 /** The ID of the automatic query for notification levels, whose answer is not printed. */
@@ -58,7 +59,7 @@ export function onLevels(model: ChatModel, { rows }: AnswerEvent<'levels'>): Cha
 }
 
 /** Adds a notice if the current room's notification level has changed, here or on another device. */
-export function tellLevel({ current: before }: ChatModel, model: ChatModel): ChatModel {
+export function announceLevelChange({ current: before }: ChatModel, model: ChatModel): ChatModel {
   const { level } = model.current;
   return level === before.level ? model : notice(model, LEVEL_TEXTS[level]);
 }
@@ -73,16 +74,12 @@ export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'
 /** A direct conversation with unread messages, or a message that mentions the user. */
 export type InboxItem = InboxEvent['conversations'][number] | InboxEvent['messages'][number];
 
-/** Sets the inbox, adding loaded mentions that the server's search for the nick misses: `@here` and highlight words. */
+/** Stores the server's inbox. The server finds only mentions of the nick, so `@here` and highlight words are added here. */
 export function onInbox(model: ChatModel, { conversations, messages: found }: InboxEvent): ChatModel {
   const viewer = viewerOf(model);
   const rooms = roomsOf(model).filter(({ name, level }) => !isConversation(name) && level !== 'muted');
-  const loaded = rooms.flatMap(({ entries }) =>
-    [...entries].filter((entry): entry is MessageEvent => entry.type === 'message' && isMention(entry, viewer)),
-  );
-  const all = new Map(
-    [...loaded, ...withoutIgnored(viewer.ignored, found)].map((message) => [message.position, message]),
-  );
+  const loaded = rooms.flatMap(({ entries }) => messagesIn(entries)).filter((message) => isMention(message, viewer));
+  const all = new Map([...loaded, ...withoutIgnored(viewer.ignored, found)].map((one) => [one.position, one]));
   // Prefer the local read position, because the servers' read markers may lag behind it.
   const messages = Array.from(all.values(), ({ unread, ...message }: InboxEvent['messages'][number]) => {
     const read = findRoom(model, message.room)?.readThrough;
@@ -90,19 +87,17 @@ export function onInbox(model: ChatModel, { conversations, messages: found }: In
   });
   const waiting = conversations
     .map(({ room, unread }) => ({ room, unread: findRoom(model, room)?.unread ?? unread }))
-    .filter(
-      ({ room, unread }) =>
-        unread > 0 && (findRoom(model, room) || !nicksIn(room).some((nick) => isIgnored(viewer.ignored, nick))),
-    );
+    .filter(({ unread }) => unread > 0)
+    .filter(({ room }) => findRoom(model, room) || !nicksIn(room).some((nick) => isIgnored(viewer.ignored, nick)));
   return { ...model, inbox: { conversations: waiting, messages: latestOf(messages) } };
 }
 
-/** Conversations come first, then the mentions, the latest first. */
+/** The rows of the inbox: unread direct conversations, then mentions from newest to oldest. */
 export function inboxItems({ inbox }: ChatModel): readonly InboxItem[] {
   return inbox ? [...inbox.conversations, ...inbox.messages.filter(({ deleted }) => !deleted).toReversed()] : [];
 }
 
-/** Closes the inbox, and shows what was chosen. */
+/** Closes the inbox, and jumps to the conversation or message that the user selected in it. */
 export function openItem(before: ChatModel, item: InboxItem): Updated {
   const model = { ...before, inbox: undefined };
   if ('position' in item) return goToPlace(model, linkTo(item.room, item.position));
@@ -130,14 +125,14 @@ export function formatTyping({ typists, current, time }: ChatModel): string {
   return nicks.length === 0 ? '' : `${nicks.join(' and ')} ${nicks.length === 1 ? 'is' : 'are'} typing`;
 }
 
-/** Sends throttled typing notifications while the draft is a message, and a stop when it no longer is. Commands send none. */
+/** Reports "typing" (throttled) while the user writes a message, and "stopped" once the draft is empty or a slash command. */
 export function tellTyping(before: ChatModel, model: ChatModel): Updated {
   const { typed, time, connection } = model;
   const { name: room, draft, draftId } = model.current;
   if (draft === before.current.draft || draftId !== before.current.draftId || room === NO_ROOM) return noEffects(model);
   const on = /^(?!\/)\s*\S|^\/(reply|me) /.test(draft);
   const sinceMs = typed?.room === room ? Math.abs(time - typed.time) : Number.POSITIVE_INFINITY;
-  // No stop is sent after a post, because the message itself ends the typing indicator.
+  // Do not report "stopped typing" after the user has posted: the message itself clears the indicator for the others.
   const isNew = on ? sinceMs >= TYPING_AGAIN_MS : sinceMs < TYPING_MS && model.posts === before.posts;
   const next = { ...model, typed: !on ? undefined : isNew ? { room, time } : typed };
   return { model: next, effects: isNew && connection.state === 'online' ? [{ type: 'typing', room, on }] : [] };

@@ -8,12 +8,12 @@ import type { MessageEvent, RoomEvent } from '../session/events';
 import { isIgnored, isOfOthers, NOTIFY_PAUSE_MS, notifies } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
 import { onTyping } from './attention';
-import { changeMessages, changeTarget } from './changes';
 import { leaveRoom } from './drafts';
 import { andThen, type Effect, noEffects, type Updated } from './effects';
 import { fetchNewGap } from './fetch-messages';
 import { resumeAfterJoin } from './goto';
 import { onEntered, queriesAbout, showJoined } from './joining';
+import { changeMessages, changeTarget } from './message-changes';
 import { appendNotice, lastLoggedEntry } from './messages';
 import type { ChatModel } from './model';
 import { afterMessage, afterPresence, afterRoomEvent, forgetLog, type RoomModel, type RoomViewer } from './room';
@@ -35,8 +35,8 @@ const MAX_CONVERSATIONS = 100;
 const MAX_NOTIFICATION_CHARS = 120;
 
 export function onMessage(earlier: ChatModel, event: MessageEvent): Updated {
-  const before = withPresentName(earlier, event);
-  const model = { ...withoutNamesake(before, event), position: Math.max(before.position, event.position) };
+  const before = withCurrentName(earlier, event);
+  const model = { ...resetReusedConversation(before, event), position: Math.max(before.position, event.position) };
   const room = findRoom(model, event.room);
   if (room) return addMessage(model, room, event);
   const isDirect = isConversation(event.room);
@@ -60,8 +60,8 @@ function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Up
   return { model, effects };
 }
 
-/** On a conversation's first message, resets any state under its name, which is about a previous owner of the nick. */
-function withoutNamesake(model: ChatModel, { room: name, index, position, earlier }: MessageEvent): ChatModel {
+/** When a new direct conversation starts, resets any state left under its name from an earlier owner of the same nick. */
+function resetReusedConversation(model: ChatModel, { room: name, index, position, earlier }: MessageEvent): ChatModel {
   if (index !== 1 || earlier || !isConversation(name)) return model;
   const unmarked = { ...model, readMarkers: model.readMarkers && new Map(model.readMarkers).set(fold(name), 0) };
   const room = findRoom(model, name);
@@ -120,7 +120,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (isOwnAction && event.event === 'leave') return noEffects(leaveRoom(before, event.room));
   if (event.event === 'room-deleted') return noEffects(onDeleted(before, event));
   const isDirect = isConversation(event.room);
-  const open = isDirect ? withPresentName(followNick(before, event), event) : before;
+  const open = isDirect ? withCurrentName(followNick(before, event), event) : before;
   // An event such as a nick change must not open a direct conversation.
   const room = findRoom(open, event.room) ?? (isDirect ? undefined : roomToOpen(open, event.room));
   const model = {
@@ -131,7 +131,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (event.event === 'renamed') return noEffects(renameRoom(model, event.room, event.text));
   if (!isOwnAction || event.event !== 'join') return noEffects(model);
   const effects = queriesAbout(event.room);
-  // People are listed only if the user was already in the room. A room opened by pre-join history alone is a new join.
+  // A room that already has a member list was joined before, so there is no need to switch to it or announce it.
   if (room?.people.length) return { model, effects };
   return andThen({ model: onEntered(model, event), effects }, (next) => resumeAfterJoin(next, event.room));
 }
@@ -143,8 +143,8 @@ function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
   return notice({ ...without, readMarkers }, `${nick} deleted ${roomLabel(room)}`);
 }
 
-/** Renames an open conversation, found by its ID. During catch-up, events already carry the participants' current nicks. */
-function withPresentName(model: ChatModel, { room, conversation }: MessageEvent | RoomEvent): ChatModel {
+/** Gives an open conversation the name that the event uses for it. They differ if a participant changed their nick. */
+function withCurrentName(model: ChatModel, { room, conversation }: MessageEvent | RoomEvent): ChatModel {
   if (conversation === undefined || findRoom(model, room)) return model;
   const known = roomsOf(model).find((one) => lastLoggedEntry(one)?.conversation === conversation);
   return known ? renameRoom(model, known.name, room) : model;

@@ -23,7 +23,7 @@ import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
 import { andThen, type Effect, joinRoom, noEffects, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
 import { List } from './list';
-import { findMessage, lastMessageOf, loggedEntryBefore, scrollToEnd } from './messages';
+import { findMessage, lastMessageOf, loggedEntryBefore, messageAt, messagesIn, scrollToEnd, viewEnd } from './messages';
 import type { ChatModel } from './model';
 import { setPreference } from './preferences';
 import type { RoomModel } from './room';
@@ -37,33 +37,33 @@ export interface Posting {
   /** The longest message, in bytes of UTF-8. */
   readonly maxTextBytes: number;
   /** The command that is awaiting the user's confirmation. Cleared when they enter something else. */
-  readonly deletion: Deletion | undefined;
+  readonly confirmation: PendingConfirmation | undefined;
   /** The room of the user's latest `/join`, and that command's ID. */
   readonly joining: { readonly room: string; readonly id: string } | undefined;
   /** The room of the user's latest `/leave`, and that command's ID. */
   readonly leaving: { readonly room: string; readonly id: string } | undefined;
-  /** The latest input with a text, its room's key and its command ID. Restored to the draft if the command is refused. */
+  /** The latest input that carried a message or other text. It is put back into the draft if the server refuses it. */
   readonly entered: { readonly typed: string; readonly room: string; readonly id: string } | undefined;
   /** Whether the session is being closed. */
   readonly quitting: boolean;
 }
 
 /** A destructive command, which is executed only when it is entered a second time. */
-interface Deletion {
+interface PendingConfirmation {
   readonly typed: string;
   readonly room: string;
   /** The ID under which the unconfirmed command was posted. */
   readonly id: string;
   /** Whether the user has been warned of what the command would delete. */
-  readonly isTold: boolean;
+  readonly isWarned: boolean;
 }
 
 /** Max long messages per room that are expanded at the same time. */
 const MAX_UNFOLDED = 8;
 
-export const NOTHING_POSTED = {
+export const INITIAL_POSTING = {
   posts: 0,
-  deletion: undefined,
+  confirmation: undefined,
   joining: undefined,
   leaving: undefined,
   entered: undefined,
@@ -85,7 +85,7 @@ export function enter(model: ChatModel): Updated {
     return { ...done, model: setDraft(done.model, draft, model.current.cursor) };
   const hasText = action.type === 'command' && 'text' in action.command && action.command.text !== '';
   const entered = hasText ? { typed: draft, room: model.current.key, id: String(done.model.posts) } : undefined;
-  return { ...done, model: { ...sayIfWaiting(done, draft), entered } };
+  return { ...done, model: { ...warnIfOffline(done, draft), entered } };
 }
 
 /** Checks a post against a length limit in UTF-8 bytes. @returns an error that says how far over it is; '' if it fits */
@@ -97,9 +97,9 @@ export function tooLong(action: Action, max: number): string {
 }
 
 /** Adds a notice if the command has to wait for a connection or for a majority of the servers. */
-function sayIfWaiting({ model, effects }: Updated, typed: string): ChatModel {
+function warnIfOffline({ model, effects }: Updated, typed: string): ChatModel {
   const { state, server } = model.connection;
-  // Messages need no such notice, even if a join is posted with them: their echo already shows that they are pending.
+  // A message needs no "will run later" notice, because it is already shown as pending in the timeline.
   if (effects.some((effect) => effect.type === 'post' && isPost(effect.command))) return model;
   // A server without a majority still answers queries, so a query only waits if there is no server at all.
   const waits = effects.some(({ type }) => type === 'post' || type === 'invite' || (type === 'query' && server === 0));
@@ -121,7 +121,7 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
     case 'command':
       return runCommand(model, action.command);
     case 'switch':
-      return noEffects(switchTo(model, ownNameFor(model, action.room)));
+      return noEffects(switchTo(model, normalizeName(model, action.room)));
     case 'query':
       return queryServer(model, action.query);
     case 'help':
@@ -144,7 +144,7 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
 function runCommand(model: ChatModel, command: Command): Updated {
   if (command.type === 'join') {
     const otherRooms = model.otherRooms.filter((name) => name !== fold(command.room));
-    const joining = { room: command.room, id: String(model.posts + 1) };
+    const joining = { room: command.room, id: nextPostId(model) };
     const next = showRoom({ ...model, joinedFrom: model.current.key, otherRooms, joining }, command.room);
     // Do not create a missing room unless the user said so: the name may be a typo.
     return post(next, { ...command, create: command.create ?? false });
@@ -154,10 +154,12 @@ function runCommand(model: ChatModel, command: Command): Updated {
     return noEffects(closeConversation(model, command.room));
   if ('index' in command) return postAboutMessage(model, command);
   if ('target' in command) return post(pick(model, undefined), command);
-  const done = post(model, command);
-  if (command.type !== 'leave') return done;
-  const leaving = { room: command.room, id: String(done.model.posts) };
-  return { ...done, model: { ...done.model, leaving } };
+  if (command.type !== 'leave') return post(model, command);
+  return post({ ...model, leaving: { room: command.room, id: nextPostId(model) } }, command);
+}
+
+function nextPostId({ posts }: ChatModel): string {
+  return String(posts + 1);
 }
 
 /** Posts a command about a message. Without an index, it applies to the selected message, or else the last visible one. */
@@ -165,13 +167,13 @@ function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly
   const index = command.index || targetMessageIndex(model.current);
   if (!index) return noEffects(errorNotice(model, NO_MESSAGE));
   const text = command.type === 'edit' && { text: withEmoji(command.text) };
-  // Clicking a reaction keeps the current highlight, which a link may have set. Other commands clear it.
+  // Deselect the highlighted message, unless the user only clicked a reaction, which may be on any other message.
   const isClick = command.type === 'react' && command.index > 0;
   return post(isClick ? model : pick(model, undefined), { ...command, index, ...text });
 }
 
-function targetMessageIndex({ highlighted, entries, scrolled }: RoomModel): number | undefined {
-  return highlighted ?? (loggedEntryBefore(entries, entries.length - (scrolled?.below ?? 0))?.index || undefined);
+function targetMessageIndex(room: RoomModel): number | undefined {
+  return room.highlighted ?? (loggedEntryBefore(room.entries, viewEnd(room))?.index || undefined);
 }
 
 /** Selects the message to which the next command applies. */
@@ -183,35 +185,40 @@ export function pick(model: ChatModel, index: number | undefined): ChatModel {
 export function beginCommand(model: ChatModel, { start, of, action }: MessageCommand): Updated {
   const { current, person } = model;
   if (!start) return run(model, action('', '', current.name));
-  if (current.draft !== '') return noEffects(notice(model, 'send or delete your draft first'));
+  if (current.draft !== '') return noEffects(notice(model, 'send or clear the text in the input line first'));
   if (of === 'own' && current.echoes.length > 0 && !current.highlighted)
     return noEffects(errorNotice(model, UNCONFIRMED));
   const index =
     of === 'own' ? (current.highlighted ?? lastMessageOf(current, person)?.index) : targetMessageIndex(current);
-  const at = findMessage(current.entries, index ?? 0);
-  if (at === undefined) return noEffects(notice(model, of === 'own' ? 'no message of yours is in view' : NO_MESSAGE));
-  const typed = start(current.entries.at(at) as MessageEvent);
+  const message = messageAt(current, index);
+  if (!message)
+    return noEffects(
+      notice(model, of === 'own' ? 'none of the loaded messages is yours; scroll up and select one' : NO_MESSAGE),
+    );
+  const typed = start(message);
   // Select the message, so that the command keeps its target if new messages arrive while the user types.
   return noEffects(setDraft(pick(model, index), typed, typed.length));
 }
 
-/** Posts a command. A message is shown at once, as an echo. */
+/** Sends a command to the servers. A message is also shown at once, marked as pending. */
 function post(model: ChatModel, requested: Command): Updated {
   const command =
-    requested.type === 'direct' ? { ...requested, nick: ownNameFor(model, `@${requested.nick}`).slice(1) } : requested;
-  const id = String(model.posts + 1);
+    requested.type === 'direct'
+      ? { ...requested, nick: normalizeName(model, `@${requested.nick}`).slice(1) }
+      : requested;
+  const id = nextPostId(model);
   let next: ChatModel = { ...model, posts: model.posts + 1 };
   if (!isPost(command)) return { model: next, effects: [{ type: 'post', command, id }] };
   const name = roomOfPost(command);
   if (!isConversation(name) && !findRoom(model, name)) return noEffects(errorNotice(model, notIn(name)));
-  const said = { ...command, text: withEmoji(command.text) };
-  const effects: Effect[] = [{ type: 'post', command: said, id }];
+  const message = { ...command, text: withEmoji(command.text) };
+  const effects: Effect[] = [{ type: 'post', command: message, id }];
   // If the user posts in the default room before their membership is known, join it first: they evidently want to be there.
   if (fold(name) === fold(model.defaultRoom ?? '')) {
     effects.unshift(joinRoom(name));
     next = { ...next, defaultRoom: undefined };
   }
-  const echoed = changeRoom(next, name, (room) => scrollToEnd(addEcho(room, id, model.nick, said, 'queued')));
+  const echoed = changeRoom(next, name, (room) => scrollToEnd(addEcho(room, id, model.nick, message, 'queued')));
   if (fold(name) === model.current.key) return { model: echoed, effects };
   // Do not switch to the post's room: the user's next message is meant for the current one.
   const partner = name.slice(1);
@@ -222,7 +229,7 @@ function post(model: ChatModel, requested: Command): Updated {
 }
 
 /** Normalizes a group conversation's name to the form that the servers use, as the nicks may be typed in any order. */
-function ownNameFor({ nick }: ChatModel, name: string): string {
+function normalizeName({ nick }: ChatModel, name: string): string {
   return isGroup(name) ? conversationName(nicksIn(name), nick) : name;
 }
 
@@ -233,20 +240,18 @@ function confirmFirst(
   typed: string,
 ): Updated {
   const room = model.current.name;
-  const request = model.deletion;
-  const confirmed = request?.isTold === true && request.typed === typed && request.room === room;
-  return andThen(post(model, { ...command, confirmed }), (next) => {
-    const deletion = confirmed ? undefined : { typed, room, id: String(next.posts), isTold: false };
-    return noEffects({ ...next, deletion });
-  });
+  const request = model.confirmation;
+  const confirmed = request?.isWarned === true && request.typed === typed && request.room === room;
+  const confirmation = confirmed ? undefined : { typed, room, id: nextPostId(model), isWarned: false };
+  return post({ ...model, confirmation }, { ...command, confirmed });
 }
 
-/** Executes an action. If it needs a review, shows the review instead, and executes the action when it is entered again. */
+/** Executes an action. One that would disable somebody's bots only lists them at first, and runs when it is entered again. */
 function runAfterReview(model: ChatModel, action: Action, typed: string): Updated {
-  const review = model.deletion?.typed === typed ? undefined : reviewBefore(action);
-  if (!review) return run({ ...model, deletion: undefined }, action, typed);
-  const deletion = { typed, room: model.current.name, id: '', isTold: true };
-  return { model: notice({ ...model, deletion }, review.advice), effects: [sendQuery(review.query)] };
+  const review = model.confirmation?.typed === typed ? undefined : reviewBefore(action);
+  if (!review) return run({ ...model, confirmation: undefined }, action, typed);
+  const confirmation = { typed, room: model.current.name, id: '', isWarned: true };
+  return { model: notice({ ...model, confirmation }, review.advice), effects: [sendQuery(review.query)] };
 }
 
 /** Closes a conversation, unless it has a pending post, whose outcome the user would then never see. */
@@ -274,11 +279,9 @@ function queryServer(model: ChatModel, query: Query): Updated {
     const isOpen = query.index === 0 && query.position === 0;
     return { model, effects: [sendQuery(isOpen && highlighted ? { ...query, index: highlighted } : query)] };
   }
-  const isAboutPeople = query.type === 'query' && query.what === 'names' && findRoom(model, query.name);
-  const requested = isAboutPeople
-    ? changeRoom(model, query.name, (room) => ({ ...room, namesRequested: true }))
-    : model;
-  return { model: requested, effects: [sendQuery(query)] };
+  const room = query.type === 'query' && query.what === 'names' && findRoom(model, query.name);
+  const next = room ? changeRoom(model, room.name, () => ({ ...room, namesRequested: true })) : model;
+  return { model: next, effects: [sendQuery(query)] };
 }
 
 /** Prints the help on one command. How the list of all commands is shown is up to the view. */
@@ -306,7 +309,7 @@ function retry(model: ChatModel, which: string): Updated {
   }, without);
 }
 
-/** Cancels uploads or, if there are none, this room's unsent posts. @param which as for `retry` */
+/** `/cancel`: cancels uploads or, if there are none, this room's unsent posts. @param which '', `all` or a number */
 function cancel(model: ChatModel, which: string): Updated {
   const { echoes } = model.current;
   const queued: readonly { readonly id: string }[] =
@@ -320,7 +323,7 @@ function cancel(model: ChatModel, which: string): Updated {
   return noEffects(notice(model, `/cancel: ${chosen || none}`));
 }
 
-/** Selects items as for `retry`. @returns the items in order; a usage hint if `which` is invalid; '' if the list is empty */
+/** Selects the last item (''), `all`, or the nth from the end. @returns a usage hint if `which` is invalid; '' for no items */
 function choose<Item>(items: readonly Item[], which: string): readonly Item[] | string {
   if (items.length === 0) return '';
   if (which === 'all') return items;
@@ -359,39 +362,31 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
   }
 }
 
-function messageAt({ entries }: RoomModel, index = 0): MessageEvent | undefined {
-  return entries.at(findMessage(entries, index) ?? entries.length) as MessageEvent | undefined;
-}
-
 function copy(model: ChatModel, index: number): Updated {
   const message = messageAt(model.current, index || targetMessageIndex(model.current));
-  if (!message || message.deleted) return noEffects(errorNotice(model, 'there is no such message in view'));
+  if (!message || message.deleted)
+    return noEffects(errorNotice(model, 'cannot copy that message: it is deleted, or not loaded'));
   return { model: pick(model, undefined), effects: [{ type: 'copy', text: copiedOf(message.text) }] };
 }
 
 /** Saves the file of the given or selected message, or else the last file in view. */
 function save(model: ChatModel, requested: number, path: string): Updated {
-  const message = namedOrLast(model.current, requested, (one) => one.file !== undefined);
-  if (!message?.file) return noEffects(errorNotice(model, 'there is no such file in view'));
+  const message = possibleTargets(model.current, requested).findLast((one) => one.file !== undefined);
+  if (!message?.file) return noEffects(errorNotice(model, 'no file to save; select a message that has one'));
   return { model: pick(model, undefined), effects: [{ type: 'save', file: message.file, path }] };
 }
 
-/** The given or selected message, or else the last one up to the bottom of the view. It must satisfy the predicate. */
-function namedOrLast(
-  room: RoomModel,
-  requested: number,
-  is: (message: MessageEvent) => boolean,
-): MessageEvent | undefined {
-  const { entries, scrolled, highlighted } = room;
-  const named = requested || highlighted;
-  const candidates = named ? [messageAt(room, named)] : [...entries.first(entries.length - (scrolled?.below ?? 0))];
-  return candidates.findLast((entry): entry is MessageEvent => entry?.type === 'message' && is(entry));
+/** The messages that a command may apply to: the given or selected one, or else all up to the bottom of the view. */
+function possibleTargets(room: RoomModel, requested: number): readonly MessageEvent[] {
+  const index = requested || room.highlighted;
+  if (!index) return messagesIn(room.entries.first(viewEnd(room)));
+  return messagesIn(room.entries).filter((message) => message.index === index);
 }
 
 /** Expands or collapses the given or selected message, or else the last long message in view. */
 function toggleFold(model: ChatModel, requested: number): ChatModel {
   const { scrolled, unfolded } = model.current;
-  const message = namedOrLast(model.current, requested, ({ text }) => folded(text) !== undefined);
+  const message = possibleTargets(model.current, requested).findLast(({ text }) => folded(text) !== undefined);
   if (!message) return errorNotice(model, 'there is no long message to expand');
   const others = unfolded.filter((index) => index !== message.index);
   const next = others.length < unfolded.length ? others : [...others, message.index].slice(-MAX_UNFOLDED);
@@ -419,7 +414,7 @@ function openLink(model: ChatModel, back: number): Updated {
   );
 }
 
-/** Opens a link in the browser, or goes to its place in the log. */
+/** Opens a web link in the browser, or jumps to the message that a `synod://` link points to. */
 export function follow(model: ChatModel, address: string): Updated {
   return /^synod:/i.test(address) ? goToPlace(model, address) : { model, effects: [{ type: 'open-link', address }] };
 }

@@ -32,7 +32,7 @@ export interface Editor extends Draft {
   readonly history: readonly string[];
   /** The index of the history entry being shown; `history.length` while the draft is shown. */
   readonly historyAt: number;
-  /** The draft, while a line of the history is shown instead. */
+  /** The user's own draft, stashed while they browse the input history. */
   readonly unsent: string;
   /** The open prompt (history search or paste confirmation), if any. While it is open, keys go to it instead of the draft. */
   readonly prompt: HistorySearch | PastePrompt | undefined;
@@ -48,12 +48,12 @@ export type LastAction =
   | { readonly type: 'none' | 'typing' | 'erasing' | 'killing' }
   /** Ctrl-X was pressed, which gives the next key another meaning. */
   | { readonly type: 'ctrl-x' }
-  /** `from`: the draft without the text that was yanked. */
+  /** Cut text was inserted with Ctrl-Y. `from` is the draft before that, so that Alt-Y can insert an older cut instead. */
   | { readonly type: 'yank'; readonly from: Draft }
-  /** `column`: the column in which the moves up or down started. */
+  /** The cursor moved up or down. It tries to stay in `column`, even across shorter rows. */
   | { readonly type: 'vertical-move'; readonly column: number };
 
-/** The editor and the kill ring after a key. */
+/** The result of a key press: the new editor state and kill ring (the list of cut texts). */
 export interface Edited {
   readonly editor: Editor;
   readonly kills: KillRing;
@@ -93,7 +93,7 @@ export function cursorIn({ before }: Editor): number {
   return before.join('').length;
 }
 
-/** Syncs the editor to the chat model's draft, as one undo step. Closes a paste prompt, as that draft already includes the paste. */
+/** Adopts a draft that was changed outside the editor, as one undo step. That draft includes any unconfirmed paste. */
 export function followDraft(editor: Editor, draft: string, cursor: number): Editor {
   if (draft === draftIn(editor) && cursor === cursorIn(editor)) return editor;
   const prompt = editor.prompt?.type === 'paste' ? undefined : editor.prompt;
@@ -125,7 +125,7 @@ const forward: Target = ({ before }) => before.length + 1;
 const toLineStart: Target = (draft) => (lineStart(draft) < draft.before.length ? lineStart(draft) : back(draft));
 const toLineEnd: Target = (draft) => (lineEnd(draft) > draft.before.length ? lineEnd(draft) : forward(draft));
 
-const MOVES: ReadonlyMap<string, Target> = /* @__PURE__ */ keyTable([
+const MOVES: ReadonlyMap<string, Target> = keyTable([
   [['left', 'C-b'], back],
   [['right', 'C-f'], forward],
   [['home', 'C-a'], lineStart],
@@ -135,29 +135,30 @@ const MOVES: ReadonlyMap<string, Target> = /* @__PURE__ */ keyTable([
   [['C-home', 'M-<'], () => 0],
   [['C-end', 'M->'], () => Number.POSITIVE_INFINITY],
 ]);
-const ERASURES: ReadonlyMap<string, Target> = /* @__PURE__ */ keyTable([
+const ERASURES: ReadonlyMap<string, Target> = keyTable([
   [['backspace', 'C-h'], back],
   [['delete', 'C-d'], forward],
 ]);
-const KILLS: ReadonlyMap<string, Target> = /* @__PURE__ */ keyTable([
+const KILLS: ReadonlyMap<string, Target> = keyTable([
   [['C-w', 'M-backspace'], wordStart],
   [['M-d', 'M-delete', 'C-delete'], wordEnd],
   [['C-u'], toLineStart],
   [['C-k'], toLineEnd],
 ]);
-const CHANGES: ReadonlyMap<string, (draft: Draft) => Draft> = /* @__PURE__ */ keyTable([
-  [['M-return', 'M-enter'], (draft) => insertText(draft, '\n')],
+const CHANGES: ReadonlyMap<string, (draft: Draft) => Draft> = keyTable([
+  [['M-return'], (draft) => insertText(draft, '\n')],
   [['C-t'], transpose],
   [['M-u'], (draft) => changeWord(draft, (word) => word.toUpperCase())],
   [['M-l'], (draft) => changeWord(draft, (word) => word.toLowerCase())],
   [['M-c'], (draft) => changeWord(draft, capitalize)],
 ]);
 
-/** @param width cells in a row of the input @returns undefined if the editor does not use this key */
+/** Applies an editing key. @param width the input's width in cells @returns undefined if the key is not an editing key */
 export function edit(editor: Editor, kills: KillRing, key: Key, width: number): Edited | undefined {
   const chord = chordOf(key);
   const { lastAction } = editor;
-  if (lastAction.type === 'ctrl-x') return { editor: chord === 'C-u' ? undo(editor) : endAction(editor), kills };
+  if (lastAction.type === 'ctrl-x')
+    return { editor: chord === 'C-u' ? restoreStep(editor, 'undos') : endAction(editor), kills };
   const killed = KILLS.get(chord);
   if (killed) return kill(editor, kills, killed(editor));
   if (chord === 'C-y') return yank(editor, kills, editor);
@@ -178,9 +179,9 @@ function editWithoutKills(editor: Editor, chord: string, key: Key, width: number
     case 'down':
       return moveVertically(editor, 1, width);
     case 'C-_':
-      return undo(editor);
+      return restoreStep(editor, 'undos');
     case 'M-_':
-      return redo(editor);
+      return restoreStep(editor, 'redos');
     case 'C-x':
       return { ...editor, lastAction: { type: 'ctrl-x' } };
     case 'C-r':
@@ -220,10 +221,10 @@ export function endAction(editor: Editor): Editor {
 function changeDraft(editor: Editor, { before, after }: Draft, action: LastAction = NO_ACTION): Editor {
   const next = { ...editor, before, after, lastAction: action };
   const mayContinue = action.type === 'typing' || action.type === 'erasing';
-  // A key that changed nothing must not start a run, or the next change would join that run and get no undo step.
+  // If the text is unchanged, keep `lastAction`. Otherwise the next edit would count as a continuation, with no undo step.
   if (textOf(next) === textOf(editor)) return mayContinue ? { ...next, lastAction: editor.lastAction } : next;
-  const isInARow = mayContinue && action.type === editor.lastAction.type;
-  return { ...next, undos: isInARow ? editor.undos : withStep(editor.undos, editor), redos: [] };
+  const isConsecutive = mayContinue && action.type === editor.lastAction.type;
+  return { ...next, undos: isConsecutive ? editor.undos : withStep(editor.undos, editor), redos: [] };
 }
 
 /** Shows a line of the history, or the draft again. */
@@ -239,14 +240,14 @@ function kill(editor: Editor, kills: KillRing, position: number): Edited {
   const { draft, text } = cutTo(editor, position);
   if (text === '') return { editor, kills };
   const side = position < editor.before.length ? 'before' : 'after';
-  const isInARow = editor.lastAction.type === 'killing';
+  const isConsecutive = editor.lastAction.type === 'killing';
   return {
     editor: changeDraft(editor, draft, { type: 'killing' }),
-    kills: isInARow ? extendKill(kills, text, side) : addKill(kills, text),
+    kills: isConsecutive ? extendKill(kills, text, side) : addKill(kills, text),
   };
 }
 
-/** @param from the draft without the text that the last key yanked */
+/** Inserts the kill ring's current text (Emacs "yank"). @param from the draft to insert it into */
 function yank(editor: Editor, kills: KillRing, from: Draft): Edited {
   const text = kills.texts[kills.at] ?? '';
   const action: LastAction = { type: 'yank', from: { before: from.before, after: from.after } };
@@ -264,20 +265,12 @@ function moveVertically(editor: Editor, by: -1 | 1, width: number): Editor {
   return { ...editor, ...moveCursor(editor, position), lastAction: { type: 'vertical-move', column } };
 }
 
-function undo(editor: Editor): Editor {
-  const step = editor.undos.at(-1);
+/** Undoes or redoes a change: restores the top step of the stack `from`, and pushes the current draft onto the other stack. */
+function restoreStep(editor: Editor, from: 'undos' | 'redos'): Editor {
+  const step = editor[from].at(-1);
   if (!step) return endAction(editor);
-  return { ...returnTo(editor, step), undos: editor.undos.slice(0, -1), redos: withStep(editor.redos, editor) };
-}
-
-function redo(editor: Editor): Editor {
-  const step = editor.redos.at(-1);
-  if (!step) return endAction(editor);
-  return { ...returnTo(editor, step), undos: withStep(editor.undos, editor), redos: editor.redos.slice(0, -1) };
-}
-
-function returnTo(editor: Editor, { before, after, historyAt }: Step): Editor {
-  return { ...editor, before, after, historyAt, lastAction: NO_ACTION };
+  const to = from === 'undos' ? 'redos' : 'undos';
+  return { ...endAction(editor), ...step, [from]: editor[from].slice(0, -1), [to]: withStep(editor[to], editor) };
 }
 
 function withStep(steps: readonly Step[], { before, after, historyAt }: Editor): readonly Step[] {
@@ -305,7 +298,7 @@ function newest<T>(all: readonly T[], max: number, maxUnits: number, unitsOf: (i
 // The kill ring, as in Emacs: cut texts that can be inserted again. It is shared by all rooms.
 
 export interface KillRing {
-  /** The oldest first. */
+  /** The cut texts, oldest first. */
   readonly texts: readonly string[];
   /** The index of the text that Ctrl-Y inserts. */
   readonly at: number;
@@ -318,7 +311,6 @@ const MAX_KILL_UNITS = 262_144;
 export const EMPTY_KILL_RING: KillRing = { texts: [], at: 0 };
 
 export function addKill({ texts }: KillRing, text: string): KillRing {
-  if (text === '') return { texts, at: texts.length - 1 };
   const kept = newest([...texts, text], MAX_KILLS, MAX_KILL_UNITS, ({ length }) => length);
   return { texts: kept, at: kept.length - 1 };
 }
@@ -355,7 +347,7 @@ export interface HistorySearch {
 /** The result of a key that a prompt has handled. */
 export interface PromptResult {
   readonly editor: Editor;
-  /** Messages to post, each exactly as it is. */
+  /** Pasted lines to post verbatim, one message each. */
   readonly messages: readonly string[];
 }
 
@@ -433,7 +425,6 @@ function answerPaste(editor: Editor, prompt: PastePrompt, key: Key): PromptResul
   const done = { ...editor, prompt: undefined };
   switch (chordOf(key) || typedBy(key)) {
     case 'return':
-    case 'enter':
       return { editor: insertPaste(done, prompt.text), messages: [] };
     // Sending needs Alt-S, because a plain letter typed ahead would send the whole paste by accident.
     case 'M-s': {
@@ -454,24 +445,22 @@ function answerPaste(editor: Editor, prompt: PastePrompt, key: Key): PromptResul
 
 function continueSearch(editor: Editor, search: HistorySearch, key: Key): Editor | undefined {
   const { history } = editor;
-  const searching = (prompt: HistorySearch): Editor => ({ ...editor, prompt });
   switch (chordOf(key)) {
     case 'C-r':
-      return searching(nextMatch(search, history, -1));
+      return { ...editor, prompt: nextMatch(search, history, -1) };
     case 'C-s':
-      return searching(nextMatch(search, history, 1));
+      return { ...editor, prompt: nextMatch(search, history, 1) };
     case 'backspace':
     case 'C-h':
-      return searching(shortenQuery(search, history));
+      return { ...editor, prompt: shortenQuery(search, history) };
     case 'return':
-    case 'enter':
       return acceptMatch(editor);
     case 'escape':
     case 'C-g':
       return { ...editor, prompt: undefined };
     default: {
       const typed = typedBy(key);
-      return typed === '' ? undefined : searching(extendQuery(search, history, typed));
+      return typed === '' ? undefined : { ...editor, prompt: extendQuery(search, history, typed) };
     }
   }
 }
@@ -480,7 +469,7 @@ function newSearch(history: readonly string[]): HistorySearch {
   return { type: 'search', query: '', at: history.length, isExhausted: false };
 }
 
-/** Adds to the query. The line that is shown stays if it still matches. */
+/** Appends typed text to the history search. The current match stays selected if it still matches. */
 function extendQuery(search: HistorySearch, history: readonly string[], typed: string): HistorySearch {
   const query = search.query + typed;
   return query.length > MAX_QUERY_UNITS ? search : findMatch({ ...search, query }, history, search.at, -1);

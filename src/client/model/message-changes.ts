@@ -3,24 +3,27 @@ import { fold } from '../../chat/names';
 import type { HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { afterLater, changesText } from '../session/rooms';
 import { answerLines, threadLines } from '../text/events';
-import { isInSameRoom } from '../text/recent';
+import { isInSameRoom } from '../text/recent-messages';
 import { type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { List } from './list';
 import {
   appendNotice,
   findMessage,
   type Listing,
+  type LoggedEntry,
   lastLoggedEntry,
+  messageAt,
   type NoticeEntry,
   type RoomEntry,
   replaceMessage,
+  viewEnd,
 } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import { changeCurrent, changeRooms, findRoom, replaceRoom, roomsOf, viewerOf } from './rooms';
 import { recountUnread } from './unread';
 
-/** Max quoted messages cached per room, and how many entries above the bottom of the view are scanned for replies. */
+/** Max cached parent messages per room, and how many entries, up from the bottom of the view, are checked for replies. */
 const MAX_QUOTED = 256;
 const QUOTING_ENTRIES = 64;
 /** Max queries for quoted messages in flight per room. */
@@ -30,24 +33,21 @@ const QUOTE = 'quote ';
 /** Applies an edit, deletion or reaction to the loaded messages. Messages fetched later come with it already applied. */
 export function changeMessages(model: ChatModel, event: RoomEvent): ChatModel {
   const { conversation } = event;
-  // During catch-up an event may carry a nick whose change has not arrived yet, so fall back to the conversation's ID.
+  // A direct conversation is named after a nick, which may have changed while offline. So also look it up by its ID.
   const renamed = () => roomsOf(model).find((one) => lastLoggedEntry(one)?.conversation === conversation);
   const room = findRoom(model, event.room) ?? (conversation === undefined ? undefined : renamed());
   if (!changesText(event)) return room ? replaceRoom(model, room, changeTarget(room, event)) : model;
   const changed = room ? replaceRoom(model, room, changeTexts(room, event, model)) : model;
   const { search, inbox } = changed;
-  const listed = changeRooms(changed, (one) => changeListings(one, event, model));
+  const isUnchanged = (message: MessageEvent) => changeList([message], event)[0] === message;
   return {
-    ...listed,
-    search: search && {
-      ...search,
-      messages: search.messages.filter((message) => changeList([message], event)[0] === message),
-    },
+    ...changeRooms(changed, (one) => changeListings(one, event, model)),
+    search: search && { ...search, messages: search.messages.filter(isUnchanged) },
     inbox: inbox && { ...inbox, messages: changeList(inbox.messages, event) },
   };
 }
 
-/** Applies an event to the loaded message that it refers to. @param later such as a reaction, an edit or a reply */
+/** Applies a reaction, edit or reply (`later`) to the earlier message that it refers to, if that message is loaded. */
 export function changeTarget(room: RoomModel, later: MessageEvent | RoomEvent): RoomModel {
   return later.target ? replaceMessage(room, later.target, (message) => afterLater(message, later)) : room;
 }
@@ -71,7 +71,7 @@ function withEntries(room: RoomModel, change: (entry: RoomEntry) => RoomEntry): 
 
 // ---- Lists of messages --------------------------------------------------------------------------------------------
 
-/** Prints a list of messages, which then follows their edits and deletions. */
+/** Shows a thread or other list of messages as a notice. The notice is updated when one of them is edited or deleted. */
 export function showListing(model: ChatModel, listing: Listing): ChatModel {
   const entry = listingEntry(listing, model, model.time);
   return changeCurrent(model, (room) => ({ ...appendNotice(room, entry, entry.text), hasListing: true }));
@@ -88,18 +88,14 @@ function changeListings(room: RoomModel, event: RoomEvent, model: ChatModel): Ro
   const next = withEntries(room, (entry) => {
     if (entry.type !== 'notice' || !entry.listing) return entry;
     const messages = changeList(entry.listing.messages, event);
-    return messages === entry.listing.messages
-      ? entry
-      : listingEntry({ ...entry.listing, messages }, model, entry.time);
+    if (messages === entry.listing.messages) return entry;
+    return listingEntry({ ...entry.listing, messages }, model, entry.time);
   });
   return next === room ? room : { ...next, scrolled: next.scrolled && { ...next.scrolled, notices: [] } };
 }
 
 /** Applies an event to a list of messages from any rooms. @returns the same list if nothing changes */
-export function changeList(
-  messages: readonly MessageEvent[],
-  event: MessageEvent | RoomEvent,
-): readonly MessageEvent[] {
+export function changeList(messages: readonly MessageEvent[], event: LoggedEntry): readonly MessageEvent[] {
   const isErased = event.type === 'room-event' && event.event === 'erased';
   const isConcerned = (message: MessageEvent) => isErased || isInSameRoom(message, event);
   const changed = messages.map((message) => (isConcerned(message) ? afterLater(message, event) : message));
@@ -109,12 +105,8 @@ export function changeList(
 // ---- Quotations ---------------------------------------------------------------------------------------------------
 
 /** The parent message of a reply; undefined if it is neither loaded nor cached. */
-export function answeredBy(
-  { entries, quoted }: RoomModel,
-  { target = 0 }: { readonly target?: number },
-): MessageEvent | undefined {
-  const at = target > 0 ? findMessage(entries, target) : undefined;
-  const found = at === undefined ? quoted.get(target) : (entries.at(at) as MessageEvent);
+export function answeredBy(room: RoomModel, { target }: { readonly target?: number }): MessageEvent | undefined {
+  const found = target ? (messageAt(room, target) ?? room.quoted.get(target)) : undefined;
   return typeof found === 'string' ? undefined : found;
 }
 
@@ -128,7 +120,7 @@ export function fetchQuoted(before: ChatModel, model: ChatModel): Updated {
   const effects: Effect[] = [];
   const quoted = new Map(room.quoted);
   const free = MAX_REQUESTED - [...quoted.values()].filter((one) => one === 'requested').length;
-  const end = entries.length - (scrolled?.below ?? 0);
+  const end = viewEnd(room);
   for (let at = end - 1; at >= Math.max(0, end - QUOTING_ENTRIES) && effects.length < free; at -= 1) {
     const entry = entries.at(at);
     const target = entry?.type === 'message' ? entry.target : undefined;
@@ -140,11 +132,8 @@ export function fetchQuoted(before: ChatModel, model: ChatModel): Updated {
   return { model: replaceRoom(model, room, { ...room, quoted: new Map([...quoted].slice(-MAX_QUOTED)) }), effects };
 }
 
-/** Caches a fetched parent message; an error is passed as an empty answer. @returns undefined if the query was not for one */
-export function onQuoted(
-  model: ChatModel,
-  { id = '', messages = [] }: Partial<Pick<HistoryEvent, 'id' | 'messages'>>,
-): ChatModel | undefined {
+/** Caches the fetched parent of a reply, or marks it as unavailable. @returns undefined for answers to other queries */
+export function onQuoted(model: ChatModel, { id = '', messages = [] }: Partial<HistoryEvent>): ChatModel | undefined {
   if (!id.startsWith(QUOTE)) return undefined;
   const [, number, name = ''] = id.split(' ');
   const [index, room] = [Number(number), model.rooms.get(fold(name))];
