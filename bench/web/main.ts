@@ -67,7 +67,7 @@ async function run(): Promise<void> {
       });
     writer.post({ type: 'join', room: 'lobby' });
     while (messages < HISTORY_MESSAGES) post();
-    while (writer.unconfirmed > 0) await sleep(1000);
+    while (writer.state.unconfirmed > 0) await sleep(1000);
     let readers = 0;
     const link = () => {
       const [program, ...args] = synod(['invite', `reader${++readers}`, '--url', `http://127.0.0.1:${port}`, ...flags]);
