@@ -11,7 +11,7 @@ import { batchOf, type OutgoingMessage, parseTags } from '../message';
 import { linesOfEvent, linesOfMessage, Repeats, targetOf, timeText } from '../relay';
 import type { Reply } from '../reply';
 import { tagsOf } from '../tag-messages';
-import { type Call, type Commands, roomOrNickIn } from './entry';
+import { type Call, type Commands, roomOrNickIn } from './handler';
 
 /** The maximum number of messages in one CHATHISTORY or SEARCH response. */
 export const MAX_MESSAGES = 500;

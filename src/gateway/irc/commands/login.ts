@@ -9,7 +9,7 @@ import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
 import type { Reply } from '../reply';
 import { plain } from '../text';
-import { type Call, type Commands, refuse } from './entry';
+import { type Call, type Commands, refuse } from './handler';
 
 /** SASL splits a long response into parts of this many characters. A shorter part is the last one. */
 const SASL_PART = 400;

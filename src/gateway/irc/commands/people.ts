@@ -10,7 +10,7 @@ import { ERR, RPL } from '../numerics';
 import { targetOf } from '../relay';
 import type { Reply } from '../reply';
 import { plain } from '../text';
-import { type Call, type Commands, listOf, refuse, roomIn } from './entry';
+import { type Call, type Commands, listOf, refuse, roomIn } from './handler';
 import { prefixOf } from './rooms';
 
 /** How many nicks one command may name. */

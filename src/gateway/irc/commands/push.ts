@@ -1,7 +1,7 @@
 /** Web Push for IRC clients on phones: `soju.im/webpush`, and the same as `draft/webpush`. */
 import type { Connection } from '../connection';
 import { parseTags } from '../message';
-import type { Call, Commands } from './entry';
+import type { Call, Commands } from './handler';
 
 export const PUSH_COMMANDS: Commands = {
   WEBPUSH: {

@@ -19,7 +19,7 @@ import { ERR, RPL } from '../numerics';
 import { MODES, targetOf } from '../relay';
 import type { Reply } from '../reply';
 import { plain } from '../text';
-import { type Call, type Commands, listOf, type Refusal, refuse, roomIn, targetsIn } from './entry';
+import { type Call, type Commands, listOf, type Refusal, refuse, roomIn, targetsIn } from './handler';
 import { tellReadMarker } from './history';
 
 /** How many rooms one command may name. */

@@ -2,25 +2,25 @@
 
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
-import type { Call, CommandEntry, Commands } from './entry';
-import { EXTRA_COMMANDS } from './extras';
-import { GATEWAY_COMMANDS } from './gateway';
+import type { Call, CommandEntry, Commands } from './handler';
 import { HISTORY_COMMANDS } from './history';
 import { LOGIN_COMMANDS } from './login';
+import { MESSAGE_COMMANDS } from './messages';
+import { NONSTANDARD_COMMANDS } from './nonstandard';
 import { PEOPLE_COMMANDS } from './people';
 import { PUSH_COMMANDS } from './push';
 import { ROOM_COMMANDS } from './rooms';
-import { TALK_COMMANDS } from './talk';
+import { SERVER_INFO_COMMANDS } from './server-info';
 
 const COMMANDS: Commands = {
   ...LOGIN_COMMANDS,
-  ...TALK_COMMANDS,
+  ...MESSAGE_COMMANDS,
   ...ROOM_COMMANDS,
   ...PEOPLE_COMMANDS,
   ...HISTORY_COMMANDS,
-  ...EXTRA_COMMANDS,
+  ...NONSTANDARD_COMMANDS,
   ...PUSH_COMMANDS,
-  ...GATEWAY_COMMANDS,
+  ...SERVER_INFO_COMMANDS,
   HELP: { help: 'HELP [command]: the commands, or one of them', run: help },
   HELPOP: { help: 'HELPOP [command]: the same as HELP', run: help },
 };

@@ -15,7 +15,7 @@ import { CONCAT, JOINTS } from '../relay';
 import type { Reply } from '../reply';
 import { clientTags, commandOf, TYPING, targetIn } from '../tag-messages';
 import { plain, readText } from '../text';
-import { type Call, type Commands, listOf, refuse, roomIn, roomOrNickIn, targetsIn } from './entry';
+import { type Call, type Commands, listOf, refuse, roomIn, roomOrNickIn, targetsIn } from './handler';
 import { HOW_TO_LOG_IN } from './login';
 
 /** A multiline batch that the client is still sending. */
@@ -41,7 +41,7 @@ const REDACT_FAILURES: Readonly<Record<string, string>> = {
   'no-such-message': 'UNKNOWN_MSGID',
 };
 
-export const TALK_COMMANDS: Commands = {
+export const MESSAGE_COMMANDS: Commands = {
   PRIVMSG: { help: 'PRIVMSG room|nick :text: say something', posts: true, run: (...call) => talk(...call, 'message') },
   NOTICE: {
     help: 'NOTICE room|nick :text: say something that no bot answers',

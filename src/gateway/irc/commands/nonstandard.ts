@@ -7,9 +7,9 @@ import { answerLines, inboxLines, invitationLines } from '../../../client/text/e
 import type { Connection } from '../connection';
 import { ERR } from '../numerics';
 import { plain } from '../text';
-import { type Call, type Commands, refuse, roomIn, roomOrNickIn } from './entry';
+import { type Call, type Commands, refuse, roomIn, roomOrNickIn } from './handler';
 
-export const EXTRA_COMMANDS: Commands = {
+export const NONSTANDARD_COMMANDS: Commands = {
   DEVICES: {
     help: 'DEVICES [add|password|token|remove name]: your devices, passwords and tokens; add gives a link for a new device',
     run: devices,

@@ -6,10 +6,10 @@ import { hexOf, toDate } from '../../../lib/format';
 import { whoOf } from '../cache';
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
-import type { Call, Commands } from './entry';
+import type { Call, Commands } from './handler';
 import { MAX_MESSAGES } from './history';
+import { MAX_TARGETS } from './messages';
 import { MAX_ROOMS } from './rooms';
-import { MAX_TARGETS } from './talk';
 
 /** How many tokens fit into one line of ISUPPORT. */
 const TOKENS = 12;
@@ -19,7 +19,7 @@ const ABOUT = [
   'HELP lists the commands.',
 ];
 
-export const GATEWAY_COMMANDS: Commands = {
+export const SERVER_INFO_COMMANDS: Commands = {
   PING: {
     help: 'PING token: answered when everything before it is done',
     early: true,
