@@ -67,8 +67,8 @@ export class GatewayCache {
   private max = 0;
   private readonly awayTexts = new Map<string, string>();
   private readonly topicChanges = new Map<string, TopicChange>();
-  /** The folded nicks of the people in each room that a connection is in, by folded room. */
-  private readonly members = new Map<string, Set<string>>();
+  /** The members of each room, by case-folded room name and nick. The value is the log position of the join; 0 if unknown. */
+  private readonly members = new Map<string, Map<string, number>>();
   /** The join events already applied to `members`. */
   private joins = new WeakSet<RoomEvent>();
   /** The timestamps that clients sent with MARKREAD, by folded nick and room. */
@@ -117,7 +117,8 @@ export class GatewayCache {
   }
 
   setMembers(room: string, nicks: readonly string[]): void {
-    remember(this.members, fold(room), new Set(nicks.map(fold)));
+    const previous = this.members.get(fold(room));
+    remember(this.members, fold(room), new Map(nicks.map(fold).map((nick) => [nick, previous?.get(nick) ?? 0])));
     // The new list may predate join events that were already applied, so allow them to be applied again.
     this.joins = new WeakSet();
   }
@@ -150,20 +151,22 @@ export class GatewayCache {
 
   /** Applies a room event to the cache. It is idempotent, because several connections may report the same event. */
   onRoomEvent(happened: RoomEvent): void {
-    const { event, room, nick, author, text, time, before } = happened;
+    if (this.joins.has(happened)) return;
+    const { event, room, nick, text, time, position, before } = happened;
+    const members = this.members.get(fold(room));
+    const joinedAt = members?.get(fold(nick)) ?? 0;
     switch (event) {
       case 'join':
-        if (this.joins.has(happened)) return;
         this.joins.add(happened);
-        this.members.get(fold(room))?.add(fold(nick));
-        this.setAnonymous({ nick, author }, happened.anonymous === true);
-        return;
+        members?.set(fold(nick), Math.max(position, joinedAt));
+        return this.setAnonymous(happened, happened.anonymous === true);
       case 'leave':
       case 'kick':
-        this.members.get(fold(room))?.delete(fold(nick));
-        return;
       case 'quit':
-        this.members.get(fold(room))?.delete(fold(nick));
+        // Connections read the log at different speeds, so a faster one may have reported that the person joined again.
+        if (position < joinedAt) return;
+        members?.delete(fold(nick));
+        if (event !== 'quit') return;
         this.awayTexts.delete(fold(nick));
         this.readTimes.delete(fold(nick));
         return;
@@ -173,23 +176,21 @@ export class GatewayCache {
         this.members.delete(fold(room));
         return;
       case 'nick':
-        this.rename(nick, text, room);
-        return;
+        return this.rename(nick, text, members);
       case 'topic':
-        remember(this.topicChanges, fold(room), { nick, time });
-        return;
+        return remember(this.topicChanges, fold(room), { nick, time });
       case 'online':
       case 'offline':
       case 'away':
-        if (before !== undefined) this.rename(before, nick, '');
+        if (before !== undefined) this.rename(before, nick);
         this.setAway(nick, event === 'away' ? text : '');
     }
   }
 
-  private rename(before: string, after: string, room: string): void {
+  private rename(before: string, after: string, members?: Map<string, number>): void {
     const [old, now] = [fold(before), fold(after)];
     if (old === now) return;
-    if (this.members.get(fold(room))?.delete(old)) this.members.get(fold(room))?.add(now);
+    if (members) move(members, old, now);
     move(this.awayTexts, old, now);
     move(this.readTimes, old, now);
   }

@@ -27,3 +27,17 @@ test('only the latest times of read markers are kept', () => {
   for (let at = 0; at < 2000; at += 1) cache.setReadTime(`anonymous${at}`, 'lobby', read);
   expect(cache.readTimeOf('ann', 'room1')).toBeUndefined();
 });
+
+test.each(['leave', 'kick', 'quit'] as const)(
+  'a %s that a lagging connection reports does not undo a later join',
+  (event) => {
+    const cache = new GatewayCache();
+    cache.setMembers('lobby', ['bob']);
+    const [left, joined] = [roomEvent({ event, position: 1 }), roomEvent({ event: 'join', position: 2 })];
+    const isMemberAfter = [left, joined, left, joined, roomEvent({ event, position: 3 })].map((reported) => {
+      cache.onRoomEvent(reported);
+      return cache.isInOneOf('bob', ['lobby']);
+    });
+    expect(isMemberAfter).toEqual([false, true, true, true, false]);
+  },
+);
