@@ -22,6 +22,18 @@ test('labeled posts, batches and other commands get their replies in order', () 
     expect(ann.lines.flatMap((line) => /label=(\w+)/.exec(line)?.[1] ?? [])).toEqual(of('l'));
   }));
 
+test('a refused batch and the MOTD carry the label of their command', () =>
+  withGateway(async (gateway, enter, room) => {
+    const ann = gateway.client();
+    await ann.does('CAP REQ :labeled-response batch', 'CAP END', ...enter('ann'));
+    const [refusal] = await ann.does(`@label=a BATCH +x draft/multiline ${room}`, '@batch=x PRIVMSG #other :text');
+    const [motd] = await ann.does('@label=b MOTD');
+    expect([refusal, motd]).toEqual([
+      expect.stringMatching(/^@label=a \S+ FAIL /),
+      expect.stringMatching(/^@label=b \S+ BATCH /),
+    ]);
+  }));
+
 test('the last lines of a client that has closed are posted', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, script] = [gateway.client(), gateway.client()];

@@ -196,7 +196,9 @@ function addToBatch(connection: Connection, { params, tags, reply }: Call, kind:
     return failBatch(connection, reply, 'MULTILINE_MAX_BYTES', String(gateway.textBytes), 'The text is too long');
 }
 
-function failBatch(connection: Connection, reply: Reply, code: string, ...params: string[]): void {
+/** Discards the open batch. The error answers the BATCH command that opened it, whose label the client is waiting for. */
+function failBatch(connection: Connection, current: Reply, code: string, ...params: string[]): void {
+  const reply = connection.openBatch?.reply ?? current;
   connection.openBatch = undefined;
   reply.fail('BATCH', code, ...params);
   reply.end();

@@ -66,7 +66,7 @@ export function showWelcome(connection: Connection): void {
   for (let at = 0; at < tokens.length; at += TOKENS) {
     reply.numeric(RPL.ISUPPORT, ...tokens.slice(at, at + TOKENS), 'are supported by this server');
   }
-  showMotd(connection);
+  showMotd(connection, { reply });
 }
 
 function supportOf({ gateway, uploadToken }: Connection): readonly string[] {
@@ -97,7 +97,7 @@ function supportOf({ gateway, uploadToken }: Connection): readonly string[] {
   ];
 }
 
-function showMotd({ server, unlabeled: reply }: Connection): void {
+function showMotd({ server }: Connection, { reply }: Pick<Call, 'reply'>): void {
   reply.numeric(RPL.MOTDSTART, `- ${server} -`);
   for (const line of ABOUT) reply.numeric(RPL.MOTD, `- ${line}`);
   reply.numeric(RPL.ENDOFMOTD, 'End of MOTD');
