@@ -1,5 +1,5 @@
 /** Which messages each kind of CHATHISTORY selects. */
-import { withGateway } from '../test-gateway';
+import { runs, withGateway } from '../test-gateway';
 
 test('a range is named by ids or by times, and its limit counts from its first end', () =>
   withGateway(async (gateway, enter, room) => {
@@ -29,4 +29,13 @@ test('a range is named by ids or by times, and its limit counts from its first e
     expect(await selected('BETWEEN', ids[2], ids[2], 3)).toBe('');
     expect(await selected('BETWEEN', early, ids[2], 9)).toBe('01');
     expect(await selected('BETWEEN', late, early, 2)).toBe('67');
+  }));
+
+test('TARGETS lists a group conversation once', () =>
+  withGateway(async (gateway, enter) => {
+    for (const nick of ['bob', 'cy']) await gateway.client().does(...enter(nick));
+    const [ann, group] = [gateway.client(), `#bob${runs}+cy${runs}`];
+    await ann.does(...enter('ann'), `JOIN ${group}`, `PRIVMSG ${group} :hello`);
+    const lines = await ann.does('CHATHISTORY TARGETS timestamp=2000-01-01 timestamp=2200-01-01 9');
+    expect(lines.filter((line) => line.includes(group))).toHaveLength(1);
   }));

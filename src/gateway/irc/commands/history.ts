@@ -206,7 +206,7 @@ async function listTargets(connection: Connection, params: readonly string[], re
   const found = await session.query('conversations');
   const rooms = [...connection.rooms.values(), ...(found ?? []).slice(-MAX_TARGETS).map(({ name }) => name)];
   const latest = await Promise.all(
-    rooms.map(async (room) => {
+    Array.from(new Set(rooms), async (room) => {
       const { events } = await readEvents(session, room, { after: 0, limit: 1 });
       return { target: targetOf(room), time: events.findLast(({ type }) => type === 'message')?.time ?? 0 };
     }),
