@@ -17,7 +17,7 @@ import type {
   RoomEvent,
   WelcomeEvent,
 } from '../../client/session/events';
-import { answerLines, erasedText, outageText } from '../../client/text/events';
+import { answerLines, outageText } from '../../client/text/events';
 import { RecentMessages } from '../../client/text/recent';
 import { deferred } from '../../lib/deferred';
 import { settledWithin } from '../../lib/machine';
@@ -585,8 +585,6 @@ export class Connection implements Handler, Recipient {
       case 'answer':
         if (event.what === 'absent') this.notice(...answerLines(event));
         return;
-      case 'erased':
-        return this.notice(erasedText(event));
       case 'outage':
         return this.notice(outageText(event));
       case 'status':

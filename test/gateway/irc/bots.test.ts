@@ -115,7 +115,8 @@ test('replies, edits and deletions reach each client in a form that it knows, li
         .join(' '),
     ).toBe('BATCH PRIVMSG REDACT BATCH');
     expect(tagOf('\\+reply', withText(past, ' sorry (edited)'))).toBe(id);
-    await ann.gets('erased on 1 of 1 server');
+    await old.does(`PRIVMSG ${room} :mistake`);
+    expect(await old.does(`REDACT ${room}`)).toEqual([`:gateway NOTICE ${room} :old${runs} deleted a message`]);
   }));
 
 test('a conversation of three is a channel; typing and mentions reach who can use them', () =>

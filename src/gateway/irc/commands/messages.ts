@@ -50,7 +50,7 @@ export const MESSAGE_COMMANDS: Commands = {
   },
   TAGMSG: { help: 'TAGMSG room|nick: send only tags, such as a reaction', posts: true, min: 1, run: tagMessage },
   REDACT: {
-    help: 'REDACT room|nick [msgid]: delete a message, and erase it from all servers; without a msgid, your last one',
+    help: 'REDACT room|nick [msgid]: delete a message for good; without a msgid, your last one',
     min: 1,
     run: redact,
   },
