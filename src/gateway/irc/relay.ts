@@ -54,6 +54,13 @@ function addresseeOf({ room, author }: MessageEvent | RoomEvent, { me }: Recipie
   return isTwoPersonConversation(room) && author !== me.author ? me.nick : targetOf(room);
 }
 
+/** Whether a reply is prefixed with a quotation of the message that it answers, because the client cannot read the reply tag. */
+export function needsQuotation({ room, index, target }: MessageEvent, capabilities: ReadonlySet<string>): boolean {
+  if (target === undefined || capabilities.has('message-tags')) return false;
+  // Between two people, a reply to the previous message is clear without a quotation.
+  return !(isTwoPersonConversation(room) && target === index - 1);
+}
+
 /**
  * Converts a chat message to IRC lines. A long or multiline message is split, in a multiline batch if the client supports that.
  * @param how `isLate`: a replay, so clients without server-time get the time in the text. `resends`: the author's retry count
@@ -68,8 +75,9 @@ export function linesOfMessage(
   const { action, notice, time, invitation } = message;
   const tags = { ...marks, ...replyTags(message), ...(resends > 0 && { 'synod/resent': String(resends) }) };
   const { cache, capabilities } = recipient;
-  const isQuoting = message.target !== undefined && !capabilities.has('message-tags');
-  const quoted = isQuoting ? `[re ${quotation(message.target ?? 0, recipient.recent.targetOf(message))}] ` : '';
+  const quoted = needsQuotation(message, capabilities)
+    ? `[re ${quotation(message.target ?? 0, recipient.recent.targetOf(message))}] `
+    : '';
   const text = quoted + shownText(message);
   const source = cache.sourceOf(message);
   const isOwn = message.author === recipient.me.author;

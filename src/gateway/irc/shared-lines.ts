@@ -2,6 +2,7 @@
 
 import { isForAllHere } from '../../chat/mentions';
 import type { MessageEvent, RoomEvent } from '../../client/session/events';
+import { needsQuotation } from './relay';
 
 type Event = MessageEvent | RoomEvent;
 
@@ -19,8 +20,7 @@ interface Shared {
 /** Whether a room message yields the same IRC lines for all clients with these capabilities, except its author. */
 export function isSameForAllClients(message: MessageEvent, capabilities: ReadonlySet<string>): boolean {
   // A quotation depends on the recent messages of each client.
-  const isQuoting = message.target !== undefined && !capabilities.has('message-tags');
-  return !isQuoting && !isForAllHere(message.text);
+  return !needsQuotation(message, capabilities) && !isForAllHere(message.text);
 }
 
 export class SharedLines {

@@ -119,6 +119,18 @@ test('replies, edits and deletions reach each client in a form that it knows, li
     expect(await old.does(`REDACT ${room}`)).toEqual([`:gateway NOTICE ${room} :old${runs} deleted a message`]);
   }));
 
+test('a direct reply has a quotation only if other messages came in between', () =>
+  withGateway(async (gateway, enter) => {
+    const [ann, old] = [gateway.client(), gateway.client()];
+    await ann.does(...caps('message-tags'), ...enter('ann'));
+    await old.does(...enter('old'), `PRIVMSG ann${runs} :lunch?`);
+    await ann.gets('lunch?');
+    const reply = `@+reply=${tagOf('msgid', withText(ann.lines, 'lunch?'))} PRIVMSG old${runs}`;
+    await ann.does(`${reply} :yes`, `${reply} :at noon`);
+    await old.gets(':yes');
+    await old.gets(`:[re old${runs}: lunch?] at noon`);
+  }));
+
 test('a conversation of three is a channel; typing and mentions reach who can use them', () =>
   withGateway(async (gateway, enter, room) => {
     const [ann, bob, cy] = [gateway.client(), gateway.client(), gateway.client()];
