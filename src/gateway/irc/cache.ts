@@ -74,7 +74,7 @@ export class GatewayCache {
   /** The timestamps that clients sent with MARKREAD, by folded nick and room. */
   private readonly readTimes = new Map<string, Map<string, ReadTime>>();
   /** The log position of the last reaction or edit delivered to a person, by person number and room. */
-  private readonly lastTags = new Map<string, number>();
+  private readonly lastChanges = new Map<string, number>();
 
   profileOf({ nick, author = 0 }: Who): Profile {
     const known = this.profiles.get(author);
@@ -141,12 +141,12 @@ export class GatewayCache {
   }
 
   /** The log position of the last reaction or edit in a room that this gateway delivered to a person; 0 if unknown. */
-  tagsGot({ author }: Who, room: string): number {
-    return this.lastTags.get(`${author} ${room}`) ?? 0;
+  lastChange({ author }: Who, room: string): number {
+    return this.lastChanges.get(`${author} ${room}`) ?? 0;
   }
 
-  onTagsGot(who: Who, room: string, position: number): void {
-    remember(this.lastTags, `${who.author} ${room}`, Math.max(position, this.tagsGot(who, room)));
+  setLastChange(who: Who, room: string, position: number): void {
+    remember(this.lastChanges, `${who.author} ${room}`, Math.max(position, this.lastChange(who, room)));
   }
 
   /** Applies a room event to the cache. It is idempotent, because several connections may report the same event. */

@@ -51,9 +51,13 @@ const MAX_MISSED = 2000;
 
 /**
  * Reads a person's unread messages in a room, and new edits, deletions and reactions, for clients without CHATHISTORY.
- * @param tagsGot the log position of the last reaction or edit known to be delivered
+ * @param lastChange the log position of the last reaction or edit known to be delivered
  */
-export async function readMissed(session: ChatSession, room: string, tagsGot: number): ReturnType<typeof readEvents> {
+export async function readMissed(
+  session: ChatSession,
+  room: string,
+  lastChange: number,
+): ReturnType<typeof readEvents> {
   const known = await session.query('markers');
   // Joining a room sets a read marker, so without a marker every message is unread.
   const read = known?.find((marker) => marker.room === room)?.index ?? 0;
@@ -63,7 +67,7 @@ export async function readMissed(session: ChatSession, room: string, tagsGot: nu
     if (event.type === 'message') return event.index > read;
     // Skip edits and deletions of unread messages, which are replayed in their latest state anyway.
     const isInMessage = event.event === 'edit' || event.event === 'delete' ? (event.target ?? 0) > read : false;
-    return !isInMessage && isAboutMessage(event) && (event.index > read || event.position > tagsGot);
+    return !isInMessage && isAboutMessage(event) && (event.index > read || event.position > lastChange);
   };
   return { ...found, events: found.events.filter(isMissed) };
 }

@@ -62,6 +62,6 @@ export function ircService(options: IrcOptions) {
     open: (address: string, output: Output) => new Connection(gateway, address, output),
     /** The session of the client that has this token for its uploads. */
     sessionOf: (token: string) =>
-      [...gateway.connections].find(({ isIn, uploadToken }) => isIn && uploadToken === token)?.chat,
+      [...gateway.connections].find(({ isRegistered, uploadToken }) => isRegistered && uploadToken === token)?.chat,
   };
 }

@@ -1,19 +1,22 @@
 /** A cache of formatted IRC lines, so that a room event is formatted once per set of capabilities and not once per client. */
 
 import { isForAllHere } from '../../chat/mentions';
-import type { MessageEvent, RoomEvent } from '../../client/session/events';
+import type { MessageEvent } from '../../client/session/events';
+import type { Connection } from './connection';
+import type { LoggedEvent } from './history';
+import type { OutgoingMessage } from './message';
 import { needsQuotation } from './relay';
 
-type Event = MessageEvent | RoomEvent;
-
 /** The capabilities that change the lines of a message or a join. */
-const SHAPING = ['server-time', 'message-tags', 'account-tag', 'extended-join', 'batch', 'draft/multiline'];
-/** The cache size, in log positions. Clients get events from different servers, so they can be this far apart and still share. */
-const KEPT = 512;
+const FORMAT_CAPABILITIES = ['server-time', 'message-tags', 'account-tag', 'extended-join', 'batch', 'draft/multiline'];
+/** How many events are cached. Clients read from different servers, so one may need the lines of an event later than another. */
+const CACHE_SIZE = 512;
+
+type Converter<Event> = (event: Event, client: Connection) => readonly OutgoingMessage[];
 
 interface Shared {
-  readonly event: Event;
-  /** The formatted lines, indexed by a bit mask of the `SHAPING` capabilities. */
+  readonly event: LoggedEvent;
+  /** The formatted lines, indexed by a bit mask of the `FORMAT_CAPABILITIES` capabilities. */
   readonly lines: (readonly string[] | undefined)[];
 }
 
@@ -24,26 +27,26 @@ export function isSameForAllClients(message: MessageEvent, capabilities: Readonl
 }
 
 export class SharedLines {
-  /** A ring buffer, indexed by log position modulo `KEPT`. */
-  private readonly latest = new Array<Shared | undefined>(KEPT);
+  /** A ring buffer, indexed by log position modulo `CACHE_SIZE`. */
+  private readonly latest = new Array<Shared | undefined>(CACHE_SIZE);
 
-  of<Own extends Event>(event: Own, capabilities: ReadonlySet<string>, format: () => readonly string[]) {
-    const at = event.position % KEPT;
+  of<Event extends LoggedEvent>(event: Event, client: Connection, convert: Converter<Event>) {
+    const at = event.position % CACHE_SIZE;
     let shared = this.latest[at];
     if (!shared || (shared.event !== event && !isSame(shared.event, event))) {
       shared = { event, lines: [] };
       this.latest[at] = shared;
     }
-    let shape = 0;
-    for (const name of SHAPING) shape = 2 * shape + (capabilities.has(name) ? 1 : 0);
-    const lines = shared.lines[shape] ?? format();
-    shared.lines[shape] = lines;
-    return { event: shared.event as Own, lines };
+    let mask = 0;
+    for (const name of FORMAT_CAPABILITIES) mask = 2 * mask + (client.capabilities.has(name) ? 1 : 0);
+    const lines = shared.lines[mask] ?? client.format(convert(event, client));
+    shared.lines[mask] = lines;
+    return { event: shared.event as Event, lines };
   }
 }
 
 /** Positions alone do not identify an event: the log may have been replaced, and a lagging client may get a message as deleted. */
-function isSame(one: Event, other: Event): boolean {
+function isSame(one: LoggedEvent, other: LoggedEvent): boolean {
   const isOfSameKind = one.type === other.type && 'deleted' in one === 'deleted' in other;
   return isOfSameKind && one.position === other.position && one.time === other.time && one.text === other.text;
 }

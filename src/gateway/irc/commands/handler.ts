@@ -28,6 +28,8 @@ export interface CommandEntry {
 
 export type Commands = Readonly<Record<string, CommandEntry>>;
 
+export const HOW_TO_LOG_IN = 'if you have a password, log in with SASL or with PASS name:password';
+
 /** The IRC numeric for each error code of the chat. */
 const REFUSALS: Readonly<Record<string, string>> = {
   'bad-nick': ERR.ERRONEUSNICKNAME,

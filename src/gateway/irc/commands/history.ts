@@ -79,7 +79,7 @@ async function search(connection: Connection, { params, reply }: Call): Promise<
 }
 
 /** Formats the messages that a client missed in a room. Uses a batch if supported, so bots can tell old commands from new ones. */
-export function missedAnswers(
+export function linesOfMissed(
   connection: Connection,
   room: string,
   events: readonly LoggedEvent[],
@@ -236,7 +236,12 @@ async function markRead(connection: Connection, { params: [target, place], reply
     connection.onActive();
     if (index > 0) session.markRead(room, index);
     for (const other of gateway.byPerson.get(session.person) ?? []) {
-      if (other !== connection && other.isIn && !other.output.isFull && other.capabilities.has('draft/read-marker')) {
+      if (
+        other !== connection &&
+        other.isRegistered &&
+        !other.output.isFull &&
+        other.capabilities.has('draft/read-marker')
+      ) {
         other.write({ command: 'MARKREAD', params: [target, `timestamp=${written}`] });
       }
     }

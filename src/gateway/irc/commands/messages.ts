@@ -15,8 +15,7 @@ import { CONCAT, JOINTS } from '../relay';
 import type { Reply } from '../reply';
 import { clientTags, commandOf, TYPING, targetIn } from '../tag-messages';
 import { plain, readText } from '../text';
-import { type Call, type Commands, listOf, refuse, roomIn, roomOrNickIn, targetsIn } from './handler';
-import { HOW_TO_LOG_IN } from './login';
+import { type Call, type Commands, HOW_TO_LOG_IN, listOf, refuse, roomIn, roomOrNickIn, targetsIn } from './handler';
 
 /** A multiline batch that the client is still sending. */
 export interface OpenBatch {
@@ -101,14 +100,16 @@ function post(
     const command: Command = upload
       ? { type: 'share', room: name, text, ...upload, target: message.target, isLink: true }
       : plainMessage;
-    const outcome = await connection.session.say(command, (own, { resends }) => connection.echo(own, reply, resends));
+    const outcome = await connection.session.say(command, (own, { resends }) =>
+      connection.delivery.echo(own, reply, resends),
+    );
     if (outcome.type === 'error') return refuseMessage(connection, reply, target, outcome);
     if (unfit) refuse(reply, { ...unfit, message: `posted without its tags: ${unfit.message}` }, target);
     const [other] =
       (roomIn(target) === undefined && kind !== 'notice' && (await connection.session.query('whois', target))) || [];
     if (other?.online && other.away !== '') reply.numeric(RPL.AWAY, target, other.away);
   });
-  connection.onPosted(reply, outcomes);
+  connection.commands.onPosted(reply, outcomes);
 }
 
 /** Finds the first file link in a text. If the file is the client's own upload, posting this message makes the servers keep it. */
@@ -119,7 +120,7 @@ function uploadIn(text: string): { readonly file: string; readonly name: string 
 
 /** Posts an edit. The resulting edit event serves as the reply. */
 async function change(connection: Connection, command: Command, reply: Reply, target: string): Promise<void> {
-  const outcome = await connection.postExpecting(command, reply);
+  const outcome = await connection.delivery.postExpecting(command, reply);
   if (outcome.type === 'error') refuseMessage(connection, reply, target, outcome);
 }
 
@@ -131,7 +132,7 @@ async function redact(connection: Connection, { params: [target = '', id = ''], 
   };
   const index = id === '' ? connection.recent.last(room, connection.me.author)?.index : indexOfId(room, id);
   if (index === undefined) return fail('UNKNOWN_MSGID', 'There is no such message');
-  const outcome = await connection.postExpecting({ type: 'delete', room, index }, reply);
+  const outcome = await connection.delivery.postExpecting({ type: 'delete', room, index }, reply);
   if (outcome.type === 'error') fail(REDACT_FAILURES[outcome.code] ?? 'REDACT_FORBIDDEN', outcome.message);
 }
 
@@ -148,10 +149,10 @@ function tagMessage(connection: Connection, { params: [targets = ''], tags, repl
   if (Object.keys(marks).length === 0) return;
   const outcomes = targetsIn(reply, targets, MAX_TARGETS).map(async (target) => {
     const room = roomOrNickIn(target);
-    const outcome = await connection.postExpecting(commandOf(room, marks), reply, 'tags');
+    const outcome = await connection.delivery.postExpecting(commandOf(room, marks), reply, 'tags');
     if (outcome.type === 'error') refuse(reply, outcome, target);
   });
-  connection.onPosted(reply, outcomes);
+  connection.commands.onPosted(reply, outcomes);
 }
 
 // ---- Several lines ------------------------------------------------------------------------------------------------

@@ -123,23 +123,23 @@ function setName(connection: Connection, { params: [name = ''], reply }: Call): 
   const answer = { source, command: 'SETNAME', params: [name] };
   reply.send(answer);
   for (const other of gateway.connections) {
-    if (other === connection || !other.isIn || other.output.isFull || !other.capabilities.has('setname')) continue;
-    const isMonitored = other.capabilities.has('extended-monitor') && other.monitored.has(fold(nick));
-    if (isMonitored || cache.isInOneOf(nick, other.rooms.keys())) other.write(answer);
+    if (other === connection || !other.isRegistered || other.output.isFull || !other.capabilities.has('setname'))
+      continue;
+    if (other.presence.follows(nick)) other.write(answer);
   }
 }
 
 // ---- Who is here --------------------------------------------------------------------------------------------------
 
 async function monitor(connection: Connection, { params: [verb = '', nicks], reply }: Call): Promise<void> {
-  const { monitored, online } = connection;
+  const { monitored, online } = connection.presence;
   const named = listOf(nicks);
   switch (verb.toUpperCase()) {
     case '+': {
       const left = MAX_WATCHED - monitored.size;
       const taken = named.slice(0, left);
       for (const nick of taken) monitored.set(fold(nick), nick);
-      connection.watchMonitored();
+      connection.presence.subscribe();
       await tellPresence(connection, taken, reply);
       if (named.length > left) {
         const max = String(MAX_WATCHED);
@@ -152,11 +152,11 @@ async function monitor(connection: Connection, { params: [verb = '', nicks], rep
         monitored.delete(fold(nick));
         online.delete(fold(nick));
       }
-      return connection.watchMonitored();
+      return connection.presence.subscribe();
     case 'C':
       monitored.clear();
       online.clear();
-      return connection.watchMonitored();
+      return connection.presence.subscribe();
     case 'L':
       reply.list(RPL.MONLIST, [], [...monitored.values()], ',');
       return reply.numeric(RPL.ENDOFMONLIST, 'End of MONITOR list');
@@ -168,7 +168,7 @@ async function monitor(connection: Connection, { params: [verb = '', nicks], rep
 async function tellPresence(connection: Connection, nicks: readonly string[], reply: Reply): Promise<void> {
   for (const nick of nicks) {
     const found = await stateOf(connection, nick);
-    if (found) connection.tellHere(found, reply);
+    if (found) connection.presence.reportOnline(found, reply);
     else reply.numeric(RPL.MONOFFLINE, nick);
   }
 }

@@ -115,14 +115,14 @@ async function joinOne(connection: Connection, target: string, reply: Reply): Pr
     return reply.numeric(ERR.BADCHANMASK, target, why);
   }
   const key = fold(room);
-  if (connection.joining.has(key) || (connection.rooms.has(key) && !connection.unrequested.has(key))) return;
+  if (connection.joining.has(key) || (connection.rooms.has(key) && !connection.autoJoined.has(key))) return;
   const joined = deferred<string>();
   connection.joining.set(key, { reply, onJoined: () => joined.resolve(connection.rooms.get(key) ?? room) });
   const outcome = await connection.session.post({ type: 'join', room });
   if (outcome.type === 'error') refuse(reply, outcome, target);
   else {
     // The person was already in the room, so no join event will arrive. Answer the JOIN here.
-    if (connection.unrequested.has(key))
+    if (connection.autoJoined.has(key))
       connection.enterRoom(connection.rooms.get(key) ?? room, connection.session.time, true);
     await showRoom(connection, await joined.promise, reply);
   }
@@ -134,7 +134,7 @@ async function joinGroup(connection: Connection, group: string, reply: Reply): P
     if (!(await connection.session.query('whois', nick)))
       return reply.numeric(ERR.NOSUCHNICK, nick, 'Nobody has this nick');
   }
-  await connection.enterGroup(group);
+  await connection.openChannel(group);
 }
 
 async function part(connection: Connection, { params: [targets = '', text = ''], reply }: Call): Promise<void> {
@@ -142,7 +142,10 @@ async function part(connection: Connection, { params: [targets = '', text = ''],
     const room = roomIn(target);
     // A group conversation cannot be left. PART only closes its channel, and the next message reopens it.
     if (room && isGroup(room) && connection.leaveRoom(room, text)) continue;
-    const outcome = await connection.postExpecting({ type: 'leave', room: room ?? target, text: plain(text) }, reply);
+    const outcome = await connection.delivery.postExpecting(
+      { type: 'leave', room: room ?? target, text: plain(text) },
+      reply,
+    );
     if (outcome.type === 'error') refuse(reply, outcome, target);
   }
 }
@@ -163,7 +166,7 @@ async function topic(connection: Connection, { params, reply }: Call): Promise<v
   const [target = '', text] = params;
   const room = roomIn(target) ?? target;
   if (text !== undefined) {
-    const outcome = await connection.postExpecting({ type: 'topic', room, text: plain(text) }, reply);
+    const outcome = await connection.delivery.postExpecting({ type: 'topic', room, text: plain(text) }, reply);
     if (outcome.type === 'error') refuse(reply, outcome, target);
     return;
   }

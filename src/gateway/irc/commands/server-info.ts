@@ -110,7 +110,7 @@ async function countUsers(connection: Connection, { reply }: Call): Promise<void
   const total = rows.length;
   const max = cache.maxPeople(total);
   const hidden = rows.filter((row) => cache.profileOf(whoOf(row)).isInvisible).length;
-  const newcomers = [...gateway.connections].filter(({ isIn }) => !isIn).length;
+  const newcomers = [...gateway.connections].filter(({ isRegistered }) => !isRegistered).length;
   reply.numeric(RPL.LUSERCLIENT, `There are ${total - hidden} users and ${hidden} invisible on 1 servers`);
   reply.numeric(RPL.LUSEROP, String(rows.filter((row) => row.admin).length), 'admins online');
   reply.numeric(RPL.LUSERUNKNOWN, String(newcomers), 'unknown connections');

@@ -1,0 +1,252 @@
+/** Sends the events of a chat session to one IRC client: first the messages that the client missed, and then live events. */
+
+import type { Command } from '../../chat/commands';
+import { isForAllHere } from '../../chat/mentions';
+import { conversationName, fold, isConversation, isGroup, nicksIn } from '../../chat/names';
+import type { ClientEvent, MessageEvent, RoomEvent, WelcomeEvent } from '../../client/session/events';
+import { answerLines, outageText } from '../../client/text/events';
+import { deferred } from '../../lib/deferred';
+import { linesOfMissed } from './commands/history';
+import { showRoom } from './commands/rooms';
+import type { Connection } from './connection';
+import { isAboutMessage, type LoggedEvent, readMissed } from './history';
+import { isTwoPersonConversation, lineOfTyping, linesOfEvent, linesOfMessage, Repeats, targetOf } from './relay';
+import type { Reply } from './reply';
+import { isSameForAllClients } from './shared-lines';
+import { tagsOf } from './tag-messages';
+
+const AVAILABLE_AGAIN = 'the chat is available again; no messages were lost';
+
+export class Delivery {
+  /** This client's commands, such as NICK or TAGMSG, whose reply is the event that they cause, until that event arrives. */
+  private readonly expected = new Set<{ readonly kind: string; readonly reply: Reply; readonly onSeen: () => void }>();
+  /** Live events, by room, that are held back until the client has been sent the messages that it missed. */
+  private readonly held = new Map<string, LoggedEvent[]>();
+  private readonly repeats = new Repeats();
+  private isAvailable = true;
+
+  constructor(private readonly connection: Connection) {}
+
+  /** Joins the client to its user's rooms and conversations, and replays missed messages. */
+  async restoreRooms(opened: WelcomeEvent): Promise<void> {
+    const { connection } = this;
+    const rooms = new Set([...connection.session.rooms, ...opened.rooms.filter(isConversation)]);
+    const added = [...rooms].filter((room) => !connection.rooms.has(fold(room)));
+    const channels = added.filter((room) => !isTwoPersonConversation(room));
+    for (const room of added) this.held.set(room, []);
+    if (connection.capabilities.has('draft/chathistory')) this.held.clear();
+    for (const room of channels) connection.enterRoom(room, connection.session.time, false);
+    for (const room of channels) await showRoom(connection, room);
+    if (this.held.size > 0) await this.flushReadMarkers();
+    for (const [room, events] of this.held) await this.replay(room, events);
+  }
+
+  /** Writes the read markers of all the user's connections to this gateway, so that messages they received are not replayed. */
+  private async flushReadMarkers(): Promise<void> {
+    const marked = Array.from(this.connection.gateway.byPerson.get(this.connection.person) ?? [], (other) => {
+      other.receipts.mark();
+      return other.chat?.marked;
+    });
+    await this.connection.waitBriefly(Promise.all(marked));
+  }
+
+  /** Sends the messages that the client missed in a room, and then the live events that were held back meanwhile. */
+  private async replay(room: string, held: readonly LoggedEvent[]): Promise<void> {
+    const { connection } = this;
+    const { session, cache, me } = connection;
+    if (isGroup(room)) await connection.openChannel(room);
+    const { events, more } = await readMissed(session, room, cache.lastChange(me, room));
+    if (more) connection.notice(`you missed more in ${targetOf(room)}: run synod history to read the earlier messages`);
+    // Messages from this position on are among the held events, or will arrive as live events.
+    const end = held[0]?.position ?? session.position + 1;
+    const missed = events.filter(({ position }) => position < end);
+    for (const line of linesOfMissed(connection, room, missed)) connection.write(line);
+    for (const event of missed) if (event.type === 'message') this.onSent(event);
+    const change = missed.findLast(isAboutMessage);
+    if (change) this.onChangeSent(change);
+    this.held.delete(room);
+    for (const event of held) this.onEvent(event);
+  }
+
+  /** Posts a command, and sends the resulting event as its reply. @param kind the kind of that event; `tags` for any TAGMSG */
+  async postExpecting(command: Command, reply: Reply, kind: string = command.type) {
+    const seen = deferred();
+    const expected = { kind, reply, onSeen: seen.resolve };
+    this.expected.add(expected);
+    const outcome = await this.connection.session.post(command);
+    if (outcome.type === 'ack') await this.connection.waitBriefly(seen.promise);
+    this.expected.delete(expected);
+    return outcome;
+  }
+
+  onEvent(event: ClientEvent): void {
+    const { connection } = this;
+    if (!connection.isRegistered) {
+      // Note a conversation that starts between opening the session and completing registration, so that it is replayed.
+      if (event.type === 'message' && isConversation(event.room)) this.held.set(event.room, []);
+      return;
+    }
+    // A client that is leaving gets no more messages. They are replayed when it reconnects.
+    if (connection.isLeaving && (event.type === 'message' || event.type === 'ended')) return;
+    switch (event.type) {
+      case 'message':
+      case 'room-event':
+        if (this.tryFastPath(event)) return;
+        if (this.held.has(event.room)) return void this.held.get(event.room)?.push(event);
+        return event.type === 'message' ? this.onMessage(event) : this.onRoomEvent(event);
+      case 'typing':
+        if (isTwoPersonConversation(event.room) || connection.rooms.has(fold(event.room)))
+          connection.write(lineOfTyping(event, connection));
+        return;
+      case 'answer':
+        if (event.what === 'absent') connection.notice(...answerLines(event));
+        return;
+      case 'outage':
+        return connection.notice(outageText(event));
+      case 'status':
+        if (event.state !== (this.isAvailable ? 'no-majority' : 'online')) return;
+        this.isAvailable = event.state === 'online';
+        return connection.notice(this.isAvailable ? AVAILABLE_AGAIN : event.reason);
+      case 'error':
+        return connection.notice(event.message);
+      case 'ended':
+        return connection.end('your chat session has ended');
+    }
+  }
+
+  /** Sends another user's message or join in a room, from lines formatted once for all clients. @returns false for other events */
+  private tryFastPath(event: LoggedEvent): boolean {
+    const { connection } = this;
+    const { gateway, capabilities, output } = connection;
+    const { room, author } = event;
+    if (connection.isLeaving || this.held.size > 0 || room === '' || isConversation(room)) return false;
+    if (author === undefined || author === connection.session.person) return false;
+    if (event.type === 'message') {
+      if (!isSameForAllClients(event, capabilities)) return false;
+      const shared = gateway.sharedLines.of(event, connection, linesOfMessage);
+      for (const line of shared.lines) output.send(line);
+      this.onSent(shared.event);
+      return true;
+    }
+    if (event.event !== 'join' || event.nick === connection.nick) return false;
+    gateway.cache.onRoomEvent(event);
+    const { lines } = gateway.sharedLines.of(event, connection, linesOfEvent);
+    // During a mass reconnect, let joins stay buffered, so that many are sent in one write.
+    for (const line of lines) output.send(line, gateway.limiter.isCrowded);
+    connection.presence.onJoin(event);
+    return true;
+  }
+
+  private onMessage(message: MessageEvent): void {
+    const { connection } = this;
+    const { room, author, nick, text } = message;
+    // The client's own message arrives here only if it was not posted with PRIVMSG, such as the message for an INVITE.
+    if (message.session === connection.session.id) return this.echo(message, connection.unlabeled);
+    if (isGroup(room)) void connection.openChannel(room);
+    connection.write(...linesOfMessage(message, connection));
+    // IRC clients highlight only their own nick, so turn an @here mention into a notice that contains the nick.
+    if (author !== connection.me.author && !isTwoPersonConversation(room) && isForAllHere(text))
+      connection.write({ command: 'NOTICE', params: [targetOf(room), `${connection.nick}: ${nick} mentioned @here`] });
+    this.onSent(message);
+  }
+
+  /** Handles this client's own message once it is committed. @param resends how often the message had to be resent */
+  echo(message: MessageEvent, reply: Reply, resends = 0): void {
+    const { connection } = this;
+    if (isGroup(message.room)) void connection.openChannel(message.room);
+    const lines = linesOfMessage(message, connection, { resends });
+    if (connection.capabilities.has('echo-message')) reply.only(lines);
+    // A direct message to oneself is also delivered as an incoming message.
+    if (this.isToSelf(message)) connection.write(...lines);
+    this.onSent(message);
+  }
+
+  private isToSelf({ room }: LoggedEvent): boolean {
+    return isConversation(room) && fold(room.slice(1)) === fold(this.connection.nick);
+  }
+
+  private onSent(message: MessageEvent): void {
+    const { recent, receipts, output, isLeaving } = this.connection;
+    const { room, index } = message;
+    recent.add(message);
+    // A leaving client no longer gets other users' messages. A receipt for its own message would mark those as read too.
+    if (this.setsOwnReadMarkers || isLeaving) return;
+    const token = receipts.onSent();
+    output.afterWritten(() => receipts.onWritten(room, index));
+    if (token !== undefined) this.connection.ping(token);
+  }
+
+  /** Whether the client sends MARKREAD. If not, the gateway marks delivered messages as read, so that they are not replayed. */
+  private get setsOwnReadMarkers(): boolean {
+    return this.connection.capabilities.has('draft/read-marker');
+  }
+
+  /** Records that a reaction, edit or deletion was delivered, so that it is not replayed. Read markers cover only messages. */
+  private onChangeSent(event: RoomEvent): void {
+    const { cache, me, capabilities, output } = this.connection;
+    if (capabilities.has('message-tags') || !tagsOf(event))
+      output.afterWritten(() => cache.setLastChange(me, event.room, event.position));
+  }
+
+  private onRoomEvent(event: RoomEvent): void {
+    const { connection } = this;
+    const { presence } = connection;
+    const { event: kind, nick, room, text } = event;
+    const isAboutMe = nick === connection.nick || (kind === 'nick' && text === connection.nick);
+    connection.cache.onRoomEvent(event);
+    if (room === '' && kind !== 'nick') return presence.onChange(event);
+    // The channel of a group conversation is named after its other members, so a nick change renames it.
+    if (kind === 'nick' && isGroup(room) && !isAboutMe)
+      this.renameChannel(conversationName(nicksIn(room).map((one) => (one === text ? nick : one))), room, event.time);
+    connection.recent.add(event);
+    if (!this.repeats.isNew(event)) return;
+    if (kind === 'join' && isAboutMe) return this.onOwnJoin(event);
+    this.sendRoomEvent(event);
+    if (isAboutMessage(event)) this.onChangeSent(event);
+    if (kind === 'nick') presence.onNickChange(nick, { nick: text, author: event.author });
+    if (kind === 'quit') presence.reportOffline(nick);
+    if (kind === 'renamed') this.renameChannel(room, text, event.time);
+    if (kind === 'renamed' || kind === 'room-deleted') {
+      // Wait until earlier messages are written, because only then are their receipts recorded under the old room name.
+      const newName = kind === 'renamed' ? text : undefined;
+      connection.output.afterWritten(() => connection.receipts.onNameFreed(room, newName));
+    }
+    if (kind === 'room-deleted' || (isAboutMe && (kind === 'leave' || kind === 'kick'))) {
+      connection.rooms.delete(fold(room));
+      connection.autoJoined.delete(fold(room));
+    }
+  }
+
+  /** Sends a room event. If this client's command caused the event, it is sent as the reply to that command. */
+  private sendRoomEvent(event: RoomEvent): void {
+    const { connection } = this;
+    const lines = linesOfEvent(event, connection);
+    const kind = tagsOf(event) ? 'tags' : event.event;
+    const isFromClient = event.session === connection.session.id || (kind === 'nick' && event.room === '');
+    const expected = isFromClient && [...this.expected].find((one) => one.kind === kind);
+    if (!expected) return connection.write(...lines);
+    this.expected.delete(expected);
+    if (kind !== 'tags' || connection.capabilities.has('echo-message'))
+      for (const line of lines) expected.reply.send(line);
+    if (kind === 'tags' && this.isToSelf(event)) connection.write(...lines);
+    expected.onSeen();
+  }
+
+  /** IRC has no widely supported command to rename a channel, so the client parts the old name and joins the new one. */
+  private renameChannel(from: string, to: string, time: number): void {
+    const { connection } = this;
+    if (fold(from) === fold(to) || !connection.leaveRoom(from, `it is now called ${targetOf(to)}`)) return;
+    void connection.openChannel(to, time);
+  }
+
+  /** Handles a join by this user, whether from this client or from another device. */
+  private onOwnJoin({ room, index, time, session }: RoomEvent): void {
+    const { connection } = this;
+    // Mark the messages from before the join as read, so that they are not replayed as missed.
+    if (!this.setsOwnReadMarkers && index > 0) connection.session.markRead(room, index);
+    if (connection.rooms.has(fold(room))) return;
+    const isAwaited = connection.joining.has(fold(room));
+    connection.enterRoom(room, time, isAwaited || session === connection.session.id);
+    if (!isAwaited) void showRoom(connection, room);
+  }
+}

@@ -1,0 +1,75 @@
+/** Tells one IRC client who is online (MONITOR) and who is away (away-notify). */
+
+import { fold } from '../../chat/names';
+import type { RoomEvent } from '../../client/session/events';
+import type { Who } from './cache';
+import type { Connection } from './connection';
+import { RPL } from './numerics';
+
+export class Presence {
+  /** The client's MONITOR list, by case-folded nick. */
+  readonly monitored = new Map<string, string>();
+  /** The monitored nicks that have been reported to the client as online. */
+  readonly online = new Set<string>();
+  /** The nick and text of the last AWAY sent to the client, to suppress duplicates. */
+  private lastAway = '';
+
+  constructor(private readonly connection: Connection) {}
+
+  /** Asks the servers for the presence events of the nicks on the MONITOR list. */
+  subscribe(): void {
+    this.connection.session.watch([...this.monitored.values()]);
+  }
+
+  /** Whether the client gets a user's AWAY and SETNAME: it shares a room with the user, or follows them with extended-monitor. */
+  follows(nick: string): boolean {
+    const { capabilities, cache, rooms } = this.connection;
+    const isMonitored = capabilities.has('extended-monitor') && this.monitored.has(fold(nick));
+    return isMonitored || cache.isInOneOf(nick, rooms.keys());
+  }
+
+  /** Handles a presence event: a user came online, went offline, set their away status or changed their nick. */
+  onChange({ event, nick, author, text, before }: RoomEvent): void {
+    const who = { nick, author };
+    if (before !== undefined) return this.onNickChange(before, who);
+    if (event === 'offline') this.reportOffline(nick);
+    else if (this.monitored.has(fold(nick)) && !this.online.has(fold(nick))) return this.reportOnline(who);
+    if (nick === this.connection.nick || author === undefined || !this.follows(nick)) return;
+    // Offline users stay in their rooms. IRC cannot express that, so they are shown as away.
+    this.reportAway(who, { online: '', offline: 'offline', away: text }[event as 'online' | 'offline' | 'away']);
+  }
+
+  onJoin(who: Who): void {
+    const { cache, byPerson } = this.connection.gateway;
+    const away = cache.awayOf(who.nick);
+    this.lastAway = '';
+    // Send the cached away status only for users of this gateway. For other users, a separate presence event follows.
+    if (away !== '' && byPerson.has(who.author ?? 0)) this.reportAway(who, away);
+  }
+
+  /** Sends MONITOR updates for a nick change: the old nick is offline, and the new one is online. */
+  onNickChange(before: string, who: Who): void {
+    const after = fold(who.nick);
+    if (fold(before) === after) return;
+    this.reportOffline(before);
+    if (this.monitored.has(after) && !this.online.has(after)) this.reportOnline(who);
+  }
+
+  reportOnline(who: Who, reply = this.connection.unlabeled): void {
+    this.online.add(fold(who.nick));
+    reply.numeric(RPL.MONONLINE, this.connection.cache.sourceOf(who));
+  }
+
+  reportOffline(nick: string): void {
+    if (this.online.delete(fold(nick))) this.connection.unlabeled.numeric(RPL.MONOFFLINE, nick);
+  }
+
+  /** @param text the away message; '' if the user is back */
+  private reportAway(who: Who, text: string): void {
+    const { connection } = this;
+    const away = `${who.nick} ${text}`;
+    if (!connection.capabilities.has('away-notify') || (text !== '' && away === this.lastAway)) return;
+    this.lastAway = away;
+    connection.write({ source: connection.cache.sourceOf(who), command: 'AWAY', params: text === '' ? [] : [text] });
+  }
+}
