@@ -22,27 +22,20 @@ export interface Profile {
   readonly isBot: boolean;
 }
 
-/** Who set the topic of a room, and when. */
-export interface TopicChange {
-  readonly nick: string;
-  /** Milliseconds since the epoch. */
-  readonly time: number;
-}
-
 /** A read position in a room: the index of the last message read, and the exact timestamp that the client sent. */
 export interface ReadTime {
   readonly index: number;
   readonly time: string;
 }
 
-/** Limits on cached `ReadTime`s: people, and rooms per person. After an eviction, the client gets the message's own timestamp. */
+/** For how many people, and rooms per person, MARKREAD timestamps are cached. The fallback is the time of the last message read. */
 const MAX_READERS = 2000;
 const MAX_READ_TIMES = 32;
 
 /** A person as a message or event identifies them. Nicks can change owners, so `author` is the stable identity. */
 export interface Who {
   readonly nick: string;
-  /** The person's number. Absent if the message was imported without a person. */
+  /** The person's numeric ID. Absent for an imported message whose author has no account here. */
   readonly author?: number | undefined;
 }
 
@@ -60,20 +53,22 @@ export function hostOf({ nick, author }: Who): string {
 }
 
 export class GatewayCache {
-  /** The profiles, by person number. */
+  /** The profiles, by user ID. */
   private readonly profiles = new Map<number, Profile>();
-  /** Whether each person is anonymous, by person number. An account name is shown only for people known not to be anonymous. */
+  /** Whether each person is anonymous, by user ID. An account name is shown only for people known not to be anonymous. */
   private readonly isAnonymous = new Map<number, boolean>();
-  private max = 0;
+  /** The highest user count that this gateway has reported in LUSERS. */
+  maxUsers = 0;
   private readonly awayTexts = new Map<string, string>();
-  private readonly topicChanges = new Map<string, TopicChange>();
+  /** Who set the topic of each room, and when, by case-folded room name. */
+  readonly topicChanges = new Map<string, Pick<RoomEvent, 'nick' | 'time'>>();
   /** The members of each room, by case-folded room name and nick. The value is the log position of the join; 0 if unknown. */
   private readonly members = new Map<string, Map<string, number>>();
   /** The join events already applied to `members`. */
   private joins = new WeakSet<RoomEvent>();
-  /** The timestamps that clients sent with MARKREAD, by folded nick and room. */
+  /** The timestamps that clients sent with MARKREAD, by case-folded nick and room. */
   private readonly readTimes = new Map<string, Map<string, ReadTime>>();
-  /** The log position of the last reaction or edit delivered to a person, by person number and room. */
+  /** The log position of the last reaction or edit delivered to a person, by user ID and room. */
   private readonly lastChanges = new Map<string, number>();
 
   profileOf({ nick, author = 0 }: Who): Profile {
@@ -106,16 +101,6 @@ export class GatewayCache {
     else if (this.awayTexts.size > 0) this.awayTexts.delete(fold(nick));
   }
 
-  topicOf(room: string): TopicChange | undefined {
-    return this.topicChanges.get(fold(room));
-  }
-
-  /** The highest user count that this gateway has seen, for LUSERS. @param now the current count */
-  maxPeople(now: number): number {
-    this.max = Math.max(this.max, now);
-    return this.max;
-  }
-
   setMembers(room: string, nicks: readonly string[]): void {
     const previous = this.members.get(fold(room));
     remember(this.members, fold(room), new Map(nicks.map(fold).map((nick) => [nick, previous?.get(nick) ?? 0])));
@@ -123,7 +108,7 @@ export class GatewayCache {
     this.joins = new WeakSet();
   }
 
-  /** Whether somebody is in one of these rooms. */
+  /** @param rooms case-folded room names */
   isInOneOf(nick: string, rooms: Iterable<string>): boolean {
     const folded = fold(nick);
     for (const room of rooms) if (this.members.get(room)?.has(folded)) return true;
@@ -150,16 +135,16 @@ export class GatewayCache {
   }
 
   /** Applies a room event to the cache. It is idempotent, because several connections may report the same event. */
-  onRoomEvent(happened: RoomEvent): void {
-    if (this.joins.has(happened)) return;
-    const { event, room, nick, text, time, position, before } = happened;
+  onRoomEvent(roomEvent: RoomEvent): void {
+    if (this.joins.has(roomEvent)) return;
+    const { event, room, nick, text, time, position, before } = roomEvent;
     const members = this.members.get(fold(room));
     const joinedAt = members?.get(fold(nick)) ?? 0;
     switch (event) {
       case 'join':
-        this.joins.add(happened);
+        this.joins.add(roomEvent);
         members?.set(fold(nick), Math.max(position, joinedAt));
-        return this.setAnonymous(happened, happened.anonymous === true);
+        return this.setAnonymous(roomEvent, roomEvent.anonymous === true);
       case 'leave':
       case 'kick':
       case 'quit':
@@ -201,7 +186,7 @@ function shortKey(name: string): string {
   return sha256(Buffer.from(fold(name)));
 }
 
-/** Moves an entry to a new nick, unless that has one: another connection may have moved it, and the old nick may have a new owner. */
+/** Renames a key, unless the new key exists: then the nick change was applied before, and the old nick may have a new owner. */
 function move<Value>(map: Map<string, Value>, from: string, to: string): void {
   const value = map.get(from);
   if (value === undefined || map.has(to)) return;

@@ -2,12 +2,10 @@
 
 import type { ChatSession } from '../../client/session/chat-session';
 import type { MessageEvent, RoomEvent } from '../../client/session/events';
+import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import { tagsOf } from './tag-messages';
 
 export type LoggedEvent = MessageEvent | RoomEvent;
-
-/** The maximum number of messages that a server returns per query. */
-const PAGE_MESSAGES = 500;
 
 /** A range of message indexes, exclusive at both ends. If it has more than `limit` messages, the latest ones are selected. */
 export interface Range {
@@ -22,28 +20,22 @@ export interface Range {
  * Reads the latest messages of a range, with the room events between them, paging backwards.
  * @returns nothing if the person may not read the room. `more`: the range has earlier messages
  */
-export async function readEvents(
-  session: ChatSession,
-  room: string,
-  { after, before = 0, limit }: Range,
-): Promise<{ readonly events: readonly LoggedEvent[]; readonly more: boolean }> {
+export async function readEvents(session: ChatSession, room: string, { after, before = 0, limit }: Range) {
   let events: readonly LoggedEvent[] = [];
   let end = before;
+  let count = 0;
   for (;;) {
-    const wanted = Math.min(PAGE_MESSAGES, limit - countOf(events));
+    const wanted = Math.min(MAX_PAGE_MESSAGES, limit - count);
     const page = await session.sendQuery({ type: 'history', room, before: end, limit: wanted });
     if (page.type === 'error') return { events, more: false };
     const fresh = page.messages.filter(({ index }) => index > after);
     events = [...fresh, ...events];
+    count += fresh.filter(({ type }) => type === 'message').length;
     const first = page.messages.find(({ type }) => type === 'message');
-    const isRead = !page.more || first === undefined || first.index <= after + 1;
-    if (isRead || countOf(events) >= limit) return { events, more: !isRead };
+    const isComplete = !page.more || first === undefined || first.index <= after + 1;
+    if (isComplete || count >= limit) return { events, more: !isComplete };
     end = first.index;
   }
-}
-
-function countOf(events: readonly LoggedEvent[]): number {
-  return events.reduce((count, { type }) => count + (type === 'message' ? 1 : 0), 0);
 }
 
 /** The maximum number of missed messages replayed per room. */
@@ -53,14 +45,10 @@ const MAX_MISSED = 2000;
  * Reads a person's unread messages in a room, and new edits, deletions and reactions, for clients without CHATHISTORY.
  * @param lastChange the log position of the last reaction or edit known to be delivered
  */
-export async function readMissed(
-  session: ChatSession,
-  room: string,
-  lastChange: number,
-): ReturnType<typeof readEvents> {
-  const known = await session.query('markers');
+export async function readMissed(session: ChatSession, room: string, lastChange: number) {
+  const markers = await session.query('markers');
   // Joining a room sets a read marker, so without a marker every message is unread.
-  const read = known?.find((marker) => marker.room === room)?.index ?? 0;
+  const read = markers?.find((marker) => marker.room === room)?.index ?? 0;
   // Start one message early, because the events after the last read message share its index.
   const found = await readEvents(session, room, { after: read - 1, limit: MAX_MISSED + 1 });
   const isMissed = (event: LoggedEvent) => {

@@ -7,7 +7,7 @@ import { fold, isConversation } from '../../chat/names';
 import type { RoomEvent } from '../../client/session/events';
 
 /** A location in a room's history. A message has `position` 0. A room event has its log position and the preceding message's index. */
-export interface LogPlace {
+export interface HistoryLocation {
   readonly index: number;
   readonly position: number;
 }
@@ -23,7 +23,7 @@ export function idOfEvent(event: RoomEvent): string {
 }
 
 /** @returns undefined if the ID is malformed */
-export function parseId(id: string): LogPlace | undefined {
+export function parseId(id: string): HistoryLocation | undefined {
   const [, index, position = '0'] = /^[\da-z]{1,16}-([\da-z]{1,10})(?:-([\da-z]{1,10}))?$/.exec(id) ?? [];
   return index === undefined
     ? undefined
@@ -33,7 +33,7 @@ export function parseId(id: string): LogPlace | undefined {
 /** The message index in a `msgid`; undefined if the ID belongs to another room or to a room event. */
 export function indexOfId(room: string, id: string): number | undefined {
   const { index = 0, position } = parseId(id) ?? {};
-  // A conversation's number is not available here, so only check that the prefix is shorter than a room's hash (16 digits).
+  // A msgid begins with a room's 16-digit hash, or a conversation's shorter ID. That ID is unknown here, so check only its length.
   const isHere = isConversation(room) ? id.indexOf('-') < 16 : id === idOfMessage({ room }, index);
   return isHere && position === 0 && index > 0 ? index : undefined;
 }

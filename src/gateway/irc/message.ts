@@ -25,27 +25,18 @@ export const LINE_BYTES = 512;
 /** The maximum size of a client's tags, from the `@` to the space after them. */
 export const TAG_BYTES = 4096;
 
-const ESCAPES: readonly (readonly [string, string])[] = [
-  [';', '\\:'],
-  [' ', '\\s'],
-  ['\r', '\\r'],
-  ['\n', '\\n'],
-];
+/** The characters that are escaped in a tag value, each with the character that follows the backslash. */
+const ESCAPES: Readonly<Record<string, string>> = { ';': ':', ' ': 's', '\r': 'r', '\n': 'n', '\\': '\\' };
+const UNESCAPES = new Map(Object.entries(ESCAPES).map(([plain, escaped]) => [escaped, plain]));
+/** Splits a line into the optional `@tags`, the optional `:source`, and the rest. */
+const LINE = /^(?:@([^ ]*))?\s*(?::[^ ]* ?)?(.*)$/s;
 /** Commands whose last parameter is a text. Some clients expect a colon before it even if it is one word. */
 const WITH_TEXT: ReadonlySet<string> = new Set(['PRIVMSG', 'NOTICE', 'TOPIC', 'PART', 'QUIT', 'KICK', 'AWAY', 'ERROR']);
 
 /** Parses a line without its line ending; undefined if it has no command. A source prefix from the client is ignored. */
 export function parseMessage(line: string): IrcMessage | undefined {
-  let rest = line;
-  let tags: Tags = {};
-  if (rest.startsWith('@')) {
-    const end = rest.indexOf(' ');
-    if (end < 0) return undefined;
-    tags = parseTags(rest.slice(1, end));
-    rest = rest.slice(end + 1);
-  }
-  rest = rest.trimStart();
-  if (rest.startsWith(':')) rest = rest.slice(rest.indexOf(' ') + 1 || rest.length);
+  const [, tagText = '', rest = ''] = LINE.exec(line) ?? [];
+  const tags = tagText === '' ? {} : parseTags(tagText);
   const at = rest.indexOf(' :');
   const words = (at < 0 ? rest : rest.slice(0, at)).split(' ').filter((word) => word !== '');
   const [command, ...params] = words;
@@ -69,24 +60,17 @@ export function filterTags(tags: Tags, isKept: (name: string) => boolean): Tags 
 }
 
 function escapeValue(value: string): string {
-  return ESCAPES.reduce((text, [plain, escaped]) => text.replaceAll(plain, escaped), value.replaceAll('\\', '\\\\'));
+  return value.replace(/[; \r\n\\]/g, (plain) => `\\${ESCAPES[plain]}`);
 }
 
 /** Unescapes a tag value. An unknown escape yields the character itself, and a trailing backslash is dropped. */
 function unescapeValue(value: string): string {
-  return value.replace(
-    /\\(.?)/gs,
-    (_, next: string) => ESCAPES.find(([, escaped]) => escaped[1] === next)?.[0] ?? next,
-  );
+  return value.replace(/\\(.?)/gs, (_, escaped: string) => UNESCAPES.get(escaped) ?? escaped);
 }
 
 /** Formats a line without its line ending, truncated to IRC's length limit. */
-export function formatMessage({
-  tags = {},
-  source,
-  command,
-  params,
-}: OutgoingMessage & { readonly source: string }): string {
+export function formatMessage(message: OutgoingMessage & { readonly source: string }): string {
+  const { tags = {}, source, command, params } = message;
   const last = params.at(-1);
   const head = [`:${source}`, command, ...params.slice(0, -1)];
   if (last !== undefined) {
@@ -111,11 +95,11 @@ export function bytesLeft(source: string, command: string, params: readonly stri
 export function batchOf(
   id: string,
   start: Omit<OutgoingMessage, 'command'>,
-  answers: readonly OutgoingMessage[],
+  messages: readonly OutgoingMessage[],
 ): readonly OutgoingMessage[] {
   return [
     { ...start, command: 'BATCH', params: [`+${id}`, ...start.params] },
-    ...answers.map((answer) => ({ ...answer, tags: { batch: id, ...answer.tags } })),
+    ...messages.map((message) => ({ ...message, tags: { batch: id, ...message.tags } })),
     { command: 'BATCH', params: [`-${id}`] },
   ];
 }

@@ -10,7 +10,7 @@ export class Presence {
   /** The client's MONITOR list, by case-folded nick. */
   readonly monitored = new Map<string, string>();
   /** The monitored nicks that have been reported to the client as online. */
-  readonly online = new Set<string>();
+  private readonly online = new Set<string>();
   /** The nick and text of the last AWAY sent to the client, to suppress duplicates. */
   private lastAway = '';
 
@@ -19,6 +19,14 @@ export class Presence {
   /** Asks the servers for the presence events of the nicks on the MONITOR list. */
   subscribe(): void {
     this.connection.session.watch([...this.monitored.values()]);
+  }
+
+  unmonitor(nicks: readonly string[]): void {
+    for (const nick of nicks.map(fold)) {
+      this.monitored.delete(nick);
+      this.online.delete(nick);
+    }
+    this.subscribe();
   }
 
   /** Whether the client gets a user's AWAY and SETNAME: it shares a room with the user, or follows them with extended-monitor. */

@@ -12,18 +12,18 @@ import { bytesLeft, formatMessage } from './message';
 import { isTwoPersonConversation, targetOf, timeText } from './relay';
 
 /** An empty cache. The client may use another gateway, so pushes must not depend on this gateway's cached profiles. */
-const NOBODY_KNOWN = new GatewayCache();
+const EMPTY_CACHE = new GatewayCache();
 
 /** @param server the name of the gateway */
 export function ircMessage(push: DuePush, server: string): PushMessage {
   const { form, nick, ended } = push;
   const message = messageOf(push);
   if (message) return { payload: payloadOf(message, nick), ended: [] };
-  const isTold = ({ why }: EndedNotification) => why === 'read' || (why === 'deleted' && form === 'irc-redact');
-  const last = ended.findLast(isTold);
-  // One push can report one deletion, or all read notifications of one room. The others go into later pushes.
+  const isReportable = ({ why }: EndedNotification) => why === 'read' || (why === 'deleted' && form === 'irc-redact');
+  const last = ended.findLast(isReportable);
+  // One IRC line can withdraw the notification of one deleted message, or those of one room that was read. The rest are sent later.
   const isCovered = (one: EndedNotification) =>
-    !isTold(one) || one === last || (one.why === 'read' && last?.why === 'read' && one.room === last.room);
+    !isReportable(one) || one === last || (one.why === 'read' && last?.why === 'read' && one.room === last.room);
   const positions = ended.filter(isCovered).map(({ position }) => position);
   if (!last) return { payload: '', ended: positions };
   const [command, what] =
@@ -34,7 +34,7 @@ export function ircMessage(push: DuePush, server: string): PushMessage {
 function payloadOf(message: MessageEvent, reader: string): string {
   const { room, index, time, action, notice, invitation } = message;
   const tags = { msgid: idOfMessage(message, index), time: timeText(time) };
-  const source = NOBODY_KNOWN.sourceOf(message);
+  const source = EMPTY_CACHE.sourceOf(message);
   const target = isTwoPersonConversation(room) ? reader : targetOf(room);
   if (invitation !== undefined)
     return formatMessage({ tags, source, command: 'INVITE', params: [target, `#${invitation}`] });

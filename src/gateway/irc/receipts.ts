@@ -2,46 +2,47 @@
  * Tracks which messages a client has received, so that the rest can be replayed when it reconnects. A PONG confirms all messages
  * sent before its PING. Read markers are written to the log when the client leaves, and otherwise only periodically.
  *
- * A PING goes out with a message if possible: closing with an unread PING resets the connection, and leaves delivery unknown.
+ * A PING is sent together with a message if possible. A client that closes before reading a lone PING causes a TCP reset, after
+ * which the gateway cannot tell what the client has read.
  */
 
 /** Delay between a message and the PING that confirms it. After half of the delay, the PING is sent along with the next message. */
 const PING_MS = 5000;
 /** On a busy gateway the PING delay grows to this much per connected client, which caps the rate at 500 PINGs a second. */
-const PING_MS_FOR_EACH = 4;
+const PING_PER_CLIENT_MS = 4;
 /** The PING delay for a client that fetches missed messages itself (CHATHISTORY). Its PONG only moves the read marker. */
 const PING_FETCHER_MS = 60_000;
 /** Delay between a PONG and writing the read marker. */
 const MARK_MS = 60_000;
 /** On a busy gateway the read marker delay grows to this much per connected client: about 40 clients write markers each second. */
-const MARK_MS_FOR_EACH = 30;
+const MARK_PER_CLIENT_MS = 30;
 
 /** The index of the last message, by room. */
 type Indexes = Map<string, number>;
 
 export class Receipts {
   /** Messages that the client has confirmed, but that are not yet marked as read in the log. */
-  private readonly got: Indexes = new Map();
-  private gotSinceMs: number | undefined;
+  private readonly confirmed: Indexes = new Map();
+  private confirmedSinceMs: number | undefined;
   /** Messages written to the socket that the client has not confirmed yet. */
   private readonly written: Indexes = new Map();
   private sinceMs: number | undefined;
   /** The token of a PING to send along with the next message. `tick` sets it. */
   private due: string | undefined;
-  private requested: { readonly token: string; readonly indexes: Indexes } | undefined;
+  private pendingPing: { readonly token: string; readonly indexes: Indexes } | undefined;
 
   /**
-   * @param onGot called to mark a room as read up to this index
+   * @param markRead called to mark a room as read up to this index
    * @param jitter from 0 to 1, so that clients that received the same message do not all act at once
    */
   constructor(
-    private readonly onGot: (room: string, index: number) => void,
+    private readonly markRead: (room: string, index: number) => void,
     private readonly jitter = 0,
   ) {}
 
   /** Whether `tick` has nothing to do. */
   get isIdle(): boolean {
-    return this.got.size + this.written.size === 0;
+    return this.confirmed.size + this.written.size === 0;
   }
 
   /** Call this for each message sent. @returns the token of a PING to send after it, if one is due */
@@ -55,7 +56,7 @@ export class Receipts {
 
   /** Moves or drops a room's receipts, because another room may reuse its name. @param next the new name; undefined if deleted */
   onNameFreed(room: string, next?: string): void {
-    for (const indexes of [this.got, this.written, this.requested?.indexes]) {
+    for (const indexes of [this.confirmed, this.written, this.pendingPing?.indexes]) {
       const index = indexes?.get(room);
       indexes?.delete(room);
       if (indexes && next !== undefined && index !== undefined) raise(indexes, next, index);
@@ -63,13 +64,13 @@ export class Receipts {
   }
 
   /** To be called every second or so. @returns the token of a PING to send now */
-  tick(nowMs: number, newToken: () => string, fetchesItself = false, clients = 1): string | undefined {
-    if (this.got.size > 0) this.gotSinceMs ??= nowMs;
-    if (nowMs - (this.gotSinceMs ?? nowMs) >= Math.max(MARK_MS, MARK_MS_FOR_EACH * clients) * (1 - this.jitter / 2))
-      this.mark();
-    if (this.requested || this.written.size === 0) return undefined;
+  tick(nowMs: number, newToken: () => string, fetchesHistory = false, clients = 1): string | undefined {
+    if (this.confirmed.size > 0) this.confirmedSinceMs ??= nowMs;
+    const markMs = Math.max(MARK_MS, MARK_PER_CLIENT_MS * clients) * (1 - this.jitter / 2);
+    if (nowMs - (this.confirmedSinceMs ?? nowMs) >= markMs) this.mark();
+    if (this.pendingPing || this.written.size === 0) return undefined;
     this.sinceMs ??= nowMs;
-    const pingMs = fetchesItself ? PING_FETCHER_MS : Math.max(PING_MS, PING_MS_FOR_EACH * clients);
+    const pingMs = fetchesHistory ? PING_FETCHER_MS : Math.max(PING_MS, PING_PER_CLIENT_MS * clients);
     const waited = (nowMs - this.sinceMs) / (pingMs * (1 + this.jitter / 2));
     if (waited >= 1) return this.requestReceipt(newToken());
     if (waited >= 1 / 2) this.due = newToken();
@@ -79,12 +80,12 @@ export class Receipts {
   private requestReceipt(token: string): string {
     this.sinceMs = undefined;
     this.due = undefined;
-    this.requested = { token, indexes: new Map(this.written) };
+    this.pendingPing = { token, indexes: new Map(this.written) };
     return token;
   }
 
   onPong(tokens: readonly string[]): void {
-    if (this.requested && tokens.includes(this.requested.token)) this.confirm(this.requested.indexes);
+    if (this.pendingPing && tokens.includes(this.pendingPing.token)) this.confirm(this.pendingPing.indexes);
   }
 
   /** Treats all messages written to the socket as confirmed. */
@@ -94,16 +95,16 @@ export class Receipts {
 
   /** Writes read markers for the confirmed messages to the log. */
   mark(): void {
-    this.gotSinceMs = undefined;
-    for (const [room, index] of this.got) this.onGot(room, index);
-    this.got.clear();
+    this.confirmedSinceMs = undefined;
+    for (const [room, index] of this.confirmed) this.markRead(room, index);
+    this.confirmed.clear();
   }
 
   private confirm(indexes: Indexes): void {
-    this.requested = undefined;
+    this.pendingPing = undefined;
     for (const [room, index] of indexes) {
       if (this.written.get(room) === index) this.written.delete(room);
-      raise(this.got, room, index);
+      raise(this.confirmed, room, index);
     }
   }
 }

@@ -14,7 +14,7 @@ import { batchOf, bytesLeft, formatTags, type OutgoingMessage, parseTags } from 
 import { clientTags, replyTags, TYPING, tagsOf } from './tag-messages';
 import { splitLine } from './text';
 
-/** The client for whom lines are written. */
+/** The IRC client for which lines are formatted. */
 export interface Recipient {
   readonly me: Who;
   readonly capabilities: ReadonlySet<string>;
@@ -23,17 +23,17 @@ export interface Recipient {
   readonly recent: RecentMessages;
 }
 
-/** Longer tags are sent only on the first line of a split message. Otherwise one message could grow to a megabyte per recipient. */
+/** Tags longer than this are sent only on the first line of a split message. Otherwise one message could grow to a megabyte per recipient. */
 const REPEATED_CHARS = 128;
-const LEFT_OUT = '[… too many lines: the window and the web app show all of them]';
+const LEFT_OUT = '[… too many lines: the terminal client and the web app show all of them]';
 /** How much of the new text an edit notice shows, in UTF-16 units. This much fits into one IRC line. */
 const EDIT_UNITS = 100;
 /** An internal tag that stores the offsets at which the author's client split long lines. It is never sent to clients. */
-export const JOINTS = '+synod/joints';
+export const SPLITS = '+synod/joints';
 /** In a multiline batch, the tag of a line that continues the one before it. */
 export const CONCAT = 'draft/multiline-concat';
 
-/** ISO 8601 with milliseconds, as IRCv3 wants it. @param time milliseconds since the epoch */
+/** ISO 8601 with milliseconds, as IRCv3 requires. @param time milliseconds since the epoch */
 export function timeText(time: number): string {
   return toDate(time).toISOString();
 }
@@ -63,7 +63,7 @@ export function needsQuotation({ room, index, target }: MessageEvent, capabiliti
 
 /**
  * Converts a chat message to IRC lines. A long or multiline message is split, in a multiline batch if the client supports that.
- * @param how `isLate`: a replay, so clients without server-time get the time in the text. `resends`: the author's retry count
+ * @param how `isLate`: a replay, so clients without server-time get the time in the text. `resends`: how often the post was retried
  */
 export function linesOfMessage(
   message: MessageEvent,
@@ -71,16 +71,15 @@ export function linesOfMessage(
   { isLate = false, resends = 0 } = {},
 ): readonly OutgoingMessage[] {
   if (message.deleted) return [];
-  const { [JOINTS]: joints, ...marks } = clientTags(parseTags(message.tags ?? ''));
+  const { [SPLITS]: splits, ...authorTags } = clientTags(parseTags(message.tags ?? ''));
   const { action, notice, time, invitation } = message;
-  const tags = { ...marks, ...replyTags(message), ...(resends > 0 && { 'synod/resent': String(resends) }) };
+  const tags = { ...authorTags, ...replyTags(message), ...(resends > 0 && { 'synod/resent': String(resends) }) };
   const { cache, capabilities } = recipient;
   const quoted = needsQuotation(message, capabilities)
     ? `[re ${quotation(message.target ?? 0, recipient.recent.targetOf(message))}] `
     : '';
   const text = quoted + shownText(message);
   const source = cache.sourceOf(message);
-  const isOwn = message.author === recipient.me.author;
   const target = addresseeOf(message, recipient);
   const { account, isBot } = cache.profileOf(message);
   const shared = {
@@ -91,25 +90,25 @@ export function linesOfMessage(
   const first = { msgid: idOfMessage(message, message.index), ...shared, ...tags };
   if (invitation !== undefined) {
     // The inviter has already got RPL_INVITING.
-    if (isOwn) return [];
+    if (message.author === recipient.me.author) return [];
     return [{ tags: first, source, command: 'INVITE', params: [target, `#${invitation}`] }];
   }
   const command = notice ? 'NOTICE' : 'PRIVMSG';
   const clock = isLate && !capabilities.has('server-time') ? `[${dateOf(time)} ${clockOf(time)}] ` : '';
   const params = (part: string) => [target, action ? `\u0001ACTION ${clock}${part}\u0001` : `${clock}${part}`];
   const bytes = bytesLeft(source, command, params(''));
-  const lines = linesIn(text, text === message.text ? joints : '');
+  const lines = linesIn(text, text === message.text ? splits : '');
   if (!action && capabilities.has('draft/multiline')) {
     const parts = lines.flatMap(({ part, isConcat }) => {
       const [start = '', ...more] = splitLine(part, bytes, true);
       return [{ part: start, isConcat }, ...more.map((rest) => ({ part: rest, isConcat: true }))];
     });
     if (parts.length > 1) {
-      const answers = capped(parts, { part: LEFT_OUT, isConcat: false }).map(({ part, isConcat }): OutgoingMessage => {
+      const batched = capped(parts, { part: LEFT_OUT, isConcat: false }).map(({ part, isConcat }): OutgoingMessage => {
         return { tags: isConcat ? { [CONCAT]: '' } : {}, source, command, params: [target, part] };
       });
       const start = { tags: first, source, params: ['draft/multiline', target] };
-      return batchOf(`m${message.position.toString(36)}`, start, answers);
+      return batchOf(`m${message.position.toString(36)}`, start, batched);
     }
   }
   const later = formatTags(tags).length > REPEATED_CHARS ? shared : { ...shared, ...tags };
@@ -130,10 +129,10 @@ interface Part {
   readonly isConcat: boolean;
 }
 
-/** Splits a text at line breaks and at the offsets in `joints`. Stops at `MAX_LINES` + 1 parts, so that overflow is detectable. */
-function linesIn(text: string, joints = ''): readonly Part[] {
-  if (joints === '') return text.split('\n', MAX_LINES + 1).map((part) => ({ part, isConcat: false }));
-  const at = new Set(joints.split('.').map(Number));
+/** Splits a text at line breaks and at the offsets in `splits`. Stops at `MAX_LINES` + 1 parts, so that overflow is detectable. */
+function linesIn(text: string, splits = ''): readonly Part[] {
+  if (splits === '') return text.split('\n', MAX_LINES + 1).map((part) => ({ part, isConcat: false }));
+  const at = new Set(splits.split('.').map(Number));
   const parts: Part[] = [];
   let [from, isConcat] = [0, false];
   for (let to = 0; to <= text.length && parts.length <= MAX_LINES; to += 1) {
@@ -160,14 +159,12 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
   const tags = { msgid: idOfEvent(event), time: timeText(time) };
   const target = targetOf(room);
   const line = (command: string, ...params: string[]): OutgoingMessage => ({ tags, source, command, params });
-  const byModerator = (by: string, command: string, ...params: string[]): OutgoingMessage => {
-    return { tags, source: cache.sourceOf({ nick: by, author: event.author }), command, params };
-  };
+  const sourceOf = (by: string) => cache.sourceOf({ nick: by, author: event.author });
   const asText = (text = eventText(event)): OutgoingMessage => {
     return { tags, command: 'NOTICE', params: [isTwoPersonConversation(room) ? me.nick : target, text] };
   };
-  const own = tagsOf(event);
-  if (own) return [{ ...line('TAGMSG', addresseeOf(event, recipient)), tags: { ...tags, ...own } }];
+  const tagMessage = tagsOf(event);
+  if (tagMessage) return [{ ...line('TAGMSG', addresseeOf(event, recipient)), tags: { ...tags, ...tagMessage } }];
   switch (event.event) {
     case 'join':
       return [{ tags, ...lineOfJoin(event, room, recipient) }];
@@ -180,13 +177,13 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
     case 'topic':
       return [line('TOPIC', target, text)];
     case 'kick':
-      return [byModerator(event.by, 'KICK', target, nick, text || event.by)];
+      return [{ ...line('KICK', target, nick, text || event.by), source: sourceOf(event.by) }];
     case 'moderator':
     case 'no-moderator':
-      return [byModerator(event.by, 'MODE', target, event.event === 'moderator' ? '+o' : '-o', nick)];
+      return [{ ...line('MODE', target, event.event === 'moderator' ? '+o' : '-o', nick), source: sourceOf(event.by) }];
     case 'speaker':
     case 'no-speaker':
-      return [byModerator(event.by, 'MODE', target, event.event === 'speaker' ? '+v' : '-v', nick)];
+      return [{ ...line('MODE', target, event.event === 'speaker' ? '+v' : '-v', nick), source: sourceOf(event.by) }];
     case 'option':
     case 'no-option': {
       const { mode, when } = MODES.find(({ option }) => option === event.option) ?? {};

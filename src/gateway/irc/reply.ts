@@ -2,27 +2,20 @@
  * The responses to one command, with IRCv3 labeled-response support. If the command had a label, a single response carries it,
  * several responses are wrapped in a labeled batch, and an empty response becomes an ACK.
  */
+import type { Connection } from './connection';
 import { bytesLeft, type OutgoingMessage, type Tags } from './message';
 import { joinWithin } from './text';
 
-/** What a reply needs of its connection. */
-interface Client {
-  readonly server: string;
-  readonly nick: string;
-  write(answer: OutgoingMessage): void;
-  newBatch(): string;
-}
-
 export class Reply {
+  /** The first response, held back until it is known whether more follow. */
   private first: OutgoingMessage | undefined;
   /** The ID of the labeled batch; '' until there are several responses. */
   private batch = '';
-  private isOver = false;
 
-  /** @param label the command's label. With '', each response is written at once */
+  /** @param label the command's label, until the reply has ended. With '', each response is written at once */
   constructor(
-    private readonly client: Client,
-    private readonly label = '',
+    private readonly client: Connection,
+    private label = '',
   ) {}
 
   /** Sends a numeric reply. The nick is added as its first parameter. */
@@ -41,49 +34,44 @@ export class Reply {
     this.send({ command: 'FAIL', params: [command, code, ...params] });
   }
 
-  send(answer: OutgoingMessage): void {
-    if (this.label === '' || this.isOver) return this.client.write(answer);
-    if (this.batch !== '') return this.client.write(tagged(answer, { batch: this.batch }));
+  send(response: OutgoingMessage): void {
+    if (this.label === '') return this.client.write(response);
+    if (this.batch !== '') return this.client.write(tagged(response, { batch: this.batch }));
     if (!this.first) {
-      this.first = answer;
+      this.first = response;
       return;
     }
     this.begin();
-    this.send(answer);
+    this.send(response);
   }
 
   /** Sends the complete response. If that is one line or one batch, it carries the label itself and needs no outer batch. */
-  only(answers: readonly OutgoingMessage[]): void {
-    const [first, ...rest] = answers;
-    const isOne = rest.length === 0 || first?.command === 'BATCH';
-    if (!first || this.label === '' || this.isOver || this.first || this.batch !== '' || !isOne) {
-      for (const answer of answers) this.send(answer);
-      return;
+  only(responses: readonly OutgoingMessage[]): void {
+    const isOne = responses.length === 1 || responses[0]?.command === 'BATCH';
+    const isAlone = isOne && !this.first && this.batch === '';
+    for (const response of responses) {
+      this.send(response);
+      if (isAlone) this.end();
     }
-    this.isOver = true;
-    this.client.write(tagged(first, { label: this.label }));
-    for (const answer of rest) this.client.write(answer);
   }
 
   /** Opens the labeled batch now, for a command that will have several responses, so that the first one is not held back. */
   begin(): void {
-    if (this.label === '' || this.batch !== '' || this.isOver) return;
+    if (this.label === '' || this.batch !== '') return;
     this.batch = this.client.newBatch();
     const start = { command: 'BATCH', params: [`+${this.batch}`, 'labeled-response'] };
     this.client.write(tagged(start, { label: this.label }));
-    const { first } = this;
-    this.first = undefined;
-    if (first) this.send(first);
+    if (this.first) this.send(this.first);
   }
 
   end(): void {
-    if (this.label === '' || this.isOver) return;
-    this.isOver = true;
+    if (this.label === '') return;
     if (this.batch !== '') this.client.write({ command: 'BATCH', params: [`-${this.batch}`] });
     else this.client.write(tagged(this.first ?? { command: 'ACK', params: [] }, { label: this.label }));
+    this.label = '';
   }
 }
 
-function tagged(answer: OutgoingMessage, tags: Tags): OutgoingMessage {
-  return { ...answer, tags: { ...answer.tags, ...tags } };
+function tagged(response: OutgoingMessage, tags: Tags): OutgoingMessage {
+  return { ...response, tags: { ...response.tags, ...tags } };
 }

@@ -1,9 +1,8 @@
-/** IRC at a gateway: a `Connection` for each client, and what all of them share. */
+/** The gateway's IRC server: creates a `Connection` for each client, and the state that the connections share. */
 
 import type { ChatLimits } from '../../chat/limits';
 import type { Logger } from '../../lib/log';
 import { freshRandom, type Machine } from '../../lib/machine';
-import type { Random } from '../../lib/prng';
 import { FailedLogins } from '../accounts';
 import type { Authenticator } from '../authenticator';
 import type { Connect } from '../cluster-connection';
@@ -21,7 +20,7 @@ export interface IrcOptions {
   readonly network: string;
   /** The maximum size of a message, in bytes. */
   readonly textBytes: number;
-  /** The limits for names. */
+  /** The length limits of nicks, room names and topics. */
   readonly names: ChatLimits;
   /** The upload URL, to which each client's token is appended; undefined if this gateway has no web port. */
   readonly uploadUrl?: string;
@@ -32,32 +31,26 @@ export interface IrcOptions {
   readonly log: Logger;
 }
 
-/** What all connections share. */
-export interface Gateway extends IrcOptions {
-  /** When the gateway was opened, milliseconds since the epoch. */
-  readonly since: number;
-  readonly failedLogins: FailedLogins;
-  readonly limiter: ConcurrencyLimiter;
-  readonly cache: GatewayCache;
-  readonly connections: Set<Connection>;
-  /** The registered connections, by person number. */
-  readonly byPerson: Map<number, Set<Connection>>;
-  readonly sharedLines: SharedLines;
-  readonly random: Random;
-}
+/** The options and state that all IRC connections share. */
+export type Gateway = Readonly<ReturnType<typeof createGateway>>;
 
-export function ircService(options: IrcOptions) {
-  const gateway: Gateway = {
+function createGateway(options: IrcOptions) {
+  return {
     ...options,
-    since: options.machine.clock.wallMs(),
+    startedAtMs: options.machine.clock.wallMs(),
     cache: new GatewayCache(),
     failedLogins: new FailedLogins(options.machine),
     limiter: new ConcurrencyLimiter(options.machine.timers),
     random: freshRandom(options.machine),
-    connections: new Set(),
-    byPerson: new Map(),
+    connections: new Set<Connection>(),
+    /** The registered connections, by the numeric ID of their user. */
+    byPerson: new Map<number, Set<Connection>>(),
     sharedLines: new SharedLines(),
   };
+}
+
+export function ircService(options: IrcOptions) {
+  const gateway = createGateway(options);
   return {
     open: (address: string, output: Output) => new Connection(gateway, address, output),
     /** The session of the client that has this token for its uploads. */

@@ -7,16 +7,13 @@ import { closeSoon, type ListenAddress, Listener, type OnClient } from '../liste
 
 /** @throws the system's error if the port cannot be opened */
 export function listenForIrc(
-  place: ListenAddress,
+  address: ListenAddress,
   onClient: OnClient,
   warn: (text: string) => void,
 ): Promise<Listener> {
   const accept = (socket: Socket) => serve(socket, listener, onClient);
-  const listener = new Listener(
-    place.tls ? createTlsServer(place.tls.pems, accept) : createServer(accept),
-    place,
-    warn,
-  );
+  const server = address.tls ? createTlsServer(address.tls.pems, accept) : createServer(accept);
+  const listener = new Listener(server, address, warn);
   return listener.open();
 }
 
@@ -53,14 +50,14 @@ export class LineReader {
 function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
   let [isPaused, hasWriteFailed, isClean] = [false, false, false];
   let stage: 'open' | 'closed' | 'done' = 'open';
-  let speaksIrc: boolean | undefined;
+  let isIrc: boolean | undefined;
   const reader = new LineReader(socket);
-  const readOn = () => {
+  const readLines = () => {
     while (!isPaused && stage !== 'done') {
       const line = reader.next();
       if (line === undefined) break;
-      speaksIrc ??= beginsIrc(line, socket, listener.clientAddresses);
-      if (speaksIrc) handlers.onLine(line);
+      isIrc ??= beginsIrc(line, socket, listener.clientAddresses);
+      if (isIrc) handlers.onLine(line);
     }
     if (stage !== 'closed' || reader.hasUnread) return;
     stage = 'done';
@@ -70,7 +67,7 @@ function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
     if (!hasWriteFailed) handlers.onWriteFailed();
     hasWriteFailed = true;
   };
-  readOnAfterFailedWrites(socket, onWriteFailed);
+  suppressWriteErrors(socket, onWriteFailed);
   const handlers = onClient({
     address: listener.clientAddresses.addressOf(socket),
     protocol: 'irc',
@@ -88,11 +85,11 @@ function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
     },
     resume: () => {
       isPaused = false;
-      readOn();
+      readLines();
     },
     close: () => closeSoon(socket),
   });
-  socket.on('readable', readOn);
+  socket.on('readable', readLines);
   // A client that closes with unread data causes a reset, which emits `error` instead of `end`.
   socket.on('end', () => {
     isClean = socket.writableLength === 0;
@@ -102,12 +99,12 @@ function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
   });
   socket.on('close', () => {
     stage = 'closed';
-    readOn();
+    readLines();
     if (stage === 'closed') onWriteFailed();
   });
 }
 
-/** Checks the first line. A PROXY header from an untrusted proxy closes the connection, as all its clients would share one address. */
+/** Rejects a connection that begins with the PROXY header of an untrusted proxy, because all its clients would share one address. */
 function beginsIrc(line: string, socket: Socket, clientAddresses: ClientAddresses): boolean {
   if (!line.startsWith('PROXY ')) return true;
   clientAddresses.onUnknownProxy(socket);
@@ -118,12 +115,12 @@ function beginsIrc(line: string, socket: Socket, clientAddresses: ClientAddresse
 }
 
 /** Hides write errors from Node, which would destroy the socket and discard received data that has not been read yet. */
-function readOnAfterFailedWrites(socket: Socket, onFailed: () => void): void {
+function suppressWriteErrors(socket: Socket, onFailed: () => void): void {
   const { _write: write, _writev: writeAll } = socket;
-  const forgiving = (done: () => void) => (error?: Error | null) => {
+  const ignoringError = (done: () => void) => (error?: Error | null) => {
     if (error) onFailed();
     done();
   };
-  socket._write = (chunk, encoding, done) => write.call(socket, chunk, encoding, forgiving(done));
-  socket._writev = (chunks, done) => writeAll?.call(socket, chunks, forgiving(done));
+  socket._write = (chunk, encoding, done) => write.call(socket, chunk, encoding, ignoringError(done));
+  socket._writev = (chunks, done) => writeAll?.call(socket, chunks, ignoringError(done));
 }

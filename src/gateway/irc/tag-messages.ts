@@ -27,7 +27,7 @@ export function targetIn(room: string, tags: Tags): number | undefined {
   return indexOfId(room, REPLY.map((name) => tags[name]).find(Boolean) ?? '');
 }
 
-/** The tags that name the target of an event. */
+/** The reply tags with the `msgid` of the message that a reply, reaction or edit refers to. */
 export function replyTags(event: MessageEvent | RoomEvent): Tags {
   const { target } = event;
   return target === undefined ? {} : Object.fromEntries(REPLY.map((name) => [name, idOfMessage(event, target)]));

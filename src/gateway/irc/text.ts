@@ -9,7 +9,7 @@ const CTCP = /^\u0001/;
 const COLOURS = /\u0003(?:\d{1,2}(?:,\d{1,2})?)?|\u0004(?:[\da-fA-F]{6}(?:,[\da-fA-F]{6})?)?/g;
 /** Terminal escape sequences: colours and cursor movement, links and titles, and character set selection. */
 const ESCAPES = /(?:\u001b\[|\u009b)[0-?]*[ -/]*[@-~]|\u001b\][^\u0007\u001b\n]*(?:\u0007|\u001b\\)|\u001b[()][0-~]/g;
-/** Bold, italic and monospaced text become Markdown. Each ends with its own mark, or with the one that ends all styles. */
+/** Bold, italic and monospaced text become Markdown. A style ends when its control code repeats, or at the reset code 0x0F. */
 const STYLES: readonly (readonly [RegExp, string])[] = [
   [/\u0002([^\u0002\u000f]*)[\u0002\u000f]/g, '**'],
   [/\u001d([^\u001d\u000f]*)[\u001d\u000f]/g, '*'],
@@ -22,8 +22,8 @@ export function readText(
   text: string,
   kind: Exclude<MessageKind, 'action'>,
 ): { readonly text: string; readonly kind: MessageKind } | 'ctcp' {
-  const [, done] = ACTION.exec(text) ?? [];
-  if (done !== undefined) return { text: plain(done), kind: kind === 'message' ? 'action' : kind };
+  const [, action] = ACTION.exec(text) ?? [];
+  if (action !== undefined) return { text: plain(action), kind: kind === 'message' ? 'action' : kind };
   return CTCP.test(text) ? 'ctcp' : { text: plain(text), kind };
 }
 
@@ -41,21 +41,21 @@ export function plain(text: string): string {
 
 /**
  * Splits a line into parts of at most `bytes` bytes, at word boundaries where possible.
- * @param whole whether the client will concatenate the parts, in which case the spaces between them are kept
+ * @param keepsSpaces whether the client will concatenate the parts, in which case the spaces between them are kept
  */
-export function splitLine(line: string, bytes: number, whole = false): readonly string[] {
+export function splitLine(line: string, bytes: number, keepsSpaces = false): readonly string[] {
   const parts: string[] = [];
   let rest = line;
   while (rest !== '') {
     // Very long names may leave no space for text. Allow at least four bytes, which hold any character, so that the loop ends.
     const max = shorten(rest.slice(0, Math.max(4, bytes) + 1), Math.max(4, bytes));
     const isCut = max.length < rest.length && rest[max.length] !== ' ';
-    const space = isCut ? max.lastIndexOf(' ') + (whole ? 1 : 0) : 0;
+    const space = isCut ? max.lastIndexOf(' ') + (keepsSpaces ? 1 : 0) : 0;
     // Break at the space only if the part is then more than half full. Otherwise split the long word.
     const part = space > max.length / 2 ? max.slice(0, space) : max;
     parts.push(part);
     rest = rest.slice(part.length);
-    if (!whole) rest = rest.replace(/^ /, '');
+    if (!keepsSpaces) rest = rest.replace(/^ /, '');
   }
   return parts;
 }

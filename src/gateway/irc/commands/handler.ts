@@ -49,7 +49,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'bad-text': ERR.NOTEXTTOSEND,
 };
 
-/** Why the chat refused a command. */
+/** The error with which the chat servers refused a command. */
 export type Refusal = Pick<ErrorEvent, 'code' | 'message'>;
 
 /** Sends a chat error as a numeric reply. @param about the command's targets, as the client wrote them */

@@ -6,7 +6,7 @@ import { RecentMessages } from '../../../client/text/recent';
 import { toDate } from '../../../lib/format';
 import type { Connection } from '../connection';
 import { type LoggedEvent, type Range, readEvents } from '../history';
-import { type LogPlace, parseId } from '../ids';
+import { type HistoryLocation, parseId } from '../ids';
 import { batchOf, type OutgoingMessage, parseTags } from '../message';
 import { linesOfEvent, linesOfMessage, Repeats, targetOf, timeText } from '../relay';
 import type { Reply } from '../reply';
@@ -35,26 +35,26 @@ export const HISTORY_COMMANDS: Commands = {
 };
 
 /** A CHATHISTORY reference to a point in the history: a message ID or a timestamp. */
-type HistoryAnchor = LogPlace | { readonly time: number };
+type HistoryAnchor = HistoryLocation | { readonly time: number };
 
 async function chatHistory(connection: Connection, { params, reply }: Call): Promise<void> {
   const verb = params[0]?.toUpperCase() ?? '';
   const fail = (code: string, why: string, ...about: string[]) => reply.fail('CHATHISTORY', code, verb, ...about, why);
   if (verb === 'TARGETS') return listTargets(connection, params, reply);
   if (!['LATEST', 'BEFORE', 'AFTER', 'AROUND', 'BETWEEN'].includes(verb))
-    return fail('INVALID_PARAMS', 'Unknown kind of query');
+    return fail('INVALID_PARAMS', 'Use LATEST, BEFORE, AFTER, AROUND, BETWEEN or TARGETS');
   const limitAt = verb === 'BETWEEN' ? 4 : 3;
   if (params.length <= limitAt) return fail('INVALID_PARAMS', 'Not enough parameters');
   const [, target = '', from] = params;
   const limit = Math.min(numberIn(params[limitAt]), MAX_MESSAGES);
-  const places = verb === 'LATEST' && from === '*' ? [] : params.slice(2, limitAt).map(placeOf);
-  if (limit === 0 || places.includes(undefined)) return fail('INVALID_PARAMS', 'Invalid message reference or limit');
+  const anchors = verb === 'LATEST' && from === '*' ? [] : params.slice(2, limitAt).map(parseAnchor);
+  if (limit === 0 || anchors.includes(undefined)) return fail('INVALID_PARAMS', 'Invalid message reference or limit');
   const room = roomOrNickIn(target);
   const isOutside = !isConversation(room) && !connection.rooms.has(fold(room));
   if (isOutside) return fail('INVALID_TARGET', 'You are not in this room', target);
-  const entries = await select(connection, room, verb, places, limit);
-  const answers = entries.flatMap((entry) => entry.answers);
-  reply.only(batchOf(connection.newBatch(), { params: ['chathistory', target] }, answers));
+  const entries = await select(connection, room, verb, anchors, limit);
+  const lines = entries.flatMap((entry) => entry.lines);
+  reply.only(batchOf(connection.newBatch(), { params: ['chathistory', target] }, lines));
 }
 
 /** Implements the soju.im/search extension. */
@@ -70,32 +70,27 @@ async function search(connection: Connection, { params, reply }: Call): Promise<
   if (found.type === 'error' && found.code !== 'no-such-room')
     return reply.fail('SEARCH', found.code === 'bad-text' ? 'INVALID_PARAMS' : 'INTERNAL_ERROR', found.message);
   const { messages = [], indexed } = found.type === 'found' ? found : {};
-  const answers = entriesOf(connection, messages.toReversed(), () => false).flatMap((entry) => entry.answers);
+  const lines = entriesOf(connection, messages.toReversed(), () => false).flatMap((entry) => entry.lines);
   const warning = `The search index is only ${indexed} % built; the latest messages are left out`;
   if (indexed !== undefined) connection.write({ command: 'WARN', params: ['SEARCH', 'INCOMPLETE', warning] });
-  if (connection.capabilities.has('batch'))
-    reply.only(batchOf(connection.newBatch(), { params: ['soju.im/search'] }, answers));
-  else for (const answer of answers) reply.send(answer);
+  reply.only(maybeBatch(connection, ['soju.im/search'], lines));
 }
 
 /** Formats the messages that a client missed in a room. Uses a batch if supported, so bots can tell old commands from new ones. */
-export function linesOfMissed(
-  connection: Connection,
-  room: string,
-  events: readonly LoggedEvent[],
-): readonly OutgoingMessage[] {
-  const { capabilities } = connection;
-  const answers = entriesOf(connection, events, (event) => capabilities.has('message-tags') || !tagsOf(event)).flatMap(
-    (entry) => entry.answers,
-  );
-  if (answers.length === 0 || !capabilities.has('batch')) return answers;
-  return batchOf(connection.newBatch(), { params: ['chathistory', targetOf(room)] }, answers);
+export function linesOfMissed(connection: Connection, room: string, events: readonly LoggedEvent[]) {
+  const isUnderstood = (event: RoomEvent) => connection.capabilities.has('message-tags') || !tagsOf(event);
+  const lines = entriesOf(connection, events, isUnderstood).flatMap((entry) => entry.lines);
+  return lines.length === 0 ? [] : maybeBatch(connection, ['chathistory', targetOf(room)], lines);
+}
+
+function maybeBatch(connection: Connection, params: readonly string[], lines: readonly OutgoingMessage[]) {
+  return connection.capabilities.has('batch') ? batchOf(connection.newBatch(), { params }, lines) : lines;
 }
 
 /** A message or room event from the history, with its IRC lines. */
-interface Entry extends LogPlace {
+interface Entry extends HistoryLocation {
   readonly time: number;
-  readonly answers: readonly OutgoingMessage[];
+  readonly lines: readonly OutgoingMessage[];
 }
 
 /** Selects the entries for a CHATHISTORY query. Reads a few extra, because room events share the index of the preceding message. */
@@ -107,10 +102,9 @@ async function select(
   limit: number,
 ): Promise<readonly Entry[]> {
   // Edit events are left out, because messages already have their latest text.
-  const isWithEvents = ({ event }: RoomEvent) =>
-    connection.capabilities.has('draft/event-playback') && event !== 'edit';
+  const isIncluded = ({ event }: RoomEvent) => connection.capabilities.has('draft/event-playback') && event !== 'edit';
   const read = async (range: Range) =>
-    entriesOf(connection, (await readEvents(connection.session, room, range)).events, isWithEvents);
+    entriesOf(connection, (await readEvents(connection.session, room, range)).events, isIncluded);
   if (!one) return (await read({ after: -1, limit: limit + 1 })).slice(-limit);
   const near = await indexNear(connection, room, one);
   const isAfter = (entry: Entry) => compare(entry, one) > 0;
@@ -121,10 +115,10 @@ async function select(
     case 'BEFORE':
       return (await read({ after: -1, before: near + 1, limit: limit + 2 })).filter(isBefore).slice(-limit);
     case 'AFTER':
-      return (await read(upFrom(near, limit))).filter(isAfter).slice(0, limit);
+      return (await read(rangeFrom(near, limit))).filter(isAfter).slice(0, limit);
     case 'AROUND': {
       const half = Math.floor(limit / 2);
-      const entries = await read(upFrom(near - half, limit));
+      const entries = await read(rangeFrom(near - half, limit));
       const start = Math.max(0, entries.filter(isBefore).length - half);
       return entries.slice(start, start + limit);
     }
@@ -133,27 +127,27 @@ async function select(
   // BETWEEN: the limit keeps the entries nearest to the first reference, whether that is before or after the second.
   const end = await indexNear(connection, room, other);
   if ((near - end || compare(one, other)) <= 0) {
-    const entries = await read({ ...upFrom(near, limit), before: Math.min(end + 1, near + limit + 2) });
+    const entries = await read({ ...rangeFrom(near, limit), before: Math.min(end + 1, near + limit + 2) });
     return entries.filter((entry) => isAfter(entry) && compare(entry, other) < 0).slice(0, limit);
   }
   const entries = await read({ after: end - 2, before: near + 1, limit: limit + 2 });
   return entries.filter((entry) => isBefore(entry) && compare(entry, other) > 0).slice(-limit);
 }
 
-function upFrom(index: number, limit: number): Range {
+function rangeFrom(index: number, limit: number): Range {
   return { after: index - 2, before: Math.max(1, index + limit + 2), limit: limit + 3 };
 }
 
-/** Negative if `one` is earlier, and positive if it is later. A time and an id cannot be compared: 0. */
+/** Negative if `one` is earlier than `other`, and positive if later. A timestamp and a message ID cannot be compared, which gives 0. */
 function compare(one: HistoryAnchor, other: HistoryAnchor): number {
   if ('time' in one && 'time' in other) return one.time - other.time;
   return 'index' in one && 'index' in other ? one.index - other.index || one.position - other.position : 0;
 }
 
 /** The index of the message at a reference, or of the first message after it. */
-async function indexNear(connection: Connection, room: string, place: HistoryAnchor): Promise<number> {
-  if ('index' in place) return place.index;
-  const found = await connection.session.sendQuery({ type: 'place', room, time: place.time, position: 0 });
+async function indexNear(connection: Connection, room: string, anchor: HistoryAnchor): Promise<number> {
+  if ('index' in anchor) return anchor.index;
+  const found = await connection.session.sendQuery({ type: 'place', room, time: anchor.time, position: 0 });
   if (found.type === 'place' && found.index > 0) return found.index;
   const { events } = await readEvents(connection.session, room, { after: 0, limit: 1 });
   return (events.at(-1)?.index ?? 0) + 1;
@@ -171,7 +165,7 @@ function timeIn(text = ''): number | undefined {
 }
 
 /** Reads `msgid=…` or `timestamp=…`. */
-function placeOf(text: string): HistoryAnchor | undefined {
+function parseAnchor(text: string): HistoryAnchor | undefined {
   const time = timeIn(text);
   return time === undefined ? parseId(/^msgid=(.+)$/.exec(text)?.[1] ?? '') : { time };
 }
@@ -179,7 +173,7 @@ function placeOf(text: string): HistoryAnchor | undefined {
 function entriesOf(
   connection: Connection,
   events: readonly LoggedEvent[],
-  isWithEvents: (event: RoomEvent) => boolean,
+  isIncluded: (event: RoomEvent) => boolean,
 ): readonly Entry[] {
   const repeats = new Repeats();
   const recent = new RecentMessages(events.length);
@@ -187,14 +181,14 @@ function entriesOf(
   return events.flatMap((event) => {
     const { index, position, time } = event;
     if (event.type === 'message') {
-      const answers = linesOfMessage(event, { me, capabilities, cache, recent }, { isLate: true });
+      const lines = linesOfMessage(event, { me, capabilities, cache, recent }, { isLate: true });
       recent.add(event);
-      return event.deleted ? [] : [{ index, position: 0, time, answers }];
+      return event.deleted ? [] : [{ index, position: 0, time, lines }];
     }
     const isRedaction = event.event === 'delete' && capabilities.has('draft/message-redaction');
-    const isWanted = isWithEvents(event) || isRedaction;
-    const answers = repeats.isNew(event) && isWanted ? linesOfEvent(event, connection) : [];
-    return answers.length === 0 ? [] : [{ index, position, time, answers }];
+    const isWanted = isIncluded(event) || isRedaction;
+    const lines = repeats.isNew(event) && isWanted ? linesOfEvent(event, connection) : [];
+    return lines.length === 0 ? [] : [{ index, position, time, lines }];
   });
 }
 
@@ -211,20 +205,20 @@ async function listTargets(connection: Connection, params: readonly string[], re
       return { target: targetOf(room), time: events.findLast(({ type }) => type === 'message')?.time ?? 0 };
     }),
   );
-  const answers = latest
+  const lines = latest
     .filter(({ time }) => time > Math.min(one, other) && time < Math.max(one, other))
     .sort((a, b) => a.time - b.time)
     .slice(0, limit)
     .map(({ target, time }) => ({ command: 'CHATHISTORY', params: ['TARGETS', target, timeText(time)] }));
-  reply.only(batchOf(connection.newBatch(), { params: ['draft/chathistory-targets'] }, answers));
+  reply.only(batchOf(connection.newBatch(), { params: ['draft/chathistory-targets'] }, lines));
 }
 
 // ---- How far the person has read ----------------------------------------------------------------------------------
 
-async function markRead(connection: Connection, { params: [target, place], reply }: Call): Promise<void> {
-  if (target === undefined) return reply.fail('MARKREAD', 'NEED_MORE_PARAMS', 'Name a room or person');
-  if (place === undefined) return tellReadMarker(connection, target, reply);
-  const time = timeIn(place);
+async function markRead(connection: Connection, { params: [target, anchor], reply }: Call): Promise<void> {
+  if (target === undefined) return reply.fail('MARKREAD', 'NEED_MORE_PARAMS', 'MARKREAD needs a room or a nick');
+  if (anchor === undefined) return sendReadMarker(connection, target, reply);
+  const time = timeIn(anchor);
   if (time === undefined) return reply.fail('MARKREAD', 'INVALID_PARAMS', target, 'Invalid timestamp');
   const room = roomOrNickIn(target);
   const { cache, nick, session, gateway } = connection;
@@ -246,20 +240,20 @@ async function markRead(connection: Connection, { params: [target, place], reply
       }
     }
   }
-  await tellReadMarker(connection, target, reply);
+  await sendReadMarker(connection, target, reply);
 }
 
 /** Sends MARKREAD with the time of the last message that the person has read, or with a later time that a client has set. */
-export async function tellReadMarker(connection: Connection, target: string, reply: Reply): Promise<void> {
+export async function sendReadMarker(connection: Connection, target: string, reply: Reply): Promise<void> {
   const { cache, nick, session } = connection;
   const room = roomOrNickIn(target);
-  const tell = (text: string) => reply.send({ command: 'MARKREAD', params: [target, text] });
+  const send = (text: string) => reply.send({ command: 'MARKREAD', params: [target, text] });
   const markers = (await session.query('markers')) ?? [];
   const index = markers.find((marker) => fold(marker.room) === fold(room))?.index ?? 0;
-  const named = cache.readTimeOf(nick, room);
-  if (named && named.index >= index) return tell(`timestamp=${named.time}`);
-  if (index === 0) return tell('*');
+  const cached = cache.readTimeOf(nick, room);
+  if (cached && cached.index >= index) return send(`timestamp=${cached.time}`);
+  if (index === 0) return send('*');
   const { events } = await readEvents(session, room, { after: index - 1, before: index + 1, limit: 1 });
   const time = events.findLast(({ type }) => type === 'message')?.time;
-  tell(time === undefined ? '*' : `timestamp=${timeText(time)}`);
+  send(time === undefined ? '*' : `timestamp=${timeText(time)}`);
 }

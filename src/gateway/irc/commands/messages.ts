@@ -11,7 +11,7 @@ import type { Connection } from '../connection';
 import { indexOfId } from '../ids';
 import { formatTags, type Tags } from '../message';
 import { ERR, RPL } from '../numerics';
-import { CONCAT, JOINTS } from '../relay';
+import { CONCAT, SPLITS } from '../relay';
 import type { Reply } from '../reply';
 import { clientTags, commandOf, TYPING, targetIn } from '../tag-messages';
 import { plain, readText } from '../text';
@@ -25,7 +25,7 @@ export interface OpenBatch {
   /** The reply to the opening BATCH command. The outcome of the post is sent through it. */
   readonly reply: Reply;
   /** The offsets in `text` at which a line continues the one before it. */
-  readonly joints: number[];
+  readonly splits: number[];
   /** The number of lines received so far. */
   lines: number;
   kind: 'message' | 'notice';
@@ -41,11 +41,11 @@ const REDACT_FAILURES: Readonly<Record<string, string>> = {
 };
 
 export const MESSAGE_COMMANDS: Commands = {
-  PRIVMSG: { help: 'PRIVMSG room|nick :text: say something', posts: true, run: (...call) => talk(...call, 'message') },
+  PRIVMSG: { help: 'PRIVMSG room|nick :text: say something', posts: true, run: (...call) => send(...call, 'message') },
   NOTICE: {
     help: 'NOTICE room|nick :text: say something that no bot answers',
     posts: true,
-    run: (...call) => talk(...call, 'notice'),
+    run: (...call) => send(...call, 'notice'),
   },
   TAGMSG: { help: 'TAGMSG room|nick: send only tags, such as a reaction', posts: true, min: 1, run: tagMessage },
   REDACT: {
@@ -61,7 +61,7 @@ export const MESSAGE_COMMANDS: Commands = {
   },
 };
 
-function talk(connection: Connection, call: Call, kind: Exclude<MessageKind, 'action'>): void {
+function send(connection: Connection, call: Call, kind: Exclude<MessageKind, 'action'>): void {
   const { params, tags, reply } = call;
   const [targets = '', text = ''] = params;
   // A NOTICE does not count as user activity, because clients send them automatically.
@@ -71,7 +71,7 @@ function talk(connection: Connection, call: Call, kind: Exclude<MessageKind, 'ac
   if (listOf(targets).length === 0) return reply.numeric(ERR.NORECIPIENT, 'No recipient given');
   if (text === '') return reply.numeric(ERR.NOTEXTTOSEND, 'No text to send');
   const read = readText(text, kind);
-  if (read === 'ctcp') return connection.notice('requests from client to client (CTCP) are not passed on');
+  if (read === 'ctcp') return connection.notice('CTCP requests are not supported, and are not passed on');
   post(connection, call, targetsIn(reply, targets, MAX_TARGETS), read);
 }
 
@@ -82,17 +82,21 @@ function post(
   targets: readonly string[],
   { text, kind }: { readonly text: string; readonly kind: MessageKind },
 ): void {
-  const own = connection.capabilities.has('message-tags') ? clientTags(tags) : {};
-  const marks = formatTags(own);
+  const relayed = connection.capabilities.has('message-tags') ? clientTags(tags) : {};
+  const tagText = formatTags(relayed);
   // If the tags are not acceptable, post the message without them.
-  const unfit = marks === '' ? undefined : refuseTags(marks, connection.gateway);
+  const tagError = tagText === '' ? undefined : refuseTags(tagText, connection.gateway);
   if (targets.length > 1) reply.begin();
   const outcomes = targets.map(async (target) => {
     const name = roomOrNickIn(target);
     const correction =
       kind === 'message' && correctionIn(text, name, () => connection.recent.last(name, connection.me.author));
-    if (correction) return change(connection, correction, reply, target);
-    const message = { text, kind, ...(marks !== '' && !unfit && { tags: marks, target: targetIn(name, own) }) };
+    if (correction) return postEdit(connection, correction, reply, target);
+    const message = {
+      text,
+      kind,
+      ...(tagText !== '' && !tagError && { tags: tagText, target: targetIn(name, relayed) }),
+    };
     const plainMessage: Command = isConversation(name)
       ? { type: 'direct', nick: name.slice(1), ...message }
       : { type: 'say', room: name, ...message };
@@ -100,11 +104,12 @@ function post(
     const command: Command = upload
       ? { type: 'share', room: name, text, ...upload, target: message.target, isLink: true }
       : plainMessage;
-    const outcome = await connection.session.say(command, (own, { resends }) =>
-      connection.delivery.echo(own, reply, resends),
+    const outcome = await connection.session.say(command, (posted, { resends }) =>
+      connection.delivery.echo(posted, reply, resends),
     );
     if (outcome.type === 'error') return refuseMessage(connection, reply, target, outcome);
-    if (unfit) refuse(reply, { ...unfit, message: `posted without its tags: ${unfit.message}` }, target);
+    if (tagError)
+      refuse(reply, { ...tagError, message: `the message was posted without its tags: ${tagError.message}` }, target);
     const [other] =
       (roomIn(target) === undefined && kind !== 'notice' && (await connection.session.query('whois', target))) || [];
     if (other?.online && other.away !== '') reply.numeric(RPL.AWAY, target, other.away);
@@ -119,7 +124,7 @@ function uploadIn(text: string): { readonly file: string; readonly name: string 
 }
 
 /** Posts an edit. The resulting edit event serves as the reply. */
-async function change(connection: Connection, command: Command, reply: Reply, target: string): Promise<void> {
+async function postEdit(connection: Connection, command: Command, reply: Reply, target: string): Promise<void> {
   const outcome = await connection.delivery.postExpecting(command, reply);
   if (outcome.type === 'error') refuseMessage(connection, reply, target, outcome);
 }
@@ -143,13 +148,13 @@ function refuseMessage(connection: Connection, reply: Reply, target: string, err
 }
 
 function tagMessage(connection: Connection, { params: [targets = ''], tags, reply }: Call): void {
-  const marks = clientTags(tags);
+  const relayed = clientTags(tags);
   const [first = ''] = listOf(targets);
   if (TYPING in tags) connection.session.typing(roomOrNickIn(first), tags[TYPING] === 'active');
-  if (Object.keys(marks).length === 0) return;
+  if (Object.keys(relayed).length === 0) return;
   const outcomes = targetsIn(reply, targets, MAX_TARGETS).map(async (target) => {
     const room = roomOrNickIn(target);
-    const outcome = await connection.delivery.postExpecting(commandOf(room, marks), reply, 'tags');
+    const outcome = await connection.delivery.postExpecting(commandOf(room, relayed), reply, 'tags');
     if (outcome.type === 'error') refuse(reply, outcome, target);
   });
   connection.commands.onPosted(reply, outcomes);
@@ -163,7 +168,7 @@ function batch(connection: Connection, { params, tags, reply }: Call): void {
   if (name.startsWith('+')) {
     if (type !== MULTILINE || target === '' || openBatch)
       return failBatch(connection, reply, 'MULTILINE_INVALID', 'Only one multiline batch can be open at a time');
-    connection.openBatch = { id: name.slice(1), target, tags, reply, joints: [], lines: 0, kind: 'message', text: '' };
+    connection.openBatch = { id: name.slice(1), target, tags, reply, splits: [], lines: 0, kind: 'message', text: '' };
     return;
   }
   if (!openBatch || name !== `-${openBatch.id}`) return;
@@ -171,11 +176,11 @@ function batch(connection: Connection, { params, tags, reply }: Call): void {
   postBatch(connection, openBatch);
 }
 
-function postBatch(connection: Connection, { target, tags, reply, joints, kind, text }: OpenBatch): void {
+function postBatch(connection: Connection, { target, tags, reply, splits, kind, text }: OpenBatch): void {
   if (text.trim() === '') return failBatch(connection, reply, 'MULTILINE_INVALID', 'No text to send');
-  const joined = { ...tags, [JOINTS]: joints.join('.') };
+  const joined = { ...tags, [SPLITS]: splits.join('.') };
   // Omit the line split offsets if adding them would get the client's own tags rejected.
-  const fits = joints.length > 0 && !refuseTags(formatTags(joined), connection.gateway);
+  const fits = splits.length > 0 && !refuseTags(formatTags(joined), connection.gateway);
   post(connection, { tags: fits ? joined : tags, reply }, [target], { text, kind });
 }
 
@@ -187,7 +192,7 @@ function addToBatch(connection: Connection, { params, tags, reply }: Call, kind:
   const isValid = openBatch && openBatch.id === tags.batch && fold(openBatch.target) === fold(target);
   if (!isValid || (isConcat && styled === ''))
     return failBatch(connection, reply, 'MULTILINE_INVALID', 'This line does not belong to the open multiline batch');
-  if (isConcat) openBatch.joints.push(openBatch.text.length);
+  if (isConcat) openBatch.splits.push(openBatch.text.length);
   openBatch.text += isConcat || openBatch.lines === 0 ? line : `\n${line}`;
   openBatch.lines += 1;
   openBatch.kind = kind;

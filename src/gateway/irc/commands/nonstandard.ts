@@ -1,10 +1,11 @@
-/** Devices, notifications and locks. IRC has no commands for them, so the answers are notices. */
+/** Commands for features that standard IRC lacks: devices, notifications and locks. All but WEBPUSH answer with notices. */
 
 import { LEVELS } from '../../../chat/levels';
 import type { QueryKind } from '../../../chat/queries';
 import { devices as parseDevices } from '../../../client/commands/devices';
 import { answerLines, inboxLines, invitationLines } from '../../../client/text/events';
 import type { Connection } from '../connection';
+import { parseTags } from '../message';
 import { ERR } from '../numerics';
 import { plain } from '../text';
 import { type Call, type Commands, refuse, roomIn, roomOrNickIn } from './handler';
@@ -15,14 +16,21 @@ export const NONSTANDARD_COMMANDS: Commands = {
     run: devices,
   },
   INBOX: { help: 'INBOX: mentions of you, and unread conversations', run: inbox },
-  LEVEL: { help: 'LEVEL [#room|nick all|mentions|muted]: what notifies you in the window and the web app', run: level },
+  LEVEL: {
+    help: 'LEVEL [#room|nick all|mentions|muted]: what notifies you in the terminal and the web app',
+    run: level,
+  },
+  WEBPUSH: {
+    help: 'WEBPUSH REGISTER endpoint keys, WEBPUSH UNREGISTER endpoint: push notifications on your phone',
+    run: webPush,
+  },
   LOCK: {
     help: 'LOCK [#room] name [why]: take a lock, such as staging, or wait in the queue for it',
     min: 1,
     run: lock,
   },
   UNLOCK: {
-    help: 'UNLOCK name [nick]: give up a lock or your place in the queue, or end that of nick',
+    help: 'UNLOCK name [nick]: release a lock or leave its queue; with a nick, do so for that person',
     min: 1,
     run: unlock,
   },
@@ -58,7 +66,7 @@ async function inbox(connection: Connection): Promise<void> {
 async function level(connection: Connection, { params: [target, word], reply }: Call): Promise<void> {
   if (target === undefined) return showQuery(connection, 'levels');
   const chosen = LEVELS.find((one) => one === word?.toLowerCase());
-  if (!chosen) return connection.notice('LEVEL takes a room, and all, mentions or muted');
+  if (!chosen) return connection.notice('Usage: LEVEL #room|nick all|mentions|muted');
   const outcome = await connection.session.post({ type: 'level', room: roomOrNickIn(target), level: chosen });
   return outcome.type === 'error' ? refuse(reply, outcome, target) : showQuery(connection, 'levels');
 }
@@ -75,4 +83,29 @@ async function lock(connection: Connection, { params, reply }: Call): Promise<vo
 async function unlock(connection: Connection, { params: [name = '', nick = ''] }: Call): Promise<void> {
   const outcome = await connection.session.post({ type: 'unlock', name, claim: '', nick });
   if (outcome.type === 'error') connection.notice(outcome.message);
+}
+
+const WEBPUSH_FAILURES: Readonly<Record<string, string>> = {
+  'not-allowed': 'INTERNAL_ERROR',
+  'list-full': 'MAX_REGISTRATIONS',
+  ended: 'INTERNAL_ERROR',
+};
+
+/** Implements the soju.im/webpush extension, also known as draft/webpush. */
+async function webPush(connection: Connection, { params, reply }: Call): Promise<void> {
+  const { session, gateway, capabilities } = connection;
+  const [verb = '', endpoint = '', keys = ''] = [params[0]?.toUpperCase(), ...params.slice(1)];
+  const about = [verb, endpoint].map((word) => (/^[^\s:]\S*$/.test(word) ? word : '*'));
+  const fail = (code: string, why: string) => reply.fail('WEBPUSH', code, ...about, why);
+  const isValid = params.length === (verb === 'REGISTER' ? 3 : verb === 'UNREGISTER' ? 2 : -1);
+  if (!isValid) return fail('INVALID_PARAMS', 'Use REGISTER endpoint keys, or UNREGISTER endpoint');
+  const [p256dh = '', auth = ''] = ['p256dh', 'auth'].map((name) => parseTags(keys)[name]?.replace(/=+$/, ''));
+  const form = capabilities.has('draft/message-redaction') ? 'irc-redact' : 'irc';
+  const outcome = await session.post(
+    verb === 'REGISTER'
+      ? { type: 'subscribe', endpoint, p256dh, auth, form, vapid: gateway.pushes.vapid, ignored: [] }
+      : { type: 'unsubscribe', endpoint },
+  );
+  if (outcome.type === 'error') return fail(WEBPUSH_FAILURES[outcome.code] ?? 'INVALID_PARAMS', outcome.message);
+  reply.send({ command: 'WEBPUSH', params: [verb, endpoint] });
 }

@@ -4,7 +4,7 @@ import type { MemberRow, PersonRow } from '../../../chat/features/membership';
 import { MAX_WATCHED } from '../../../chat/limits';
 import { fold, isConversation } from '../../../chat/names';
 import type { RowOf } from '../../../chat/queries';
-import { hostOf, type Who, whoOf } from '../cache';
+import { hostOf, whoOf } from '../cache';
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
 import { targetOf } from '../relay';
@@ -42,9 +42,8 @@ async function who(connection: Connection, { params: [mask = '*', requested = ''
   const found = await (room === undefined
     ? session.query('people', mask === '*' ? '' : mask)
     : session.query('names', room));
-  const rows = found ?? [];
   const [, fields, token = '0'] = /^%([a-z]+)(?:,(\d{1,3}))?$/i.exec(requested) ?? [];
-  for (const row of rows) {
+  for (const row of found ?? []) {
     connection.cache.setAnonymous(whoOf(row), row.anonymous);
     const all = { t: token, ...whoFields(connection, row, room) };
     const chosen = Object.entries(all).flatMap(([letter, value]) => (fields?.includes(letter) ? [value] : []));
@@ -59,7 +58,7 @@ function whoFields(connection: Connection, row: PersonRow | MemberRow, room: str
   const { name, online, away } = row;
   const { cache, server, capabilities } = connection;
   const { user, account, realName, isBot } = cache.profileOf(whoOf(row));
-  const isOfCluster = 'admin' in row && row.admin;
+  const isAdmin = 'admin' in row && row.admin;
   const prefix = 'moderator' in row ? prefixOf(row, capabilities.has('multi-prefix')) : '';
   return {
     c: room === undefined ? '*' : targetOf(connection.rooms.get(fold(room)) ?? room),
@@ -68,7 +67,7 @@ function whoFields(connection: Connection, row: PersonRow | MemberRow, room: str
     h: hostOf(whoOf(row)),
     s: server,
     n: name,
-    f: `${online && away === '' ? 'H' : 'G'}${isOfCluster ? '*' : ''}${row.bot || isBot ? 'B' : ''}${prefix}`,
+    f: `${online && away === '' ? 'H' : 'G'}${isAdmin ? '*' : ''}${row.bot || isBot ? 'B' : ''}${prefix}`,
     d: '0',
     l: '0',
     a: account || '0',
@@ -131,53 +130,42 @@ function setName(connection: Connection, { params: [name = ''], reply }: Call): 
 
 // ---- Who is here --------------------------------------------------------------------------------------------------
 
-async function monitor(connection: Connection, { params: [verb = '', nicks], reply }: Call): Promise<void> {
-  const { monitored, online } = connection.presence;
-  const named = listOf(nicks);
+async function monitor(connection: Connection, { params: [verb = '', list], reply }: Call): Promise<void> {
+  const { presence } = connection;
+  const { monitored } = presence;
+  const nicks = listOf(list);
   switch (verb.toUpperCase()) {
     case '+': {
-      const left = MAX_WATCHED - monitored.size;
-      const taken = named.slice(0, left);
-      for (const nick of taken) monitored.set(fold(nick), nick);
-      connection.presence.subscribe();
-      await tellPresence(connection, taken, reply);
-      if (named.length > left) {
-        const max = String(MAX_WATCHED);
-        reply.numeric(ERR.MONLISTFULL, max, named.slice(left).join(','), 'Monitor list is full');
-      }
+      const added = nicks.slice(0, MAX_WATCHED - monitored.size);
+      const refused = nicks.slice(added.length).join(',');
+      for (const nick of added) monitored.set(fold(nick), nick);
+      presence.subscribe();
+      await sendPresence(connection, added, reply);
+      if (refused !== '') reply.numeric(ERR.MONLISTFULL, String(MAX_WATCHED), refused, 'Monitor list is full');
       return;
     }
     case '-':
-      for (const nick of named) {
-        monitored.delete(fold(nick));
-        online.delete(fold(nick));
-      }
-      return connection.presence.subscribe();
+      return presence.unmonitor(nicks);
     case 'C':
-      monitored.clear();
-      online.clear();
-      return connection.presence.subscribe();
+      return presence.unmonitor([...monitored.values()]);
     case 'L':
       reply.list(RPL.MONLIST, [], [...monitored.values()], ',');
       return reply.numeric(RPL.ENDOFMONLIST, 'End of MONITOR list');
     case 'S':
-      return tellPresence(connection, [...monitored.values()], reply);
+      return sendPresence(connection, [...monitored.values()], reply);
   }
 }
 
-async function tellPresence(connection: Connection, nicks: readonly string[], reply: Reply): Promise<void> {
+async function sendPresence(connection: Connection, nicks: readonly string[], reply: Reply): Promise<void> {
   for (const nick of nicks) {
-    const found = await stateOf(connection, nick);
+    const found = await findOnline(connection, nick);
     if (found) connection.presence.reportOnline(found, reply);
     else reply.numeric(RPL.MONOFFLINE, nick);
   }
 }
 
 /** Looks up the owner of a nick and whether they are away; undefined if they are offline or unknown. */
-async function stateOf(
-  connection: Connection,
-  nick: string,
-): Promise<(Who & { readonly isAway: boolean }) | undefined> {
+async function findOnline(connection: Connection, nick: string) {
   if (isConversation(nick)) return undefined;
   const [found] = (await connection.session.query('whois', nick)) ?? [];
   return found?.online ? { ...whoOf(found), nick, isAway: found.away !== '' } : undefined;
@@ -186,14 +174,14 @@ async function stateOf(
 async function userHost(connection: Connection, { params, reply }: Call): Promise<void> {
   const found: string[] = [];
   for (const nick of params.slice(0, MAX_NICKS)) {
-    const state = await stateOf(connection, nick);
+    const state = await findOnline(connection, nick);
     if (state) found.push(connection.cache.sourceOf(state).replace('!', state.isAway ? '=-' : '=+'));
   }
   reply.numeric(RPL.USERHOST, found.join(' '));
 }
 
 async function isOn(connection: Connection, { params, reply }: Call): Promise<void> {
-  const here: string[] = [];
-  for (const nick of params.join(' ').split(' ')) if (await stateOf(connection, nick)) here.push(nick);
-  reply.numeric(RPL.ISON, here.join(' '));
+  const online: string[] = [];
+  for (const nick of params.join(' ').split(' ')) if (await findOnline(connection, nick)) online.push(nick);
+  reply.numeric(RPL.ISON, online.join(' '));
 }

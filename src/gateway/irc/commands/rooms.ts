@@ -1,6 +1,6 @@
 /** Rooms: joining and leaving, who is there, topic and modes, inviting and removing people. */
 
-import type { Command } from '../../../chat/commands';
+import type { CommandOf } from '../../../chat/commands';
 import type { MemberRow } from '../../../chat/features/membership';
 import {
   badRoom,
@@ -20,7 +20,7 @@ import { MODES, targetOf } from '../relay';
 import type { Reply } from '../reply';
 import { plain } from '../text';
 import { type Call, type Commands, listOf, type Refusal, refuse, roomIn, targetsIn } from './handler';
-import { tellReadMarker } from './history';
+import { sendReadMarker } from './history';
 
 /** How many rooms one command may name. */
 export const MAX_ROOMS = 16;
@@ -40,7 +40,7 @@ export const ROOM_COMMANDS: Commands = {
   NAMES: { help: 'NAMES [#room]: who is in a room', run: names },
   TOPIC: { help: 'TOPIC #room [:text]: show or set the topic', min: 1, run: topic },
   LIST: { help: 'LIST [mask|>n|<n]: all rooms, or those with such a name or so many people', run: list },
-  KICK: { help: 'KICK #room nick [:why]: remove somebody from a room that you run', min: 2, run: kick },
+  KICK: { help: 'KICK #room nick [:why]: remove somebody from a room that you moderate', min: 2, run: kick },
   INVITE: { help: 'INVITE nick #room: invite somebody into a room', run: invite },
   MODE: {
     help: 'MODE #room [+|-][i][m][t][o nick][v nick]: invite-only, moderated, topic for moderators; moderators, speakers. I: who is invited',
@@ -51,24 +51,22 @@ export const ROOM_COMMANDS: Commands = {
 
 /** Sends a room's topic, member list and read marker, as after a JOIN. */
 export async function showRoom(connection: Connection, room: string, reply = connection.unlabeled): Promise<void> {
-  const [found, rows] = await Promise.all([connection.session.query('rooms', room), learnMembers(connection, room)]);
+  const [found, rows] = await Promise.all([connection.session.query('rooms', room), fetchMembers(connection, room)]);
   const target = targetOf(room);
   const text = found?.[0]?.topic ?? '';
   if (text !== '') sendTopic(connection, target, text, reply);
   sendNames(connection, target, rows, reply);
-  if (connection.capabilities.has('draft/read-marker')) await tellReadMarker(connection, target, reply);
+  if (connection.capabilities.has('draft/read-marker')) await sendReadMarker(connection, target, reply);
   reply.numeric(RPL.ENDOFNAMES, target, 'End of /NAMES');
 }
 
 /** Queries the members of a room, and stores them in the cache that all connections share. */
-async function learnMembers({ session, cache }: Connection, room: string): Promise<readonly MemberRow[]> {
+async function fetchMembers({ session, cache }: Connection, room: string): Promise<readonly MemberRow[]> {
   const rows = await session.query('names', room);
   // Conversations are not cached: their names (`@nick`) are relative to the viewer, so they cannot be shared keys.
   if (!rows || isConversation(room)) return rows ?? [];
-  cache.setMembers(
-    room,
-    rows.map(({ name }) => name),
-  );
+  const nicks = rows.map(({ name }) => name);
+  cache.setMembers(room, nicks);
   for (const row of rows) {
     cache.setAnonymous(whoOf(row), row.anonymous);
     if (row.online) cache.setAway(row.name, row.away);
@@ -78,7 +76,7 @@ async function learnMembers({ session, cache }: Connection, room: string): Promi
 
 function sendTopic(connection: Connection, target: string, text: string, reply: Reply): void {
   reply.numeric(RPL.TOPIC, target, text);
-  const change = connection.cache.topicOf(target.slice(1));
+  const change = connection.cache.topicChanges.get(fold(target.slice(1)));
   if (change) reply.numeric(RPL.TOPICWHOTIME, target, change.nick, String(Math.floor(change.time / 1000)));
 }
 
@@ -111,7 +109,7 @@ async function joinOne(connection: Connection, target: string, reply: Reply): Pr
   if (isGroup(group)) return joinGroup(connection, group, reply);
   const room = named && roomName(target, connection.gateway.names);
   if (!room) {
-    const why = target.startsWith('#') ? badRoom(target, connection.gateway.names).message : `rooms begin with #`;
+    const why = target.startsWith('#') ? badRoom(target, connection.gateway.names).message : 'Room names begin with #';
     return reply.numeric(ERR.BADCHANMASK, target, why);
   }
   const key = fold(room);
@@ -179,25 +177,23 @@ async function topic(connection: Connection, { params, reply }: Call): Promise<v
 
 async function list(connection: Connection, { params: [wanted = ''], reply }: Call): Promise<void> {
   const found = await connection.session.query('rooms');
-  const wishes = listOf(wanted);
+  const filters = listOf(wanted);
   for (const { name, topic: text, members: count } of found ?? []) {
-    const fits = wishes.length === 0 || wishes.some((wish) => isListed(wish, fold(`#${name}`), count));
+    const fits = filters.length === 0 || filters.some((filter) => isListed(filter, fold(`#${name}`), count));
     if (fits) reply.numeric(RPL.LIST, `#${name}`, String(count), text);
   }
   reply.numeric(RPL.LISTEND, 'End of /LIST');
 }
 
 /** Applies a LIST filter: `>5` and `<5` compare the member count, `#mask` matches the name, and `!#mask` excludes it. */
-function isListed(wish: string, name: string, people: number): boolean {
-  if (/^[<>]\d+$/.test(wish))
-    return wish.startsWith('>') ? people > Number(wish.slice(1)) : people < Number(wish.slice(1));
-  return wish.startsWith('!') ? !matches(fold(wish.slice(1)), name) : matches(fold(wish), name);
+function isListed(filter: string, name: string, people: number): boolean {
+  if (/^[<>]\d+$/.test(filter))
+    return filter.startsWith('>') ? people > Number(filter.slice(1)) : people < Number(filter.slice(1));
+  return filter.startsWith('!') ? !matches(fold(filter.slice(1)), name) : matches(fold(filter), name);
 }
 
-async function kick(
-  connection: Connection,
-  { params: [rooms = '', people = '', text = ''], reply }: Call,
-): Promise<void> {
+async function kick(connection: Connection, { params, reply }: Call): Promise<void> {
+  const [rooms = '', people = '', text = ''] = params;
   const targets = listOf(rooms);
   for (const [at, who] of targetsIn(reply, people, MAX_ROOMS).entries()) {
     const target = targets[at] ?? targets.at(-1) ?? '';
@@ -223,8 +219,8 @@ async function invite(connection: Connection, { params: [nick, target = ''], rep
 async function refuseIn(connection: Connection, reply: Reply, target: string, who: string, refusal: Refusal) {
   if (refusal.code === 'not-in-room') {
     const found = await connection.session.query('rooms', roomIn(target) ?? target);
-    const isThere = found?.[0] !== undefined;
-    return reply.numeric(isThere ? ERR.NOTONCHANNEL : ERR.NOSUCHCHANNEL, target, refusal.message);
+    const exists = found?.[0] !== undefined;
+    return reply.numeric(exists ? ERR.NOTONCHANNEL : ERR.NOSUCHCHANNEL, target, refusal.message);
   }
   if (refusal.code !== 'no-such-person') return refuse(reply, refusal, target);
   const person = await connection.session.query('whois', who);
@@ -234,51 +230,48 @@ async function refuseIn(connection: Connection, reply: Reply, target: string, wh
 
 // ---- Modes --------------------------------------------------------------------------------------------------------
 
+type ModeCommand = CommandOf<'set-moderator' | 'let-speak' | 'set-room-option'>;
+
 async function roomMode(connection: Connection, { params, reply }: Call): Promise<void> {
-  const [target = '', changes, ...people] = params;
-  const room = roomIn(target) ?? '';
+  const [target = '', changes, ...nicks] = params;
   if (changes === undefined) return showModes(connection, target, reply);
-  if (/^\+?I$/.test(changes) && people.length === 0) return showInvited(connection, target, reply);
-  let on = true;
-  for (const letter of changes) {
-    if (letter === '+' || letter === '-') {
-      on = letter === '+';
-      continue;
-    }
-    // Ban masks are not supported, but clients request the ban list, so send an empty one.
+  if (/^\+?I$/.test(changes) && nicks.length === 0) return showInvited(connection, target, reply);
+  for (const [sign, letter = ''] of splitModes(changes)) {
     if (letter === 'b') {
-      if (people.length === 0) reply.numeric(RPL.ENDOFBANLIST, target, 'End of ban list');
+      // Ban masks are not supported, but clients request the ban list, so send an empty one.
+      if (nicks.length === 0) reply.numeric(RPL.ENDOFBANLIST, target, 'End of ban list');
       else reply.numeric(ERR.UNKNOWNMODE, letter, 'Bans are not supported; use KICK, and make the room invite-only');
-      continue;
+    } else if (letter === 'n') {
+      if (sign === '-') reply.numeric(ERR.UNKNOWNMODE, letter, 'Mode n cannot be removed: only members can post');
+    } else {
+      const who = 'ov'.includes(letter) ? nicks.shift() : '';
+      const command = who !== undefined && commandOf(letter, sign === '+', roomIn(target) ?? '', who);
+      if (command) await changeMode(connection, reply, target, command);
+      else reply.numeric(ERR.UNKNOWNMODE, letter, 'Rooms do not have this mode');
     }
-    if (letter === 'n') {
-      if (!on) reply.numeric(ERR.UNKNOWNMODE, letter, 'Only people in a room can post there');
-      continue;
-    }
-    const who = 'ov'.includes(letter) ? people.shift() : '';
-    const command = who === undefined ? undefined : commandOf(letter, on, room, who);
-    if (!command) {
-      reply.numeric(ERR.UNKNOWNMODE, letter, 'Rooms do not have this mode');
-      continue;
-    }
-    if (who && on && (await refusesStranger(connection, reply, target, who))) continue;
-    const outcome = await connection.session.post(command);
-    if (outcome.type === 'error') await refuseIn(connection, reply, target, who ?? '', outcome);
   }
 }
 
-/** Rejects +o or +v for a non-member. The chat would allow it, but on IRC it is usually a mistyped nick. @returns whether rejected */
-async function refusesStranger(connection: Connection, reply: Reply, target: string, who: string): Promise<boolean> {
-  // If the sender is not in the room, let the server refuse the command with its own error.
-  if (!connection.rooms.has(fold(target.slice(1)))) return false;
-  const found = await connection.session.query('whois', who);
-  if (found?.[0]?.rooms.some((room) => fold(`#${room}`) === fold(target))) return false;
-  if (found) reply.numeric(ERR.USERNOTINCHANNEL, who, target, 'They are not in this room');
-  else reply.numeric(ERR.NOSUCHNICK, who, 'Nobody has this nick');
-  return true;
+/** Splits a mode string into single changes: `+im-t` becomes `+i`, `+m` and `-t`. */
+function splitModes(changes: string): readonly string[] {
+  const groups = [...changes.matchAll(/([+-]?)([^+-]+)/g)];
+  return groups.flatMap(([, sign, letters = '']) => [...letters].map((letter) => (sign || '+') + letter));
 }
 
-function commandOf(letter: string, on: boolean, room: string, who: string): Command | undefined {
+async function changeMode(connection: Connection, reply: Reply, target: string, command: ModeCommand): Promise<void> {
+  const who = 'who' in command ? command.who : '';
+  // Reject +o or +v for a non-member. The chat would allow it, but on IRC it is usually a mistyped nick.
+  if (who && command.on && connection.rooms.has(fold(target.slice(1)))) {
+    const [found] = (await connection.session.query('whois', who)) ?? [];
+    if (!found) return reply.numeric(ERR.NOSUCHNICK, who, 'Nobody has this nick');
+    const isMember = found.rooms.some((room) => fold(room) === fold(command.room));
+    if (!isMember) return reply.numeric(ERR.USERNOTINCHANNEL, who, target, 'This person is not in the room');
+  }
+  const outcome = await connection.session.post(command);
+  if (outcome.type === 'error') await refuseIn(connection, reply, target, who, outcome);
+}
+
+function commandOf(letter: string, on: boolean, room: string, who: string): ModeCommand | undefined {
   if (letter === 'o') return { type: 'set-moderator', room, who, on };
   if (letter === 'v') return { type: 'let-speak', room, who, on };
   const known = MODES.find(({ mode }) => mode === letter);
@@ -312,11 +305,10 @@ async function userMode(connection: Connection, { params: [target = '', changes]
     const modes = `+${self?.bot || isBot ? 'B' : ''}${isInvisible ? 'i' : ''}`;
     return reply.numeric(RPL.UMODEIS, modes);
   }
-  const requested = [...changes.matchAll(/([+-]?)([^+-]+)/g)].flatMap(([, sign, letters = '']) =>
-    [...letters].map((letter) => (sign || '+') + letter),
-  );
+  const requested = splitModes(changes);
   const known = requested.filter((change) => change in USER_MODES && !(self?.bot && change === '-B'));
   for (const change of known) cache.setProfile(me, USER_MODES[change] ?? {});
   if (known.length > 0) reply.send({ source, command: 'MODE', params: [nick, known.join('')] });
-  if (known.length < requested.length) reply.numeric(ERR.UMODEUNKNOWNFLAG, 'You can set +i, -i and +B');
+  if (known.length < requested.length)
+    reply.numeric(ERR.UMODEUNKNOWNFLAG, 'Unknown user mode; you can set +i, -i and +B');
 }

@@ -12,10 +12,10 @@ import { MAX_TARGETS } from './messages';
 import { MAX_ROOMS } from './rooms';
 
 /** How many tokens fit into one line of ISUPPORT. */
-const TOKENS = 12;
+const TOKENS_PER_LINE = 12;
 const ABOUT = [
-  'Synod: what is said here is in a log that several servers agree on, so a server may die',
-  'and nothing is lost. Your rooms are yours: you stay in them when you leave.',
+  'Synod is a team chat that keeps its history.',
+  'With an account, you stay in your rooms when you disconnect, and get what you missed when you return.',
   'HELP lists the commands.',
 ];
 
@@ -36,7 +36,7 @@ export const SERVER_INFO_COMMANDS: Commands = {
   MOTD: { help: 'MOTD: the greeting', run: showMotd },
   LUSERS: { help: 'LUSERS: how many people are here', run: countUsers },
   VERSION: {
-    help: 'VERSION: what this is',
+    help: 'VERSION: the name of this server software',
     run: ({ server }, { reply }) => reply.numeric(RPL.VERSION, 'synod', server, 'https://modern.ircdocs.horse'),
   },
   TIME: {
@@ -59,17 +59,17 @@ export function showWelcome(connection: Connection): void {
   const { gateway, source, server, unlabeled: reply } = connection;
   reply.numeric(RPL.WELCOME, `Welcome to ${gateway.network}, ${source}`);
   reply.numeric(RPL.YOURHOST, `Your host is ${server}, a gateway to the Synod cluster ${gateway.network}`);
-  reply.numeric(RPL.CREATED, `This gateway was opened ${toDate(gateway.since).toUTCString()}`);
+  reply.numeric(RPL.CREATED, `This gateway was started ${toDate(gateway.startedAtMs).toUTCString()}`);
   reply.numeric(RPL.MYINFO, server, 'synod', 'Bi', 'imnotv', 'ov');
   if (gateway.uploadUrl) connection.uploadToken ||= hexOf(gateway.machine.randomBytes(16));
-  const tokens = supportOf(connection);
-  for (let at = 0; at < tokens.length; at += TOKENS) {
-    reply.numeric(RPL.ISUPPORT, ...tokens.slice(at, at + TOKENS), 'are supported by this server');
+  const tokens = isupportTokens(connection);
+  for (let at = 0; at < tokens.length; at += TOKENS_PER_LINE) {
+    reply.numeric(RPL.ISUPPORT, ...tokens.slice(at, at + TOKENS_PER_LINE), 'are supported by this server');
   }
   showMotd(connection, { reply });
 }
 
-function supportOf({ gateway, uploadToken }: Connection): readonly string[] {
+function isupportTokens({ gateway, uploadToken }: Connection): readonly string[] {
   const { nameChars, topicBytes } = gateway.names;
   return [
     `NETWORK=${gateway.network}`,
@@ -105,16 +105,16 @@ function showMotd({ server }: Connection, { reply }: Pick<Call, 'reply'>): void 
 
 async function countUsers(connection: Connection, { reply }: Call): Promise<void> {
   const { session, gateway, cache } = connection;
-  const [people, rooms] = await Promise.all([session.query('people'), session.query('rooms')]);
-  const rows = people ?? [];
+  const [rows = [], rooms = []] = await Promise.all([session.query('people'), session.query('rooms')]);
   const total = rows.length;
-  const max = cache.maxPeople(total);
+  const max = Math.max(cache.maxUsers, total);
+  cache.maxUsers = max;
   const hidden = rows.filter((row) => cache.profileOf(whoOf(row)).isInvisible).length;
-  const newcomers = [...gateway.connections].filter(({ isRegistered }) => !isRegistered).length;
+  const unregistered = [...gateway.connections].filter(({ isRegistered }) => !isRegistered).length;
   reply.numeric(RPL.LUSERCLIENT, `There are ${total - hidden} users and ${hidden} invisible on 1 servers`);
   reply.numeric(RPL.LUSEROP, String(rows.filter((row) => row.admin).length), 'admins online');
-  reply.numeric(RPL.LUSERUNKNOWN, String(newcomers), 'unknown connections');
-  reply.numeric(RPL.LUSERCHANNELS, String(rooms?.length ?? 0), 'rooms');
+  reply.numeric(RPL.LUSERUNKNOWN, String(unregistered), 'unknown connections');
+  reply.numeric(RPL.LUSERCHANNELS, String(rooms.length), 'rooms');
   reply.numeric(RPL.LUSERME, `I have ${total} clients and 1 servers`);
   reply.numeric(RPL.LOCALUSERS, String(total), String(max), `Current local users ${total}, max ${max}`);
   reply.numeric(RPL.GLOBALUSERS, String(total), String(max), `Current global users ${total}, max ${max}`);
@@ -123,7 +123,7 @@ async function countUsers(connection: Connection, { reply }: Call): Promise<void
 async function aboutServer(connection: Connection, { params: [target], reply }: Call): Promise<void> {
   const isMe = target === undefined || matches(target.toLowerCase(), connection.server.toLowerCase());
   if (!isMe && !(await connection.session.query('whois', target)))
-    return reply.numeric(ERR.NOSUCHSERVER, target ?? '', 'There is no such server');
+    return reply.numeric(ERR.NOSUCHSERVER, target, 'There is no such server');
   for (const line of ABOUT) reply.numeric(RPL.INFO, line);
   reply.numeric(RPL.ENDOFINFO, 'End of INFO');
 }

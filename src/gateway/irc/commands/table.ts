@@ -8,7 +8,6 @@ import { LOGIN_COMMANDS } from './login';
 import { MESSAGE_COMMANDS } from './messages';
 import { NONSTANDARD_COMMANDS } from './nonstandard';
 import { PEOPLE_COMMANDS } from './people';
-import { PUSH_COMMANDS } from './push';
 import { ROOM_COMMANDS } from './rooms';
 import { SERVER_INFO_COMMANDS } from './server-info';
 
@@ -19,13 +18,12 @@ const COMMANDS: Commands = {
   ...PEOPLE_COMMANDS,
   ...HISTORY_COMMANDS,
   ...NONSTANDARD_COMMANDS,
-  ...PUSH_COMMANDS,
   ...SERVER_INFO_COMMANDS,
   HELP: { help: 'HELP [command]: the commands, or one of them', run: help },
   HELPOP: { help: 'HELPOP [command]: the same as HELP', run: help },
 };
 
-/** @param name in capital letters */
+/** @param name the command's name, in upper case */
 export function findCommand(name: string): CommandEntry | undefined {
   return Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
 }
