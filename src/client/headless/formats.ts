@@ -26,7 +26,7 @@ export interface LineFormat {
   parse(line: string, room: string): { readonly action: Action; readonly id: string };
   /** Formats an event. @param nick the user's nick before the event @param recent earlier messages, for quoting in replies */
   show(event: ClientEvent, nick: string, recent?: RecentMessages): string;
-  /** @param about as for `helpLines` */
+  /** Formats the output of /help. @param about the argument of /help */
   help(about: string): string;
   /** Formats the notice that input now goes to `room`. */
   switched(room: string): string;
@@ -39,12 +39,12 @@ export interface LineFormat {
 // ---- --json: one JSON object a line ----------------------------------------------------------------------------
 
 /** Events about the progress of a post are not printed, because a script waits only for the outcome. */
-const STEPS: ReadonlySet<ClientEvent['type']> = new Set(['sent', 'cancelled', 'restored', 'typing']);
+const PROGRESS_EVENTS: ReadonlySet<ClientEvent['type']> = new Set(['sent', 'cancelled', 'restored', 'typing']);
 
 export const jsonFormat: LineFormat = {
   errorsAreEvents: true,
   parse: parseJsonInput,
-  show: (event) => (STEPS.has(event.type) ? '' : `${JSON.stringify(event)}\n`),
+  show: (event) => (PROGRESS_EVENTS.has(event.type) ? '' : `${JSON.stringify(event)}\n`),
   switched: () => '',
   help: (about) => `${JSON.stringify({ type: 'help', lines: helpLines(about, 'json') })}\n`,
 };
@@ -59,13 +59,19 @@ export interface IgnoreList {
 
 /** @param now milliseconds since the epoch; no date heading is printed until a message from another day appears */
 export function plainFormat(now: number, ignoreList: IgnoreList): LineFormat {
-  const page = new Page(now);
   let { ignored } = ignoreList;
+  let lastTime = now;
+  /** Inserts a date heading before the first message of each day. */
+  const dated = (time: number, line: string) => {
+    const isNewDay = !isSameDay(time, lastTime);
+    lastTime = time;
+    return isNewDay ? [`-- ${formatDay(time)} --`, line] : [line];
+  };
   return {
     errorsAreEvents: false,
     parse: (line, room) => ({ action: parseInput(line, room, 'plain'), id: '' }),
     show: (event, nick, recent) => {
-      const lines = linesOf(event, { nick, ignored }, page, recent);
+      const lines = linesOf(event, { nick, ignored }, dated, recent);
       return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
     },
     help: (about) => `${helpLines(about, 'plain').join('\n')}\n`,
@@ -82,57 +88,45 @@ export function plainFormat(now: number, ignoreList: IgnoreList): LineFormat {
   };
 }
 
-/** Inserts a date heading before the first message of each day. */
-class Page {
-  constructor(private lastTime: number) {}
-
-  dated(time: number, line: string): readonly string[] {
-    const isNewDay = !isSameDay(time, this.lastTime);
-    this.lastTime = time;
-    return isNewDay ? [`-- ${formatDay(time)} --`, line] : [line];
-  }
-}
-
 function linesOf(
   event: ClientEvent,
-  viewer: Pick<Viewer, 'nick' | 'ignored'>,
-  page: Page,
+  { nick, ignored }: Pick<Viewer, 'nick' | 'ignored'>,
+  dated: (time: number, line: string) => readonly string[],
   recent?: RecentMessages,
 ): readonly string[] {
-  const { nick, ignored } = viewer;
   switch (event.type) {
     case 'room-event':
       if (event.room === '' || event.again) return [];
-      return isIgnored(ignored, event.nick) ? [] : page.dated(event.time, logLine(event, ignored));
+      return isIgnored(ignored, event.nick) ? [] : dated(event.time, logLine(event, ignored));
     case 'message': {
       const answered = event.target === undefined ? undefined : recent?.targetOf(event);
-      return isIgnored(ignored, event.nick) ? [] : page.dated(event.time, logLine(event, ignored, answered));
+      return isIgnored(ignored, event.nick) ? [] : dated(event.time, logLine(event, ignored, answered));
     }
     case 'history':
-      if (event.room === AUDIT_ROOM) return remarks(auditLines(event));
+      if (event.room === AUDIT_ROOM) return notices(auditLines(event));
       return withoutIgnored(ignored, event.messages)
         .filter((message) => message.type === 'message')
-        .flatMap((message) => page.dated(message.time, logLine(message, ignored)));
+        .flatMap((message) => dated(message.time, logLine(message, ignored)));
     case 'status':
-      return remarks([`${event.state}: ${sanitizeLine(event.reason)}`]);
+      return notices([`${event.state}: ${sanitizeLine(event.reason)}`]);
     case 'outage':
-      return remarks([outageText(event)]);
+      return notices([outageText(event)]);
     case 'discontinuity':
-      return remarks([missingText(event)]);
+      return notices([missingText(event)]);
     case 'found':
-      return remarks(foundLines(event, ignored));
+      return notices(foundLines(event, ignored));
     case 'thread':
-      return remarks(threadLines(event, ignored));
+      return notices(threadLines(event, ignored));
     case 'inbox':
-      return remarks(inboxLines(event, ignored));
+      return notices(inboxLines(event, ignored));
     case 'answer':
-      return remarks(answerLines(event, ignored));
+      return notices(answerLines(event, ignored));
     case 'why':
-      return remarks(whyLines(event));
+      return notices(whyLines(event));
     case 'cluster':
-      return remarks(clusterLines(event));
+      return notices(clusterLines(event));
     case 'welcome':
-      return event.nick === nick ? [] : remarks([`your username here is ${sanitizeLine(event.nick)}`]);
+      return event.nick === nick ? [] : notices([`your username here is ${sanitizeLine(event.nick)}`]);
     case 'error': // Printed on standard error.
     case 'erased': // The deletion itself was printed already.
     case 'ack':
@@ -146,11 +140,11 @@ function linesOf(
     case 'ended':
       return [];
     case 'invited':
-      return remarks(invitationLines(event));
+      return notices(invitationLines(event));
   }
 }
 
 /** Prefixes the client's own notices with `--`, to distinguish them from posted messages. */
-function remarks(lines: readonly string[]): readonly string[] {
+function notices(lines: readonly string[]): readonly string[] {
   return lines.map((line) => `-- ${line}`);
 }

@@ -6,6 +6,7 @@ import { isatty } from 'node:tty';
 import { type Command, needsConfirmation } from '../../chat/commands';
 import { type Level, usualLevel } from '../../chat/levels';
 import { fold, isConversation } from '../../chat/names';
+import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { say } from '../commands/actions';
 import { isCommand } from '../commands/input';
@@ -54,7 +55,7 @@ const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 /** How long to wait for the servers to commit the session's close. */
 const CLOSE_MS = 1000;
 /** Backpressure: reading the input pauses at this many unconfirmed posts. */
-const MANY_POSTS = 8192;
+const MAX_UNCONFIRMED = 8192;
 /** How many recent messages are cached, for quoting in replies and for commands that default to the latest message. */
 const RECENT_MESSAGES = 1000;
 
@@ -62,7 +63,7 @@ const RECENT_MESSAGES = 1000;
 const LEVELS: Origin = { id: 'levels', line: 0 };
 
 /** A destructive command that the user may have to confirm by entering it again. */
-interface TypedDeletion {
+interface PendingConfirmation {
   readonly typed: string;
   readonly room: string;
   readonly line: number;
@@ -79,7 +80,7 @@ class Headless {
   private readonly client: Client;
   private readonly output: Output;
   private readonly currentRoom: CurrentRoom;
-  private readonly outcome = new Outcome();
+  private readonly errors = new ErrorCounts();
   private readonly recent = new RecentMessages(RECENT_MESSAGES);
   /** The user's nick as of the last printed event. */
   private nick: string;
@@ -87,8 +88,8 @@ class Headless {
   private hasFoundBalancer = false;
   private hasJoined = false;
   private hasHintedAtCommands = false;
-  private hasShownWaiting = false;
-  private deleting: TypedDeletion | undefined;
+  private hasFetchedConversations = false;
+  private confirming: PendingConfirmation | undefined;
   /** The notification level of each room, by case-folded room name. */
   private levels: ReadonlyMap<string, Level> = new Map();
   private notifiedAtMs = Number.NEGATIVE_INFINITY;
@@ -99,22 +100,19 @@ class Headless {
   private closing = false;
   /** An exit status set by a signal, a timeout or an output error. It overrides the session's own status. */
   private forcedStatus: number | undefined;
-  private finish: (status: number) => void = () => {};
+  private readonly exitStatus = deferred<number>();
   private readonly timers: NodeJS.Timeout[] = [];
 
   constructor(private readonly options: HeadlessOptions) {
     const { room, nick, output, readsAllRooms } = options;
     this.currentRoom = new CurrentRoom(room);
     this.nick = nick;
-    this.output = new Output(output, (error) => this.onNoOutput(error));
+    this.output = new Output(output, (error) => this.onOutputError(error));
     const onEvent = (event: ClientEvent) => this.onEvent(event);
     this.client = new Client({ ...options, onlyJoined: !readsAllRooms, onEvent, ready: () => this.output.drained });
   }
 
   async run(): Promise<number> {
-    const ended = new Promise<number>((resolve) => {
-      this.finish = resolve;
-    });
     const { input, room, otherRooms = [], readsAllRooms, connectTimeoutMs } = this.options;
     const listeners = SIGNALS.map((signal) => [signal, () => this.onSignal(signal)] as const);
     for (const [signal, listener] of listeners) process.once(signal, listener);
@@ -125,7 +123,7 @@ class Headless {
       onBadLine: (code, message, line) => this.refuse(code, message, { id: '', line }),
       onEnd: () => this.onInputEnd(),
     });
-    const status = await ended;
+    const status = await this.exitStatus.promise;
     for (const [signal, listener] of listeners) process.removeListener(signal, listener);
     for (const timer of this.timers) clearTimeout(timer);
     input.pause();
@@ -138,13 +136,13 @@ class Headless {
     if (this.leaving || text.trim() === '') return;
     const { action, id } = this.read(text, line);
     const origin = { id, line };
-    const review = this.options.input.isTTY && this.deleting?.typed !== text ? reviewBefore(action) : undefined;
+    const review = this.options.input.isTTY && this.confirming?.typed !== text ? reviewBefore(action) : undefined;
     if (review) {
-      this.deleting = { typed: text, room: this.currentRoom.room, line, hasWarned: true };
+      this.confirming = { typed: text, room: this.currentRoom.room, line, hasWarned: true };
       this.complain(review.advice);
       return this.client.sendQuery(review.query, origin);
     }
-    if (action.type === 'invite') this.deleting = undefined;
+    if (action.type === 'invite') this.confirming = undefined;
     switch (action.type) {
       case 'command':
         // Joining a room that the person is in causes no event, so nothing else would confirm the switch.
@@ -152,7 +150,7 @@ class Headless {
           this.output.write(this.options.format.switched(action.command.room));
         return this.post(this.withConfirmation(action.command, text, line), origin);
       case 'switch':
-        this.currentRoom.switchTo(action.room);
+        this.currentRoom.room = action.room;
         return this.output.write(this.options.format.switched(action.room));
       case 'query':
         return this.client.sendQuery(action.query, origin);
@@ -195,12 +193,12 @@ class Headless {
 
   /** At a terminal, marks a destructive command as confirmed only if the user has seen its warning and entered it again. */
   private withConfirmation(command: Command, typed: string, line: number): Command {
-    const before = this.deleting;
-    this.deleting = undefined;
+    const before = this.confirming;
+    this.confirming = undefined;
     if (!('confirmed' in command) || !this.options.input.isTTY) return command;
     const { room } = this.currentRoom;
     const confirmed = before?.hasWarned === true && before.typed === typed && before.room === room;
-    if (!confirmed) this.deleting = { typed, room, line, hasWarned: false };
+    if (!confirmed) this.confirming = { typed, room, line, hasWarned: false };
     return { ...command, confirmed };
   }
 
@@ -208,7 +206,7 @@ class Headless {
     // Record the join before posting it, because the command may be refused synchronously.
     if (command.type === 'join') this.currentRoom.join(command.room, line);
     this.client.post(command, id, line);
-    if (this.client.unconfirmed >= MANY_POSTS) this.options.input.pause();
+    if (this.client.unconfirmed >= MAX_UNCONFIRMED) this.options.input.pause();
   }
 
   private refuse(code: string, message: string, origin: Origin): void {
@@ -226,20 +224,20 @@ class Headless {
     }
     // Only at a terminal: a script must not mark its user's direct messages as read.
     if (this.options.output.isTTY) this.showToReader(event);
-    if (event.type === 'ended') return this.onEnded(event.status);
-    // The wait starts again with each confirmation.
+    if (event.type === 'ended') return this.finishWith(event.status);
+    // Each confirmed command restarts the timeout for the remaining ones.
     if (event.type === 'ack') this.timeoutTimer?.refresh();
     if (event.type === 'error') this.onError(event);
     else this.print(event);
     if (this.client.unconfirmed === 0) this.currentRoom.onSettled();
-    this.maybeReadOn();
+    if (this.options.input.isPaused() && this.client.unconfirmed < MAX_UNCONFIRMED / 2) this.options.input.resume();
     this.maybeClose();
   }
 
   /** For a human reader: fetches recent direct messages at the first login, and marks printed direct messages as read. */
   private showToReader(event: ClientEvent): void {
-    if (event.type === 'welcome' && !this.hasShownWaiting) {
-      this.hasShownWaiting = true;
+    if (event.type === 'welcome' && !this.hasFetchedConversations) {
+      this.hasFetchedConversations = true;
       const limit = this.options.history;
       for (const room of limit > 0 ? event.rooms.filter(isConversation) : []) {
         this.client.sendQuery({ type: 'history', room, before: 0, limit });
@@ -259,29 +257,26 @@ class Headless {
   }
 
   private onError(error: ErrorEvent): void {
-    const { deleting } = this;
-    if (needsConfirmation(error.code) && deleting && deleting.line === error.line) {
-      this.deleting = { ...deleting, hasWarned: true };
+    const { confirming } = this;
+    if (needsConfirmation(error.code) && confirming && confirming.line === error.line) {
+      this.confirming = { ...confirming, hasWarned: true };
       const message = `${error.message}. Nothing was changed: enter it again to confirm`;
       return this.options.format.errorsAreEvents ? this.print({ ...error, message }) : this.complain(message);
     }
-    this.outcome.onError(error);
+    this.errors.onError(error);
     this.currentRoom.onRefused(error.line ?? 0);
     if (this.options.format.errorsAreEvents) this.print(error);
     // Unconfirmed posts are not reported one by one, but as a count at exit.
-    else if (error.code !== UNCONFIRMED) this.complain(complaintOf(error));
+    else if (error.code !== UNCONFIRMED) this.complain(formatError(error));
   }
 
-  private onEnded(status: number): void {
-    this.finishWith(status === EXIT.ok ? this.outcome.status : status);
-  }
-
-  /** Finishes with `status`. Prints the reason for a failure, unless each error was already printed on standard error. */
-  private finishWith(status: number): void {
-    if (this.forcedStatus !== undefined) return this.finish(this.forcedStatus);
-    const isKnown = status === EXIT.failure && !this.options.format.errorsAreEvents;
-    if (status !== EXIT.ok && !isKnown) this.complain(this.outcome.reason(status));
-    this.finish(status);
+  /** Decides the exit status. Prints the reason for a failure, unless each error was already printed on standard error. */
+  private finishWith(sessionStatus: number): void {
+    const status = sessionStatus === EXIT.ok ? this.errors.status : sessionStatus;
+    if (this.forcedStatus !== undefined) return this.exitStatus.resolve(this.forcedStatus);
+    const isReported = status === EXIT.failure && !this.options.format.errorsAreEvents;
+    if (status !== EXIT.ok && !isReported) this.complain(this.errors.reason(status));
+    this.exitStatus.resolve(status);
   }
 
   private onInputEnd(): void {
@@ -297,17 +292,12 @@ class Headless {
     this.maybeClose();
   }
 
-  private maybeReadOn(): void {
-    const { input } = this.options;
-    if (input.isPaused() && this.client.unconfirmed < MANY_POSTS / 2) input.resume();
-  }
-
   private maybeClose(): void {
     if (!this.leaving || this.closing || this.client.unconfirmed > 0 || this.client.unanswered > 0) return;
     this.closing = true;
     this.client.close();
-    // Everything is confirmed, so it does not matter much whether the end of the session reaches the log.
-    this.after(CLOSE_MS, () => this.finishWith(this.outcome.status));
+    // All posts are confirmed, so exit after a short wait even if the servers do not confirm the close.
+    this.after(CLOSE_MS, () => this.finishWith(EXIT.ok));
   }
 
   private onUnreachable(): void {
@@ -323,7 +313,7 @@ class Headless {
 
   private onUnconfirmed(): void {
     const open = this.formatOutstanding();
-    if (this.closing || open === '') return this.finishWith(this.outcome.status);
+    if (this.closing || open === '') return this.finishWith(EXIT.ok);
     this.endWith(EXIT.unconfirmed, UNCONFIRMED, `${open} in ${this.options.timeoutMs / 1000} s`);
   }
 
@@ -345,8 +335,7 @@ class Headless {
 
   /** Closes the session if the cluster answers soon, and gives up otherwise. */
   private onSignal(signal: (typeof SIGNALS)[number]): void {
-    const status = 128 + constants.signals[signal];
-    this.forcedStatus = status;
+    this.forcedStatus = 128 + constants.signals[signal];
     this.leaving = true;
     this.closing = true;
     this.client.close();
@@ -363,7 +352,7 @@ class Headless {
   }
 
   /** On an output error, posts what was already read and exits. EPIPE is not a failure (`synod chat … | head`). */
-  private onNoOutput(error: NodeJS.ErrnoException): void {
+  private onOutputError(error: NodeJS.ErrnoException): void {
     if (this.hasLostTerminal()) return this.onSignal('SIGHUP');
     if (error.code !== 'EPIPE') {
       this.forcedStatus ??= EXIT.disk;
@@ -413,30 +402,22 @@ interface PendingJoin {
 }
 
 /**
- * The room for lines that name none. A join counts at once, so that the lines after it in a pipe go to the new room. If the
+ * The room to which input is posted. A /join switches it at once, so that the lines after it in a pipe go to the new room. If the
  * join is refused, later lines go to the previous room.
  */
 class CurrentRoom {
   /** Joins without an outcome, in the order of the input. */
   private pending: PendingJoin[] = [];
 
-  constructor(private current: string) {}
-
-  get room(): string {
-    return this.current;
-  }
-
-  switchTo(room: string): void {
-    this.current = room;
-  }
+  constructor(public room: string) {}
 
   onRenamed(before: string, name: string): void {
-    if (fold(this.current) === fold(before)) this.current = name;
+    if (fold(this.room) === fold(before)) this.room = name;
   }
 
   join(room: string, line: number): void {
-    this.pending.push({ line, room, before: this.current });
-    this.current = room;
+    this.pending.push({ line, room, before: this.room });
+    this.room = room;
   }
 
   /** Rolls back the join from this input line, if there was one, because it was refused. */
@@ -446,7 +427,7 @@ class CurrentRoom {
     const { room, before } = refused;
     this.pending = this.pending.filter((join) => join !== refused);
     for (const later of this.pending) if (later.before === room) later.before = before;
-    if (this.current === room) this.current = before;
+    if (this.room === room) this.room = before;
   }
 
   /** Called when no command is outstanding, so that no join can be refused any more. */
@@ -456,17 +437,17 @@ class CurrentRoom {
 }
 
 /** Counts errors, for the exit status and the last message. */
-class Outcome {
+class ErrorCounts {
   private refused = 0;
   private unconfirmed = 0;
   private lastRefusal = '';
 
   onError(error: ErrorEvent): void {
     if (error.code === UNCONFIRMED) this.unconfirmed += 1;
-    // Losing the session to a replacement does not count as a refused command.
+    // An error that only says that the session has ended does not count as a refused command.
     else if (!SESSION_GONE.includes(error.code)) {
       this.refused += 1;
-      this.lastRefusal = complaintOf(error);
+      this.lastRefusal = formatError(error);
     }
   }
 
@@ -485,11 +466,11 @@ class Outcome {
 }
 
 /** Formats an error, prefixed with the number of the input line that caused it. */
-function complaintOf({ line, message }: ErrorEvent): string {
+function formatError({ line, message }: ErrorEvent): string {
   return line === undefined ? message : `line ${line}: ${message}`;
 }
 
-/** `1 post was`, `2 posts were`. */
-function counted(many: number, what: string): string {
-  return many === 1 ? `1 ${what} was` : `${many} ${what}s were`;
+/** A count with its noun and verb: `1 post was`, `2 posts were`. */
+function counted(count: number, what: string): string {
+  return count === 1 ? `1 ${what} was` : `${count} ${what}s were`;
 }

@@ -52,7 +52,7 @@ export async function connect(options: ConnectOptions): Promise<Chat> {
   checkNumber('timeoutMs', timeoutMs, 1, MAX_TIMEOUT_MS);
   checkSignal(signal);
   if ((token === undefined) === (key === undefined))
-    throw new SynodError('bad-option', 'give either a token, or a key and a nick');
+    throw new SynodError('bad-option', 'connect() needs either a token, or a key and a nick');
   if (signal?.aborted) throw new SynodError('aborted', 'connecting was aborted', { cause: signal.reason });
   const limits = limitsWithoutConfig();
   const who = token === undefined ? byKey(given as WithKey, limits) : byToken(token);

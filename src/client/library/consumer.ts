@@ -20,7 +20,7 @@ const MAX_UNCOMMITTED = 1000;
 const POLL_MS = 500;
 const STALLED_POLLS = 4;
 
-/** What a consumer needs of its chat. */
+/** The operations of the chat connection that a consumer uses. */
 export interface ConsumerSource extends Pick<Chat, 'send' | 'query'> {
   readonly machine: Machine;
   readonly textBytes: number;
@@ -31,7 +31,7 @@ export interface ConsumerSource extends Pick<Chat, 'send' | 'query'> {
 
 export class Consumer {
   private readonly queue = new EventQueue();
-  private readonly lazily: Alarm;
+  private readonly lazyCommit: Alarm;
   /** The consumer's position, assuming that every `advance` sent so far is accepted. */
   private position = 0;
   /** The position of the last event whose handler has ended. */
@@ -47,14 +47,14 @@ export class Consumer {
     private readonly source: ConsumerSource,
     private readonly options: ConsumeOptions,
   ) {
-    this.lazily = new Alarm(source.machine, () => void this.advance([]));
+    this.lazyCommit = new Alarm(source.machine, () => void this.advance([]));
   }
 
   async *events(): AsyncGenerator<ChatEvent & Answers, void, undefined> {
     let stopReading = () => {};
     try {
       await this.source.send({ type: 'add-consumer', name: this.name });
-      this.position = await this.lookUp();
+      this.position = await this.storedPosition();
       if (!this.isStopped) stopReading = this.source.read(this.position, this.queue);
       while (await this.queue.peek()) {
         if (!this.isOvertaken) yield* this.handle();
@@ -83,53 +83,52 @@ export class Consumer {
     const event = this.queue.shift();
     if (!event || event.position <= this.position) return;
     this.uncommitted.push(event);
-    const gathered = new Gathered(event, this.source.textBytes);
+    const buffer = new AnswerBuffer(event, this.source.textBytes);
     try {
-      yield { ...event, ...gathered.methods };
+      yield { ...event, ...buffer.methods };
     } finally {
-      gathered.isClosed = true;
+      buffer.isClosed = true;
     }
     if (this.isStopped) return;
     this.handled = event.position;
-    const isDue = gathered.answers.length > 0 || this.uncommitted.length >= MAX_UNCOMMITTED;
-    if (!isDue) this.lazily.within(LAZY_MS);
-    const error = isDue ? await this.advance(gathered.answers) : undefined;
+    const isDue = buffer.answers.length > 0 || this.uncommitted.length >= MAX_UNCOMMITTED;
+    if (!isDue) this.lazyCommit.within(LAZY_MS);
+    const error = isDue ? await this.advance(buffer.answers) : undefined;
     if (error && error.code !== 'consumer-moved') {
-      // The error may concern one answer or the whole `advance`. The stored position tells which: it moved only in the first
-      // case.
-      if ((await this.lookUp()) < event.position) throw errorOf(error);
-      this.onPassed(event.position);
+      // If only one answer was refused, the stored position has moved. If it has not, the whole `advance` command failed.
+      if ((await this.storedPosition()) < event.position) throw errorOf(error);
+      this.onCommitted(event.position);
       this.isOvertaken = false;
-      gathered.refusals.push(errorOf(error));
+      buffer.refusals.push(errorOf(error));
     }
     const { onRefused = warn } = this.options;
-    if (!this.isOvertaken) for (const refusal of gathered.refusals) onRefused(refusal, event);
+    if (!this.isOvertaken) for (const refusal of buffer.refusals) onRefused(refusal, event);
   }
 
   /** Commits the position of the last handled event. Calls may overlap, because a session's commands are applied in order. */
   private async advance(answers: readonly AnswerCommand[]): Promise<ErrorEvent | undefined> {
     const { name: consumer, position: from, handled: to } = this;
-    this.lazily.clear();
+    this.lazyCommit.clear();
     if (to <= from || this.isOvertaken) return undefined;
     this.position = to;
     const outcome = await this.source.post({ type: 'advance', consumer, from, to, answers });
-    if (outcome.type === 'ack') return void this.onPassed(to);
+    if (outcome.type === 'ack') return void this.onCommitted(to);
     this.isOvertaken = true;
     return outcome;
   }
 
-  private onPassed(position: number): void {
+  private onCommitted(position: number): void {
     this.uncommitted = this.uncommitted.filter((event) => event.position > position);
   }
 
   /** Stands by after another instance has moved the position. Skips the events that it handles, and returns when it stalls. */
   private async standBy(): Promise<void> {
-    this.lazily.clear();
-    this.position = await this.lookUp();
+    this.lazyCommit.clear();
+    this.position = await this.storedPosition();
     // Requeue the uncommitted events, because the other instance may not have got as far as this one.
     this.queue.requeue(this.uncommitted.splice(0));
     this.handled = 0;
-    for (let looks = 0; looks < STALLED_POLLS; ) {
+    for (let polls = 0; polls < STALLED_POLLS; ) {
       const next = await this.queue.peek();
       if (!next) return;
       if (next.position <= this.position) {
@@ -140,15 +139,15 @@ export class Consumer {
         this.wake = resolve;
       });
       await settledWithin(POLL_MS, stopped, this.source.machine);
-      const position = await this.lookUp();
-      looks = position > this.position ? 0 : looks + 1;
+      const position = await this.storedPosition();
+      polls = position > this.position ? 0 : polls + 1;
       this.position = Math.max(position, this.position);
     }
     this.isOvertaken = false;
   }
 
   /** Queries the consumer's stored position. The answer reflects every `advance` sent before. */
-  private async lookUp(): Promise<number> {
+  private async storedPosition(): Promise<number> {
     const [found] = await this.source.query('consumers', this.name);
     if (!found) throw new SynodError('no-such-consumer', `the consumer ${this.name} was removed`);
     return found.position;
@@ -156,7 +155,7 @@ export class Consumer {
 }
 
 /** Buffers the answers to one event. An unsendable answer is recorded as refused: a throw could crash the bot on every restart. */
-class Gathered {
+class AnswerBuffer {
   readonly answers: AnswerCommand[] = [];
   readonly refusals: SynodError[] = [];
   readonly methods: Answers;
@@ -168,13 +167,13 @@ class Gathered {
   ) {
     const target = event.type === 'message' ? event.index : event.target;
     // Address a direct conversation by its ID, because the nick may belong to somebody else when the answer is committed.
-    const lasting = (room: string) =>
+    const stableName = (room: string) =>
       room === event.room && event.conversation ? numberedName(event.conversation) : room;
     this.methods = {
       reply: (text, options) =>
-        this.add(messageCommandOf(lasting(event.room), text, { ...options, ...(target && { target }) })),
-      post: (room, text, options) => this.add(messageCommandOf(lasting(room), text, options)),
-      send: (command) => this.add(commandOf({ ...command, room: lasting(command?.room) })),
+        this.add(messageCommandOf(stableName(event.room), text, { ...options, ...(target && { target }) })),
+      post: (room, text, options) => this.add(messageCommandOf(stableName(room), text, options)),
+      send: (command) => this.add(commandOf({ ...command, room: stableName(command?.room) })),
     };
   }
 

@@ -18,7 +18,7 @@ const PAUSE_SHARE = 0.1;
 export class EventQueue {
   private events: ChatEvent[] = [];
   private bytes = 0;
-  private isOver = false;
+  private isEnded = false;
   private failure: SynodError | undefined;
   /** Callbacks that wake the loops waiting for an event. */
   private readonly waiting: (() => void)[] = [];
@@ -30,7 +30,7 @@ export class EventQueue {
   }
 
   add(event: ChatEvent): void {
-    if (this.isOver) return;
+    if (this.isEnded) return;
     this.events.push(event);
     this.bytes += utf8Length(event.text);
     this.wake();
@@ -38,14 +38,14 @@ export class EventQueue {
 
   /** Returns events to the front of the queue, so that they are delivered again. */
   requeue(events: readonly ChatEvent[]): void {
-    if (this.isOver) return;
+    if (this.isEnded) return;
     this.events.unshift(...events);
     for (const { text } of events) this.bytes += utf8Length(text);
   }
 
   /** Waits for the next event without removing it. @returns undefined if the queue has ended @throws the failure given to `end` */
   async peek(): Promise<ChatEvent | undefined> {
-    while (this.events.length === 0 && !this.isOver) await new Promise<void>((resolve) => this.waiting.push(resolve));
+    while (this.events.length === 0 && !this.isEnded) await new Promise<void>((resolve) => this.waiting.push(resolve));
     if (this.events.length === 0 && this.failure) throw this.failure;
     return this.events[0];
   }
@@ -53,44 +53,44 @@ export class EventQueue {
   shift(): ChatEvent | undefined {
     const event = this.events.shift();
     if (event) this.bytes -= utf8Length(event.text);
-    if (this.fill <= PAUSE_SHARE / 2) this.readOn();
+    if (this.fill <= PAUSE_SHARE / 2) this.resume();
     return event;
   }
 
   /** Backpressure: if the queue is too full, returns a promise. Reading from the cluster should pause until it resolves. */
   untilCapacity(): Promise<void> | undefined {
-    if (this.fill < PAUSE_SHARE || this.isOver) return undefined;
+    if (this.fill < PAUSE_SHARE || this.isEnded) return undefined;
     return new Promise((resolve) => {
       this.onCapacity = resolve;
     });
   }
 
   /** Resolves the promise of `untilCapacity`. */
-  readOn(): void {
+  resume(): void {
     this.onCapacity();
   }
 
   /** Closes the queue and discards its events. Only the first call has an effect. @param failure thrown to the reading loops */
   end(failure?: SynodError): void {
-    if (this.isOver) return;
-    this.isOver = true;
+    if (this.isEnded) return;
+    this.isEnded = true;
     this.failure = failure;
     this.events = [];
     this.bytes = 0;
-    this.readOn();
+    this.resume();
     this.wake();
   }
 
   private wake(): void {
-    for (const go of this.waiting.splice(0)) go();
+    for (const resolve of this.waiting.splice(0)) resolve();
   }
 }
 
 /** Converts a session event to a library event; undefined if it is not an event of the log, such as a change of presence. */
-export function chatEventOf(happened: ClientEvent, me: Me): ChatEvent | undefined {
-  if (happened.type === 'message') return messageOf(happened, me);
-  if (happened.type !== 'room-event' || happened.room === '' || happened.again) return undefined;
-  const { type, session, index, event, ...fields } = happened;
+export function chatEventOf(received: ClientEvent, me: Me): ChatEvent | undefined {
+  if (received.type === 'message') return messageOf(received, me);
+  if (received.type !== 'room-event' || received.room === '' || received.again) return undefined;
+  const { type, session, index, event, ...fields } = received;
   return { type: event, ...fields, isOwn: fields.author === me.person } as RoomEvent;
 }
 

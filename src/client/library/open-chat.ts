@@ -8,6 +8,7 @@ import { isQueryKind, type QueryKind, type RowOf } from '../../chat/queries';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { KeyTarget } from '../../config/keys/key-file';
 import type { Limits } from '../../config/limits';
+import { deferred } from '../../lib/deferred';
 import { type Cancel, freshRandom, settledWithin, thisMachine } from '../../lib/machine';
 import type { Transport } from '../../protocol/transport/transport';
 import { createZeroMqTransport } from '../../protocol/transport/zeromq';
@@ -45,7 +46,7 @@ export interface OpenOptions
 
 /** Timeouts of `close`, in milliseconds: with pending posts, and without any. */
 const CLOSE_MS = 10_000;
-const GOODBYE_MS = 1000;
+const IDLE_CLOSE_MS = 1000;
 
 const CLOSED: ErrorEvent = { type: 'error', code: 'closed', message: 'the connection to the chat is closed' };
 
@@ -54,13 +55,14 @@ export async function openChat(options: OpenOptions): Promise<Chat> {
   const { limits, security } = options;
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const chat = new OpenChat(options, transport);
-  await chat.opened;
+  const error = await chat.opened.promise;
+  if (error) throw error;
   return chat;
 }
 
 class OpenChat implements Chat {
-  /** Rejects if the session cannot be opened. */
-  readonly opened: Promise<void>;
+  /** Resolves when the session is open, or with the error that prevents it. */
+  readonly opened = deferred<SynodError | undefined>();
   private readonly ended: Promise<void>;
   private readonly session: ChatSession;
   private state: 'opening' | 'open' | 'over' = 'opening';
@@ -70,25 +72,19 @@ class OpenChat implements Chat {
   private readonly readers = new Set<ChatSession>();
   private readonly leases = new Set<Lease>();
   /** How many commands and queries are pending. */
-  private awaited = 0;
+  private pendingRequests = 0;
   /** How many loops iterate over the chat. */
   private loops = 0;
-  private onOpened: () => void = () => {};
-  private onRefused: (why: SynodError) => void = () => {};
-  private readonly stopWaiting: Cancel;
+  private readonly cancelTimeout: Cancel;
 
   constructor(
     private readonly options: OpenOptions,
     private readonly transport: Transport,
   ) {
-    this.opened = new Promise((resolve, reject) => {
-      this.onOpened = resolve;
-      this.onRefused = reject;
-    });
-    const ready = () => (this.loops > 0 && this.awaited === 0 ? this.unread.untilCapacity() : undefined);
+    const ready = () => (this.loops > 0 && this.pendingRequests === 0 ? this.unread.untilCapacity() : undefined);
     this.session = this.open({ onEvent: (event) => this.onEvent(event), ready });
     this.ended = this.session.ended.then((why) => this.onEnd(why));
-    this.stopWaiting = thisMachine.timers.after(options.timeoutMs, () => this.onUnreachable());
+    this.cancelTimeout = thisMachine.timers.after(options.timeoutMs, () => this.onUnreachable());
     options.signal?.addEventListener('abort', this.onAbort);
   }
 
@@ -106,7 +102,7 @@ class OpenChat implements Chat {
       }
     } finally {
       this.loops -= 1;
-      this.unread.readOn();
+      this.unread.resume();
     }
   }
 
@@ -133,10 +129,10 @@ class OpenChat implements Chat {
   async post(room: string, text: string, options?: PostOptions): Promise<Message> {
     const message = messageCommandOf(room, text, options);
     let posted: Message | undefined;
-    await this.answer(() =>
-      this.session.say(message, (own) => {
-        posted = messageOf(own, this.session);
-        this.keep(posted);
+    await this.request(() =>
+      this.session.say(message, (committed) => {
+        posted = messageOf(committed, this.session);
+        this.enqueue(posted);
       }),
     );
     return posted as Message;
@@ -144,7 +140,7 @@ class OpenChat implements Chat {
 
   async send(given: ChatCommand): Promise<void> {
     const command = commandOf(given);
-    await this.answer(() => this.session.post(command));
+    await this.request(() => this.session.post(command));
   }
 
   async lock(name: string, options: LockOptions = {}): Promise<Lock> {
@@ -182,12 +178,7 @@ class OpenChat implements Chat {
     return { fence, signal: lost.signal, release };
   }
 
-  async upload(
-    room: string,
-    name: string,
-    content: Blob | Uint8Array,
-    options: UploadOptions = {},
-  ): Promise<{ readonly position: number }> {
+  async upload(room: string, name: string, content: Blob | Uint8Array, options: UploadOptions = {}) {
     const { text, target, onProgress, signal } = options;
     checkTexts({ room, name });
     const blob =
@@ -197,7 +188,7 @@ class OpenChat implements Chat {
       new Uint8Array(await blob.slice(offset, offset + length).arrayBuffer());
     const file = { room, name: safeName(name), bytes: blob.size, read, text, target };
     const onStep = ({ sent, isOver }: UploadEvent) => !isOver && queueMicrotask(() => onProgress?.(sent));
-    const { position } = await this.answer(() => this.session.upload(file, onStep, signal));
+    const { position } = await this.request(() => this.session.upload(file, onStep, signal));
     return { position };
   }
 
@@ -205,12 +196,12 @@ class OpenChat implements Chat {
     const parts = this.session.download(file);
     const next = () =>
       parts.next().catch(({ code, message }: TransferError): ErrorEvent => ({ type: 'error', code, message }));
-    for (let part = await this.answer(next); !part.done; part = await this.answer(next)) yield part.value;
+    for (let part = await this.request(next); !part.done; part = await this.request(next)) yield part.value;
   }
 
   async history(room: string, { before = 0, limit = 20 } = {}): Promise<readonly Message[]> {
     checkTexts({ room });
-    const { messages } = await this.answer(() =>
+    const { messages } = await this.request(() =>
       this.session.sendQuery({ type: 'history', room, ...pageOf(before, limit) }),
     );
     return messages.filter((message) => message.type === 'message').map((message) => messageOf(message, this.session));
@@ -219,18 +210,15 @@ class OpenChat implements Chat {
   async search(text: string, { before = 0, limit = 20 } = {}): Promise<Found> {
     checkTexts({ text });
     const query = { type: 'search', room: '', text, ...pageOf(before, limit) } as const;
-    const found = await this.answer(() => this.session.sendQuery(query));
-    const messages = found.messages.map((message) => ({
-      ...messageOf(message, this.session),
-      matches: message.matches,
-    }));
+    const found = await this.request(() => this.session.sendQuery(query));
+    const messages = found.messages.map((hit) => ({ ...messageOf(hit, this.session), matches: hit.matches }));
     return { messages, before: found.before, isComplete: found.indexed === undefined };
   }
 
   async query<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[]> {
     checkTexts({ name });
     if (!isQueryKind(what)) throw badOption('what', 'the name of a query');
-    const answer: ClientEvent = await this.answer(() => this.session.sendQuery({ type: 'query', what, name }));
+    const answer: ClientEvent = await this.request(() => this.session.sendQuery({ type: 'query', what, name }));
     const { rows, markers } = answer as { readonly rows?: unknown; readonly markers?: unknown };
     return (rows ?? markers) as readonly RowOf<What>[];
   }
@@ -243,23 +231,26 @@ class OpenChat implements Chat {
   close(): Promise<void> {
     if (this.state !== 'over') {
       this.finish(undefined);
-      void goodbye(this.session);
+      void closeSession(this.session);
     }
     return this.ended;
   }
 
   private open(hooks: SessionHooks, after?: number): ChatSession {
     const { options, transport } = this;
-    const own = { device: hostname(), history: 0, limits: options.limits.client, after };
-    return new ChatSession((all) => new Client({ ...options, ...own, ...all, transport, machine: thisMachine }), hooks);
+    const settings = { device: hostname(), history: 0, limits: options.limits.client, after };
+    return new ChatSession(
+      (all) => new Client({ ...options, ...settings, ...all, transport, machine: thisMachine }),
+      hooks,
+    );
   }
 
   /** Opens a separate session for a consumer, so that backpressure from its backlog cannot block outcomes on the main session. */
   private read(after: number, queue: EventQueue): () => void {
-    const onEvent = (happened: ClientEvent) => {
-      const event = chatEventOf(happened, this.session);
+    const onEvent = (received: ClientEvent) => {
+      const event = chatEventOf(received, this.session);
       if (event) queue.add(event);
-      else this.endInOtherLog(happened);
+      else this.endIfLogReplaced(received);
     };
     const reader = this.open({ onEvent, ready: () => queue.untilCapacity() }, after);
     this.readers.add(reader);
@@ -267,46 +258,46 @@ class OpenChat implements Chat {
       this.readers.delete(reader);
       queue.end(errorOf(why));
     });
-    return () => void goodbye(reader);
+    return () => void closeSession(reader);
   }
 
   private outcomeOf(command: Command): ReturnType<ChatSession['post']> {
-    return this.reading(() => this.session.post(command));
+    return this.withoutBackpressure(() => this.session.post(command));
   }
 
-  private async answer<Result extends object>(
+  private async request<Result extends object>(
     sendQuery: () => Promise<Result | ErrorEvent>,
   ): Promise<Exclude<Result, ErrorEvent>> {
-    const answer = this.state === 'open' ? await this.reading(sendQuery) : CLOSED;
+    const answer = this.state === 'open' ? await this.withoutBackpressure(sendQuery) : CLOSED;
     if ('type' in answer && answer.type === 'error') throw errorOf(answer as ErrorEvent);
     return answer as Exclude<Result, ErrorEvent>;
   }
 
   /** Awaits a request with backpressure suspended, because its answer may be queued behind any number of unread events. */
-  private async reading<Result>(sendQuery: () => Promise<Result>): Promise<Result> {
+  private async withoutBackpressure<Result>(sendQuery: () => Promise<Result>): Promise<Result> {
     const requested = sendQuery();
-    this.awaited += 1;
-    this.unread.readOn();
+    this.pendingRequests += 1;
+    this.unread.resume();
     const answer = await requested;
-    this.awaited -= 1;
+    this.pendingRequests -= 1;
     return answer;
   }
 
-  // ---- What happens -------------------------------------------------------------------------------------------------
+  // ---- Session events -----------------------------------------------------------------------------------------------
 
-  private onEvent(happened: ClientEvent): void {
-    if (happened.type === 'welcome' && this.state === 'opening') {
+  private onEvent(received: ClientEvent): void {
+    if (received.type === 'welcome' && this.state === 'opening') {
       this.state = 'open';
-      this.stopWaiting();
-      this.onOpened();
+      this.cancelTimeout();
+      this.opened.resolve(undefined);
     }
-    this.endInOtherLog(happened);
-    for (const lease of this.leases) lease.onEvent(happened);
-    const event = chatEventOf(happened, this.session);
-    if (event) this.keep(event);
+    this.endIfLogReplaced(received);
+    for (const lease of this.leases) lease.onEvent(received);
+    const event = chatEventOf(received, this.session);
+    if (event) this.enqueue(event);
   }
 
-  private keep(event: ChatEvent): void {
+  private enqueue(event: ChatEvent): void {
     this.unread.add(event);
     // The queue can overflow despite backpressure, which is off while a request is pending or no loop reads the chat.
     if (this.unread.fill <= 1) return;
@@ -315,7 +306,7 @@ class OpenChat implements Chat {
   }
 
   /** Ends the chat if the log was replaced or rolled back, as the program's positions, indexes and fencing tokens are then invalid. */
-  private endInOtherLog(event: ClientEvent): void {
+  private endIfLogReplaced(event: ClientEvent): void {
     if (event.type !== 'error' || !isOtherLog(event.code)) return;
     const what = event.code === 'log-rolled-back' ? 'rolled back to an older copy of its log' : 'recreated';
     this.finish({ ...event, message: `the cluster was ${what}, and what you have read may be gone; connect again` });
@@ -334,7 +325,7 @@ class OpenChat implements Chat {
   };
 
   private refuse(error: SynodError): void {
-    this.onRefused(error);
+    this.opened.resolve(error);
     this.session.drop();
   }
 
@@ -346,22 +337,22 @@ class OpenChat implements Chat {
     this.unread.end(error);
     for (const consumer of this.consumers) consumer.stop(error);
     for (const lease of this.leases) lease.stop(failure ?? CLOSED);
-    for (const reader of this.readers) void goodbye(reader);
+    for (const reader of this.readers) void closeSession(reader);
   }
 
   /** Cleans up once the session has ended, at which point every post has an outcome. */
   private async onEnd(why: ErrorEvent): Promise<void> {
-    this.onRefused(errorOf(why));
+    this.opened.resolve(errorOf(why));
     this.finish(why);
-    this.stopWaiting();
+    this.cancelTimeout();
     this.options.signal?.removeEventListener('abort', this.onAbort);
     await Promise.all(Array.from(this.readers, ({ ended }) => ended));
     await this.transport.close(100);
   }
 }
 
-async function goodbye(session: ChatSession): Promise<void> {
-  await settledWithin(session.unconfirmed > 0 ? CLOSE_MS : GOODBYE_MS, session.close());
+async function closeSession(session: ChatSession): Promise<void> {
+  await settledWithin(session.unconfirmed > 0 ? CLOSE_MS : IDLE_CLOSE_MS, session.close());
   session.drop();
 }
 

@@ -19,8 +19,8 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test.each<[string, object, string]>([
-  ['no key', { key: undefined }, 'give either a token, or a key and a nick'],
-  ['a key and a token', { token: 'synod_' }, 'give either a token, or a key and a nick'],
+  ['no key', { key: undefined }, 'connect() needs either a token, or a key and a nick'],
+  ['a key and a token', { token: 'synod_' }, 'connect() needs either a token, or a key and a nick'],
   ['a nick of two words', { nick: 'a bot' }, 'nick: a username cannot contain a space'],
   ['half a millisecond', { timeoutMs: 0.5 }, 'timeoutMs has to be a whole number'],
   ['a signal that is none', { signal: {} }, 'signal has to be an AbortSignal'],
