@@ -2,10 +2,12 @@
 
 import type { ChatSession } from '../../client/session/chat-session';
 import type { MessageEvent, RoomEvent } from '../../client/session/events';
-import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import { tagsOf } from './tag-messages';
 
 export type LoggedEvent = MessageEvent | RoomEvent;
+
+/** The maximum number of messages that a server returns per query. */
+const MAX_PAGE_MESSAGES = 500;
 
 /** A range of message indexes, exclusive at both ends. If it has more than `limit` messages, the latest ones are selected. */
 export interface Range {
