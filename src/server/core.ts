@@ -29,9 +29,10 @@ import type { StoredServer } from '../store/data-folder/stored';
 import type { StorageError } from '../store/journal/storage';
 import type { IndexResult } from '../store/search/tasks';
 import { Applier } from './applier';
-import { AssignedClients, assignmentOf } from './clients/assigned';
+import { AssignedClients, address, assignmentOf } from './clients/assigned';
 import { Balancers } from './clients/balancers';
 import { ClientRequests } from './clients/client-requests';
+import { Openings } from './clients/openings';
 import { Pending } from './clients/pending';
 import { PresenceUpdates } from './clients/presence-updates';
 import { QueryQueue } from './clients/query-queue';
@@ -39,13 +40,13 @@ import { RateLimiter } from './clients/rate-limiter';
 import { payerFor } from './clients/tree-rate';
 import { TypingUpdates } from './clients/typing-updates';
 import { Uploads } from './clients/uploads';
+import type { ServerContext, ServerCoreOptions, ServerEffect } from './context';
 import { Checkpoints } from './disk/checkpoints';
 import { Eraser } from './disk/eraser';
 import { FileWork } from './disk/file-work';
 import { Housekeeping } from './housekeeping';
 import { Leases } from './leases';
 import { LogClock } from './log-clock';
-import type { ServerCoreOptions, ServerEffect, ServerParts } from './parts';
 import { Divergence } from './peers/divergence';
 import { FileSender } from './peers/file-sender';
 import { Founding } from './peers/founding';
@@ -77,9 +78,8 @@ export class ServerCore {
   private readonly agreementTimer = new AgreementTimer();
   readonly members: Members;
   private readonly replica: Replica;
-  private readonly parts: ServerParts;
+  private readonly context: ServerContext;
   private readonly clients = new AssignedClients();
-  private readonly pending: Pending;
   private readonly files: FileWork;
   private readonly checkpoints: Checkpoints;
   private readonly eraser: Eraser;
@@ -90,6 +90,7 @@ export class ServerCore {
   private readonly presence: PresenceUpdates;
   private readonly typing: TypingUpdates;
   private readonly applier: Applier;
+  private readonly openings: Openings;
   private readonly requests: ClientRequests;
   private readonly housekeeping: Housekeeping;
   private readonly leases: Leases;
@@ -97,10 +98,10 @@ export class ServerCore {
   private readonly logs: PeerLogs;
   private readonly founding: Founding;
   private readonly divergence: Divergence;
-  /** Messages held back until this server has chosen a log ID: the latest of each type from each peer. */
+  /** Messages held back until this server knows which replicated log it joins: the latest of each type from each peer. */
   private readonly held = new Map<string, { readonly from: number; readonly message: MessageOfServer }>();
   private out: ServerEffect[] = [];
-  private agenda: Effect[] = [];
+  private paxosEffects: Effect[] = [];
   private draining = false;
   private retryDueMs = 0;
   /** Whether there has been activity since the last tick, and when a tick last saw activity. */
@@ -114,10 +115,9 @@ export class ServerCore {
   ) {
     const { limits, clock } = options;
     const rateLimiter = this.newRateLimiter();
-    this.pending = new Pending(limits.server, rateLimiter);
     const send = (effect: ServerEffect) => this.out.push(effect);
     const chat = stored.snapshot?.chat ?? new ChatMachine();
-    this.logClock = new LogClock(options, chat, (text) => send({ type: 'log', level: 'warn', text }));
+    this.logClock = new LogClock(options, chat, (text) => this.context.log('warn', text));
     this.replica = new Replica(
       {
         me: options.id,
@@ -135,20 +135,30 @@ export class ServerCore {
     const { servers } = this.replica.view();
     this.logClock.members = servers.length;
     this.files = new FileWork(send, limits.server, (file) => this.repair(file));
-    this.parts = {
+    this.context = {
       options,
       chat,
       history: historyOf(stored.snapshot),
       files: this.files,
       queries: new QueryQueue(limits.server),
       clients: this.clients,
-      pending: this.pending,
+      pending: new Pending(limits.server, rateLimiter),
       rateLimiter,
       logClock: this.logClock,
       counters: this.counters,
+      nowMs: () => clock.monotonicMs(),
       startedAtMs: clock.monotonicMs(),
       send,
-      cut: (below) => this.carry(this.replica.cut(below, this.nowMs())),
+      sendTo: (client, message) => send({ type: 'toClients', to: [address(client)], message }),
+      sendToAll: (clients, message) => {
+        if (clients.length > 0) send({ type: 'toClients', to: clients.map(address), message });
+      },
+      log: (level, text) => send({ type: 'log', level, text }),
+      unassign: (assignment) => {
+        this.clients.unassign(assignment);
+        send({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
+      },
+      cut: (below) => this.execute(this.replica.cut(below, this.nowMs())),
       restored: (snapshot) => this.onRestored(snapshot),
       propose: (commands) => this.propose(commands),
       view: () => this.replica.view(),
@@ -160,38 +170,41 @@ export class ServerCore {
       erasedOn: (server) => this.eraser.positionOn(server),
       ballotOf: (round) => this.replica.committedValues(round, 1).find((held) => held.round === round)?.ballot,
     };
-    this.checkpoints = new Checkpoints(this.parts, stored.snapshot);
-    this.indexer = new Indexer(this.parts, () => this.housekeeping.serving());
-    this.uploads = new Uploads(this.parts);
-    this.eraser = new Eraser(this.parts, this.checkpoints, this.indexer, stored);
-    this.presence = new PresenceUpdates(this.parts);
-    const pushes = new PushRequests(this.parts);
+    this.checkpoints = new Checkpoints(this.context, stored.snapshot);
+    this.indexer = new Indexer(this.context, () => this.housekeeping.serving());
+    this.uploads = new Uploads(this.context);
+    this.eraser = new Eraser(this.context, this.checkpoints, this.indexer, stored);
+    this.presence = new PresenceUpdates(this.context);
+    const pushes = new PushRequests(this.context);
     const applied = stored.snapshot?.round ?? 0;
-    this.applier = new Applier(this.parts, this.checkpoints, this.presence, this.indexer, pushes, applied);
-    this.typing = new TypingUpdates(this.parts);
-    this.requests = new ClientRequests(this.parts, this.typing, this.uploads, this.indexer, pushes);
-    this.housekeeping = new Housekeeping(this.parts);
-    this.leases = new Leases(this.parts);
-    this.balancers = new Balancers(this.parts, this.housekeeping);
-    this.members = new Members(this.parts, () => this.carry(this.replica.issueTicket(options.instance, this.nowMs())));
-    this.divergence = new Divergence(this.parts);
-    this.restoring = new Restoring(this.parts, this.checkpoints);
-    this.fileSender = new FileSender(this.parts, this.checkpoints, this.restoring);
-    this.logs = new PeerLogs(this.parts, (peer) => this.onForked(peer));
+    this.applier = new Applier(this.context, this.checkpoints, this.presence, this.indexer, pushes, applied);
+    this.typing = new TypingUpdates(this.context);
+    this.openings = new Openings(this.context);
+    this.requests = new ClientRequests(this.context, this.openings, this.typing, this.uploads, this.indexer, pushes);
+    this.housekeeping = new Housekeeping(this.context);
+    this.leases = new Leases(this.context);
+    this.balancers = new Balancers(this.context, this.housekeeping);
+    this.members = new Members(this.context, () =>
+      this.execute(this.replica.issueTicket(options.instance, this.nowMs())),
+    );
+    this.divergence = new Divergence(this.context);
+    this.restoring = new Restoring(this.context, this.checkpoints);
+    this.fileSender = new FileSender(this.context, this.checkpoints, this.restoring);
+    this.logs = new PeerLogs(this.context, (peer) => this.onForked(peer));
     this.founding = new Founding(
-      this.parts,
+      this.context,
       this.logs,
       () => this.members.ticket?.disk,
-      (value) => this.carry(this.replica.beginWith(value, this.nowMs())),
+      (value) => this.execute(this.replica.beginWith(value, this.nowMs())),
     );
   }
 
   /** Call this once, before anything else. Applies the rounds that are known to be committed, and sends the first requests to peers. */
   start(): readonly ServerEffect[] {
-    this.carry(this.replica.start(this.nowMs()));
+    this.execute(this.replica.start(this.nowMs()));
     // The server may have stopped after storing a peer's snapshot, but before the replica installed it.
     const { snapshot, missing } = this.stored;
-    if (snapshot) this.carry(this.replica.install(snapshot.round, this.nowMs(), snapshot.chat.cluster.change));
+    if (snapshot) this.execute(this.replica.install(snapshot.round, this.nowMs(), snapshot.chat.cluster.change));
     // Posts replayed from the journal do not count in the metrics.
     this.counters.posts = 0;
     for (const file of missing) this.restoring.repair(file);
@@ -212,10 +225,10 @@ export class ServerCore {
     if (message.type === 'NoLogId') founding.onNoLogId(from, logId, message.disk);
     if (message.type === 'Values' && founding.isWaiting) {
       founding.onValues(logId, message);
-      if (this.mayHear(from, message) && message.first > this.replica.view().committed) this.restoring.start(from);
+      if (this.accepts(from, message) && message.first > this.replica.view().committed) this.restoring.start(from);
     }
     if (this.held.size > 0 && this.logId !== '') this.takeHeld();
-    if (this.mayHear(from, message)) this.onAdmitted(from, message, requestId);
+    if (this.accepts(from, message)) this.onAdmitted(from, message, requestId);
     else if (requestId !== undefined) {
       // Reply anyway: until it has replied, the REP socket blocks the requests of all other peers.
       this.out.push({
@@ -230,7 +243,7 @@ export class ServerCore {
 
   /** Handles a request from `synod backup`. */
   onBackup(message: BackupRequest, requestId: RequestId): readonly ServerEffect[] {
-    answerBackup(this.parts, this.replica, this.fileSender, message, requestId);
+    answerBackup(this.context, this.replica, this.fileSender, message, requestId);
     return this.take();
   }
 
@@ -239,7 +252,7 @@ export class ServerCore {
     this.isActive = true;
     this.members.onConnectionChange(peer, state);
     if (state === 'down') this.logs.onConnectionDown(peer);
-    this.carry(this.replica.onConnectionChange(peer, state, this.nowMs()));
+    this.execute(this.replica.onConnectionChange(peer, state, this.nowMs()));
     return this.take();
   }
 
@@ -256,15 +269,15 @@ export class ServerCore {
     return this.take();
   }
 
-  /** Proposes a rescue entry. The requester holds a server's key, and retries until `rescueReport` says that it is done. */
+  /** Proposes to grant admin access on the authority of a server's key. The requester retries until `rescueReport` confirms it. */
   proposeRescue(rescue: Rescue): readonly ServerEffect[] {
-    const { chat, propose } = this.parts;
+    const { chat, propose } = this.context;
     if (!refuseRescue(chat, rescue)) propose([encodeEntry({ type: 'rescue', rescue, audited: auditedMessages(chat) })]);
     return this.take();
   }
 
   rescueReport(rescue: Rescue): { readonly isDone: boolean; readonly refusal: string } {
-    const { chat } = this.parts;
+    const { chat } = this.context;
     const isDone = chat.hasCode(rescue.code);
     return { isDone, refusal: isDone ? '' : (refuseRescue(chat, rescue)?.message ?? '') };
   }
@@ -275,11 +288,11 @@ export class ServerCore {
 
   /** Call when a write is durable. Performs the Paxos effects that waited for it. */
   onDurable(then: readonly Effect[]): readonly ServerEffect[] {
-    this.carry(then);
+    this.execute(then);
     return this.take();
   }
 
-  /** Takes the result of the task of a `files` effect. */
+  /** Call with the result of the file operation that a `files` effect requested. */
   onFiles(id: number, result: unknown): readonly ServerEffect[] {
     this.isActive = true;
     this.files.onResult(id, result);
@@ -292,7 +305,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /** Takes the result of the task of an `index` effect. */
+  /** Call with the result of the search index operation that an `index` effect requested. */
   onIndex(id: number, result: IndexResult): readonly ServerEffect[] {
     this.indexer.onResult(id, result);
     return this.take();
@@ -352,16 +365,16 @@ export class ServerCore {
   /** Call this about every `tickMs`. Nothing depends on the exact interval. */
   tick(): readonly ServerEffect[] {
     this.founding.tick();
-    if (!this.founding.isWaiting) this.carry(this.replica.tick(this.nowMs()));
+    if (!this.founding.isWaiting) this.execute(this.replica.tick(this.nowMs()));
     this.housekeeping.tick();
     this.leases.tick(this.nowMs());
     this.balancers.tick(this.nowMs());
     this.members.tick(this.nowMs(), this.restoring.permille !== undefined);
     this.divergence.tick(this.applier.applied, this.restoring.active);
-    this.requests.tick();
+    this.openings.tick();
     this.presence.tick(this.nowMs());
     this.typing.tick(this.nowMs());
-    this.parts.queries.tick(this.nowMs());
+    this.context.queries.tick(this.nowMs());
     this.restoring.tick();
     this.indexer.tick();
     this.eraser.tick(this.nowMs());
@@ -386,11 +399,11 @@ export class ServerCore {
 
   /** Call when the delay of a `wake` effect has passed, so that waiting commands are proposed. */
   wake(): readonly ServerEffect[] {
-    this.carry(this.replica.tick(this.nowMs()));
+    this.execute(this.replica.tick(this.nowMs()));
     return this.take();
   }
 
-  /** Call this before a clean end. It tells the balancers to move the clients. */
+  /** Call this before a clean shutdown. It tells the balancers to move this server's clients to other servers. */
   leave(): readonly ServerEffect[] {
     this.out.push({ type: 'toBalancer', frame: { type: 'leaving', differs: false } });
     return this.take();
@@ -403,41 +416,42 @@ export class ServerCore {
 
   /** Where the log on this server ends. Every envelope to a peer carries it, so that forks can be detected. */
   get tip(): Tip | undefined {
-    const { epochs, position } = this.parts.chat;
+    const { epochs, position } = this.context.chat;
     return epochs.tipAt(position);
   }
 
   status(): ServerStatus {
     const view = this.replica.view();
+    const { chat } = this.context;
     return {
       id: this.options.id,
       pid: this.options.pid,
       restored: this.restoring.permille ?? 1000,
-      state: this.parts.state(),
+      state: this.context.state(),
       ballot: showBallot(view.ballot),
       leader: view.leader,
       committed: view.committed,
       applied: this.applier.applied,
       clients: this.clients.size,
-      uptimeMs: Math.round(this.nowMs() - this.parts.startedAtMs),
-      logId: this.parts.chat.logId,
-      position: this.parts.chat.position,
-      digest: this.parts.chat.digest(),
-      differs: this.parts.differing(),
+      uptimeMs: Math.round(this.nowMs() - this.context.startedAtMs),
+      logId: chat.logId,
+      position: chat.position,
+      digest: chat.digest(),
+      differs: this.context.differing(),
       clockAheadMs: this.logClock.ownAheadMs,
-      files: this.parts.chat.table(Files).size,
-      fileBytes: this.parts.chat.table(Files).used,
-      fileQuota: this.parts.chat.limits.fileQuota,
+      files: chat.table(Files).size,
+      fileBytes: chat.table(Files).used,
+      fileQuota: chat.limits.fileQuota,
     };
   }
 
   figures(): ServerFigures {
-    const { nicks, roomsByKey, position } = this.parts.chat;
+    const { nicks, roomsByKey, position } = this.context.chat;
     return {
       status: this.status(),
       counters: this.counters,
       isServing: this.housekeeping.serving(),
-      servers: serverSummaries(this.parts),
+      servers: serverSummaries(this.context),
       members: this.replica.view().servers.length,
       people: nicks.size,
       rooms: roomsByKey.size,
@@ -447,11 +461,11 @@ export class ServerCore {
 
   private newRateLimiter(): RateLimiter {
     const payerOf = (id: string) => {
-      const { chat } = this.parts;
+      const { chat } = this.context;
       const person = chat.sessions.get(id)?.person ?? '';
       return isExempt(chat, person) || maySend(chat, id) ? undefined : payerFor(chat, person);
     };
-    return new RateLimiter(this.options.limits.server, payerOf, (session) => this.requests.tellSlowed(session));
+    return new RateLimiter(this.options.limits.server, payerOf, (session) => this.requests.sendSlowed(session));
   }
 
   private nowMs(): number {
@@ -461,7 +475,7 @@ export class ServerCore {
   /** Proposes what is waiting, then returns and clears the accumulated effects. */
   private take(): readonly ServerEffect[] {
     this.uploads.settle();
-    if (!this.checkpoints.isFarBehind) this.pending.proposeTo(this.replica, this.parts.propose, this.nowMs());
+    if (!this.checkpoints.isFarBehind) this.context.pending.proposeTo(this.replica, this.context.propose, this.nowMs());
     const effects = this.out;
     this.out = [];
     return effects;
@@ -471,11 +485,11 @@ export class ServerCore {
   private takeHeld(): void {
     const held = [...this.held.values()];
     this.held.clear();
-    for (const { from, message } of held) if (this.mayHear(from, message)) this.onAdmitted(from, message);
+    for (const { from, message } of held) if (this.accepts(from, message)) this.onAdmitted(from, message);
   }
 
   /** Whether to process a peer's message. A restored server that awaits its log ID accepts only files and committed rounds. */
-  private mayHear(from: number, { type }: MessageOfServer): boolean {
+  private accepts(from: number, { type }: MessageOfServer): boolean {
     if (!this.founding.isWaiting)
       return this.logs.admits(from) || (type === 'RequestValue' && this.logs.isBehind(from));
     return this.logs.ahead.includes(from) && this.logs.admits(from) && CATCHING_UP.includes(type);
@@ -483,11 +497,11 @@ export class ServerCore {
 
   private onAdmitted(from: number, message: MessageOfServer, requestId?: RequestId): void {
     if (message.type === 'StateDigest') {
-      this.eraser.onTold(from, message.erased);
+      this.eraser.onErased(from, message.erased);
       this.uploads.onDisk(from, message.freeBytes);
       return this.divergence.onDigest(from, message);
     }
-    if (message.type === 'Typing') return this.typing.tell(message);
+    if (message.type === 'Typing') return this.typing.deliver(message);
     if (message.type === 'NoLogId' || message.type === 'Declined') return;
     this.agreementTimer.onMessage(message, this.nowMs());
     switch (message.type) {
@@ -501,17 +515,16 @@ export class ServerCore {
         this.restoring.onLatestSnapshot(from, message);
         break;
       case 'FileChunk':
-        this.restoring.onChunk(from, message);
+        this.restoring.fetching.onChunk(from, message);
         break;
       default:
-        this.carry(this.replica.step(from, message, this.nowMs(), requestId));
+        this.execute(this.replica.step(from, message, this.nowMs(), requestId));
     }
   }
 
   private onForked(peer: number): void {
     this.replica.disregard(peer);
-    const text = `server ${peer} has a different history than this server: ignoring its messages`;
-    this.out.push({ type: 'log', level: 'warn', text });
+    this.context.log('warn', `server ${peer} has a different history than this server: ignoring its messages`);
   }
 
   /** Fetches a damaged file from a peer, unless the file is no longer in use. */
@@ -523,25 +536,28 @@ export class ServerCore {
 
   /** Runs several times per `retryMs`, so that overdue proposals are retried promptly. */
   private retry(): void {
-    this.retryDueMs = this.nowMs() + this.options.limits.server.retryMs / 4;
-    this.requests.retry();
+    const { retryMs } = this.options.limits.server;
+    this.retryDueMs = this.nowMs() + retryMs / 4;
+    this.openings.proposeOlderThan(retryMs);
+    this.context.pending.requeueOverdue(retryMs, this.nowMs());
+    this.context.rateLimiter.cleanUp(this.nowMs());
   }
 
   private propose(commands: readonly Uint8Array[]): void {
-    if (commands.length > 0) this.carry(this.replica.propose(commands, this.nowMs()));
+    if (commands.length > 0) this.execute(this.replica.propose(commands, this.nowMs()));
   }
 
   /** Carries out Paxos effects in order, including new ones that this causes. */
-  private carry(effects: readonly Effect[]): void {
-    for (const effect of effects) this.agenda.push(effect);
+  private execute(effects: readonly Effect[]): void {
+    for (const effect of effects) this.paxosEffects.push(effect);
     if (this.draining) return;
     this.draining = true;
-    for (let next = 0; next < this.agenda.length; next += 1) this.carryOne(this.agenda[next] as Effect);
-    this.agenda = [];
+    for (let next = 0; next < this.paxosEffects.length; next += 1) this.executeOne(this.paxosEffects[next] as Effect);
+    this.paxosEffects = [];
     this.draining = false;
   }
 
-  private carryOne(effect: Effect): void {
+  private executeOne(effect: Effect): void {
     switch (effect.type) {
       case 'broadcast':
         this.agreementTimer.onMessage(effect.message, this.nowMs());
@@ -557,7 +573,7 @@ export class ServerCore {
         this.out.push(effect);
         break;
       case 'loopback':
-        this.carry(this.replica.step(this.options.id, effect.message, this.nowMs()));
+        this.execute(this.replica.step(this.options.id, effect.message, this.nowMs()));
         break;
       case 'commit':
         this.onCommit(effect);
@@ -600,39 +616,36 @@ export class ServerCore {
     // This server already has all rounds before the snapshot, so it keeps its state and adopts only the files.
     if (this.replica.view().committed >= round) return this.checkpoints.adopt(snapshot);
     // The clients reconnect and send again whatever was not confirmed.
-    this.pending.clear();
-    for (const assignment of this.clients.assignments()) {
-      this.clients.unassign(assignment);
-      this.out.push({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
-    }
-    this.parts.chat = chat;
-    this.parts.history = historyOf(snapshot);
+    this.context.pending.clear();
+    for (const { assignment } of this.clients.all()) this.context.unassign(assignment);
+    this.context.chat = chat;
+    this.context.history = historyOf(snapshot);
     this.applier.continueFrom(round);
     this.checkpoints.continueFrom(snapshot);
-    this.out.push({ type: 'log', level: 'info', text: `continuing from the snapshot at round ${round}` });
-    this.carry(this.replica.install(round, this.nowMs(), chat.cluster.change));
+    this.context.log('info', `continuing from the snapshot at round ${round}`);
+    this.execute(this.replica.install(round, this.nowMs(), chat.cluster.change));
   }
 
   private onMembers(servers: readonly number[]): void {
     const { id } = this.options;
     this.logClock.members = servers.length;
-    const text = `the members are ${servers.join(', ')} from round ${this.applier.applied} on`;
-    this.out.push({ type: 'log', level: 'info', text });
+    this.context.log('info', `the members are ${servers.join(', ')} from round ${this.applier.applied} on`);
     if (!servers.includes(id)) this.out.push({ type: 'toBalancer', frame: { type: 'leaving', differs: false } });
   }
 
-  /** Commands proposed under the last leader may be lost. Proposes them again, in order for each session. */
+  /** Commands proposed under the last leader may be lost. Proposes them again: first session openings, then commands. */
   private onRole({ role, leader, reason }: Extract<Effect, { readonly type: 'role' }>): void {
     this.isActive = true;
     this.logClock.onLeader(role === 'leader');
     const who = role === 'leader' ? 'this server' : `server ${leader.server}`;
     const without = role === 'candidate' ? 'stands for election' : 'no leader';
     const what = leader.server === 0 ? without : `${who} leads, ballot ${showBallot(leader)}`;
-    this.out.push({ type: 'log', level: 'info', text: `${what}: ${reason}` });
+    this.context.log('info', `${what}: ${reason}`);
     if (leader.server === 0) return;
     this.counters.leaderChanges += 1;
     this.housekeeping.onLeader(leader);
-    this.requests.proposeAgain();
+    this.openings.proposeOlderThan(0);
+    this.context.pending.requeueAll();
     this.uploads.propose();
   }
 }

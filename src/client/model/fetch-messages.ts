@@ -3,8 +3,16 @@
 import { isConversation } from '../../chat/names';
 import type { ErrorEvent, HistoryEvent } from '../session/events';
 import { andThen, noEffects, sendQuery, type Updated } from './effects';
-import { arrive, isArrival } from './goto';
-import { findAfter, firstLoggedEntry, gapBefore, isLoggedEntry, messagesBefore, scrollToEnd } from './messages';
+import { finishJump, isPageForJump } from './goto';
+import {
+  findAfter,
+  firstLoggedEntry,
+  gapBefore,
+  isLoggedEntry,
+  messagesBefore,
+  scrollToEnd,
+  viewEnd,
+} from './messages';
 import type { ChatModel } from './model';
 import { afterHistory, earlierId, earlierMessages, type RoomModel, type Scrolled } from './room';
 import { changeCurrent, changeRoom, errorNotice, findRoom, NO_ROOM, replaceRoom, roomsOf, viewerOf } from './rooms';
@@ -12,7 +20,7 @@ import { changeCurrent, changeRoom, errorNotice, findRoom, NO_ROOM, replaceRoom,
 /** Page sizes, in messages, for older history and for filling gaps. */
 const HISTORY_MESSAGES = 100;
 const GAP_MESSAGES = 500;
-/** A gap of at most this many messages is filled automatically. */
+/** A gap (messages missing between two loaded ones) of at most this size is fetched without the user requesting it. */
 const MAX_AUTO_FETCHED_GAP = 1000;
 
 const GAP = 'gap ';
@@ -42,29 +50,29 @@ export function fetchFirstMessages(model: ChatModel): Updated {
 
 /** Fetches the latest messages of all rooms that the user was already in at startup, so that unread ones can be counted. */
 export function fetchLastMessages(model: ChatModel): Updated {
-  const own = roomsOf(model).filter(({ name, readThrough }) => readThrough !== undefined || isConversation(name));
-  return own.reduce<Updated>((done, room) => andThen(done, (next) => fetchEarlier(next, room)), noEffects(model));
+  const joined = roomsOf(model).filter(({ name, readThrough }) => readThrough !== undefined || isConversation(name));
+  return joined.reduce<Updated>((done, room) => andThen(done, (next) => fetchEarlier(next, room)), noEffects(model));
 }
 
 function fetchEarlier(model: ChatModel, room = model.current): Updated {
   if (room.name === NO_ROOM || earlierMessages(room) !== 'maybe') return noEffects(model);
   const next = changeRoom(model, room.name, (same) => ({ ...same, earlier: 'requested' }));
   const oldest = firstLoggedEntry(room.entries);
-  // A room event carries the index of the message before it. Add 1 so that this message is fetched too.
+  // An event such as a join has the same index as the message before it. Add 1 so that this message is fetched too.
   const before = oldest ? oldest.index + (oldest.type === 'message' ? 0 : 1) : 0;
   const query = { type: 'history', room: room.name, before, limit: HISTORY_MESSAGES } as const;
   return { model: next, effects: [sendQuery(query, earlierId(room.name))] };
 }
 
-/** Fills the nearest gap above the last visible entry. @returns undefined if there is none */
+/** Fetches the nearest run of missing messages above the bottom of the view. @returns undefined if none are missing */
 export function fetchNearestGap(model: ChatModel): Updated | undefined {
   const room = model.current;
-  const last = room.entries.length - 1 - (room.scrolled?.below ?? 0);
+  const last = viewEnd(room) - 1;
   for (let at = last; at > 0; at -= 1) if (gapBefore(room, at) > 0) return fetchGap(model, room, at);
   return undefined;
 }
 
-/** Fills the gap before a room's last entry, unless the gap is very long. */
+/** Fetches any messages missing just before a room's newest entry, unless there are too many. */
 export function fetchNewGap(room: RoomModel): Updated<RoomModel> {
   const at = room.entries.length - 1;
   const gap = gapBefore(room, at);
@@ -95,13 +103,13 @@ function queryGap(room: RoomModel, at: number, part: 'first' | 'last'): Updated<
 export function onHistory(model: ChatModel, event: HistoryEvent): Updated {
   const before = findRoom(model, event.room);
   if (!before) return noEffects(model);
-  const isForGoto = isArrival(model, event);
+  const isForGoto = isPageForJump(model, event);
   const viewer = viewerOf(model, before);
-  // A room's first page was posted before the user looked, so it does not count as seen. For `/goto`, unread messages are counted
-  // only once the destination is visible.
+  // `seesEnd` skips the recount of unread messages. A room's first page is always counted, as the user did not see it arrive.
+  // A page for `/goto` is counted later, once its destination is visible.
   const seesEnd = isForGoto || (viewer.seesEnd && firstLoggedEntry(before.entries) !== undefined);
   const next = replaceRoom(model, before, afterHistory(before, event, { ...viewer, seesEnd }));
-  if (isForGoto) return arrive(next, event);
+  if (isForGoto) return finishJump(next, event);
   return event.id === GAP + before.name ? continueGap(next, event) : noEffects(next);
 }
 
@@ -130,8 +138,5 @@ export function onFetchError(model: ChatModel, { id = '', code, message }: Error
   }
   const withGap = roomsOf(model).find(({ name }) => id === GAP + name);
   if (!withGap) return undefined;
-  return errorNotice(
-    changeRoom(model, withGap.name, (same) => ({ ...same, gapRequested: undefined })),
-    `error: ${message}`,
-  );
+  return errorNotice(replaceRoom(model, withGap, { ...withGap, gapRequested: undefined }), `error: ${message}`);
 }

@@ -5,7 +5,7 @@
 
 import { fold } from '../../chat/names';
 import type { ChatSession } from '../../client/session/chat-session';
-import { RecentMessages } from '../../client/text/recent';
+import { RecentMessages } from '../../client/text/recent-messages';
 import { deferred } from '../../lib/deferred';
 import { settledWithin } from '../../lib/machine';
 import { removeFrom } from '../../lib/multimap';

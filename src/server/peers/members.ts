@@ -7,13 +7,13 @@ import type { Change, Ticket } from '../../paxos/members';
 import { encodeEntry } from '../../protocol/wire/batch';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import type { MemberReport } from '../../protocol/wire/peer';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 
 /** A server that has not joined the current members logs a warning after this long without a new round, milliseconds. */
 const LOST_MS = 10_000;
 
 export class Members {
-  /** This server's ticket, which a membership change must include; undefined until it is durable. */
+  /** The IDs of this server's disk and process, which a membership change must include; undefined until they are durable. */
   ticket: Ticket | undefined;
   /** The newest protocol version of each peer that has sent a message on its current connection. */
   private readonly versionOfPeer = new Map<number, number>();
@@ -23,25 +23,25 @@ export class Members {
   private folderVersion = OLDEST_VERSION;
   private proposeDueMs = 0;
   /** When `warnIfLost` last ran, and how many rounds were committed then. */
-  private looked: { readonly atMs: number; readonly committed: number } | undefined;
+  private lastCheck: { readonly atMs: number; readonly committed: number } | undefined;
   private hasWarned = false;
 
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly issueTicket: () => void,
   ) {}
 
   /** The newest protocol version that this server supports. */
-  get speaks(): number {
-    return this.parts.options.speaks ?? PROTOCOL_VERSION;
+  get maxVersion(): number {
+    return this.context.options.maxVersion ?? PROTOCOL_VERSION;
   }
 
   /** The protocol version that is enabled in the log. */
   get version(): number {
-    return Math.max(this.parts.chat.cluster.version, OLDEST_VERSION);
+    return Math.max(this.context.chat.cluster.version, OLDEST_VERSION);
   }
 
-  onSpeaks(peer: number, version: number): void {
+  onPeerVersion(peer: number, version: number): void {
     this.versionOfPeer.set(peer, version);
   }
 
@@ -54,13 +54,13 @@ export class Members {
 
   /** @param isRestoring a peer's history is being fetched, and nothing is committed until all of it is here */
   tick(nowMs: number, isRestoring = false): void {
-    if (isRestoring) this.looked = undefined;
-    else if (!this.looked || nowMs - this.looked.atMs >= LOST_MS) this.warnIfLost(nowMs);
-    if (this.version < this.speaks && nowMs >= this.proposeDueMs) this.maybeSwitchOn(nowMs);
+    if (isRestoring) this.lastCheck = undefined;
+    else if (!this.lastCheck || nowMs - this.lastCheck.atMs >= LOST_MS) this.warnIfLost(nowMs);
+    if (this.version < this.maxVersion && nowMs >= this.proposeDueMs) this.maybeEnableVersion(nowMs);
     // Raise the folder's format only once this server's version is enabled. Until then a downgrade must be able to open it.
-    if (this.version >= this.speaks && this.version > this.folderVersion) {
+    if (this.version >= this.maxVersion && this.version > this.folderVersion) {
       this.folderVersion = this.version;
-      this.parts.send({ type: 'raiseFormat' });
+      this.context.send({ type: 'raiseFormat' });
     }
     if (this.hasRequestedTicket) return;
     this.hasRequestedTicket = true;
@@ -69,17 +69,17 @@ export class Members {
 
   /** Proposes a membership change. The proposal may be lost, so the requester has to retry. */
   propose(change: Change): void {
-    if (change.generation !== this.parts.view().generation + 1) return;
-    this.parts.propose([encodeEntry({ type: 'members', change })]);
+    if (change.generation !== this.context.view().generation + 1) return;
+    this.context.propose([encodeEntry({ type: 'members', change })]);
   }
 
   /** @param restored how much of a peer's history has arrived, 0 to 1000; undefined: none is being fetched */
   report(restored: number | undefined): MemberReport {
-    const { options, chat } = this.parts;
-    const { generation, servers, committed, standing, role } = this.parts.view();
+    const { options, chat } = this.context;
+    const { generation, servers, committed, standing, role } = this.context.view();
     return {
       id: options.id,
-      speaks: this.speaks,
+      speaks: this.maxVersion,
       version: this.version,
       logId: chat.logId,
       generation,
@@ -96,25 +96,25 @@ export class Members {
 
   /** Warns if this server is stuck: after a membership change, a server with an empty or outdated folder needs the log from a peer. */
   private warnIfLost(nowMs: number): void {
-    const { options, send, view } = this.parts;
+    const { options, log, view } = this.context;
     const { generation, committed } = view();
-    const isStuck = committed === this.looked?.committed;
-    this.looked = { atMs: nowMs, committed };
+    const isStuck = committed === this.lastCheck?.committed;
+    this.lastCheck = { atMs: nowMs, committed };
     const isLost = options.generation !== undefined && (committed === 0 || generation < options.generation);
     if (!isLost || !isStuck || this.hasWarned) return;
     this.hasWarned = true;
     const text =
       'still waiting for the log from the other servers; check with synod members that they run, and give them this configuration too';
-    send({ type: 'log', level: 'warn', text });
+    log('warn', text);
   }
 
-  private maybeSwitchOn(nowMs: number): void {
-    const { options, chat, propose, send, view } = this.parts;
+  private maybeEnableVersion(nowMs: number): void {
+    const { options, chat, propose, log, view } = this.context;
     const { role, peers } = view();
-    const version = Math.min(this.speaks, ...peers.map(({ id }) => this.versionOfPeer.get(id) ?? 0));
+    const version = Math.min(this.maxVersion, ...peers.map(({ id }) => this.versionOfPeer.get(id) ?? 0));
     if (role !== 'leader' || !hasLogId(chat.logId) || version <= this.version) return;
     this.proposeDueMs = nowMs + options.limits.server.retryMs;
-    send({ type: 'log', level: 'info', text: `enabling protocol version ${version}, as all members speak it` });
+    log('info', `enabling protocol version ${version}, as all servers support it`);
     propose([encodeEntry({ type: 'version', version })]);
   }
 }
