@@ -134,7 +134,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   'gateway/push': {
     lib: 'all',
-    gateway: ['remember'],
+    gateway: ['bounded-map'],
     client: ['session/', 'text/notes'],
     chat: ['events'],
     'protocol/wire': ['pushes'],

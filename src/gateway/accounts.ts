@@ -11,7 +11,7 @@ import type { Machine } from '../lib/machine';
 import { addTo, removeFrom } from '../lib/multimap';
 import { keyOfSeed } from '../lib/secret-keys';
 import { KEY_BYTES } from '../lib/signer';
-import { remember } from './remember';
+import { setBounded } from './bounded-map';
 
 /** The scrypt parameters: 16 MB and some tens of milliseconds per attempt. */
 const COST = { N: 2 ** 14, r: 8, p: 1 };
@@ -99,11 +99,11 @@ export class FailedLogins {
 
   private onRight(here: string): void {
     this.wrong.delete(here);
-    remember(this.known, here, true);
+    setBounded(this.known, here, true);
   }
 
   private add(what: string): void {
-    remember(this.wrong, what, { count: this.countOf(what) + 1, atMs: this.machine.clock.monotonicMs() });
+    setBounded(this.wrong, what, { count: this.countOf(what) + 1, atMs: this.machine.clock.monotonicMs() });
   }
 
   private countOf(what: string): number {

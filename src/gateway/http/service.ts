@@ -4,7 +4,7 @@ import type { Logger } from '../../lib/log';
 import { settledWithin } from '../../lib/machine';
 import type { ClusterConnection } from '../cluster-connection';
 import { Callers } from './api/callers';
-import { apiRoutes } from './api/service';
+import { apiRoutes } from './api/routes';
 import { type FileOptions, fileRoutes } from './files';
 import { RESTARTING, Requests, refusalOf } from './requests';
 import type { Bindings, HttpHandler } from './server';

@@ -7,7 +7,7 @@ import { sha256 } from '#crypto';
 import type { PersonRow } from '../../chat/features/membership';
 import { fold } from '../../chat/names';
 import type { RoomEvent } from '../../client/session/events';
-import { remember } from '../remember';
+import { setBounded } from '../bounded-map';
 
 /** The details that an IRC client has given about its user. */
 export interface Profile {
@@ -84,7 +84,7 @@ export class GatewayCache {
   }
 
   setAnonymous({ author }: Who, isAnonymous: boolean): void {
-    if (author && this.isAnonymous.get(author) !== isAnonymous) remember(this.isAnonymous, author, isAnonymous);
+    if (author && this.isAnonymous.get(author) !== isAnonymous) setBounded(this.isAnonymous, author, isAnonymous);
   }
 
   /** The IRC source prefix of a person: `nick!user@host`. */
@@ -93,7 +93,7 @@ export class GatewayCache {
   }
 
   setProfile(who: Who, change: Partial<Profile>): void {
-    if (who.author) remember(this.profiles, who.author, { ...this.profileOf(who), ...change });
+    if (who.author) setBounded(this.profiles, who.author, { ...this.profileOf(who), ...change });
   }
 
   /** The cached away message of a nick; '' if they are not known to be away. */
@@ -102,7 +102,7 @@ export class GatewayCache {
   }
 
   setAway(nick: string, text: string): void {
-    if (text !== '') remember(this.awayTexts, fold(nick), text);
+    if (text !== '') setBounded(this.awayTexts, fold(nick), text);
     else if (this.awayTexts.size > 0) this.awayTexts.delete(fold(nick));
   }
 
@@ -117,7 +117,7 @@ export class GatewayCache {
   }
 
   setMembers(room: string, nicks: readonly string[]): void {
-    remember(this.members, fold(room), new Set(nicks.map(fold)));
+    setBounded(this.members, fold(room), new Set(nicks.map(fold)));
     // The new list may predate join events that were already applied, so allow them to be applied again.
     this.joins = new WeakSet();
   }
@@ -135,8 +135,8 @@ export class GatewayCache {
 
   setReadTime(nick: string, room: string, read: ReadTime): void {
     const times = this.readTimes.get(fold(nick)) ?? new Map<string, ReadTime>();
-    remember(this.readTimes, fold(nick), times, MAX_READERS);
-    remember(times, shortKey(room), read, MAX_READ_TIMES);
+    setBounded(this.readTimes, fold(nick), times, MAX_READERS);
+    setBounded(times, shortKey(room), read, MAX_READ_TIMES);
   }
 
   /** The log position of the last reaction or edit in a room that this gateway delivered to a person; 0 if unknown. */
@@ -145,7 +145,7 @@ export class GatewayCache {
   }
 
   onTagsGot(who: Who, room: string, position: number): void {
-    remember(this.lastTags, `${who.author} ${room}`, Math.max(position, this.tagsGot(who, room)));
+    setBounded(this.lastTags, `${who.author} ${room}`, Math.max(position, this.tagsGot(who, room)));
   }
 
   /** Applies a room event to the cache. It is idempotent, because several connections may report the same event. */
@@ -176,7 +176,7 @@ export class GatewayCache {
         this.rename(nick, text, room);
         return;
       case 'topic':
-        remember(this.topicChanges, fold(room), { nick, time });
+        setBounded(this.topicChanges, fold(room), { nick, time });
         return;
       case 'online':
       case 'offline':

@@ -3,7 +3,7 @@
 import { createHmac } from 'node:crypto';
 import { systemClock } from '../../lib/machine';
 import type { DuePush } from '../../protocol/wire/pushes';
-import { remember } from '../remember';
+import { setBounded } from '../bounded-map';
 import { INTERNET, type Network, NotPublic, postToPublic } from './public-https';
 import type { Delivery } from './sender';
 
@@ -74,6 +74,6 @@ function signature(name: string, sign: () => object): object {
   const [known, nowMs] = [signatures.get(name), systemClock.wallMs()];
   const isFresh = known && Math.abs(nowMs - known.madeMs) < SIGNATURE_MS;
   const latest = isFresh ? known : { header: sign(), madeMs: nowMs };
-  remember(signatures, name, latest, MAX_SIGNATURES);
+  setBounded(signatures, name, latest, MAX_SIGNATURES);
   return latest.header;
 }

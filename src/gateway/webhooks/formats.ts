@@ -1,7 +1,7 @@
 /** Converts the JSON payloads of common webhook senders to text. Unknown fields are shown as they are, so that nothing is lost. */
 import { type Fields, fieldsOf, listOf, stringOf } from './json';
 import { plainMessage, type Workspace } from './slack-message';
-import { labelled, lines, link, named } from './writing';
+import { labelled, lines, link, named } from './text-layout';
 
 interface Format {
   readonly keys: readonly string[];

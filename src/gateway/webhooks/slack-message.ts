@@ -6,7 +6,7 @@
  */
 import { emojiOf } from '../../client/text/emoji';
 import { type Fields, fieldsOf, listOf, stringOf } from './json';
-import { labelled, lines, link, named } from './writing';
+import { labelled, lines, link, named } from './text-layout';
 
 /** Information about the Slack workspace that the message itself does not contain. */
 export interface Workspace {

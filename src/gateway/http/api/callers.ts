@@ -14,9 +14,9 @@ import { deferred } from '../../../lib/deferred';
 import { Alarm } from '../../../lib/machine';
 import { signerOfKey } from '../../../lib/secret-keys';
 import type { Signer } from '../../../lib/signer';
+import { setBounded } from '../../bounded-map';
 import type { ClusterConnection } from '../../cluster-connection';
 import { LoginThrottle } from '../../login-throttle';
-import { remember } from '../../remember';
 import { FairBudget } from '../fairness';
 import type { PendingRequest } from '../requests';
 import { HttpError, type Problem, tooMany } from './responses';
@@ -100,7 +100,7 @@ export class Callers {
     void caller.session.ended.then(({ code }) => {
       if (!OF_TOKEN.includes(code)) return;
       throttle.onOutcome(secret, address, false);
-      remember(refusedAtMs, secret, nowMs());
+      setBounded(refusedAtMs, secret, nowMs());
     });
     return caller;
   }
@@ -203,7 +203,7 @@ export class Caller {
 
   private onEvent(event: ClientEvent): void {
     if (event.type === 'message' && event.session === this.session.id)
-      remember(this.indexes, event.position, event.index, MAX_INDEXES);
+      setBounded(this.indexes, event.position, event.index, MAX_INDEXES);
     if (event.type === 'error' && isOtherLog(event.code))
       for (const claim of this.isLostByClaim.keys()) this.isLostByClaim.set(claim, true);
     if (event.type === 'ended') this.onEnded();

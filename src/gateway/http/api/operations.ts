@@ -25,7 +25,7 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../../lib/schema';
-import { remember } from '../../remember';
+import { setBounded } from '../../bounded-map';
 import type { Caller } from './callers';
 import { type JsonSchema, objectOf } from './json-schema';
 import { detailsOf, type Problem } from './responses';
@@ -169,7 +169,7 @@ async function claimOf({ session, isLostByClaim }: Caller, values: Values): Prom
       code: 'no-claim',
       message: 'the cluster was rolled back, so you have lost the lock; stop the work that it protects, and unlock it',
     };
-  remember(isLostByClaim, key, false, REMEMBERED_CLAIMS);
+  setBounded(isLostByClaim, key, false, REMEMBERED_CLAIMS);
   const rows = await session.query('locks', values.name as string);
   if (!rows)
     return {

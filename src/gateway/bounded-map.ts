@@ -1,8 +1,8 @@
 /** Bounds what a gateway keeps in memory about people, rooms and addresses. */
-const MAX_REMEMBERED = 100_000;
+const MAX_ENTRIES = 100_000;
 
 /** Sets a map entry, and evicts the least recently set entry if the map is over its limit. */
-export function remember<Key, Value>(map: Map<Key, Value>, key: Key, value: Value, max = MAX_REMEMBERED): void {
+export function setBounded<Key, Value>(map: Map<Key, Value>, key: Key, value: Value, max = MAX_ENTRIES): void {
   map.delete(key);
   map.set(key, value);
   if (map.size > max) map.delete(map.keys().next().value as Key);
