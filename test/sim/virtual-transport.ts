@@ -6,7 +6,6 @@ import type {
   Frames,
   PeerKey,
   Publisher,
-  Replier,
   Requester,
   Router,
   RouterHandlers,
@@ -58,7 +57,7 @@ export class VirtualTransport implements Transport {
   async bindReplier(
     address: string,
     onRequest: (request: Uint8Array, answer: (payload: Uint8Array) => void) => void,
-  ): Promise<Replier> {
+  ): Promise<Closable> {
     const requests: { readonly from: EstablishedConnection; readonly frames: Frames }[] = [];
     let isBusy = false;
     const next = () => {

@@ -69,13 +69,13 @@ export class Binding {
 // ---- Connecting -----------------------------------------------------------------------------------------------------
 
 /** The monitor events for a lost connection. After each, ZeroMQ either reports a retry or has silently given up. */
-const LOST: readonly EventType[] = [
+const RETRY_NEEDED: readonly EventType[] = [
   'disconnect',
   'handshake:error:auth',
   'handshake:error:protocol',
   'handshake:error:other',
 ];
-const TRIES_AGAIN: readonly EventType[] = ['connect:retry', 'connect:delay', 'connect', 'handshake'];
+const RETRY_UNDER_WAY: readonly EventType[] = ['connect:retry', 'connect:delay', 'connect', 'handshake'];
 
 export interface ConnectionOptions {
   readonly security: SocketSecurity;
@@ -110,7 +110,7 @@ export class Connection {
     if (!parts || !isName(parts.host)) return;
     this.search = new AddressSearch(options.nameOf(parts.host), parts.port, {
       onAddress: (endpoint) => this.connectTo(endpoint),
-      onTrouble: (trouble) => socket.closed || options.onConnectionChange('down', trouble),
+      onLookupFailed: (failure) => socket.closed || options.onConnectionChange('down', failure),
     });
   }
 
@@ -123,13 +123,14 @@ export class Connection {
   /** The owner must pass every event of the socket's monitor to this handler. */
   readonly onEvent: OnEvent = (type) => {
     if (this.socket.closed) return;
-    if (LOST.includes(type)) this.retry ??= setTimeout(() => this.connectTo(this.endpoint), this.options.retryMs);
-    else if (TRIES_AGAIN.includes(type)) this.cancelRetry();
+    if (RETRY_NEEDED.includes(type))
+      this.retry ??= setTimeout(() => this.connectTo(this.endpoint), this.options.retryMs);
+    else if (RETRY_UNDER_WAY.includes(type)) this.cancelRetry();
     if (type === 'handshake') {
       this.isUp = true;
       this.search?.stop();
-    } else if (LOST.includes(type) || CONNECTION_LOST.includes(type)) {
-      if (!this.isUp && LOST.includes(type)) this.search?.onHandshakeFailed();
+    } else if (RETRY_NEEDED.includes(type) || CONNECTION_LOST.includes(type)) {
+      if (!this.isUp && RETRY_NEEDED.includes(type)) this.search?.onHandshakeFailed();
       this.isUp = false;
       this.search?.start();
     }
@@ -225,27 +226,27 @@ export async function readMonitor(socket: Socket, onEvent: OnEvent): Promise<voi
  * are not reported.
  */
 export function connectionEvents(socket: Socket, onConnectionChange: OnConnectionChange): OnEvent {
-  let known: ConnectionState = 'down';
+  let reported: ConnectionState = 'down';
   return (type, code) => {
     if (socket.closed) return;
     const refused = refusalOf(type, code, socket);
     // On an established connection, a handshake error means corrupted data, so it is not reported as a refusal.
-    if (refused && known === 'down') return onConnectionChange('down', refused);
-    const state = type === 'handshake' ? 'up' : refused || CONNECTION_LOST.includes(type) ? 'down' : known;
-    if (state === known) return;
-    known = state;
+    if (refused && reported === 'down') return onConnectionChange('down', refused);
+    const state = type === 'handshake' ? 'up' : refused || CONNECTION_LOST.includes(type) ? 'down' : reported;
+    if (state === reported) return;
+    reported = state;
     onConnectionChange(state);
   };
 }
 
 /** Calls `onDisconnect` once for all connections of a bound socket that close in the same turn of the event loop. */
 export function disconnectEvents(socket: Socket, onDisconnect: () => void): OnEvent {
-  let told = false;
+  let isScheduled = false;
   return (type) => {
-    if (told || type !== 'disconnect') return;
-    told = true;
+    if (isScheduled || type !== 'disconnect') return;
+    isScheduled = true;
     setImmediate(() => {
-      told = false;
+      isScheduled = false;
       if (!socket.closed) onDisconnect();
     });
   };

@@ -6,6 +6,7 @@
  * process (docs/adr/0030-names-are-looked-up-in-a-helper.md).
  */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { deferred } from '../../lib/deferred';
 import { errorCode } from '../../lib/files';
 
 /** A lookup that takes longer than this is reported as slow. */
@@ -21,11 +22,11 @@ const MAX_ADDRESSES = 16;
 const HELPER = `// synod: looks up host names
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
 process.on('message', (name) => {
-  const tell = (news) => process.send({ name, ...news }, () => {});
-  const slow = setTimeout(tell, ${SLOW_MS}, {});
+  const report = (update) => process.send({ name, ...update }, () => {});
+  const slow = setTimeout(report, ${SLOW_MS}, {});
   require('node:dns').lookup(name, { all: true }, (error, found) => {
     clearTimeout(slow);
-    tell({ answer: error ? { error: error.code } : { addresses: found.map(({ address }) => address) } });
+    report({ answer: error ? { error: error.code } : { addresses: found.map(({ address }) => address) } });
   });
 });`;
 
@@ -116,15 +117,8 @@ class Helper {
 }
 
 function pendingLookup(): Pending {
-  let onAnswer: (answer: LookupResult) => void;
-  let onSlow: () => void;
-  return {
-    answer: new Promise((resolve) => {
-      onAnswer = resolve;
-    }),
-    slow: new Promise((resolve) => {
-      onSlow = resolve;
-    }),
-    onUpdate: (answer) => (answer ? onAnswer(answer) : onSlow()),
-  };
+  const answer = deferred<LookupResult>();
+  const slow = deferred();
+  const onUpdate = (result?: LookupResult) => (result ? answer.resolve(result) : slow.resolve());
+  return { answer: answer.promise, slow: slow.promise, onUpdate };
 }

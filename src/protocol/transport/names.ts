@@ -75,7 +75,7 @@ export class Name {
         answer.then((found) => this.onAnswer(found, isSlow)),
         slow.then(() => {
           isSlow = true;
-          if (!this.state.trouble) this.become({ ...this.state, trouble: 'slow name' });
+          if (!this.state.trouble) this.setState({ ...this.state, trouble: 'slow name' });
         }),
       ]);
     }
@@ -86,11 +86,11 @@ export class Name {
     this.lookup = undefined;
     this.answeredMs = performance.now();
     const { name, addresses } = this.state;
-    if ('error' in answer) this.become({ name, addresses, trouble: troubleOf(answer.error), error: answer.error });
-    else this.become({ name, addresses: answer.addresses, ...(wasSlow && { trouble: 'slow name' }) });
+    if ('error' in answer) this.setState({ name, addresses, trouble: troubleOf(answer.error), error: answer.error });
+    else this.setState({ name, addresses: answer.addresses, ...(wasSlow && { trouble: 'slow name' }) });
   }
 
-  private become(next: NameState): void {
+  private setState(next: NameState): void {
     const { addresses, trouble, error } = this.state;
     this.state = next;
     const hasMoved = addresses.length > 0 && !next.addresses.some((address) => addresses.includes(address));
@@ -99,11 +99,11 @@ export class Name {
 }
 
 /** The callbacks from an `AddressSearch` to its socket. */
-export interface Searcher {
+export interface SearchHandlers {
   /** The socket should connect to this address instead of the previous one. Its host is an IP address. */
   onAddress(address: string): void;
   /** The host name has no address to try. */
-  onTrouble(trouble: LookupFailure): void;
+  onLookupFailed(trouble: LookupFailure): void;
 }
 
 /**
@@ -114,55 +114,55 @@ export class AddressSearch {
   /** The IP address last given to the socket, or '' before the first. */
   private host = '';
   /** Whether the handshake at `host` failed, so something other than the expected peer is listening there. */
-  private isWrong = false;
-  private told: LookupFailure | undefined;
+  private hasHandshakeFailed = false;
+  private reportedFailure: LookupFailure | undefined;
   private search: AbortController | undefined;
 
   constructor(
     private readonly name: Name,
     private readonly port: number,
-    private readonly searcher: Searcher,
+    private readonly handlers: SearchHandlers,
   ) {}
 
   /** Starts the search, unless it is already running. */
   start(): void {
     if (this.search) return;
     this.search = new AbortController();
-    void this.look(this.search.signal);
+    void this.poll(this.search.signal);
   }
 
   stop(): void {
     this.search?.abort();
     this.search = undefined;
-    this.isWrong = false;
+    this.hasHandshakeFailed = false;
   }
 
   /** Makes the search prefer the other addresses of the name to the current one. */
   onHandshakeFailed(): void {
-    this.isWrong = true;
+    this.hasHandshakeFailed = true;
   }
 
-  private async look(signal: AbortSignal): Promise<void> {
+  private async poll(signal: AbortSignal): Promise<void> {
     if (signal.aborted) return;
     const refreshed = this.name.refresh();
     if (this.name.state.addresses.length === 0) await refreshed;
     const { addresses, trouble } = this.name.state;
     const host = addresses.length > 1 ? await this.choose(addresses, signal) : addresses[0];
     if (signal.aborted) return;
-    setTimeout(() => this.look(signal), SEARCH_MS).unref();
+    setTimeout(() => this.poll(signal), SEARCH_MS).unref();
     if (host !== undefined && host !== this.host) {
       this.host = host;
-      this.isWrong = false;
-      this.searcher.onAddress(addressOf({ host, port: this.port }));
-    } else if (addresses.length === 0 && trouble && trouble !== this.told) {
-      this.told = trouble;
-      this.searcher.onTrouble(trouble);
+      this.hasHandshakeFailed = false;
+      this.handlers.onAddress(addressOf({ host, port: this.port }));
+    } else if (addresses.length === 0 && trouble && trouble !== this.reportedFailure) {
+      this.reportedFailure = trouble;
+      this.handlers.onLookupFailed(trouble);
     }
   }
 
   /** Probes the current address first, so as not to interrupt a handshake in progress, or last if its handshake failed. */
   private async choose(addresses: readonly string[], signal: AbortSignal): Promise<string | undefined> {
-    const first = Math.max(0, addresses.indexOf(this.host) + (this.isWrong ? 1 : 0));
+    const first = Math.max(0, addresses.indexOf(this.host) + (this.hasHandshakeFailed ? 1 : 0));
     const reached = await firstToAccept([...addresses.slice(first), ...addresses.slice(0, first)], this.port, signal);
     return 'host' in reached ? reached.host : undefined;
   }

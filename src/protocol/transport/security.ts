@@ -32,7 +32,6 @@ export interface Security {
 /** Used instead of keys: no encryption, and anybody may connect. Only for the loopback interface. */
 export const INSECURE = 'insecure';
 
-/** Keys, or `INSECURE`. */
 export type SocketSecurity = Security | typeof INSECURE;
 
 export function newKeyPair(): KeyPair {
@@ -73,35 +72,17 @@ const CURVE_KEY_BYTES = 32;
  * Decides whether a key may connect. ZeroMQ sends a ZAP request (https://rfc.zeromq.org/spec/27) to a fixed in-process address
  * for each CURVE handshake on a bound socket. Start the handler before binding any socket: without its reply, nobody can connect.
  */
-export class ZapHandler {
-  private readonly socket: Reply;
-
-  private constructor(
-    context: Context,
-    private readonly security: Security,
-  ) {
-    // Without `sendTimeout: 0`, ZeroMQ may defer a reply, which then fails if the socket is closed meanwhile.
-    this.socket = new Reply({ context, linger: 0, sendTimeout: 0 });
-  }
-
-  static async start(context: Context, security: Security): Promise<ZapHandler> {
-    const handler = new ZapHandler(context, security);
-    await handler.socket.bind(ZAP_ADDRESS);
-    void receiveAll(handler.socket, (frames) => handler.answer(frames));
-    return handler;
-  }
-
-  close(): void {
-    this.socket.close();
-  }
-
-  private async answer(frames: readonly Uint8Array[]): Promise<void> {
-    const [version, request, domain, , , mechanism, key] = frames;
-    const known = text(version) === ZAP_VERSION && text(mechanism) === 'CURVE' && key?.length === CURVE_KEY_BYTES;
-    const admitted = known && this.security.admits(text(domain), z85(key));
+export async function startZapHandler(context: Context, security: Security): Promise<Reply> {
+  // Without `sendTimeout: 0`, ZeroMQ may defer a reply, which then fails if the socket is closed meanwhile.
+  const socket = new Reply({ context, linger: 0, sendTimeout: 0 });
+  await socket.bind(ZAP_ADDRESS);
+  void receiveAll(socket, ([version, request, domain, , , mechanism, key]) => {
+    const isCurve = text(version) === ZAP_VERSION && text(mechanism) === 'CURVE' && key?.length === CURVE_KEY_BYTES;
+    const admitted = isCurve && security.admits(text(domain), z85(key));
     const status = admitted ? ['200', 'OK'] : ['400', 'not admitted'];
-    await this.socket.send([ZAP_VERSION, request as Buffer, ...status, '', '']);
-  }
+    return socket.send([ZAP_VERSION, request as Buffer, ...status, '', '']);
+  });
+  return socket;
 }
 
 function text(frame: Uint8Array | undefined): string {

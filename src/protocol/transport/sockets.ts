@@ -1,29 +1,14 @@
 /**
- * What each kind of ZeroMQ socket does here. `zeromq.ts` opens and closes them.
+ * Sending and receiving on ZeroMQ sockets, with bounded sizes and queues. `zeromq.ts` opens and closes the sockets.
  *
  * zeromq.js allows one reader and one writer for each socket at a time. A message that breaks a limit is dropped and reported.
  */
-import type {
-  Dealer as DealerSocket,
-  Publisher as PubSocket,
-  Reply as ReplySocket,
-  Request as RequestSocket,
-  Router as RouterSocket,
-  Subscriber as SubSocket,
-} from 'zeromq';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type * as zeromq from 'zeromq';
 import { invariant } from '../../lib/assert';
 import { settledWithin } from '../../lib/machine';
-import type {
-  Closable,
-  Dealer,
-  Frames,
-  PeerKey,
-  Publisher,
-  Replier,
-  Requester,
-  Router,
-  RouterHandlers,
-} from './transport';
+import type { TransportLimits } from './limits';
+import type { Dealer, Frames, OnFrames, OnRequest, PeerKey, Requester, Router, RouterHandlers } from './transport';
 
 // ---- Dropped messages -----------------------------------------------------------------------------------------------
 
@@ -45,7 +30,7 @@ export interface Drop {
 export type OnDrop = (drop: Drop) => void;
 
 /** The size of all frames together. */
-export function sizeOf(frames: Frames): number {
+function sizeOf(frames: Frames): number {
   let bytes = 0;
   for (const frame of frames) bytes += frame.byteLength;
   return bytes;
@@ -67,9 +52,11 @@ export class SizeGuard {
     return this.passes(frames, 'sent');
   }
 
-  /** Whether a received message may be passed on. */
-  mayReceive(frames: Frames): boolean {
-    return this.passes(frames, 'received');
+  /** Whether a received message is within the limits for its size and its number of frames. */
+  mayReceive(frames: Frames, maxFrames = MAX_FRAMES): boolean {
+    if (frames.length <= maxFrames) return this.passes(frames, 'received');
+    this.drop(frames, 'received', 'malformed');
+    return false;
   }
 
   drop(frames: Frames, direction: Drop['direction'], reason: DropReason): void {
@@ -89,8 +76,6 @@ export class SizeGuard {
 export const MAX_FRAMES = 8;
 
 const TURN_MS = 10;
-
-export type OnFrames = (frames: Frames) => void | Promise<void>;
 
 /** The part of a socket that is needed to read from it. */
 export interface Source {
@@ -121,61 +106,23 @@ export async function receiveAll(socket: Source, onMessage: OnFrames): Promise<v
  * Receives the next message. Returns undefined if the socket was closed or discarded the message, as a REP socket does with
  * anything that is not a request.
  */
-export async function receiveOne(socket: Source): Promise<Frames | undefined> {
+async function receiveOne(socket: Source): Promise<Frames | undefined> {
   try {
     return await socket.receive();
   } catch (error) {
-    if (socket.closed || (error as NodeJS.ErrnoException).code === 'EAGAIN') return undefined;
+    if (socket.closed || wouldBlock(error)) return undefined;
     throw error;
   }
 }
 
-// ---- PUB ------------------------------------------------------------------------------------------------------------
-
-/** A PUB socket. It never blocks. A subscriber whose queue is full loses new messages, without affecting the others. */
-export class ZeroMqPublisher implements Publisher {
-  constructor(
-    private readonly socket: PubSocket,
-    private readonly guard: SizeGuard,
-  ) {}
-
-  publish(payload: Uint8Array): void {
-    if (this.socket.closed || !this.guard.maySend([payload])) return;
-    // With `sendTimeout: 0` sending is finished when the call returns, so two calls never overlap.
-    void this.socket.send(payload as Buffer);
-  }
-
-  close(): void {
-    this.socket.close();
-  }
-}
-
-// ---- SUB ------------------------------------------------------------------------------------------------------------
-
-/** A SUB socket that receives everything from one publisher. */
-export class ZeroMqSubscriber implements Closable {
-  constructor(
-    private readonly socket: SubSocket,
-    private readonly guard: SizeGuard,
-  ) {}
-
-  /** Calls `onMessage` with each message until the socket is closed. */
-  async receiveAll(onMessage: (payload: Uint8Array) => void): Promise<void> {
-    await receiveAll(this.socket, (frames) => {
-      const [payload] = frames;
-      if (!payload || frames.length !== 1) this.guard.drop(frames, 'received', 'malformed');
-      else if (this.guard.mayReceive(frames)) onMessage(payload);
-    });
-  }
-
-  close(): void {
-    this.socket.close();
-  }
+/** Whether a send or receive failed only because it could not complete within the socket's timeout. */
+function wouldBlock(error: unknown): boolean {
+  return (error as NodeJS.ErrnoException).code === 'EAGAIN';
 }
 
 // ---- REQ ------------------------------------------------------------------------------------------------------------
 
-interface Waiting {
+interface QueuedRequest {
   readonly request: Uint8Array;
   /** The request's deadline, on the `performance.now` clock. */
   readonly deadlineMs: number;
@@ -189,11 +136,11 @@ interface Waiting {
  * mistaken for the next one; and `immediate`, so that no requests are queued for a peer that is down.
  */
 export class ZeroMqRequester implements Requester {
-  private readonly waiting: Waiting[] = [];
+  private readonly waiting: QueuedRequest[] = [];
   private isSending = false;
 
   constructor(
-    private readonly socket: RequestSocket,
+    private readonly socket: zeromq.Request,
     private readonly guard: SizeGuard,
     private readonly max: number,
   ) {}
@@ -224,14 +171,14 @@ export class ZeroMqRequester implements Requester {
     this.isSending = false;
   }
 
-  private async exchange({ request, deadlineMs }: Waiting): Promise<Uint8Array | undefined> {
+  private async exchange({ request, deadlineMs }: QueuedRequest): Promise<Uint8Array | undefined> {
     if (performance.now() >= deadlineMs) return undefined;
     try {
       this.socket.sendTimeout = leftUntil(deadlineMs);
       await this.socket.send(request as Buffer);
       return await this.answer(deadlineMs);
     } catch (error) {
-      if (this.socket.closed || isTimeout(error)) return undefined;
+      if (this.socket.closed || wouldBlock(error)) return undefined;
       throw error;
     }
   }
@@ -240,83 +187,54 @@ export class ZeroMqRequester implements Requester {
   private async answer(deadlineMs: number): Promise<Uint8Array | undefined> {
     while (!this.socket.closed && performance.now() < deadlineMs) {
       this.socket.receiveTimeout = leftUntil(deadlineMs);
-      try {
-        const frames = await this.socket.receive();
-        return this.guard.mayReceive(frames) ? frames[0] : undefined;
-      } catch (error) {
-        if (!isTimeout(error)) throw error;
-      }
+      const frames = await receiveOne(this.socket);
+      if (frames) return this.guard.mayReceive(frames) ? frames[0] : undefined;
     }
     return undefined;
   }
 }
 
 /** The time left, in whole milliseconds. With a timeout of 0, a socket tries once without waiting. */
-function leftUntil(deadlineMs: number): number {
+export function leftUntil(deadlineMs: number): number {
   return Math.max(0, Math.ceil(deadlineMs - performance.now()));
-}
-
-function isTimeout(error: unknown): boolean {
-  return (error as NodeJS.ErrnoException).code === 'EAGAIN';
 }
 
 // ---- REP ------------------------------------------------------------------------------------------------------------
 
 /** The empty response, sent if the real response is too large or the request was dropped. */
-const NO_ANSWER = new Uint8Array(0);
+const EMPTY_RESPONSE = new Uint8Array(0);
 
-export type OnRequest = (request: Uint8Array, answer: (payload: Uint8Array) => void) => void;
-
-/** A REP socket. It reads one request at a time and responds exactly once. */
-export class ZeroMqReplier implements Replier {
-  constructor(
-    private readonly socket: ReplySocket,
-    private readonly guard: SizeGuard,
-  ) {}
-
-  /** Passes each request to the handler until the socket is closed. */
-  async answerAll(onRequest: OnRequest): Promise<void> {
-    while (!this.socket.closed) {
-      const frames = await receiveOne(this.socket);
-      if (!frames) continue;
-      const answer = await this.answerTo(frames, onRequest);
-      if (this.socket.closed) return;
-      // The send completes synchronously. If the peer is gone, the response is dropped.
-      void this.socket.send((this.guard.maySend([answer]) ? answer : NO_ANSWER) as Buffer);
-    }
+/** Serves a REP socket until it is closed. Reads one request at a time, and responds to each exactly once. */
+export async function serveRequests(socket: zeromq.Reply, guard: SizeGuard, onRequest: OnRequest): Promise<void> {
+  while (!socket.closed) {
+    const frames = await receiveOne(socket);
+    if (!frames) continue;
+    const response = guard.mayReceive(frames, 1)
+      ? await responseTo(frames[0] as Uint8Array, onRequest)
+      : EMPTY_RESPONSE;
+    if (socket.closed) return;
+    // The send completes synchronously. If the peer is gone, the response is dropped.
+    void socket.send((guard.maySend([response]) ? response : EMPTY_RESPONSE) as Buffer);
   }
+}
 
-  close(): void {
-    this.socket.close();
-  }
-
-  private async answerTo(frames: readonly Uint8Array[], onRequest: OnRequest): Promise<Uint8Array> {
-    const [request] = frames;
-    if (!request || frames.length !== 1) {
-      this.guard.drop(frames, 'received', 'malformed');
-      return NO_ANSWER;
-    }
-    if (!this.guard.mayReceive(frames)) return NO_ANSWER;
-    return new Promise((resolve) => {
-      let answered = false;
-      onRequest(request, (payload) => {
-        invariant(!answered, 'a request is answered once');
-        answered = true;
-        resolve(payload);
-      });
+function responseTo(request: Uint8Array, onRequest: OnRequest): Promise<Uint8Array> {
+  return new Promise((resolve) => {
+    let answered = false;
+    onRequest(request, (payload) => {
+      invariant(!answered, 'a request must not be answered twice');
+      answered = true;
+      resolve(payload);
     });
-  }
+  });
 }
 
 // ---- ROUTER ---------------------------------------------------------------------------------------------------------
 
-/**
- * A ROUTER socket. It reports if a peer is gone or does not read (option `mandatory`), and never waits (`sendTimeout:
- * 0`).
- */
+/** A ROUTER socket. Sending never waits (`sendTimeout: 0`), and reports a peer that is gone or does not read (`mandatory`). */
 export class ZeroMqRouter implements Router {
   constructor(
-    private readonly socket: RouterSocket,
+    private readonly socket: zeromq.Router,
     private readonly guard: SizeGuard,
     private readonly handlers: RouterHandlers,
   ) {}
@@ -331,12 +249,9 @@ export class ZeroMqRouter implements Router {
 
   /** Passes on each message until the socket is closed. */
   async receiveAll(): Promise<void> {
-    await receiveAll(this.socket, (routed) => {
-      const [peer, ...frames] = routed;
-      if (peer && frames.length <= MAX_FRAMES) {
-        return this.guard.mayReceive(frames) ? this.handlers.onMessage(keyOf(peer), frames) : undefined;
-      }
-      this.guard.drop(frames, 'received', 'malformed');
+    await receiveAll(this.socket, ([routingId, ...frames]) => {
+      const peer = (routingId as Buffer).toString('latin1');
+      return this.guard.mayReceive(frames) ? this.handlers.onMessage(peer, frames) : undefined;
     });
   }
 
@@ -352,47 +267,7 @@ export class ZeroMqRouter implements Router {
   }
 }
 
-/** Makes a string of a routing id, with one character for each byte. */
-function keyOf(routingId: Uint8Array): PeerKey {
-  return (routingId as Buffer).toString('latin1');
-}
-
 // ---- DEALER ---------------------------------------------------------------------------------------------------------
-
-/** A DEALER socket with one connection. */
-export class ZeroMqDealer implements Dealer {
-  private readonly outbox: Outbox;
-
-  constructor(
-    private readonly socket: DealerSocket,
-    private readonly guard: SizeGuard,
-    limits: OutboxLimits,
-  ) {
-    this.outbox = new Outbox({ send: (frames) => socket.send(frames as Buffer[]) }, limits, guard);
-  }
-
-  send(frames: Frames): void {
-    this.outbox.push(frames);
-  }
-
-  /** Calls `onMessage` with each message until the socket is closed. */
-  async receiveAll(onMessage: OnFrames): Promise<void> {
-    await receiveAll(this.socket, (frames) => {
-      if (frames.length <= MAX_FRAMES) return this.guard.mayReceive(frames) ? onMessage(frames) : undefined;
-      this.guard.drop(frames, 'received', 'malformed');
-    });
-  }
-
-  /** Resolves when ZeroMQ has taken all messages, or after `timeoutMs`. */
-  flushed(timeoutMs: number): Promise<void> {
-    return this.outbox.flushed(timeoutMs);
-  }
-
-  close(): void {
-    this.outbox.close();
-    this.socket.close();
-  }
-}
 
 /** The delay before retrying a send while the connection is full. */
 const RETRY_MS = 2;
@@ -402,17 +277,13 @@ const LATE_RETRY_MS = 100;
 /** Sent messages are removed from the outbox's array in batches of this size. */
 const COMPACT_AFTER = 1024;
 
-/**
- * The part of a socket that an outbox needs. `send` settles at once, and fails with EAGAIN if the connection is full.
- */
-export interface Sink {
-  send(frames: Frames): Promise<void>;
+/** The part of a socket that an outbox needs. `send` settles at once, and fails with EAGAIN if the connection is full. */
+interface Sink {
+  send(frames: Buffer[]): Promise<void>;
+  close(): void;
 }
 
-export interface OutboxLimits {
-  readonly outboxMessages: number;
-  readonly outboxBytes: number;
-}
+export type OutboxLimits = Pick<TransportLimits, 'outboxMessages' | 'outboxBytes'>;
 
 /**
  * The send queue of a DEALER socket. While the connection is full, messages wait here in order and sending is retried. Messages
@@ -420,11 +291,11 @@ export interface OutboxLimits {
  *
  * The socket itself never blocks (`sendTimeout: 0`), because zeromq.js may miss incoming messages while it waits to write.
  */
-export class Outbox {
+export class Outbox implements Dealer {
   private waiting: Frames[] = [];
   private next = 0;
   private bytes = 0;
-  private leaving: Promise<void> | undefined;
+  private sending: Promise<void> | undefined;
   private closed = false;
 
   constructor(
@@ -433,7 +304,7 @@ export class Outbox {
     private readonly guard: SizeGuard,
   ) {}
 
-  push(frames: Frames): void {
+  send(frames: Frames): void {
     if (this.closed || !this.guard.maySend(frames)) return;
     const bytes = sizeOf(frames);
     const messages = this.waiting.length - this.next;
@@ -443,41 +314,42 @@ export class Outbox {
     }
     this.waiting.push(frames);
     this.bytes += bytes;
-    this.leaving ??= this.sendAll();
+    this.sending ??= this.sendAll();
   }
 
   /** Resolves when ZeroMQ has taken all messages, or after `timeoutMs`. */
   async flushed(timeoutMs: number): Promise<void> {
-    if (this.leaving) await settledWithin(timeoutMs, this.leaving);
+    if (this.sending) await settledWithin(timeoutMs, this.sending);
   }
 
-  /** Drops all waiting messages. */
+  /** Closes the socket, and drops all waiting messages. */
   close(): void {
     this.closed = true;
     this.reset();
+    this.sink.close();
   }
 
   private async sendAll(): Promise<void> {
     let tries = 0;
     for (let frames = this.waiting[this.next]; frames; frames = this.waiting[this.next]) {
       try {
-        await this.sink.send(frames);
+        await this.sink.send(frames as Buffer[]);
         tries = 0;
         if (!this.closed) this.advance(frames);
       } catch (error) {
         if (this.closed) return;
-        if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') throw error;
+        if (!wouldBlock(error)) throw error;
         tries += 1;
-        await pause(tries < QUICK_TRIES ? RETRY_MS : LATE_RETRY_MS);
+        await sleep(tries < QUICK_TRIES ? RETRY_MS : LATE_RETRY_MS);
       }
     }
     this.reset();
-    this.leaving = undefined;
+    this.sending = undefined;
   }
 
-  private advance(left: Frames): void {
+  private advance(sent: Frames): void {
     this.next += 1;
-    this.bytes -= sizeOf(left);
+    this.bytes -= sizeOf(sent);
     if (this.next < COMPACT_AFTER) return;
     this.waiting = this.waiting.slice(this.next);
     this.next = 0;
@@ -488,8 +360,4 @@ export class Outbox {
     this.next = 0;
     this.bytes = 0;
   }
-}
-
-function pause(ms: number): Promise<void> {
-  return new Promise((resolve) => setTimeout(resolve, ms));
 }

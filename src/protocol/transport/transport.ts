@@ -8,6 +8,12 @@ import type { RefusalReason } from './security';
 
 export type Frames = readonly Uint8Array[];
 
+/** Handles a received message. If it returns a promise, reading from the socket pauses until that resolves. */
+export type OnFrames = (frames: Frames) => void | Promise<void>;
+
+/** Handles a request, and must call `respond` exactly once. The next request is read only after that. */
+export type OnRequest = (request: Uint8Array, respond: (payload: Uint8Array) => void) => void;
+
 /** The routing id that a ROUTER gave to a peer, as an opaque key. It is only valid in this process. */
 export type PeerKey = string;
 
@@ -40,8 +46,6 @@ export interface Requester extends Closable {
    */
   sendRequest(request: Uint8Array, timeoutMs: number): Promise<Uint8Array | undefined>;
 }
-
-export interface Replier extends Closable {}
 
 export interface Dealer extends Closable {
   /** Queues a message, or drops it if the queue is full. Callers must retry important messages until they are answered. */
@@ -81,21 +85,14 @@ export interface Transport {
     onMessage: (payload: Uint8Array) => void,
     onConnectionChange: OnConnectionChange,
   ): Closable;
-  /** The callback must send exactly one response to each request. The next request is read only after that. */
-  bindReplier(
-    address: string,
-    onRequest: (request: Uint8Array, answer: (payload: Uint8Array) => void) => void,
-  ): Promise<Replier>;
+  bindReplier(address: string, onRequest: OnRequest): Promise<Closable>;
   connectRequester(address: string): Requester;
   /** @param intake stricter limits, for a port that is open to less trusted peers */
   bindRouter(address: string, handlers: RouterHandlers, intake?: Intake): Promise<Router>;
-  /**
-   * If `onMessage` returns a promise, reading pauses until it resolves. Messages that arrive in the meantime are
-   * queued, up to the high-water mark.
-   */
+  /** While `onMessage` pauses reading, incoming messages are queued, up to the high-water mark. */
   connectDealer(
     address: string,
-    onMessage: (frames: Frames) => void | Promise<void>,
+    onMessage: OnFrames,
     onConnectionChange: OnConnectionChange,
     liveness?: Liveness,
   ): Dealer;

@@ -1,4 +1,4 @@
-/** The transport on ZeroMQ: options, opening and closing of sockets. `sockets.ts` has what each kind of socket does. */
+/** The transport on ZeroMQ: options, opening and closing of sockets. `sockets.ts` has the queues and receive loops. */
 import { Context, Dealer, Publisher, Reply, Request, Router, type Socket, Subscriber } from 'zeromq';
 import { settledWithin } from '../../lib/machine';
 import { type Random, randomInt } from '../../lib/prng';
@@ -14,20 +14,27 @@ import {
 import type { TransportLimits } from './limits';
 import { type LookUp, lookUp } from './lookup';
 import { Name, type OnName } from './names';
-import { INSECURE, type OnRefusal, type SocketSecurity, ZapHandler } from './security';
-import type { OnFrames } from './sockets';
+import { INSECURE, type OnRefusal, type SocketSecurity, startZapHandler } from './security';
 import {
+  leftUntil,
   type OnDrop,
-  type OnRequest,
+  Outbox,
+  receiveAll,
   SizeGuard,
-  ZeroMqDealer,
-  ZeroMqPublisher,
-  ZeroMqReplier,
+  serveRequests,
   ZeroMqRequester,
   ZeroMqRouter,
-  ZeroMqSubscriber,
 } from './sockets';
-import type { Closable, Intake, Liveness, OnConnectionChange, RouterHandlers, Transport } from './transport';
+import type {
+  Closable,
+  Intake,
+  Liveness,
+  OnConnectionChange,
+  OnFrames,
+  OnRequest,
+  RouterHandlers,
+  Transport,
+} from './transport';
 
 /** The listen backlog. It is large because all clients reconnect at once when a balancer restarts. */
 const BACKLOG = 4096;
@@ -36,7 +43,7 @@ const RELEASE_MS = 1000;
 /** The largest frame that a publisher accepts, bytes. Our subscriptions have one byte, but a handshake needs more. */
 const SUBSCRIPTION_BYTES = 4096;
 /** The delay before reconnecting after a refused handshake, as a multiple of `limits.reconnectMaxMs`. */
-const REFUSED_PAUSES = 2;
+const REFUSED_BACKOFF_FACTOR = 2;
 
 export interface ZeroMqOptions {
   readonly limits: TransportLimits;
@@ -60,30 +67,31 @@ export function createZeroMqTransport(options: ZeroMqOptions): Transport {
 }
 
 /** An open socket, and what is needed to close it. */
-interface Open {
+interface OpenSocket {
   readonly socket: Socket & { linger: number };
+  /** The send queue that wraps the socket, or the socket itself if it has none. */
   readonly wrapper: Closable & { flushed?(timeoutMs: number): Promise<void> };
   /** Resolves when ZeroMQ has released the socket, after sending everything. */
   readonly ended: Promise<void>;
   /** Undefined for a bound socket. */
-  readonly connection: Connection | undefined;
+  readonly connection?: Connection;
 }
 
 class ZeroMqTransport implements Transport {
-  private readonly all;
+  private readonly common;
   private readonly sending;
   private readonly receiving;
   private readonly connecting;
-  private readonly open = new Set<Open>();
+  private readonly open = new Set<OpenSocket>();
   private readonly bindings = new Map<string, Binding>();
   private readonly names = new Map<string, Name>();
   private readonly context: Context;
-  private zap: Promise<ZapHandler> | undefined;
+  private zap: Promise<Closable> | undefined;
 
   constructor(private readonly options: ZeroMqOptions) {
     const { limits, random, security } = options;
     this.context = new Context({ maxSockets: limits.maxSockets });
-    this.all = {
+    this.common = {
       context: this.context,
       linger: 0,
       heartbeatInterval: limits.zmtpHeartbeatMs,
@@ -111,36 +119,43 @@ class ZeroMqTransport implements Transport {
     }
   }
 
-  async bindPublisher(address: string): Promise<ZeroMqPublisher> {
+  async bindPublisher(address: string) {
     const socket = new Publisher({
-      ...(await this.bindingAt(address)),
+      ...(await this.bindOptions(address)),
       ...this.sending,
       maxMessageSize: SUBSCRIPTION_BYTES,
     });
-    const publisher = this.opened(address, socket, new ZeroMqPublisher(socket, this.guard(address)));
-    await this.bound(address, socket);
-    return publisher;
+    const guard = this.guard(address);
+    await this.bind(address, socket);
+    return {
+      publish(payload: Uint8Array) {
+        // With `sendTimeout: 0` sending is finished when the call returns, so two calls never overlap.
+        if (!socket.closed && guard.maySend([payload])) void socket.send(payload as Buffer);
+      },
+      close: () => socket.close(),
+    };
   }
 
   connectSubscriber(
     address: string,
     onMessage: (payload: Uint8Array) => void,
     onConnectionChange: OnConnectionChange,
-  ): ZeroMqSubscriber {
+  ): Closable {
     const socket = new Subscriber({ ...this.connectingToServer(), ...this.receiving });
     socket.subscribe();
-    const wrapper = new ZeroMqSubscriber(socket, this.guard(address));
-    const subscriber = this.connected(address, socket, wrapper, onConnectionChange);
-    void subscriber.receiveAll(onMessage);
-    return subscriber;
+    const guard = this.guard(address);
+    this.connect(address, socket, onConnectionChange);
+    void receiveAll(socket, (frames) => {
+      if (guard.mayReceive(frames, 1)) onMessage(frames[0] as Uint8Array);
+    });
+    return socket;
   }
 
-  async bindReplier(address: string, onRequest: OnRequest): Promise<ZeroMqReplier> {
-    const socket = new Reply({ ...(await this.bindingAt(address)), ...this.sending, ...this.receiving });
-    const replier = this.opened(address, socket, new ZeroMqReplier(socket, this.guard(address)));
-    await this.bound(address, socket);
-    void replier.answerAll(onRequest);
-    return replier;
+  async bindReplier(address: string, onRequest: OnRequest): Promise<Closable> {
+    const socket = new Reply({ ...(await this.bindOptions(address)), ...this.sending, ...this.receiving });
+    await this.bind(address, socket);
+    void serveRequests(socket, this.guard(address), onRequest);
+    return socket;
   }
 
   connectRequester(address: string): ZeroMqRequester {
@@ -153,26 +168,23 @@ class ZeroMqTransport implements Transport {
       immediate: true,
       sendHighWaterMark: peerRequests,
     });
-    return this.connected(address, socket, new ZeroMqRequester(socket, this.guard(address), peerRequests));
+    const requester = new ZeroMqRequester(socket, this.guard(address), peerRequests);
+    this.connect(address, socket, () => {}, requester);
+    return requester;
   }
 
   async bindRouter(address: string, handlers: RouterHandlers, intake?: Intake): Promise<ZeroMqRouter> {
     const socket = new Router({
-      ...(await this.bindingAt(address)),
+      ...(await this.bindOptions(address)),
       ...this.sending,
       ...this.receiving,
-      ...(intake && this.taking(intake)),
+      ...(intake && this.intakeOptions(intake)),
       mandatory: true,
       handover: false,
     });
-    const wrapper = new ZeroMqRouter(socket, this.guard(address), handlers);
-    const router = this.opened(
-      address,
-      socket,
-      wrapper,
-      disconnectEvents(socket, () => handlers.onDisconnect()),
-    );
-    await this.bound(address, socket);
+    const router = new ZeroMqRouter(socket, this.guard(address), handlers);
+    const onEvent = disconnectEvents(socket, () => handlers.onDisconnect());
+    await this.bind(address, socket, onEvent);
     void router.receiveAll();
     return router;
   }
@@ -182,16 +194,17 @@ class ZeroMqTransport implements Transport {
     onMessage: OnFrames,
     onConnectionChange: OnConnectionChange,
     liveness?: Liveness,
-  ): ZeroMqDealer {
+  ): Outbox {
     const byTcp = liveness === 'tcp' && {
       ...this.keepalive(),
       tcpMaxRetransmitTimeout: this.options.limits.zmtpTimeoutMs,
     };
-    const socket = new Dealer({ ...this.all, ...this.connecting, ...this.sending, ...this.receiving, ...byTcp });
-    const wrapper = new ZeroMqDealer(socket, this.guard(address), this.options.limits);
-    const dealer = this.connected(address, socket, wrapper, onConnectionChange);
-    void dealer.receiveAll(onMessage);
-    return dealer;
+    const socket = new Dealer({ ...this.common, ...this.connecting, ...this.sending, ...this.receiving, ...byTcp });
+    const guard = this.guard(address);
+    const outbox = new Outbox(socket, this.options.limits, guard);
+    this.connect(address, socket, onConnectionChange, outbox);
+    void receiveAll(socket, (frames) => (guard.mayReceive(frames) ? onMessage(frames) : undefined));
+    return outbox;
   }
 
   keyAt(address: string): string {
@@ -206,22 +219,16 @@ class ZeroMqTransport implements Transport {
   }
 
   /** Closes a socket after flushing its outbox and then ZeroMQ's own queue, both until the deadline at most. */
-  private async closeOne({ socket, wrapper, ended }: Open, deadlineMs: number): Promise<void> {
-    const leftMs = () => Math.max(0, Math.ceil(deadlineMs - performance.now()));
-    await wrapper.flushed?.(leftMs());
-    if (!socket.closed) socket.linger = leftMs();
+  private async closeOne({ socket, wrapper, ended }: OpenSocket, deadlineMs: number): Promise<void> {
+    await wrapper.flushed?.(leftUntil(deadlineMs));
+    if (!socket.closed) socket.linger = leftUntil(deadlineMs);
     wrapper.close();
-    await settledWithin(leftMs() + RELEASE_MS, ended);
+    await settledWithin(leftUntil(deadlineMs) + RELEASE_MS, ended);
   }
 
   /** Registers a socket and reads its monitor. Call this before binding or connecting, so that no event is missed. */
-  private opened<Wrapper extends Open['wrapper']>(
-    address: string,
-    socket: Open['socket'],
-    wrapper: Wrapper,
-    onEvent: OnEvent = () => {},
-    connection?: Connection,
-  ): Wrapper {
+  private register(address: string, parts: Omit<OpenSocket, 'ended'>, onEvent: OnEvent): void {
+    const { socket, connection } = parts;
     const onRefusal = refusalEvents(socket, address, connection === undefined, this.options.onRefusal ?? (() => {}));
     const ended = readMonitor(socket, (type, code) => {
       onEvent(type, code);
@@ -231,28 +238,26 @@ class ZeroMqTransport implements Transport {
       this.open.delete(open);
       connection?.close();
     });
-    const open = { socket, wrapper, ended, connection };
+    const open = { ...parts, ended };
     this.open.add(open);
-    return wrapper;
   }
 
   /** @throws TransportError */
-  private connected<Wrapper extends Open['wrapper']>(
+  private connect(
     address: string,
     socket: Subscriber | Request | Dealer,
-    wrapper: Wrapper,
-    onConnectionChange: OnConnectionChange = () => {},
-  ): Wrapper {
+    onConnectionChange: OnConnectionChange,
+    wrapper: OpenSocket['wrapper'] = socket,
+  ): void {
     const { limits, security } = this.options;
     const connection = new Connection(socket, address, {
       security,
-      retryMs: REFUSED_PAUSES * limits.reconnectMaxMs,
+      retryMs: REFUSED_BACKOFF_FACTOR * limits.reconnectMaxMs,
       nameOf: (host) => this.nameOf(host),
       onConnectionChange,
     });
-    this.opened(address, socket, wrapper, connectionEvents(socket, onConnectionChange), connection);
+    this.register(address, { socket, wrapper, connection }, connectionEvents(socket, onConnectionChange));
     connection.connect();
-    return wrapper;
   }
 
   private nameOf(host: string): Name {
@@ -263,22 +268,23 @@ class ZeroMqTransport implements Transport {
   }
 
   /** @throws TransportError */
-  private async bound(address: string, socket: Publisher | Reply | Router): Promise<void> {
-    const binding = new Binding(socket, this.listeningAt(address));
+  private async bind(address: string, socket: Publisher | Reply | Router, onEvent: OnEvent = () => {}): Promise<void> {
+    this.register(address, { socket, wrapper: socket }, onEvent);
+    const binding = new Binding(socket, this.options.listening?.get(address) ?? address);
     await binding.bind();
     this.bindings.set(address, binding);
   }
 
   /** The options for a bound socket. Starts the ZAP handler first, so that even the first connection is authenticated. */
-  private async bindingAt(address: string) {
+  private async bindOptions(address: string) {
     const { security } = this.options;
-    const all = { ...this.all, backlog: BACKLOG };
-    if (security === INSECURE) return all;
-    this.zap ??= ZapHandler.start(this.context, security);
+    const plain = { ...this.common, backlog: BACKLOG };
+    if (security === INSECURE) return plain;
+    this.zap ??= startZapHandler(this.context, security);
     await this.zap;
     const { own, domain } = security.binding(address);
     return {
-      ...all,
+      ...plain,
       curveServer: true,
       curvePublicKey: own.publicKey,
       curveSecretKey: own.secretKey,
@@ -291,7 +297,7 @@ class ZeroMqTransport implements Transport {
    * Options for a port that untrusted peers can reach. Dead peers are detected by TCP keepalive, because ZMTP heartbeats rely on
    * the peer to cooperate.
    */
-  private taking({ messages, frameBytes }: Intake) {
+  private intakeOptions({ messages, frameBytes }: Intake) {
     return { receiveHighWaterMark: messages, maxMessageSize: frameBytes, ...this.keepalive() };
   }
 
@@ -306,13 +312,9 @@ class ZeroMqTransport implements Transport {
     };
   }
 
-  private listeningAt(address: string): string {
-    return this.options.listening?.get(address) ?? address;
-  }
-
   /** Keeps the backoff short: few peers connect to a server, and a restarted server may be needed for a majority at once. */
   private connectingToServer() {
-    return { ...this.all, ...this.connecting, reconnectMaxInterval: 2 * this.connecting.reconnectInterval };
+    return { ...this.common, ...this.connecting, reconnectMaxInterval: 2 * this.connecting.reconnectInterval };
   }
 
   private guard(address: string): SizeGuard {

@@ -86,28 +86,28 @@ function readRun(row: readonly unknown[], at: number, name: string): WireRun {
 }
 
 /** A list of runs. Encoding it merges adjacent runs where the second continues the first. */
-export const WireRuns = converted(listOf({ ...WireRun, read: readRun }), (runs) => runs, joined);
+export const WireRuns = converted(listOf({ ...WireRun, read: readRun }), (runs) => runs, mergeRuns);
 
 /** Merges adjacent runs that have consecutive numbers and otherwise equal fields. */
-function joined(runs: readonly WireRun[]): readonly WireRun[] {
-  const longer: WireRun[] = [];
+function mergeRuns(runs: readonly WireRun[]): readonly WireRun[] {
+  const merged: WireRun[] = [];
   let parts: Texts[] = [];
   const end = () => {
-    const last = longer.at(-1);
-    if (last && parts.length > 1) longer[longer.length - 1] = { ...last, texts: Texts.concat(parts) };
+    const last = merged.at(-1);
+    if (last && parts.length > 1) merged[merged.length - 1] = { ...last, texts: Texts.concat(parts) };
   };
   let last: WireRun | undefined;
   for (const run of runs) {
     if (last && continues(last, run)) parts.push(run.texts);
     else {
       end();
-      longer.push(run);
+      merged.push(run);
       parts = [run.texts];
     }
     last = run;
   }
   end();
-  return longer;
+  return merged;
 }
 
 function continues(last: WireRun, next: WireRun): boolean {

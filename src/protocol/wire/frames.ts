@@ -220,27 +220,29 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 export function encodeClient(frame: ClientFrame): Uint8Array {
-  return frame.type === 'data' ? laid(KINDS.client, frame.assignment) : written(KINDS.client, FromClient, frame);
+  return frame.type === 'data'
+    ? encodeData(KINDS.client, frame.assignment)
+    : encodeJson(KINDS.client, FromClient, frame);
 }
 
 export function decodeClient(bytes: Uint8Array): ClientFrame | undefined {
-  if (bytes[0] !== KINDS.client + DATA) return read(KINDS.client, FromClient, bytes);
+  if (bytes[0] !== KINDS.client + DATA) return decodeJson(KINDS.client, FromClient, bytes);
   return bytes.length === 5 ? { type: 'data', assignment: readU32(bytes, 1) } : undefined;
 }
 
 export function encodeToClient(frame: ToClientFrame): Uint8Array {
-  if (frame.type === 'data') return laid(KINDS.toClient, frame.assignment, frame.number);
-  return written(KINDS.toClient, ToClient, frame);
+  if (frame.type === 'data') return encodeData(KINDS.toClient, frame.assignment, frame.number);
+  return encodeJson(KINDS.toClient, ToClient, frame);
 }
 
 export function decodeToClient(bytes: Uint8Array): ToClientFrame | undefined {
-  if (bytes[0] !== KINDS.toClient + DATA) return read(KINDS.toClient, ToClient, bytes);
+  if (bytes[0] !== KINDS.toClient + DATA) return decodeJson(KINDS.toClient, ToClient, bytes);
   if (bytes.length !== 9) return undefined;
   return { type: 'data', assignment: readU32(bytes, 1), number: readU32(bytes, 5) };
 }
 
 export function encodeServer(frame: ServerFrame): Uint8Array {
-  if (frame.type !== 'data') return written(KINDS.server, FromServer, frame);
+  if (frame.type !== 'data') return encodeJson(KINDS.server, FromServer, frame);
   const { to } = frame;
   invariant(to.length <= MAX_FAN_OUT, `a payload for ${to.length} clients, at most ${MAX_FAN_OUT}`);
   // Eight bytes for each client. The frame's length tells how many there are.
@@ -256,7 +258,7 @@ export function encodeServer(frame: ServerFrame): Uint8Array {
 }
 
 export function decodeServer(bytes: Uint8Array): ServerFrame | undefined {
-  if (bytes[0] !== KINDS.server + DATA) return read(KINDS.server, FromServer, bytes);
+  if (bytes[0] !== KINDS.server + DATA) return decodeJson(KINDS.server, FromServer, bytes);
   const readers = (bytes.length - 1) / 8;
   if (!Number.isInteger(readers) || readers > MAX_FAN_OUT) return undefined;
   const to = new Array<Addressee>(readers);
@@ -267,26 +269,28 @@ export function decodeServer(bytes: Uint8Array): ServerFrame | undefined {
 }
 
 export function encodeToServer(frame: ToServerFrame): Uint8Array {
-  return frame.type === 'data' ? laid(KINDS.toServer, frame.assignment) : written(KINDS.toServer, ToServer, frame);
+  return frame.type === 'data'
+    ? encodeData(KINDS.toServer, frame.assignment)
+    : encodeJson(KINDS.toServer, ToServer, frame);
 }
 
 export function decodeToServer(bytes: Uint8Array): ToServerFrame | undefined {
-  if (bytes[0] !== KINDS.toServer + DATA) return read(KINDS.toServer, ToServer, bytes);
+  if (bytes[0] !== KINDS.toServer + DATA) return decodeJson(KINDS.toServer, ToServer, bytes);
   return bytes.length === 5 ? { type: 'data', assignment: readU32(bytes, 1) } : undefined;
 }
 
-function laid(kind: number, ...numbers: readonly number[]): Uint8Array {
+function encodeData(kind: number, ...numbers: readonly number[]): Uint8Array {
   const bytes = new Uint8Array(1 + 4 * numbers.length);
   bytes[0] = kind + DATA;
   for (let index = 0; index < numbers.length; index += 1) writeU32(bytes, 1 + 4 * index, numbers[index] as number);
   return bytes;
 }
 
-function written<Frame>(kind: number, schema: Schema<Frame>, frame: Frame): Uint8Array {
+function encodeJson<Frame>(kind: number, schema: Schema<Frame>, frame: Frame): Uint8Array {
   return encoder.encode(String.fromCharCode(kind) + JSON.stringify(toRow(schema, frame)));
 }
 
-function read<Frame>(kind: number, schema: Schema<Frame>, bytes: Uint8Array): Frame | undefined {
+function decodeJson<Frame>(kind: number, schema: Schema<Frame>, bytes: Uint8Array): Frame | undefined {
   if (bytes[0] !== kind || bytes.length > MAX_JSON_BYTES) return undefined;
   try {
     return fromRow(schema, JSON.parse(decoder.decode(bytes.subarray(1))), 'frame');

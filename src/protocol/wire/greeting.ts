@@ -1,6 +1,4 @@
-/** The first frame on the web app's WebSocket. The gateway sends it as JSON; later frames are those of the client protocol. */
-
-/** The gateway's first message to the web app: the settings that it needs to act as a client. */
+/** The gateway's first WebSocket message to the web app, sent as JSON: the settings that the web app needs to act as a client. */
 export interface GatewayGreeting<Limits> {
   readonly cluster: string;
   readonly balancerKey: string;

@@ -32,7 +32,7 @@ import { type Bad, packPayload, unpackPayload } from './msgpack';
 // ---- The status of a server ---------------------------------------------------------------------------------------
 
 /** A signed integer, zigzag-encoded as an unsigned one. */
-const difference = converted(
+const signed = converted(
   count,
   (written) => (written % 2 === 0 ? written / 2 : -(written + 1) / 2),
   (value) => (value >= 0 ? 2 * value : -2 * value - 1),
@@ -58,7 +58,7 @@ export const ServerStatus = record({
   /** The servers whose chat state differed from this server's when they were last compared. */
   differs: listOf(ServerId, MAX_SERVERS),
   /** How far the server's clock is ahead of most servers' clocks. Negative if behind, and 0 if the skew is negligible. */
-  clockAheadMs: difference,
+  clockAheadMs: signed,
   /** The number of uploaded files, the bytes that they use, and the quota in bytes. */
   files: count,
   fileBytes: count,
@@ -177,10 +177,8 @@ const RescueReply = typed('RescueReply', { isDone: flag, refusal: text });
 
 // ---- Files for a server that lacks them ---------------------------------------------------------------------------
 
-/** A round or a position. The upper bound keeps it within the 15 digits of a file name. */
-const place = countTo(2 ** 47);
-/** How many milliseconds the receiver must wait before its next request. */
-const wait = countTo(60_000);
+/** A round number. The upper bound keeps it within the 15 digits of a snapshot's file name. */
+const snapshotRound = countTo(2 ** 47);
 
 const FileName = textLike(/^(history|snapshots)\/\d{15}-[0-9a-f]{32}$/, 'the name of a file');
 
@@ -193,9 +191,9 @@ const FindSnapshot = typed('FindSnapshot', {});
 
 const LatestSnapshot = typed('LatestSnapshot', {
   /** The snapshot includes all rounds below this one. 0 if there is no snapshot. */
-  round: place,
+  round: snapshotRound,
   /** The sender can send all values from this round on. */
-  logFrom: place,
+  logFrom: snapshotRound,
   file: optional(FileInfo),
 });
 export type LatestSnapshot = Of<typeof LatestSnapshot>;
@@ -211,7 +209,7 @@ const FileChunk = typed('FileChunk', {
   /** Empty if the sender lacks the file, or cannot read it yet. In the latter case, `waitMs` says when to retry. */
   bytes,
   /** How long the receiver must wait before its next request. */
-  waitMs: wait,
+  waitMs: countTo(60_000),
 });
 export type FileChunk = Of<typeof FileChunk>;
 
@@ -287,10 +285,10 @@ export interface PeerCodec {
   decodePeer(bytes: Uint8Array): PeerEnvelope | Bad;
 }
 
-/** @param speaks the newest protocol version that the codec accepts */
-export function createPeerCodec(cluster: string, speaks?: number): PeerCodec {
+/** @param newestVersion the newest protocol version that the codec accepts */
+export function createPeerCodec(cluster: string, newestVersion?: number): PeerCodec {
   return {
     encodePeer: (envelope, version) => packPayload(cluster, PeerEnvelope, envelope, version),
-    decodePeer: (payload) => unpackPayload(cluster, PeerEnvelope, payload, undefined, speaks),
+    decodePeer: (payload) => unpackPayload(cluster, PeerEnvelope, payload, undefined, newestVersion),
   };
 }

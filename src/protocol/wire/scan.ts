@@ -19,18 +19,9 @@ const STRING = -4;
 const LENGTH_BYTES = new Uint8Array(256);
 
 for (let first = 0; first < 256; first += 1) KINDS[first] = kindOf(first);
-for (const [first, bytes] of [
-  [0xc4, 1],
-  [0xc5, 2],
-  [0xc6, 4],
-  [0xd9, 1],
-  [0xda, 2],
-  [0xdb, 4],
-  [0xdc, 2],
-  [0xdd, 4],
-] as const) {
-  LENGTH_BYTES[first] = bytes;
-}
+LENGTH_BYTES.set([1, 2, 4], 0xc4); // bin 8, 16, 32
+LENGTH_BYTES.set([1, 2, 4], 0xd9); // str 8, 16, 32
+LENGTH_BYTES.set([2, 4], 0xdc); // array 16, 32
 
 function kindOf(first: number): number {
   if (first <= 0x7f || first >= 0xe0) return 0; // fixint

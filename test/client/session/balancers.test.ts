@@ -1,8 +1,7 @@
 /** When a client goes to another balancer, and when it stays. */
 import { connectBalancers } from '../../../src/client/session/balancers';
 import { thisMachine } from '../../../src/lib/machine';
-import type { OnFrames } from '../../../src/protocol/transport/sockets';
-import type { Frames, OnConnectionChange } from '../../../src/protocol/transport/transport';
+import type { Frames, OnConnectionChange, OnFrames } from '../../../src/protocol/transport/transport';
 import {
   type BalancerInfo,
   decodeClient,

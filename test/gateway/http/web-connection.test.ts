@@ -5,8 +5,7 @@ import { WebConnection } from '../../../src/gateway/http/web-connection';
 import { LoginThrottle } from '../../../src/gateway/login-throttle';
 import { Output } from '../../../src/gateway/output';
 import { thisMachine } from '../../../src/lib/machine';
-import type { OnFrames } from '../../../src/protocol/transport/sockets';
-import type { Frames, OnConnectionChange } from '../../../src/protocol/transport/transport';
+import type { Frames, OnConnectionChange, OnFrames } from '../../../src/protocol/transport/transport';
 import { type ClientRequest, createClientCodec, type ServerMessage } from '../../../src/protocol/wire/client';
 import { type ClientFrame, decodeToClient, encodeClient, encodeToClient } from '../../../src/protocol/wire/frames';
 

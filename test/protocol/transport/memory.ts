@@ -10,7 +10,6 @@ import {
   type Frames,
   type PeerKey,
   type Publisher,
-  type Replier,
   type Requester,
   type Router,
   type RouterHandlers,
@@ -165,7 +164,7 @@ class MemoryTransport implements Transport {
   async bindReplier(
     address: string,
     onRequest: (request: Uint8Array, answer: (payload: Uint8Array) => void) => void,
-  ): Promise<Replier> {
+  ): Promise<Closable> {
     const requests: { from: Connection; frames: Frames }[] = [];
     let busy = false;
     const next = () => {
