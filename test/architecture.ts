@@ -191,7 +191,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'store/data-folder': 'all',
     server: ['reports/backup-requests', 'perform', 'round-error'],
   },
-  'gateway/webhooks': { chat: ['text'], client: ['text/emoji', 'text/sanitize'] },
+  'gateway/webhooks': { gateway: ['http-error'], chat: ['text'], client: ['text/emoji', 'text/sanitize'] },
   'backup/import': {
     lib: 'all',
     'gateway/webhooks': ['slack-message'],

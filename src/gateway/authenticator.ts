@@ -6,7 +6,7 @@ import { keyOfToken, parseToken } from '../config/keys/token';
 import type { Timers } from '../lib/machine';
 import { newKey } from '../lib/secret-keys';
 import { keyOfPassword } from './accounts';
-import { isLoopback } from './addresses';
+import { isLoopback } from './client-addresses';
 
 /** The credentials that open a chat session. */
 export interface Credentials {

@@ -2,7 +2,6 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { isIP, type Socket, SocketAddress } from 'node:net';
 import { familyOf, inNetworks } from '../lib/networks';
-import { addressOf, isLoopback } from './addresses';
 import { readProxyHeader } from './proxy-header';
 
 /** The idle timeout. It is longer than that of proxies, because a POST is lost if the gateway closes just as a proxy sends it. */
@@ -102,4 +101,17 @@ export class ClientAddresses {
 /** A unique key for a connection. A TLS socket has the same key as its underlying TCP socket. */
 export function peerOf({ remoteAddress, remotePort, localAddress }: Socket): string {
   return `${remoteAddress} ${remotePort} ${localAddress}`;
+}
+
+/** The client's address as a rate-limit key. For IPv6 it is the /64 network, because a client can use any address in it. */
+export function addressOf({ remoteAddress = '' }: { readonly remoteAddress?: string | undefined }): string {
+  const address = remoteAddress.replace(/^::ffff:(?=.*\.)/, '');
+  if (!address.includes(':') || address === '::1') return address;
+  const [before = [], after = []] = address.split('::').map((part) => part.split(':').filter(Boolean));
+  const zeros = Array<string>(8 - before.length - after.length).fill('0');
+  return `${[...before, ...zeros, ...after].slice(0, 4).join(':')}::/64`;
+}
+
+export function isLoopback(address: string): boolean {
+  return /^(?:127(?:\.\d{1,3}){3}|::1|localhost)$/.test(address);
 }

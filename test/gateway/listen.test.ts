@@ -5,7 +5,7 @@ import { devNull } from 'node:os';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import WebSocket from 'ws';
 import { gateway } from '../../src/cli/run/gateway';
-import { addressOf } from '../../src/gateway/addresses';
+import { addressOf } from '../../src/gateway/client-addresses';
 import type { ClientSocket } from '../../src/gateway/connections';
 import { listenForWeb } from '../../src/gateway/http/server';
 import { listenForIrc } from '../../src/gateway/irc/sockets';

@@ -27,10 +27,13 @@ import type { GatewayFlags } from './gateway';
 
 /** Connects to the cluster, and creates the handler for each protocol. @throws ConfigError, ExitError */
 export async function connectGateway(target: Target, flags: GatewayFlags, log: Logger) {
-  const { cluster, limits } = target;
-  const connection = connectionTo(withOwnUrl(target, flags));
+  const { endpoints, cluster, limits, security } = target;
+  const onName = namesTo(log);
+  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
+  const balancers = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
+  const url = gatewayLinkOf(target, flags);
+  const connection = { ...balancers, sharedConnection: new GatewayConnection(balancers), baseLink: () => url };
   connection.sharedConnection.connect();
-  const url = connection.baseLink?.() ?? '';
   const name = flags.name ?? `${cluster || 'chat'}.synod`;
   const secret = secretOf(flags);
   const pushes = pushSenderOf(connection, secret, url, name);
@@ -47,14 +50,9 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     log,
   });
   const web = webService(connection, limits.clientIntake.frameBytes);
-  const http =
-    flags.webPort === undefined
-      ? undefined
-      : new (await import('../../gateway/http/service')).HttpService(
-          connection,
-          { url, sessionOf: irc.sessionOf },
-          log,
-        );
+  // The HTTP stack is loaded only if it is needed, to save memory.
+  const loaded = flags.webPort === undefined ? undefined : await import('../../gateway/http/service');
+  const http = loaded && new loaded.HttpService(connection, { url, sessionOf: irc.sessionOf }, log);
   return {
     /** The address of the web app. */
     url: url.replace(/#.*/, '') || DEFAULT_URL,
@@ -66,30 +64,11 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   };
 }
 
-/** If no web app URL is configured, makes links point to this gateway's web port on localhost. */
-function withOwnUrl(target: Target, { webPort, tlsCert, tlsPort }: GatewayFlags): Target {
-  const { baseLink } = target;
-  if (!webPort || !baseLink.startsWith(`${DEFAULT_URL}/#`)) return target;
-  return {
-    ...target,
-    baseLink: baseLink.replace(
-      DEFAULT_URL,
-      `http${tlsCert && tlsPort === undefined ? 's' : ''}://localhost:${webPort}`,
-    ),
-  };
-}
-
-function connectionTo({
-  endpoints,
-  cluster,
-  limits,
-  security,
-  baseLink,
-}: Target): ClusterConnection & { readonly sharedConnection: GatewayConnection } {
-  const onName = namesTo(logOf('gateway'));
-  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
-  const balancers = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
-  return { ...balancers, sharedConnection: new GatewayConnection(balancers), baseLink: () => baseLink };
+/** The base of the links that this gateway makes. If no web app URL is configured, they point to its web port on localhost. */
+function gatewayLinkOf({ baseLink }: Target, { webPort, tlsCert, tlsPort }: GatewayFlags): string {
+  if (!webPort || !baseLink.startsWith(`${DEFAULT_URL}/#`)) return baseLink;
+  const scheme = tlsCert && tlsPort === undefined ? 'https' : 'http';
+  return baseLink.replace(DEFAULT_URL, `${scheme}://localhost:${webPort}`);
 }
 
 /** Reads the secret that all gateways of a cluster share, creating its file if it is missing. @throws ConfigError, ExitError */

@@ -1,6 +1,6 @@
 /** `synod gateway`: serves IRC clients, browsers and HTTP clients. It is a single process without durable state. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isLoopback } from '../../gateway/addresses';
+import { isLoopback } from '../../gateway/client-addresses';
 import { Connections } from '../../gateway/connections';
 import type { HttpHandler } from '../../gateway/http/server';
 import { listenForIrc } from '../../gateway/irc/sockets';
@@ -130,7 +130,6 @@ async function whenFree(
     try {
       return await open(place);
     } catch (cause) {
-      if (cause instanceof ExitError) throw cause;
       const { code } = cause as NodeJS.ErrnoException;
       if (code !== 'EADDRINUSE') {
         const advice = code === 'EACCES' ? 'choose a port above 1023' : 'name an address of this host with --host';

@@ -4,10 +4,12 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
+import { deferred } from '../../lib/deferred';
 import type { Logger } from '../../lib/log';
 import { type Cancel, settledWithin, type Timers } from '../../lib/machine';
 import { SchemaError } from '../../lib/schema';
-import { HttpError, type Problem, problem, respond, statusOf } from './api/responses';
+import { HttpError, type Problem } from '../http-error';
+import { problem, respond, statusOf } from './api/responses';
 import type { Bindings } from './server';
 
 /** How long a request waits for a majority. Proxies and senders give up at 30 s. */
@@ -112,7 +114,8 @@ export class Requests {
   isClosing = false;
   /** The requests whose handlers still run. A handler outlives its response while its command has no outcome. */
   private readonly running = new Set<PendingRequest>();
-  private onIdle = () => {};
+  /** Resolves when the last handler ends during a shutdown. */
+  private readonly drained = deferred();
 
   constructor(
     private readonly timers: Timers,
@@ -136,20 +139,17 @@ export class Requests {
     }
     this.running.delete(request);
     request.release();
-    if (this.running.size === 0) this.onIdle();
+    if (this.isClosing && this.running.size === 0) this.drained.resolve();
   }
 
   /** Resolves when every request has its response, after `GRACE_MS` at the latest. */
   async close(): Promise<void> {
     this.isClosing = true;
-    const idle = new Promise<void>((resolve) => {
-      this.onIdle = resolve;
-    });
     for (const request of this.running) {
       if (!request.http.outgoing.headersSent) request.http.outgoing.setHeader('connection', 'close');
       if (request.isEndless) request.abort(RESTARTING);
     }
-    if (this.running.size > 0) await settledWithin(GRACE_MS, idle, { timers: this.timers });
+    if (this.running.size > 0) await settledWithin(GRACE_MS, this.drained.promise, { timers: this.timers });
     for (const request of this.running) request.abort(RESTARTING);
     // Hono writes the responses later in this turn of the event loop.
     await new Promise<void>((resolve) => this.timers.soon(resolve));

@@ -26,7 +26,7 @@ export class HttpService {
     this.requests = new Requests(connection.machine.timers, log);
     this.callers = new Callers(connection);
     this.app = new Hono<{ Bindings: Bindings }>()
-      .route('/', apiRoutes(connection, this.requests, this.callers, options.url))
+      .route('/', apiRoutes(this.requests, this.callers, options.url))
       .route('/', fileRoutes(connection, this.requests, options))
       .route('/', webAppFiles)
       .notFound((context) => context.text('There is no such page.\n', 404))

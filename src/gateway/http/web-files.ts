@@ -67,12 +67,9 @@ async function read(name: string): Promise<Buffer<ArrayBuffer> | undefined> {
   }
   const { names, files } = cache;
   if (!(await names).includes(name)) return undefined;
-  if (!files.has(name))
-    files.set(
-      name,
-      readFile(path.join(FOLDER, name)).catch(() => undefined),
-    );
-  return files.get(name);
+  const content = files.get(name) ?? readFile(path.join(FOLDER, name)).catch(() => undefined);
+  files.set(name, content);
+  return content;
 }
 
 function hashOf(content: Buffer): string {

@@ -64,16 +64,20 @@ export async function postToPublic(
   const addresses = found.filter(network.isPublic).slice(0, MAX_ADDRESSES);
   if (addresses.length === 0) throw new NotPublic('has no public address');
   // Connect only to the checked addresses. A second lookup could return a private one (DNS rebinding).
-  const lookup: LookupFunction = (_, __, done) =>
-    done(
-      null,
-      addresses.map((address) => ({ address, family: isIP(address) })),
-    );
-  const how = { agent: false, lookup, autoSelectFamily: true, signal, maxHeaderSize: MAX_HEAD_BYTES, ca: network.ca };
+  const checked = addresses.map((address) => ({ address, family: isIP(address) }));
+  const lookup: LookupFunction = (_, __, done) => done(null, checked);
+  const options = {
+    agent: false,
+    lookup,
+    autoSelectFamily: true,
+    signal,
+    maxHeaderSize: MAX_HEAD_BYTES,
+    ca: network.ca,
+  };
   return new Promise((resolve, reject) => {
-    const request = https.request(url, { ...how, method: 'POST', headers }, (answer) => {
-      resolve(answer.statusCode ?? 0);
-      answer.destroy();
+    const request = https.request(url, { ...options, method: 'POST', headers }, (response) => {
+      resolve(response.statusCode ?? 0);
+      response.destroy();
     });
     request.on('error', reject).on('close', () => reject(Object.assign(new Error('closed'), { code: 'ECONNRESET' })));
     request.end(body);

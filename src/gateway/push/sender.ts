@@ -5,7 +5,6 @@
  *   poll ──▶ add the new notifications to the log ──▶ poll ──▶ deliver ──▶ record the result in the log ──▶ poll …
  */
 
-import type { CommandOf } from '../../chat/commands';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
 import type { ErrorEvent } from '../../client/session/events';
@@ -137,11 +136,10 @@ export class PushSender {
     [this.isQuerying, this.isStale] = [true, false];
     this.sentMs = this.options.machine.clock.monotonicMs();
     const query = { type: 'pushes', after, busy: packBusy(this.inFlight) } as const;
-    const answered = new Promise<QueryReply | ErrorEvent | undefined>((resolve) => {
+    const answer = await new Promise<QueryReply | ErrorEvent | undefined>((resolve) => {
       this.cancelQuery = () => resolve(undefined);
       connection.client.queryQuietly(query, resolve);
     });
-    const answer = await answered;
     let againMs: number | undefined = ERROR_MS;
     if (answer?.type === 'pushes') againMs = await this.onAnswer(connection.session, answer);
     this.isQuerying = false;
@@ -175,25 +173,27 @@ export class PushSender {
     this.inFlight.set(subscription, push.person);
     const { payload, ended } = this.options.write(push);
     const position = message[0]?.position ?? 0;
-    const { result } =
-      payload === '' ? { result: 'taken' } : await this.deliver(push, payload, position || Math.max(...ended));
-    const outcome: Omit<CommandOf<'pushed'>, 'type' | 'subscription'> = result === 'failed' || result === 'gone'
-      ? { result, shown: 0, ended: [] }
-      : result === 'taken'
-        ? { result: 'done', shown: position, ended }
-        : { result: 'done', shown: 0, ended: position > 0 ? [position] : ended };
-    await session.post({ type: 'pushed', subscription, ...outcome });
+    const topic = position || Math.max(...ended);
+    const result = payload === '' ? 'taken' : await this.deliver(push, payload, topic);
+    await session.post({ type: 'pushed', subscription, ...outcomeOf(result, position, ended) });
     this.inFlight.delete(subscription);
     this.querySoon();
   }
 
-  private async deliver(push: DuePush, payload: string, topic: number): Promise<Delivery> {
+  private async deliver(push: DuePush, payload: string, topic: number): Promise<Delivery['result']> {
     const { deliver, machine, log } = this.options;
     const delivery = await deliver(push, payload, topic).catch(
       (error): Delivery => ({ result: 'failed', why: String(error) }),
     );
     if (delivery.why !== '' && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
       log.warn(`a push notification for ${push.nick} was not delivered: ${delivery.why}`);
-    return delivery;
+    return delivery.result;
   }
+}
+
+/** What the log records about a push. A refused push counts as done, and ends its notification, so that it is not retried. */
+function outcomeOf(result: Delivery['result'], position: number, ended: readonly number[]) {
+  if (result === 'taken') return { result: 'done', shown: position, ended } as const;
+  if (result === 'refused') return { result: 'done', shown: 0, ended: position > 0 ? [position] : ended } as const;
+  return { result, shown: 0, ended: [] };
 }

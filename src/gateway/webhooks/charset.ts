@@ -1,16 +1,11 @@
 /** Decodes the bytes of a body as text. Pure. */
-
-/** Why a body cannot be read: 400 or 415, with a sentence for its sender. */
-export interface Unreadable {
-  readonly code: 'bad-request' | 'unsupported-type';
-  readonly message: string;
-}
+import { HttpError } from '../http-error';
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 const BYTE_ORDER_MARKS: Readonly<Record<string, string>> = { '255,254': 'utf-16le', '254,255': 'utf-16be' };
 
-/** The character set is that of a byte order mark, or else that of `contentType`, or else UTF-8. */
-export function decodeText(bytes: Uint8Array, contentType: string): string | Unreadable {
+/** Takes the character set from a byte order mark, else from `contentType`, else assumes UTF-8. @throws HttpError 400, 415 */
+export function decodeText(bytes: Uint8Array, contentType: string): string {
   const declared = /;\s*charset="?([^\s";]{1,40})/i.exec(contentType)?.[1] ?? 'utf-8';
   // TextDecoder takes ASCII for windows-1252, but senders that declare it often pass UTF-8 on.
   const meant = /ascii|ansi_x3/i.test(declared) ? 'utf-8' : declared.toLowerCase();
@@ -23,7 +18,10 @@ export function decodeText(bytes: Uint8Array, contentType: string): string | Unr
     if (!/\0.?\0/s.test(text)) return text;
   } catch (error) {
     if ((error as { code?: string }).code === 'ERR_ENCODING_NOT_SUPPORTED')
-      return { code: 'unsupported-type', message: `the charset ${charset} is unknown; send UTF-8` };
+      throw new HttpError({ code: 'unsupported-type', message: `the charset ${charset} is unknown; send UTF-8` });
   }
-  return { code: 'bad-request', message: `the body is not text in ${charset}; name its charset in Content-Type` };
+  throw new HttpError({
+    code: 'bad-request',
+    message: `the body is not text in ${charset}; name its charset in Content-Type`,
+  });
 }

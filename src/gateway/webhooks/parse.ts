@@ -4,7 +4,8 @@
  */
 import { isLongerThan, shorten, utf8Length } from '../../chat/text';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
-import { decodeText, type Unreadable } from './charset';
+import { HttpError } from '../http-error';
+import { decodeText } from './charset';
 import { jsonText, WORD_KEYS } from './formats';
 import { beginningOf, fieldsOf, listOf } from './json';
 
@@ -25,41 +26,40 @@ const MAX_FIELDS = 1000;
 /** The media types with which a body may be bare text. */
 const TEXT_TYPES = /^(?:$|text\/(?:plain|markdown)|application\/(?:x-www-form-urlencoded|octet-stream)|[^;]*json)/i;
 
-const EMPTY = badRequest('The message is empty. Send bare text, or JSON like {"text": "backup done"}.');
 const BAD_JSON = badRequest(
   'The body begins like JSON, but is not valid JSON. Check its quotes and line breaks, or send bare text.',
 );
-const BAD_TYPE: Unreadable = {
+const BAD_TYPE = new HttpError({
   code: 'unsupported-type',
   message: 'This Content-Type is not supported. Send JSON, a form or bare text, and files in a multipart form.',
-};
+});
 
 /**
  * @param maxBytes the maximum size of a message; at least 64
- * @returns a valid message text, or the error for the sender
+ * @returns a valid message text @throws HttpError 400, 415
  */
-export function readWebhook(body: Uint8Array, contentType: string, maxBytes: number): string | Unreadable {
+export function readWebhook(body: Uint8Array, contentType: string, maxBytes: number): string {
   const typed = decodeText(body, contentType);
-  if (typeof typed !== 'string') return typed;
   const source = typed.trim();
   const json = parsed(source.replace(RAW_PAYLOAD, ''));
   const saysJson = /json/i.test(contentType);
   if (typeof json === 'object' || (typeof json === 'string' && saysJson))
-    return messageOf(json, true, maxBytes) || EMPTY;
+    return nonEmpty(messageOf(json, true, maxBytes));
   if (MEANT_AS_JSON.test(source) || (saysJson && (UNQUOTED_JSON.test(source) || JSON_LIST.test(source))))
-    return BAD_JSON;
-  if (MULTIPART.test(source)) return BAD_TYPE;
-  const form = urlEncodedForm(source, contentType);
-  if (form) return 'fields' in form ? readForm(form.fields, false, maxBytes) : form;
-  return TEXT_TYPES.test(contentType) ? messageOf(typed, false, maxBytes) || EMPTY : BAD_TYPE;
+    throw BAD_JSON;
+  if (MULTIPART.test(source)) throw BAD_TYPE;
+  const fields = urlEncodedForm(source, contentType);
+  if (fields) return readForm(fields, false, maxBytes);
+  if (!TEXT_TYPES.test(contentType)) throw BAD_TYPE;
+  return nonEmpty(messageOf(typed, false, maxBytes));
 }
 
 /** The message text of a form: from the JSON in `payload` or `payload_json`, or else from all fields. May be '' if it has files. */
 export function readForm(fields: Readonly<Record<string, string>>, hasFiles: boolean, maxBytes: number) {
   const payload = payloadOf(fields);
   const json = payload === undefined ? fields : parsed(payload);
-  if (json === undefined) return BAD_JSON;
-  if (!hasFiles) return messageOf(json, true, maxBytes) || EMPTY;
+  if (json === undefined) throw BAD_JSON;
+  if (!hasFiles) return nonEmpty(messageOf(json, true, maxBytes));
   // Discord senders list the form's files as `attachments` with an `id`. Leave those out of the text.
   const attachments = listOf(fieldsOf(json).attachments).filter((one) => !('id' in fieldsOf(one)));
   return messageOf({ ...fieldsOf(json), attachments }, true, maxBytes);
@@ -70,28 +70,23 @@ function payloadOf({ payload = '', payload_json }: Readonly<Record<string, strin
 }
 
 /** Parses a URL-encoded form. @returns undefined if the body is bare text, such as `load=7` or `a=b & c` */
-function urlEncodedForm(
-  source: string,
-  contentType: string,
-): { fields: Record<string, string> } | Unreadable | undefined {
+function urlEncodedForm(source: string, contentType: string): Record<string, string> | undefined {
   const [before, ...parts] = source.split(FIELD_NAME, 2 * MAX_FIELDS + 2);
   if (before !== '' || parts.length === 0) return undefined;
-  if (parts.length > 2 * MAX_FIELDS) return badRequest(`A form has at most ${MAX_FIELDS} fields.`);
+  if (parts.length > 2 * MAX_FIELDS) throw badRequest(`A form has at most ${MAX_FIELDS} fields.`);
   const values = new Map<string, string>();
   for (let at = 0; at < parts.length; at += 2) {
     const [name = '', value = ''] = parts.slice(at, at + 2).map((part) => unescaped(part, contentType));
-    if (typeof name !== 'string' || typeof value !== 'string')
-      return (typeof name === 'string' ? value : name) as Unreadable;
     values.set(name, values.has(name) ? `${values.get(name)}\n${value}` : value);
   }
   const fields = Object.fromEntries(values);
   const isEncoded = !/\s/.test(source) && (parts.length > 2 || /%[\da-f]{2}/i.test(source));
   const isForm = /x-www-form-urlencoded/i.test(contentType) && (isEncoded || WORD_KEYS.some((key) => values.has(key)));
-  return isForm || payloadOf(fields) !== undefined ? { fields } : undefined;
+  return isForm || payloadOf(fields) !== undefined ? fields : undefined;
 }
 
 /** URL-decodes a value. One with a space or non-ASCII text was never encoded, as in `curl -d 'text=C++ is at 99%'`, and is kept. */
-function unescaped(value: string, contentType: string): string | Unreadable {
+function unescaped(value: string, contentType: string): string {
   if (/[^!-~]/.test(value)) return value;
   const latin1 = value
     .replaceAll('+', ' ')
@@ -106,8 +101,13 @@ function messageOf(content: unknown, isJson: boolean, maxBytes: number): string 
   return text && fitted(text, maxBytes, isCut);
 }
 
-function badRequest(message: string): Unreadable {
-  return { code: 'bad-request', message };
+function nonEmpty(text: string): string {
+  if (text === '') throw badRequest('The message is empty. Send bare text, or JSON like {"text": "backup done"}.');
+  return text;
+}
+
+function badRequest(message: string): HttpError {
+  return new HttpError({ code: 'bad-request', message });
 }
 
 /** @returns undefined if the text is not valid JSON */

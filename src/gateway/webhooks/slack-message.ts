@@ -77,15 +77,10 @@ class MessageReader {
     const text = NO_TEXT.includes(marked) && listOf(blocks).length > 0 ? '' : this.marked(marked);
     const shown = listOf(blocks).map((block) => ({ block: fieldsOf(block), text: this.block(block, 0) }));
     const known = wordsOf(text);
-    const more = shown.filter((one) => 'rows' in one.block || !covers(text, one.text, known));
+    const more = shown.filter((one) => 'rows' in one.block || !covers(text, one.text, known)).map((one) => one.text);
     const all = lines(shown.map((one) => one.text));
     if (text !== '' && more.length === 0) return text;
-    return covers(all, text)
-      ? all
-      : lines(
-          text,
-          more.map((one) => one.text),
-        );
+    return covers(all, text) ? all : lines(text, more);
   }
 
   // ---- Text with markup -------------------------------------------------------------------------------------------

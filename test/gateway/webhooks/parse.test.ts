@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { refuseText } from '../../../src/chat/text';
+import { HttpError } from '../../../src/gateway/http-error';
 import { readForm, readWebhook } from '../../../src/gateway/webhooks/parse';
 import requests from './requests.json';
 
@@ -7,8 +8,18 @@ const FORM = 'application/x-www-form-urlencoded';
 const JSON_TYPE = 'application/json';
 const CUT = '\n[the rest was left out]';
 
+/** The text of the message, or the error for the sender. */
+function outcomeOf(...request: Parameters<typeof readWebhook>): string | HttpError {
+  try {
+    return readWebhook(...request);
+  } catch (error) {
+    if (error instanceof HttpError) return error;
+    throw error;
+  }
+}
+
 function read(body: string | Buffer, type = FORM, maxBytes = 65_536) {
-  const result = readWebhook(Buffer.from(body), type, maxBytes);
+  const result = outcomeOf(Buffer.from(body), type, maxBytes);
   return typeof result === 'string' ? { text: result } : { problem: `${result.code}: ${result.message}` };
 }
 
@@ -151,7 +162,7 @@ test.each([
 test('a form with files needs no text, and does not show its list of them', () => {
   expect(readForm({}, true, 64)).toBe('');
   expect(readForm({ payload_json: '{"content":"a","attachments":[{"id":0,"filename":"b"}]}' }, true, 64)).toBe('a');
-  expect(readForm({}, false, 64)).toMatchObject({ code: 'bad-request' });
+  expect(() => readForm({}, false, 64)).toThrow(expect.objectContaining({ code: 'bad-request' }));
 });
 
 test.each(['', ' \r\n', '\u001b[0m', '{}', '[]', '{"text":" ","username":"a"}', '{"content":"","embeds":[]}'])(
@@ -213,7 +224,7 @@ test('any body gives a valid message, or a problem', () => {
   );
   fc.assert(
     fc.property(body, fc.constantFrom(FORM, JSON_TYPE), fc.integer({ min: 64, max: 200 }), (bytes, type, textBytes) => {
-      const result = readWebhook(bytes, type, textBytes);
+      const result = outcomeOf(bytes, type, textBytes);
       if (typeof result === 'string') expect(refuseText(result, { textBytes })).toBeUndefined();
     }),
     { numRuns: 300 },

@@ -4,11 +4,11 @@
  */
 
 import { createHmac } from 'node:crypto';
-import type { Command } from '../../../chat/commands';
+import type { PlainCommand } from '../../../chat/commands';
+import { MAX_KEEP_MS } from '../../../chat/limits';
 import { ChatSession, type SessionHooks } from '../../../client/session/chat-session';
 import { Client } from '../../../client/session/client';
 import { type ClientEvent, isOtherLog } from '../../../client/session/events';
-import { refusalOf } from '../../../client/session/posts';
 import { keyOfToken, parseToken } from '../../../config/keys/token';
 import { deferred } from '../../../lib/deferred';
 import { Alarm } from '../../../lib/machine';
@@ -16,10 +16,11 @@ import { signerOfKey } from '../../../lib/secret-keys';
 import type { Signer } from '../../../lib/signer';
 import { setBounded } from '../../bounded-map';
 import type { ClusterConnection } from '../../cluster-connection';
+import { HttpError, type Problem } from '../../http-error';
 import { LoginThrottle } from '../../login-throttle';
 import { FairBudget } from '../fairness';
 import type { PendingRequest } from '../requests';
-import { HttpError, type Problem, tooMany } from './responses';
+import { tooMany } from './responses';
 
 /** The memory charged to each request in addition to its body. */
 export const REQUEST_BYTES = 16 * 1024;
@@ -91,8 +92,8 @@ export class Callers {
     const { connection, throttle, bySecret, refusedAtMs } = this;
     const nowMs = () => connection.machine.clock.monotonicMs();
     if (nowMs() - (refusedAtMs.get(secret) ?? Number.NEGATIVE_INFINITY) < REFUSED_MS) throw new HttpError(BAD_TOKEN);
-    if (bySecret.size >= MAX_CALLERS) throw new HttpError(tooMany('this gateway serves too many tokens'));
-    if (!throttle.mayTry(secret, address, nowMs())) throw new HttpError(tooMany('too many unknown tokens were tried'));
+    if (bySecret.size >= MAX_CALLERS) throw tooMany('this gateway serves too many tokens');
+    if (!throttle.mayTry(secret, address, nowMs())) throw tooMany('too many unknown tokens were tried');
     const forget = () => bySecret.get(secret) === caller && bySecret.delete(secret);
     const caller = new Caller(secret, connection, this.budgets, throttle.knows(secret), forget);
     bySecret.set(secret, caller);
@@ -128,7 +129,7 @@ export class Caller {
   /** @param isValid whether the servers have accepted the token before @param onEnd called when the caller stops taking requests */
   constructor(
     private readonly secret: string,
-    private readonly connection: ClusterConnection,
+    readonly connection: ClusterConnection,
     private readonly budgets: Budgets,
     public isValid: boolean,
     private readonly onEnd: () => void,
@@ -157,7 +158,7 @@ export class Caller {
     const total = budgets.memberBytes + more;
     const limit = total > TOTAL_BYTES ? 0 : total > BUSY_BYTES ? SHARE_BYTES : TOKEN_BYTES;
     if (this.isValid && more > 0 && this.bytes + more > limit)
-      throw new HttpError(tooMany('too many requests with this token are still in progress'));
+      throw tooMany('too many requests with this token are still in progress');
     if (this.isValid && !this.requests.has(request)) request.http.admit();
     this.requests.set(request, bytes);
     this.bytes += more;
@@ -189,9 +190,10 @@ export class Caller {
     }
   }
 
-  /** Validates a command locally. @returns why it cannot be sent, or undefined if it can */
-  refusalOf(command: Command): Problem | undefined {
-    return refusalOf(command, this.connection.limits.textBytes);
+  /** Posts a command, at most once per idempotency `key` if there is one. @param hashRequest identifies the request's content */
+  post(command: PlainCommand, key: string | undefined, hashRequest: () => string) {
+    if (key === undefined) return this.session.post(command);
+    return this.session.post({ type: 'once', key, keepMs: MAX_KEEP_MS, request: hashRequest(), command });
   }
 
   /** An HMAC, keyed by the token, that represents content in the log. Without the token, nobody can test guesses of the content. */

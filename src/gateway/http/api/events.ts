@@ -4,15 +4,16 @@
  */
 import { type ClientEvent, isOtherLog } from '../../../client/session/events';
 import { deferred } from '../../../lib/deferred';
-import type { Cancel, Machine } from '../../../lib/machine';
+import type { Cancel } from '../../../lib/machine';
 import { TokenBucket } from '../../../lib/rate';
 import { SchemaError } from '../../../lib/schema';
+import { HttpError } from '../../http-error';
 import { closeSoon } from '../../listen';
 import type { PendingRequest } from '../requests';
 import type { Caller } from './callers';
 import { fromQuery, queryOf } from './input';
 import { EVENTS_FIELDS } from './operations';
-import { HttpError, tooMany } from './responses';
+import { tooMany } from './responses';
 
 /** Per-token limits on open streams, and on new streams per second. Opening a stream writes to the log. */
 const MAX_STREAMS = 32;
@@ -31,80 +32,76 @@ const HEADERS = {
   'x-accel-buffering': 'no',
 };
 
-export class Streams {
-  private readonly ofCaller = new WeakMap<Caller, { open: number; readonly starts: TokenBucket }>();
+const streamsByCaller = new WeakMap<Caller, { open: number; readonly starts: TokenBucket }>();
 
-  constructor(private readonly machine: Machine) {}
-
-  /** Runs until the request is aborted. @throws HttpError, SchemaError */
-  async serve(request: PendingRequest, caller: Caller): Promise<Response | undefined> {
-    request.isEndless = true;
-    request.abortOnHangUp();
-    await caller.until('open', request);
-    if (request.http.incoming.method === 'HEAD') return new Response(null, { headers: HEADERS });
-    const nowMs = this.machine.clock.monotonicMs();
-    const own = this.ofCaller.get(caller) ?? {
-      open: 0,
-      starts: new TokenBucket(STREAMS_PER_SECOND, MAX_STREAMS, nowMs),
-    };
-    this.ofCaller.set(caller, own);
-    if (own.open >= MAX_STREAMS || !own.starts.take(1, nowMs))
-      throw new HttpError(tooMany('too many event streams were opened with this token'));
-    caller.hold(request, 0);
-    own.open += 1;
-    try {
-      await this.stream(request, caller, await request.wait(startOf(request, caller)));
-    } finally {
-      own.open -= 1;
-    }
+/** Runs until the request is aborted. @throws HttpError, SchemaError */
+export async function streamEvents(request: PendingRequest, caller: Caller): Promise<Response | undefined> {
+  request.isEndless = true;
+  request.abortOnHangUp();
+  await caller.until('open', request);
+  if (request.http.incoming.method === 'HEAD') return new Response(null, { headers: HEADERS });
+  const nowMs = caller.connection.machine.clock.monotonicMs();
+  const streams = streamsByCaller.get(caller) ?? {
+    open: 0,
+    starts: new TokenBucket(STREAMS_PER_SECOND, MAX_STREAMS, nowMs),
+  };
+  streamsByCaller.set(caller, streams);
+  if (streams.open >= MAX_STREAMS || !streams.starts.take(1, nowMs))
+    throw tooMany('too many event streams were opened with this token');
+  caller.hold(request, 0);
+  streams.open += 1;
+  try {
+    await stream(request, caller, await request.wait(startOf(request, caller)));
+  } finally {
+    streams.open -= 1;
   }
+}
 
-  /** @param after the log position after which to start; undefined: the current end of the log */
-  private async stream(request: PendingRequest, caller: Caller, after: number | undefined): Promise<void> {
-    const { incoming, outgoing } = request.http;
-    const isFull = () => !outgoing.writableEnded && outgoing.writableLength > FULL_BYTES;
-    const end = (message: string, code = 'unavailable') => request.abort({ code, message });
-    let stopComments: Cancel | undefined;
-    let drained = deferred();
-    let stuck = 0;
-    const comment = () => {
-      stuck = isFull() ? stuck + 1 : 0;
-      if (stuck >= STUCK_COMMENTS) end('the client stopped reading the event stream');
-      // No empty line follows this keep-alive comment, because httpx-sse would report it as an event.
-      else if (stuck === 0) outgoing.write(':\n');
-    };
-    const begin = (position: number) => {
-      request.clearTimeout();
-      // The `ready` event has data because npm's eventsource ignores an ID without data, and a name so that `onmessage` skips it.
-      const data = JSON.stringify({ type: 'ready', position });
-      outgoing.writeHead(200, HEADERS).write(`retry: 1000\nevent: ready\nid: ${position}\ndata: ${data}\n\n`);
-      stopComments = this.machine.timers.every(COMMENT_MS, comment);
-    };
-    const onEvent = (event: ClientEvent) => {
-      if (request.isAnswered) return;
-      if (event.type === 'welcome' && !stopComments) {
-        if (event.position >= (after ?? 0)) begin(after ?? event.position);
-        else end(`the log ends at position ${event.position}; it may have been restored`, 'other-log');
-      } else if ((event.type === 'message' || event.type === 'room-event') && event.room !== '' && stopComments) {
-        outgoing.write(`id: ${event.position}\ndata: ${JSON.stringify(event)}\n\n`);
-      } else if (event.type === 'error' && isOtherLog(event.code)) end(event.message);
-    };
-    outgoing.on('drain', () => {
-      drained.resolve();
-      drained = deferred();
-    });
-    const session = caller.openSession({ after, onEvent, ready: () => (isFull() ? drained.promise : undefined) });
-    try {
-      throw new HttpError(await request.wait(session.ended));
-    } finally {
-      if (stopComments) {
-        stopComments();
-        outgoing.end();
-        closeSoon(incoming.socket);
-      }
-      drained.resolve();
-      void session.close();
+/** @param after the log position after which to start; undefined: the current end of the log */
+async function stream(request: PendingRequest, caller: Caller, after: number | undefined): Promise<void> {
+  const { incoming, outgoing } = request.http;
+  const isFull = () => !outgoing.writableEnded && outgoing.writableLength > FULL_BYTES;
+  const end = (message: string, code = 'unavailable') => request.abort({ code, message });
+  let stopComments: Cancel | undefined;
+  let drained = deferred();
+  let stuck = 0;
+  const comment = () => {
+    stuck = isFull() ? stuck + 1 : 0;
+    if (stuck >= STUCK_COMMENTS) end('the client stopped reading the event stream');
+    // No empty line follows this keep-alive comment, because httpx-sse would report it as an event.
+    else if (stuck === 0) outgoing.write(':\n');
+  };
+  const begin = (position: number) => {
+    request.clearTimeout();
+    // The `ready` event has data because npm's eventsource ignores an ID without data, and a name so that `onmessage` skips it.
+    const data = JSON.stringify({ type: 'ready', position });
+    outgoing.writeHead(200, HEADERS).write(`retry: 1000\nevent: ready\nid: ${position}\ndata: ${data}\n\n`);
+    stopComments = caller.connection.machine.timers.every(COMMENT_MS, comment);
+  };
+  const onEvent = (event: ClientEvent) => {
+    if (request.isAnswered) return;
+    if (event.type === 'welcome' && !stopComments) {
+      if (event.position >= (after ?? 0)) begin(after ?? event.position);
+      else end(`the log ends at position ${event.position}; it may have been restored`, 'other-log');
+    } else if ((event.type === 'message' || event.type === 'room-event') && event.room !== '' && stopComments) {
+      outgoing.write(`id: ${event.position}\ndata: ${JSON.stringify(event)}\n\n`);
+    } else if (event.type === 'error' && isOtherLog(event.code)) end(event.message);
+  };
+  outgoing.on('drain', () => {
+    drained.resolve();
+    drained = deferred();
+  });
+  const session = caller.openSession({ after, onEvent, ready: () => (isFull() ? drained.promise : undefined) });
+  try {
+    throw new HttpError(await request.wait(session.ended));
+  } finally {
+    if (stopComments) {
+      stopComments();
+      outgoing.end();
+      closeSoon(incoming.socket);
     }
+    drained.resolve();
+    void session.close();
   }
 }
 

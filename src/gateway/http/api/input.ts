@@ -3,13 +3,13 @@ import { pipeline } from 'node:stream/promises';
 import { gunzipSync, inflateRawSync, inflateSync } from 'node:zlib';
 import { Dicer } from '@fastify/busboy';
 import { type Fields, SchemaError } from '../../../lib/schema';
+import { HttpError, type Problem } from '../../http-error';
 import { decodeText } from '../../webhooks/charset';
 import { nameIn } from '../files';
 import type { PendingRequest } from '../requests';
 import { type Caller, REQUEST_BYTES } from './callers';
 import { jsonSchemaOf } from './json-schema';
 import { valuesOf } from './operations';
-import { HttpError, type Problem } from './responses';
 
 /** The limits of a body and of a multipart form, both as they are sent and after decompression. Discord also takes 10 MiB. */
 const MAX_BODY_BYTES = 1024 * 1024;
@@ -141,7 +141,6 @@ export async function parseForm(body: Buffer, contentType: string): Promise<Form
     else if (name === '') throw new SchemaError('a field of the multipart form has no name');
     else {
       const value = decodeText(content, `${header('content-type')};${contentType}`);
-      if (typeof value !== 'string') throw new HttpError(value);
       fields.set(name, fields.has(name) ? `${fields.get(name)}\n${value}` : value);
     }
   }

@@ -3,13 +3,13 @@
  * become operations without any code here, and so do the queries of the `--json` client.
  */
 import { type AnswerCommand, type PlainCommand, PUBLIC_COMMANDS } from '../../../chat/commands';
-import { MAX_ANSWERS, MAX_KEEP_MS } from '../../../chat/limits';
+import { MAX_ANSWERS } from '../../../chat/limits';
 import { ConsumerName } from '../../../chat/people';
 import { QUERIES } from '../../../chat/queries';
 import { type Action, invite, post } from '../../../client/commands/actions';
 import type { JsonForm } from '../../../client/commands/entry';
 import { JSON_FORMS } from '../../../client/commands/input';
-import type { AckEvent, ErrorEvent } from '../../../client/session/events';
+import { refusalOf } from '../../../client/session/posts';
 import {
   count,
   type Fields,
@@ -26,19 +26,13 @@ import {
   withDefault,
 } from '../../../lib/schema';
 import { setBounded } from '../../bounded-map';
+import { HttpError } from '../../http-error';
 import type { Caller } from './callers';
 import { type JsonSchema, objectOf } from './json-schema';
-import { detailsOf, type Problem } from './responses';
+import { detailsOf, orThrow } from './responses';
 import { MESSAGES, PROBLEM, RESULTS } from './results';
 
 type Values = Readonly<Record<string, unknown>>;
-type Outcome = AckEvent | ErrorEvent;
-
-export interface Call {
-  readonly caller: Caller;
-  /** Posts a command, with the Idempotency-Key of the request. */
-  post(command: PlainCommand): Promise<Outcome>;
-}
 
 export interface Operation {
   readonly method: 'GET' | 'POST';
@@ -51,8 +45,8 @@ export interface Operation {
   readonly more?: Readonly<Record<string, JsonSchema>>;
   readonly takesKey?: true;
   readonly result: JsonSchema;
-  /** @throws SchemaError */
-  run(call: Call, values: Values): Promise<{ readonly result: object } | Problem>;
+  /** @param key the request's idempotency key, from `keyOf` @returns the response body @throws HttpError, SchemaError */
+  run(caller: Caller, values: Values, key?: string): Promise<object>;
 }
 
 /** Validates a JSON object against `fields`. @throws SchemaError also for an unknown field */
@@ -68,11 +62,11 @@ export function valuesOf(fields: Fields, given: unknown, more: Values = {}): Val
 export const KEY_PATTERN = /^[!-~](?:[ -~]{0,253}[!-~])?$/;
 
 /** Turns the Idempotency-Key header into the key of a `once` command; undefined without that header. @throws SchemaError */
-export function keyOf(headers: Values, caller: Caller): { key: string; keepMs: number } | undefined {
+export function keyOf(headers: Values, caller: Caller): string | undefined {
   const given = headers['idempotency-key']?.toString();
   if (given === undefined) return undefined;
   if (!KEY_PATTERN.test(given)) throw new SchemaError('Idempotency-Key has to be 1 to 255 characters of ASCII');
-  return { key: caller.hashOf('key', given), keepMs: MAX_KEEP_MS };
+  return caller.hashOf('key', given);
 }
 
 function formOf(type: string): JsonForm {
@@ -120,26 +114,22 @@ const SUMMARIES: Readonly<Record<string, string>> = {
 function command(
   form: JsonForm,
   added: Fields = {},
-  then?: (caller: Caller, values: Values, position: number) => Promise<object | Problem>,
+  then?: (caller: Caller, values: Values, position: number) => Promise<object>,
 ): Operation {
-  const run: Operation['run'] = async (call, values) => {
-    const action = actionOf(form, values);
-    if (action.type === 'problem') return { code: 'bad-input', message: action.message };
-    const outcome = await call.post(commandOf(action));
-    if (outcome.type === 'error') return outcome;
-    const { position } = outcome;
-    const more = (await then?.(call.caller, values, position)) ?? {};
-    return 'code' in more ? (more as Problem) : { result: { position, ...more } };
-  };
-  const { type: name, fields } = form;
   return {
     method: 'POST',
-    name,
-    summary: SUMMARIES[name] ?? `the command ${name} of the chat`,
-    fields,
+    name: form.type,
+    summary: SUMMARIES[form.type] ?? `the command ${form.type} of the chat`,
+    fields: form.fields,
     takesKey: true,
     result: objectOf({ position: count, ...added }),
-    run,
+    async run(caller, values, key) {
+      const action = actionOf(form, values);
+      if (action.type === 'problem') throw new HttpError({ code: 'bad-input', message: action.message });
+      const command = commandOf(action);
+      const { position } = orThrow(await caller.post(command, key, () => caller.hashOf(JSON.stringify(command))));
+      return { position, ...(await then?.(caller, values, position)) };
+    },
   };
 }
 
@@ -162,20 +152,20 @@ async function forgetClaim({ isLostByClaim }: Caller, values: Values): Promise<o
 }
 
 /** The state of a lock claim. Claims from before a rollback are refused: the restored log may have one that had since ended. */
-async function claimOf({ session, isLostByClaim }: Caller, values: Values): Promise<object | Problem> {
+async function claimOf({ session, isLostByClaim }: Caller, values: Values): Promise<object> {
   const key = claimKey(values);
   if (isLostByClaim.get(key))
-    return {
+    throw new HttpError({
       code: 'no-claim',
       message: 'the cluster was rolled back, so you have lost the lock; stop the work that it protects, and unlock it',
-    };
+    });
   setBounded(isLostByClaim, key, false, REMEMBERED_CLAIMS);
   const rows = await session.query('locks', values.name as string);
   if (!rows)
-    return {
+    throw new HttpError({
       code: 'unconfirmed',
       message: 'the lock was requested, but it is unknown whether you hold it; send the request again',
-    };
+    });
   const own = rows.find(({ nick, claim }) => nick === session.nick && claim === values.claim);
   return { holds: own?.holds ?? false, fence: own?.fence ?? 0 };
 }
@@ -238,15 +228,16 @@ const ADVANCE: Operation = {
     },
   },
   result: objectOf({ refused: optional(PROBLEM) }),
-  async run({ caller }, { answers, ...step }) {
+  async run(caller, { answers, ...step }) {
     if (!Array.isArray(answers) || answers.length > MAX_ANSWERS)
       throw new SchemaError(`answers has to be a list of at most ${MAX_ANSWERS}`);
     const advance = { type: 'advance', ...(step as ValuesOf<typeof STEP>), answers: answers.map(answerOf) } as const;
-    const unsendable = caller.refusalOf(advance);
-    if (unsendable) return unsendable;
+    const unsendable = refusalOf(advance, caller.connection.limits.textBytes);
+    if (unsendable) throw new HttpError(unsendable);
     const outcome = await caller.session.post(advance);
-    if (outcome.type === 'ack') return { result: {} };
-    return NOT_MOVED.includes(outcome.code) ? outcome : { result: { refused: detailsOf(outcome) } };
+    if (outcome.type === 'ack') return {};
+    if (NOT_MOVED.includes(outcome.code)) throw new HttpError(outcome);
+    return { refused: detailsOf(outcome) };
   },
 };
 
@@ -254,12 +245,10 @@ const ADVANCE: Operation = {
 
 /** An operation that creates a link, password or token. Every call makes a new secret, so it takes no Idempotency-Key. */
 function invitation(form: JsonForm, summary: string): Operation {
-  const run: Operation['run'] = async ({ caller }, values) => {
+  const run: Operation['run'] = async (caller, values) => {
     const action = actionOf(form, values) as Extract<Action, { readonly type: 'invite' }>;
-    const outcome = await caller.session.invite(action.invitation);
-    if (outcome.type === 'error') return outcome;
-    const { nick, code, link, token } = outcome;
-    return { result: { nick, code, link, token } };
+    const { nick, code, link, token } = orThrow(await caller.session.invite(action.invitation));
+    return { nick, code, link, token };
   };
   const result = objectOf({ nick: text, code: text, link: optional(text), token: optional(text) });
   return { method: 'POST', name: form.type, summary, fields: form.fields, result, run };
@@ -290,21 +279,18 @@ const INVITATIONS = [
 
 function queryOperation(type: keyof typeof RESULTS, summary: string, needed: Fields = {}): Operation {
   const form = formOf(type);
-  const run: Operation['run'] = async ({ caller }, values) => {
-    const action = actionOf(form, values);
-    if (action.type !== 'query') throw new SchemaError('the field room has to be the name of a room');
-    const answer = await caller.session.sendQuery(action.query);
-    if (answer.type === 'error') return answer;
-    const { type: _, id, ...rest } = answer;
-    return { result: rest };
-  };
   return {
     method: 'GET',
     name: type,
     summary,
     fields: { ...form.fields, ...needed },
     result: objectOf(RESULTS[type]),
-    run,
+    async run({ session }, values) {
+      const action = actionOf(form, values);
+      if (action.type !== 'query') throw new SchemaError('the field room has to be the name of a room');
+      const { type: _, id, ...result } = orThrow(await session.sendQuery(action.query));
+      return result;
+    },
   };
 }
 
@@ -328,16 +314,12 @@ const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row, messageList 
     summary: `the query ${what} of the chat; ${names} says what is asked about`,
     fields: { [subject]: optional(text), name: optional(text) },
     result: objectOf({ rows: listOf(record(row)), ...(messageList && { messages: MESSAGES }) }),
-    async run({ caller }, values) {
-      const answer = await caller.session.sendQuery({
-        type: 'query',
-        what,
-        name: String(values[subject] ?? values.name ?? ''),
-      });
-      if (answer.type === 'error') return answer;
+    async run(caller, values) {
+      const name = String(values[subject] ?? values.name ?? '');
+      const answer = orThrow(await caller.session.sendQuery({ type: 'query', what, name }));
       // Read markers arrive in a separate event type, which has `markers` instead of `rows`.
       const { rows = (answer as { markers?: unknown }).markers, messages } = answer;
-      return { result: { rows, messages } };
+      return { rows, messages };
     },
   };
 });
@@ -348,7 +330,7 @@ const ME: Operation = {
   summary: 'whose token this is; person is the author of what you do',
   fields: {},
   result: objectOf({ nick: text, person: count }),
-  run: async ({ caller: { session } }) => ({ result: { nick: session.nick, person: session.person } }),
+  run: async ({ session }) => ({ nick: session.nick, person: session.person }),
 };
 
 const TYPING: Operation = {
@@ -357,9 +339,9 @@ const TYPING: Operation = {
   summary: 'show the others for some seconds that you are writing',
   fields: { room: text, on: withDefault(flag, true) },
   result: objectOf({}),
-  async run({ caller }, { room, on }) {
+  async run(caller, { room, on }) {
     caller.session.typing(room as string, on as boolean);
-    return { result: {} };
+    return {};
   },
 };
 

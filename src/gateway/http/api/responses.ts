@@ -1,21 +1,7 @@
 /** The responses of the API: JSON, and problem details (RFC 9457). */
 import { STATUS_CODES } from 'node:http';
-
-/** `code` is for programs, and never changes. `message` is a sentence for people. */
-export interface Problem {
-  readonly code: string;
-  readonly message: string;
-}
-
-/** Thrown by a handler to answer with a problem. */
-export class HttpError extends Error implements Problem {
-  readonly code: string;
-
-  constructor({ code, message }: Problem) {
-    super(message);
-    this.code = code;
-  }
-}
+import type { ErrorEvent } from '../../../client/session/events';
+import { HttpError, type Problem } from '../../http-error';
 
 /** The error codes for each HTTP status. Other codes are permanent refusals by the chat: 422, or 404 for `no-such-*`. */
 const CODES: Readonly<Record<number, readonly string[]>> = {
@@ -86,6 +72,12 @@ export function json(value: object, headers = {}): Response {
   return respond(`${JSON.stringify(value)}\n`, 'application/json', 200, headers);
 }
 
-export function tooMany(what: string): Problem {
-  return { code: 'too-many-requests', message: `${what}; try again in a moment` };
+export function tooMany(what: string): HttpError {
+  return new HttpError({ code: 'too-many-requests', message: `${what}; try again in a moment` });
+}
+
+/** Unwraps the outcome of a command or query. @throws HttpError if the outcome is an error */
+export function orThrow<Result extends { readonly type: string }>(outcome: Result | ErrorEvent): Result {
+  if (outcome.type === 'error') throw new HttpError(outcome as ErrorEvent);
+  return outcome as Result;
 }

@@ -15,8 +15,7 @@ type Describes<Event, Omitted extends string = 'type' | 'id'> = Record<
   Properties[string]
 >;
 
-const KIND_LIST = [...KINDS.values()];
-const ROOM_EVENT_KINDS = KIND_LIST.filter(({ asMessage }) => !asMessage);
+const ROOM_EVENT_KINDS = [...KINDS.values()].filter(({ asMessage }) => !asMessage);
 
 const COMMON = {
   position: count,

@@ -2,16 +2,16 @@
 import { Hono } from 'hono';
 import { pushTo } from '../../../lib/multimap';
 import { SchemaError } from '../../../lib/schema';
-import type { ClusterConnection } from '../../cluster-connection';
+import type { Problem } from '../../http-error';
 import { decodeText } from '../../webhooks/charset';
 import type { PendingRequest, Requests } from '../requests';
 import type { Bindings } from '../server';
 import type { Caller, Callers } from './callers';
-import { Streams } from './events';
+import { streamEvents } from './events';
 import { fromQuery, queryOf, readBody } from './input';
 import { openApiDocument } from './openapi';
-import { type Call, keyOf, OPERATIONS, type Operation, valuesOf } from './operations';
-import { HttpError, json, type Problem, problem, respond, tooMany } from './responses';
+import { keyOf, OPERATIONS, type Operation, valuesOf } from './operations';
+import { json, problem, respond, tooMany } from './responses';
 import { upload } from './upload';
 import { postWebhook, webhookProblem } from './webhooks';
 
@@ -24,22 +24,22 @@ interface Route {
 }
 
 /** @param url the address of the web app */
-export function apiRoutes(connection: ClusterConnection, requests: Requests, callers: Callers, url: string) {
-  const streams = new Streams(connection.machine);
+export function apiRoutes(requests: Requests, callers: Callers, url: string) {
   const routes = new Map<string, Route[]>([
-    ['/api/events', [{ method: 'GET', serve: (request, caller) => streams.serve(request, caller) }]],
+    ['/api/events', [{ method: 'GET', serve: streamEvents }]],
     ['/api/upload', [{ method: 'POST', serve: (request, caller) => upload(request, caller, url) }]],
   ]);
-  for (const one of OPERATIONS)
+  for (const one of OPERATIONS) {
+    const run = one.method === 'GET' ? query : command;
     pushTo(routes, `/api/${one.name}`, { method: one.method, serve: (request, caller) => run(one, request, caller) });
+  }
   let document: string | undefined;
   return new Hono<{ Bindings: Bindings }>()
     .all('/hooks/*', ({ req, env }) => {
       if (req.method !== 'POST') return wrongMethod(['POST']);
       // Senders written for Discord append a path segment after the token, which is ignored.
       const [, , token = ''] = req.path.split('/');
-      const post = (request: PendingRequest) =>
-        callers.serve(token, request, (caller) => postWebhook(request, caller, connection));
+      const post = (request: PendingRequest) => callers.serve(token, request, (caller) => postWebhook(request, caller));
       return requests.run(env, post, webhookProblem);
     })
     .all('/api/openapi.json', ({ req }) => {
@@ -65,39 +65,27 @@ function wrongMethod(allowed: readonly string[]): Response {
   return problem({ code: 'wrong-method', message: `use ${allowed.join(' or ')}` }, { allow: allowed.join(', ') });
 }
 
-async function run(operation: Operation, request: PendingRequest, caller: Caller): Promise<Response> {
-  const outcome = await (operation.method === 'GET' ? query : command)(operation, request, caller);
-  if ('result' in outcome) return json(outcome.result);
-  throw new HttpError(outcome);
-}
-
-async function query(operation: Operation, request: PendingRequest, caller: Caller): ReturnType<Operation['run']> {
+async function query(operation: Operation, request: PendingRequest, caller: Caller): Promise<Response> {
   await caller.until('open', request);
-  const values = fromQuery(operation.fields, queryOf(request));
-  return await operation.run({ caller, post: (command) => caller.session.post(command) }, values);
+  return json(await operation.run(caller, fromQuery(operation.fields, queryOf(request))));
 }
 
-async function command(operation: Operation, request: PendingRequest, caller: Caller): ReturnType<Operation['run']> {
+async function command(operation: Operation, request: PendingRequest, caller: Caller): Promise<Response> {
   const { name, fields, more, takesKey } = operation;
   const { headers, socket } = request.http.incoming;
   const values = valuesOf(fields, jsonOf(await readBody(request, caller), headers['content-type']), more);
   const key = keyOf(headers, caller);
   if (key && !takesKey) throw new SchemaError(`${name} takes no Idempotency-Key`);
-  if (caller.isSlowed) return tooMany('this token has exceeded its rate limit');
+  if (caller.isSlowed) throw tooMany('this token has exceeded its rate limit');
   // Drop the command if the client has hung up: it may have sent newer commands since, which this one must not undo.
   if (socket.destroyed) request.abortOnHangUp();
-  const post: Call['post'] = (command) =>
-    caller.session.post(
-      key ? { type: 'once', ...key, request: caller.hashOf(JSON.stringify(command)), command } : command,
-    );
   request.markSubmitted();
-  return await operation.run({ caller, post }, values);
+  return json(await operation.run(caller, values, key));
 }
 
 /** Parses a JSON body. Ignores the media type, so that `curl -d` works. @throws HttpError 415, SchemaError */
 function jsonOf(body: Buffer, contentType = ''): unknown {
   const text = decodeText(body, contentType);
-  if (typeof text !== 'string') throw new HttpError(text);
   try {
     return JSON.parse(text);
   } catch {

@@ -2,12 +2,13 @@
 import { createHash } from 'node:crypto';
 import { safeName, urlOfFile } from '../../../chat/attachments';
 import { SchemaError, type ValuesOf } from '../../../lib/schema';
+import { HttpError } from '../../http-error';
 import { type FileContent, inMemory, storeFile, streamedBody } from '../files';
 import { type PendingRequest, STALL_MS, STALLED } from '../requests';
 import type { Caller } from './callers';
 import { encodingOf, fromQuery, isMultipart, parseForm, queryOf, readBody } from './input';
 import { keyOf, UPLOAD_FIELDS } from './operations';
-import { HttpError, json } from './responses';
+import { json, orThrow } from './responses';
 
 /** A placeholder that matches no file ID and no request hash. */
 const NONE = '0'.repeat(32);
@@ -32,11 +33,7 @@ export async function upload(request: PendingRequest, caller: Caller, url: strin
   try {
     const command = { type: 'share', room, file: id, name, text, target } as const;
     request.markSubmitted();
-    const outcome = await session.post(
-      key ? { type: 'once', ...key, request: caller.hashOf('upload', hash.digest()), command } : command,
-    );
-    if (outcome.type === 'error') throw new HttpError(outcome);
-    const { position } = outcome;
+    const { position } = orThrow(await caller.post(command, key, () => caller.hashOf('upload', hash.digest())));
     const posted = key ? await fileAt(position, room, caller) : { id, name };
     return json({ position, url: posted && urlOfFile(url, posted) });
   } finally {
@@ -62,9 +59,9 @@ async function sourceOf(request: PendingRequest, caller: Caller): Promise<{ quer
 }
 
 /** Whether the idempotency key was used. Probes with a command that always fails, and so does not use up the key. @throws HttpError */
-async function isUsed(key: { key: string; keepMs: number }, request: PendingRequest, { session }: Caller) {
+async function isUsed(key: string, request: PendingRequest, caller: Caller) {
   const command = { type: 'share', room: '', file: NONE, name: '', text: '' } as const;
-  const outcome = await request.wait(session.post({ type: 'once', ...key, request: NONE, command }));
+  const outcome = await request.wait(caller.post(command, key, () => NONE));
   if (outcome.type === 'ack' || outcome.code === 'no-such-file') return false;
   if (outcome.code === 'key-reused') return true;
   throw new HttpError(outcome);

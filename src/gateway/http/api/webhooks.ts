@@ -7,14 +7,14 @@ import { safeName } from '../../../chat/attachments';
 import type { CommandOf, PlainCommand } from '../../../chat/commands';
 import type { AckEvent } from '../../../client/session/events';
 import { toDate } from '../../../lib/format';
-import type { ClusterConnection } from '../../cluster-connection';
+import { HttpError, type Problem } from '../../http-error';
 import { fitted, readForm, readWebhook } from '../../webhooks/parse';
 import { inMemory, storeFile } from '../files';
 import type { PendingRequest } from '../requests';
 import type { Caller } from './callers';
 import { type Form, isMultipart, parseForm, queryOf, readBody } from './input';
 import { keyOf } from './operations';
-import { HttpError, json, type Problem, problem, respond, statusOf } from './responses';
+import { json, orThrow, problem, respond, statusOf } from './responses';
 
 /** A placeholder: the servers replace any room name from a webhook with that webhook's own room. */
 const OWN_ROOM = 'own';
@@ -29,35 +29,26 @@ export function webhookProblem(why: Problem): Response {
 }
 
 /** Posts a webhook request as a message. Text beyond the message limit is truncated. @throws HttpError, SchemaError */
-export async function postWebhook(
-  request: PendingRequest,
-  caller: Caller,
-  connection: ClusterConnection,
-): Promise<Response> {
-  const { textBytes } = connection.limits;
+export async function postWebhook(request: PendingRequest, caller: Caller): Promise<Response> {
+  const { textBytes } = caller.connection.limits;
   const { headers } = request.http.incoming;
   const contentType = headers['content-type'] ?? '';
   const body = await readBody(request, caller);
   const form = isMultipart(request) ? await parseForm(body, contentType) : undefined;
   const files = form?.files ?? [];
   const text = form ? readForm(form.fields, files.length > 0, textBytes) : readWebhook(body, contentType, textBytes);
-  if (typeof text !== 'string') throw new HttpError(text);
   const key = keyOf(headers, caller);
   // Multipart boundaries change with each attempt, so hash a form's content and not its raw body.
   const content = form ? [text, ...files.flatMap((file) => [file.name, file.content])] : [body];
   const digest = key ? caller.hashOf('body', ...content) : '';
-  const post = (command: PlainCommand, at: number) => {
-    const own = key && { ...key, key: at === 0 ? key.key : caller.hashOf(key.key, String(at)) };
-    return caller.session.post(own ? { type: 'once', ...own, request: digest, command } : command);
-  };
+  const post = (command: PlainCommand, at: number) =>
+    caller.post(command, key && at > 0 ? caller.hashOf(key, String(at)) : key, () => digest);
   const stored: CommandOf<'share'>[] = [];
   try {
-    const commands =
-      files.length > 0 ? await storeFiles(request, caller, text, files, stored, connection) : [say(text)];
+    const commands = files.length > 0 ? await storeFiles(request, caller, text, files, stored) : [say(text)];
     request.markSubmitted();
     // The first goes alone, so that nothing is posted if the key was used for another form.
-    const first = await post(commands[0] as PlainCommand, 0);
-    if (first.type === 'error') throw new HttpError(first);
+    const first = orThrow(await post(commands[0] as PlainCommand, 0));
     const outcomes = await Promise.all(commands.slice(1).map((command, at) => post(command, at + 1)));
     const failed = outcomes.find((one) => one.type === 'error');
     if (failed) throw new HttpError({ code: 'unconfirmed', message: failed.message });
@@ -82,8 +73,8 @@ async function storeFiles(
   text: string,
   files: Form['files'],
   stored: CommandOf<'share'>[],
-  { limits, machine }: ClusterConnection,
 ): Promise<readonly PlainCommand[]> {
+  const { limits, machine } = caller.connection;
   const late = new AbortController();
   // Files without a text have nothing to fall back to, so they wait like any upload.
   const cancelTimeout = text === '' ? undefined : machine.timers.after(FILES_MS, () => late.abort());
