@@ -15,8 +15,8 @@ import { setBounded } from './bounded-map';
 
 /** The scrypt parameters: 16 MB and some tens of milliseconds per attempt. */
 const COST = { N: 2 ** 14, r: 8, p: 1 };
-/** Queues of scrypt jobs, each as its last promise. They use half the cores (at most 3), so mass logins do not slow other users. */
-const lanes: Promise<unknown>[] = Array.from(
+/** The last job of each queue of scrypt jobs. There is one queue per two cores (at most 3), so mass logins leave CPU for chat. */
+const hashQueues: Promise<unknown>[] = Array.from(
   { length: Math.min(3, Math.ceil(availableParallelism() / 2)) },
   async () => {},
 );
@@ -29,15 +29,15 @@ export async function keyOfPassword(secret: Uint8Array, name: string, password: 
     new Promise<Buffer>((resolve, reject) => {
       scrypt(password.normalize('NFC'), salt, KEY_BYTES, COST, (error, key) => (error ? reject(error) : resolve(key)));
     });
-  const seed = (lanes.shift() as Promise<unknown>).then(hash);
-  lanes.push(seed.catch(() => {}));
+  const seed = (hashQueues.shift() as Promise<unknown>).then(hash);
+  hashQueues.push(seed.catch(() => {}));
   return keyOfSeed(await seed);
 }
 
 /** Wrong passwords allowed without a delay, for one account from one address. */
-const FREE_HERE = 5;
+const FREE_FAILURES_PER_PAIR = 5;
 /** Wrong passwords allowed without a delay, per account from all addresses, and per address for all accounts. */
-const FREE_IN_ALL = 50;
+const FREE_FAILURES_IN_TOTAL = 50;
 const FIRST_WAIT_MS = 1000;
 const MAX_WAIT_MS = 60_000;
 /** A failure count resets after this long without a wrong password. */
@@ -51,12 +51,12 @@ type Verdict = 'right' | 'wrong' | 'not-tried';
  */
 export class FailedLogins {
   /** Failure counts, keyed by account and address, by account, and by address. */
-  private readonly wrong = new Map<string, { readonly count: number; readonly atMs: number }>();
+  private readonly failures = new Map<string, { readonly count: number; readonly atMs: number }>();
   /** The account and address pairs that have logged in successfully. */
   private readonly known = new Map<string, true>();
-  /** Attempts in progress, by the same keys as `wrong`. */
+  /** Attempts in progress, by the same keys as `failures`. */
   private readonly running = new Map<string, Set<Promise<unknown>>>();
-  /** The addresses with an attempt in backoff. A pair in `known` has its own entry, separate from its address. */
+  /** The addresses with a login attempt that is waiting out its backoff. A pair in `known` is tracked apart from its address. */
   private readonly waiting = new Set<string>();
 
   constructor(private readonly machine: Pick<Machine, 'clock' | 'timers'>) {}
@@ -66,27 +66,27 @@ export class FailedLogins {
    * @returns `too-many`: not tried, because another attempt is in backoff. Otherwise thousands could wait in parallel
    */
   async attempt(account: string, address: string, check: () => Promise<Verdict>): Promise<Verdict | 'too-many'> {
-    const here = `${account} ${address}`;
-    const keys = [here, account, `@${address}`];
-    const isKnown = this.known.has(here);
-    const limited = isKnown ? [here] : keys;
-    const left = (key: string) => (key === here ? FREE_HERE : FREE_IN_ALL) - this.countOf(key);
-    // Limit concurrent attempts to the failures left. A burst of guesses then gains nothing, while correct logins only queue.
+    const pair = `${account} ${address}`;
+    const keys = [pair, account, `@${address}`];
+    const isKnown = this.known.has(pair);
+    const limited = isKnown ? [pair] : keys;
+    const left = (key: string) => (key === pair ? FREE_FAILURES_PER_PAIR : FREE_FAILURES_IN_TOTAL) - this.countOf(key);
+    // Run no more attempts at once than may still fail without backoff, so that parallel guesses cannot bypass the backoff.
     const findFull = () => limited.find((key) => left(key) > 0 && (this.running.get(key)?.size ?? 0) >= left(key));
     for (let key = findFull(); key !== undefined; key = findFull())
       await Promise.allSettled(this.running.get(key) ?? []);
     const over = -Math.min(...limited.map(left));
     if (over >= 0) {
-      const place = isKnown ? here : address;
-      if (this.waiting.has(place)) return 'too-many';
-      this.waiting.add(place);
+      const waiter = isKnown ? pair : address;
+      if (this.waiting.has(waiter)) return 'too-many';
+      this.waiting.add(waiter);
       const ms = Math.min(MAX_WAIT_MS, FIRST_WAIT_MS * 2 ** over);
       await new Promise<void>((resolve) => this.machine.timers.after(ms, resolve));
-      this.waiting.delete(place);
+      this.waiting.delete(waiter);
     }
     const attempt: Promise<Verdict> = check()
       .then((verdict) => {
-        if (verdict === 'right') this.onRight(here);
+        if (verdict === 'right') this.onSuccess(pair);
         if (verdict === 'wrong') for (const key of keys) this.add(key);
         return verdict;
       })
@@ -97,17 +97,17 @@ export class FailedLogins {
     return attempt;
   }
 
-  private onRight(here: string): void {
-    this.wrong.delete(here);
-    setBounded(this.known, here, true);
+  private onSuccess(pair: string): void {
+    this.failures.delete(pair);
+    setBounded(this.known, pair, true);
   }
 
-  private add(what: string): void {
-    setBounded(this.wrong, what, { count: this.countOf(what) + 1, atMs: this.machine.clock.monotonicMs() });
+  private add(key: string): void {
+    setBounded(this.failures, key, { count: this.countOf(key) + 1, atMs: this.machine.clock.monotonicMs() });
   }
 
-  private countOf(what: string): number {
-    const known = this.wrong.get(what);
+  private countOf(key: string): number {
+    const known = this.failures.get(key);
     return known && this.machine.clock.monotonicMs() - known.atMs < FORGET_MS ? known.count : 0;
   }
 }

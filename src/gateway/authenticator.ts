@@ -20,11 +20,11 @@ export interface Credentials {
 }
 
 /** How long a disconnected anonymous user can reconnect as the same person. The servers keep such users for as long. */
-const RETURN_MS = 60_000;
+const RECONNECT_GRACE_MS = 60_000;
 
 export class Authenticator {
   /** The credentials of disconnected anonymous users who can still reconnect, by address and nick. */
-  private readonly lost = new Map<string, Credentials>();
+  private readonly disconnected = new Map<string, Credentials>();
 
   /** @param secret the secret shared by all gateways of the cluster */
   constructor(
@@ -33,7 +33,7 @@ export class Authenticator {
   ) {}
 
   async login(name: string, password: string): Promise<Credentials> {
-    // Without its prefix, a token cannot be told from a password that somebody chose.
+    // Accept an API token only with its `synod_` prefix, since otherwise it could be an ordinary password.
     const token = password.startsWith('synod_') ? parseToken(password) : undefined;
     if (token) return { nick: '', key: keyOfToken(token.secret), anonymous: false, code: token.secret };
     const code = isMadePassword(password) ? password : undefined;
@@ -43,9 +43,9 @@ export class Authenticator {
   /** Credentials for a client that has not logged in. The servers decide whether anonymous users are allowed. */
   anonymous(nick: string, address: string): Credentials {
     const key = `${address} ${fold(nick)}`;
-    const back = this.lost.get(key);
-    this.lost.delete(key);
-    return back ?? { nick, key: newKey(), anonymous: true };
+    const previous = this.disconnected.get(key);
+    this.disconnected.delete(key);
+    return previous ?? { nick, key: newKey(), anonymous: true };
   }
 
   /** Records that an anonymous user's connection broke. @returns whether they can reconnect with the same nick and address */
@@ -53,8 +53,8 @@ export class Authenticator {
     // Behind a proxy that does not forward client addresses, all clients have a loopback address, so it identifies nobody.
     if (isLoopback(address)) return false;
     const key = `${address} ${fold(user.nick)}`;
-    this.lost.set(key, user);
-    this.timers.after(RETURN_MS, () => this.lost.get(key) === user && this.lost.delete(key));
+    this.disconnected.set(key, user);
+    this.timers.after(RECONNECT_GRACE_MS, () => this.disconnected.get(key) === user && this.disconnected.delete(key));
     return true;
   }
 }

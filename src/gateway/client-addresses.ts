@@ -6,8 +6,8 @@ import { readProxyHeader } from './proxy-header';
 
 /** The idle timeout. It is longer than that of proxies, because a POST is lost if the gateway closes just as a proxy sends it. */
 export const KEEP_ALIVE_MS = 620_000;
-/** The address used when a proxy does not forward client addresses. As with a proxy on this host, its clients look the same. */
-const UNNAMED = '127.0.0.1';
+/** Stands in for the client's address when a proxy does not forward it. All such clients then share one rate limit. */
+const UNKNOWN_CLIENT = '127.0.0.1';
 /** At most this many X-Forwarded-For entries are read, from the end. */
 const MAX_HOPS = 16;
 const isPrivate = inNetworks(['127.0.0.0/8', '10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16', '::1', 'fc00::/7']);
@@ -15,7 +15,7 @@ const isPrivate = inNetworks(['127.0.0.0/8', '10.0.0.0/8', '172.16.0.0/12', '192
 export class ClientAddresses {
   private readonly isProxy: (address: string) => boolean;
   /** The client addresses from PROXY headers, by `peerOf`. */
-  private readonly named = new Map<string, string>();
+  private readonly proxiedClients = new Map<string, string>();
   private readonly warned = new Set<string>();
 
   /** @param proxies the addresses and CIDR ranges of trusted proxies */
@@ -43,7 +43,7 @@ export class ClientAddresses {
   /** The client's address as a rate-limit key. @param headers the request headers, for HTTP */
   addressOf(socket: Socket, { 'x-forwarded-for': forwarded }: IncomingHttpHeaders = {}): string {
     const { remoteAddress = '' } = socket;
-    let client = this.named.get(peerOf(socket));
+    let client = this.proxiedClients.get(peerOf(socket));
     if (forwarded && !this.isProxy(remoteAddress) && isPrivate(remoteAddress)) this.onUnknownProxy(socket);
     // Each proxy appends its peer's address. Walk backwards to the first untrusted one, because entries before it can be forged.
     for (const hop of forwarded?.toString().split(',').slice(-MAX_HOPS).reverse() ?? []) {
@@ -51,7 +51,7 @@ export class ClientAddresses {
       if (!this.isProxy(client ?? remoteAddress) || !isIP(address)) break;
       client = address;
     }
-    if (client === undefined) return this.isProxy(remoteAddress) ? UNNAMED : addressOf(socket);
+    if (client === undefined) return this.isProxy(remoteAddress) ? UNKNOWN_CLIENT : addressOf(socket);
     const address = client.replace(/%.*/, '');
     return addressOf({ remoteAddress: new SocketAddress({ address, family: familyOf(address) }).address });
   }
@@ -78,11 +78,14 @@ export class ClientAddresses {
       const header = readProxyHeader(bytes);
       if (header === 'incomplete') return;
       if (header === 'malformed') {
-        this.warnOnce('malformed', `${socket.remoteAddress} has sent a PROXY header that cannot be read`);
+        this.warnOnce(
+          'malformed',
+          `${socket.remoteAddress} has sent a PROXY header that cannot be read; set that proxy to PROXY protocol version 1 or 2`,
+        );
         return void giveUp();
       }
       clearTimeout(timer);
-      if (header !== 'none' && header.client) this.named.set(peer, header.client);
+      if (header !== 'none' && header.client) this.proxiedClients.set(peer, header.client);
       const rest = header === 'none' ? bytes : bytes.subarray(header.bytes);
       bytes = Buffer.alloc(0);
       socket.off('data', onData).off('end', giveUp).pause().unshift(rest);
@@ -93,7 +96,7 @@ export class ClientAddresses {
     socket.on('data', onData).on('end', giveUp);
     socket.once('close', () => {
       clearTimeout(timer);
-      this.named.delete(peer);
+      this.proxiedClients.delete(peer);
     });
   }
 }

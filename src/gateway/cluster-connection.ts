@@ -19,8 +19,8 @@ export type Connect = (credentials: Credentials, options: SessionHooks) => Clien
 
 export function connectOver(connection: ClusterConnection): Connect {
   return ({ nick, key, anonymous, code = '' }, hooks) => {
-    const who = { signer: signerOfKey(key), code, nick, anonymous, named: nick !== '' && !anonymous };
-    // The spreads come last, or each client's options would get a hidden class of their own (findings/node-spread-classes.sh).
-    return new Client({ device: 'IRC', history: 0, tags: true, ...connection, ...who, ...hooks });
+    const identity = { signer: signerOfKey(key), code, nick, anonymous, named: nick !== '' && !anonymous };
+    // Keep the spreads last. Otherwise V8 creates a hidden class for each client's options, which wastes memory.
+    return new Client({ device: 'IRC', history: 0, tags: true, ...connection, ...identity, ...hooks });
   };
 }

@@ -1,47 +1,47 @@
 /** Limits concurrent logins, joins and logouts, so that a mass reconnect does not delay messages at the gateway and the servers. */
 import type { Timers } from '../lib/machine';
 
-const AT_ONCE = 128;
-/** New clients get one in this many turns while logged-in clients are also waiting. */
+const MAX_RUNNING = 128;
+/** When both new and logged-in clients are waiting, one in this many free slots goes to a new client. */
 const NEW_EVERY = 4;
 /** A task that runs longer than this is assumed to be blocked on something else, and gives up its slot. */
-const TURN_MS = 1000;
+const MAX_SLOT_MS = 1000;
 
 export class ConcurrencyLimiter {
   private running = 0;
   private turns = 0;
-  /** Queues by priority. Logouts go first, as the user may have reconnected and need the nick. Logged-in clients get most other turns. */
+  /** Waiting tasks by priority: logouts (`out`), which free a nick for a reconnect, then logged-in (`in`), then `new` clients. */
   private readonly waiting = { out: new Set<() => void>(), in: new Set<() => void>(), new: new Set<() => void>() };
 
   constructor(private readonly timers: Timers) {}
 
   get isCrowded(): boolean {
-    return this.running >= AT_ONCE / 2;
+    return this.running >= MAX_RUNNING / 2;
   }
 
   /** Runs `work` as soon as a slot is free. */
-  async pass<Result>(who: keyof ConcurrencyLimiter['waiting'], work: () => Promise<Result>): Promise<Result> {
-    if (this.running < AT_ONCE) this.running += 1;
-    else await new Promise<void>((resolve) => this.waiting[who].add(resolve));
-    let hasLeft = false;
-    const leave = () => {
-      if (!hasLeft) this.handOn();
-      hasLeft = true;
+  async pass<Result>(queue: keyof ConcurrencyLimiter['waiting'], work: () => Promise<Result>): Promise<Result> {
+    if (this.running < MAX_RUNNING) this.running += 1;
+    else await new Promise<void>((resolve) => this.waiting[queue].add(resolve));
+    let isReleased = false;
+    const release = () => {
+      if (!isReleased) this.releaseSlot();
+      isReleased = true;
     };
-    const cancel = this.timers.after(TURN_MS, leave);
+    const cancel = this.timers.after(MAX_SLOT_MS, release);
     try {
       return await work();
     } finally {
       cancel();
-      leave();
+      release();
     }
   }
 
-  private handOn(): void {
-    const { out, in: known, new: strangers } = this.waiting;
+  private releaseSlot(): void {
+    const { out, in: loggedIn, new: newClients } = this.waiting;
     this.turns += 1;
-    const isNewcomers = known.size === 0 || (strangers.size > 0 && this.turns % NEW_EVERY === 0);
-    const queue = out.size > 0 ? out : isNewcomers ? strangers : known;
+    const isTurnOfNew = loggedIn.size === 0 || (newClients.size > 0 && this.turns % NEW_EVERY === 0);
+    const queue = out.size > 0 ? out : isTurnOfNew ? newClients : loggedIn;
     const [next] = queue;
     if (!next) this.running -= 1;
     else if (queue.delete(next)) next();

@@ -43,11 +43,11 @@ export interface Handler {
   /** @param line decoded as Latin-1 (one character per byte). The handler calls `output.onLineDone` once per line */
   onLine(line: string): void;
   onClose(isClean: boolean): void;
-  /** Called every second, but not during `idleMs`. */
+  /** Runs the handler's periodic work. Called every second, unless the handler has asked for a longer pause with `idleMs`. */
   tick(): void;
   /** How long `tick` can be skipped, unless the client sends or receives something. If absent, ticks are never skipped. */
   readonly idleMs?: number;
-  /** Finishes the client's pending commands and tells it to reconnect. Resolves when the log has all that the next gateway needs. */
+  /** Finishes the client's pending commands and tells it to reconnect. Resolves when it can resume at any gateway without loss. */
   shutdown(): Promise<void>;
 }
 
@@ -77,7 +77,7 @@ interface Entry {
   isClosed: boolean;
   wasAdmitted: boolean;
   /** Cancels the timer that resumes the ticks of an idle connection. Undefined while the connection is ticking. */
-  wakeUp: Cancel | undefined;
+  cancelIdleTimer: Cancel | undefined;
 }
 
 export class Connections {
@@ -142,7 +142,7 @@ export class Connections {
       isPaused: false,
       isClosed: false,
       wasAdmitted: false,
-      wakeUp: undefined,
+      cancelIdleTimer: undefined,
     };
     this.entries.add(entry);
     this.schedule(entry);
@@ -193,9 +193,9 @@ export class Connections {
   }
 
   private wake(entry: Entry): void {
-    if (!entry.wakeUp) return;
-    entry.wakeUp();
-    entry.wakeUp = undefined;
+    if (!entry.cancelIdleTimer) return;
+    entry.cancelIdleTimer();
+    entry.cancelIdleTimer = undefined;
     this.schedule(entry);
   }
 
@@ -209,7 +209,7 @@ export class Connections {
       const { idleMs = 0 } = handler;
       if (idleMs <= 0 || this.dirty.has(entry)) continue;
       slot.delete(entry);
-      entry.wakeUp = this.timers.after(idleMs, () => this.wake(entry));
+      entry.cancelIdleTimer = this.timers.after(idleMs, () => this.wake(entry));
     }
     if (this.slots.some(({ size }) => size > 0)) return;
     this.stopTicking?.();

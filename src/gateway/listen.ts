@@ -21,7 +21,7 @@ export interface ListenAddress {
 export type OnClient = (socket: ClientSocket) => SocketHandlers;
 
 /** The maximum number of connections that have not logged in. */
-const MAX_NEWCOMERS = 4096;
+const MAX_UNAUTHENTICATED = 4096;
 /** The maximum time that `startTogether` holds a new connection while it accepts others. */
 const GATHER_MS = 100;
 /** How long a closing socket may take to flush. */
@@ -33,24 +33,24 @@ export class Listener {
   port = 0;
   private readonly sockets = new Set<Socket>();
   /** Unauthenticated connections, by `peerOf`. Over the limit the oldest is evicted, so that idle ones cannot lock others out. */
-  private readonly newcomers = new Map<string, Socket>();
+  private readonly unauthenticated = new Map<string, Socket>();
   /** Accepted connections that `startTogether` has not passed on yet. */
   private readonly arrived: Socket[] = [];
   private readonly closed: Promise<void>;
 
   constructor(
     private readonly server: Server,
-    private readonly place: ListenAddress,
+    private readonly address: ListenAddress,
     private readonly warn: (text: string) => void,
   ) {
-    this.clientAddresses = new ClientAddresses(place.proxies ?? [], warn);
+    this.clientAddresses = new ClientAddresses(address.proxies ?? [], warn);
     this.closed = new Promise((resolve) => server.once('close', resolve));
     server.maxConnections = MAX_CONNECTIONS;
     // Take over the server's own listeners, because it must not read from a socket before any PROXY header is removed.
-    const own = server.listeners('connection');
+    const serverListeners = server.listeners('connection');
     const start = (socket: Socket) =>
-      this.clientAddresses.admit(socket, place.tls !== undefined, () => {
-        for (const listener of own) listener.call(server, socket);
+      this.clientAddresses.admit(socket, address.tls !== undefined, () => {
+        for (const listener of serverListeners) listener.call(server, socket);
       });
     server.removeAllListeners('connection').on('connection', (socket: Socket) => {
       this.track(socket.setNoDelay().setKeepAlive(true));
@@ -60,29 +60,32 @@ export class Listener {
 
   /** @throws the system's error if the port cannot be opened */
   async open(): Promise<this> {
-    const { server, place } = this;
+    const { server, address } = this;
     // Without a host Node listens on both families, or on IPv4 alone where there is no IPv6.
-    await once(server.listen(place.port, place.host === '::' ? undefined : place.host, MAX_NEWCOMERS), 'listening');
+    await once(
+      server.listen(address.port, address.host === '::' ? undefined : address.host, MAX_UNAUTHENTICATED),
+      'listening',
+    );
     this.port = (server.address() as AddressInfo).port;
-    server.on('error', (error) => this.warn(`a connection failed: ${error.message}`));
-    place.tls?.onRenewed((pems) => (server as TlsServer).setSecureContext(pems));
+    server.on('error', (error) => this.warn(`port ${this.port} could not accept a connection: ${error.message}`));
+    address.tls?.onRenewed((pems) => (server as TlsServer).setSecureContext(pems));
     return this;
   }
 
-  /** @returns a function that removes the connection from `newcomers`, or adds it again */
+  /** Returns a function that marks the connection as authenticated or not. Only unauthenticated connections can be evicted. */
   admissionOf(socket: Socket): ClientSocket['setAdmitted'] {
     const peer = peerOf(socket);
     return (isAdmitted) => {
-      if (isAdmitted || socket.destroyed) this.newcomers.delete(peer);
-      else if (!this.newcomers.has(peer)) this.newcomers.set(peer, socket);
-      if (this.newcomers.size <= MAX_NEWCOMERS) return;
-      const [oldestPeer, oldest] = this.newcomers.entries().next().value as [string, Socket];
-      this.newcomers.delete(oldestPeer);
+      if (isAdmitted || socket.destroyed) this.unauthenticated.delete(peer);
+      else if (!this.unauthenticated.has(peer)) this.unauthenticated.set(peer, socket);
+      if (this.unauthenticated.size <= MAX_UNAUTHENTICATED) return;
+      const [oldestPeer, oldest] = this.unauthenticated.entries().next().value as [string, Socket];
+      this.unauthenticated.delete(oldestPeer);
       oldest.destroy();
     };
   }
 
-  /** Frees the port for the next gateway. Present connections stay open. */
+  /** Releases the port, so that a restarted gateway can bind it. Existing connections stay open. */
   stopAccepting(): void {
     // Not `server.close`, which for HTTP also destroys connections that seem idle but may have a request on its way.
     if (this.server.listening) Server.prototype.close.call(this.server);

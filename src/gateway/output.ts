@@ -12,7 +12,7 @@ export class Output {
   private isClosed = false;
   private readonly draining: (() => void)[] = [];
 
-  /** @param onChange called when there is a batch to `take`. With `canWait`, taking it can be left until the next `flush` */
+  /** @param onChange called when there is output for the socket. `canWait`: the output is not urgent, and may stay buffered */
   constructor(private readonly onChange: (canWait?: boolean) => void) {}
 
   private get batch(): Batch {

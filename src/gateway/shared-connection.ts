@@ -10,7 +10,7 @@ import type { Dealer, Frames, OnConnectionChange } from '../protocol/transport/t
 import { decodeBundle, encodeBundle, inGroups, nextNumber, type Parcel } from '../protocol/wire/bundles';
 import { decodeToClient, encodeClient } from '../protocol/wire/frames';
 
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 /** The target size of a bundle. It is below the balancer's frame limit. */
 const BUNDLE_BYTES = 64 * 1024;
 /** Queue limits for clients that are not reading: per client, and in total. A client fetches dropped data again later. */
@@ -29,14 +29,14 @@ interface Channel {
   /** The frames queued while the client is not reading; undefined while it is reading. */
   waiting: Frames[] | undefined;
   bytes: number;
-  hasSpoken: boolean;
+  hasSent: boolean;
 }
 
 export class GatewayConnection implements SharedConnection {
   private readonly channels = new Map<number, Channel>();
   private lastChannel = 0;
   private dealer: Dealer | undefined;
-  private stopBeating: Cancel = () => {};
+  private stopHeartbeats: Cancel = () => {};
   private isConnected = false;
   /** The connection state last reported to the channels. */
   private state: Parameters<OnConnectionChange> = ['down'];
@@ -44,7 +44,7 @@ export class GatewayConnection implements SharedConnection {
   /** The sequence numbers of the last bundles sent and received. */
   private sent = 0;
   private received = 0;
-  private gathered: Parcel[] = [];
+  private outgoing: Parcel[] = [];
   /** Silence is counted in heartbeats and not in time, so that a pause of this process does not cause a timeout. */
   private silentBeats = 0;
   private waitingBytes = 0;
@@ -55,25 +55,25 @@ export class GatewayConnection implements SharedConnection {
     this.connect();
     this.lastChannel = nextNumber(this.lastChannel);
     const [number, { state }] = [this.lastChannel, this];
-    const channel: Channel = { onFrames, onConnectionChange, waiting: undefined, bytes: 0, hasSpoken: false };
+    const channel: Channel = { onFrames, onConnectionChange, waiting: undefined, bytes: 0, hasSent: false };
     const isOpen = () => this.channels.has(number);
     this.channels.set(number, channel);
     this.balancers.machine.timers.soon(() => isOpen() && state === this.state && onConnectionChange(...state));
     return {
-      send: ([route = NOTHING, payload = NOTHING]) => {
-        channel.hasSpoken = true;
+      send: ([route = EMPTY, payload = EMPTY]) => {
+        channel.hasSent = true;
         if (isOpen()) this.send(number, route, payload);
       },
       close: () => {
         if (!this.channels.delete(number)) return;
         this.dropWaiting(channel);
-        if (channel.hasSpoken) this.send(number, NOTHING, NOTHING);
+        if (channel.hasSent) this.send(number, EMPTY, EMPTY);
       },
     };
   }
 
   close(): void {
-    this.stopBeating();
+    this.stopHeartbeats();
     this.dealer?.close();
   }
 
@@ -82,11 +82,11 @@ export class GatewayConnection implements SharedConnection {
     return this.state[0] === 'up';
   }
 
-  /** Connects to a balancer, unless it has done so. Opening a channel does that too. */
+  /** Connects to a balancer. Idempotent, and also called by `open`. */
   connect(): void {
     if (this.dealer) return;
     const { machine, limits } = this.balancers;
-    this.stopBeating = machine.timers.every(limits.pingMs, () => this.beat());
+    this.stopHeartbeats = machine.timers.every(limits.pingMs, () => this.heartbeat());
     this.dealer = connectBalancers(
       this.balancers,
       (frames) => void this.onFrames(frames),
@@ -96,22 +96,22 @@ export class GatewayConnection implements SharedConnection {
 
   private onSocket(isConnected: boolean, refused?: RefusalReason): void {
     this.isConnected = isConnected;
-    if (isConnected) this.begin();
-    else if (this.isUp || refused) this.tell('down', refused);
+    if (isConnected) this.reset();
+    else if (this.isUp || refused) this.setState('down', refused);
   }
 
-  private begin(): void {
-    if (this.isUp) this.tell('down');
+  private reset(): void {
+    if (this.isUp) this.setState('down');
     this.id = nextNumber(this.id);
     this.sent = this.received = this.silentBeats = 0;
-    this.gathered = [];
+    this.outgoing = [];
     this.sendBundle([]);
-    // The balancer's info response shows whether the gateway has to look for another balancer.
-    this.dealer?.send([encodeClient({ type: 'info-request' }), NOTHING]);
-    this.tell('up');
+    // Request the balancer's status. If it has no usable server, the gateway fails over to another balancer.
+    this.dealer?.send([encodeClient({ type: 'info-request' }), EMPTY]);
+    this.setState('up');
   }
 
-  private tell(...state: Parameters<OnConnectionChange>): void {
+  private setState(...state: Parameters<OnConnectionChange>): void {
     this.state = state;
     for (const channel of [...this.channels.values()]) {
       this.dropWaiting(channel);
@@ -119,23 +119,23 @@ export class GatewayConnection implements SharedConnection {
     }
   }
 
-  private beat(): void {
+  private heartbeat(): void {
     if (!this.isConnected) return;
     const { pingMs, silenceMs } = this.balancers.limits;
-    if (this.isUp && (this.silentBeats + 1) * pingMs >= silenceMs) this.tell('down');
+    if (this.isUp && (this.silentBeats + 1) * pingMs >= silenceMs) this.setState('down');
     this.silentBeats += 1;
     this.sendBundle([]);
   }
 
   private send(channel: number, route: Uint8Array, payload: Uint8Array): void {
     if (!this.isUp) return;
-    if (this.gathered.push({ routes: [{ channel, route }], payload }) === 1)
+    if (this.outgoing.push({ routes: [{ channel, route }], payload }) === 1)
       this.balancers.machine.timers.soon(() => this.flush());
   }
 
   private flush(): void {
-    if (this.gathered.length === 0) return;
-    for (const parcels of inGroups(this.gathered.splice(0), BUNDLE_BYTES)) this.sendBundle(parcels);
+    if (this.outgoing.length === 0) return;
+    for (const parcels of inGroups(this.outgoing.splice(0), BUNDLE_BYTES)) this.sendBundle(parcels);
   }
 
   private sendBundle(parcels: readonly Parcel[]): void {
@@ -149,9 +149,9 @@ export class GatewayConnection implements SharedConnection {
     const bundle = decodeBundle(frames);
     const frame = !bundle && frames[0] ? decodeToClient(frames[0]) : undefined;
     if (frame?.type === 'check')
-      this.dealer?.send([encodeClient({ type: 'ping', assignment: 0, token: frame.token }), NOTHING]);
+      this.dealer?.send([encodeClient({ type: 'ping', assignment: 0, token: frame.token }), EMPTY]);
     if (bundle?.connectionId !== this.id || !this.isConnected) return;
-    if (!this.isUp || bundle.number !== nextNumber(this.received)) return this.begin();
+    if (!this.isUp || bundle.number !== nextNumber(this.received)) return this.reset();
     this.received = bundle.number;
     for (const { routes, payload } of bundle.parcels) {
       let copy: Uint8Array | undefined;
@@ -160,17 +160,17 @@ export class GatewayConnection implements SharedConnection {
         if (channel?.waiting) {
           // Copy the payload, because a view would keep the whole bundle in memory.
           copy ??= Buffer.from(payload);
-          this.keep(channel, channel.waiting, [Buffer.from(route), copy]);
+          this.enqueue(channel, channel.waiting, [Buffer.from(route), copy]);
         } else {
           const busy = channel?.onFrames([route, payload]);
-          if (channel && busy) void this.readOn(channel, busy);
+          if (channel && busy) void this.drainAfter(channel, busy);
         }
       }
     }
   }
 
   /** Queues frames for a slow client, dropping the oldest payloads over the limit. The client detects the gap by sequence number. */
-  private keep(channel: Channel, waiting: Frames[], frames: Frames): void {
+  private enqueue(channel: Channel, waiting: Frames[], frames: Frames): void {
     waiting.push(frames);
     this.count(channel, frames, 1);
     while (channel.bytes > (this.waitingBytes > ALL_WAITING_BYTES ? 0 : WAITING_BYTES)) {
@@ -181,7 +181,7 @@ export class GatewayConnection implements SharedConnection {
     }
   }
 
-  private count(channel: Channel, [, payload = NOTHING]: Frames, sign: 1 | -1): void {
+  private count(channel: Channel, [, payload = EMPTY]: Frames, sign: 1 | -1): void {
     channel.bytes += sign * (payload.length + MESSAGE_BYTES);
     this.waitingBytes += sign * (payload.length + MESSAGE_BYTES);
   }
@@ -190,7 +190,7 @@ export class GatewayConnection implements SharedConnection {
     for (const frames of channel.waiting?.splice(0) ?? []) this.count(channel, frames, -1);
   }
 
-  private async readOn(channel: Channel, busy: Promise<void>): Promise<void> {
+  private async drainAfter(channel: Channel, busy: Promise<void>): Promise<void> {
     const waiting: Frames[] = [];
     channel.waiting = waiting;
     await busy;
@@ -202,6 +202,6 @@ export class GatewayConnection implements SharedConnection {
   }
 }
 
-function hasPayload([, payload = NOTHING]: Frames): boolean {
+function hasPayload([, payload = EMPTY]: Frames): boolean {
   return payload.length > 0;
 }

@@ -75,7 +75,7 @@ export class GatewayTls {
       for (const listener of this.listeners) listener(pems);
       this.pems = pems;
     } catch (error) {
-      this.warn(`still using the old certificate: ${(error as Error).message}`);
+      this.warn(`the TLS files could not be reloaded; still using the old certificate: ${(error as Error).message}`);
     }
   }
 }

@@ -4,7 +4,7 @@ import { type WebSocket, WebSocketServer } from 'ws';
 import { IRC_LINE_BYTES } from './connections';
 import { closeSoon, type Listener, type OnClient } from './listen';
 
-/** The subprotocols. A client that names none speaks IRC as text. */
+/** The WebSocket subprotocols. A client that requests none is treated as an IRC client that uses text frames. */
 const WEB_APP = 'synod';
 const BINARY_IRC = 'binary.ircv3.net';
 const SUBPROTOCOLS = [WEB_APP, BINARY_IRC, 'text.ircv3.net'];

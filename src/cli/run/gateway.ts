@@ -102,16 +102,17 @@ async function listen(
   onRequest: HttpHandler | undefined,
   log: Logger,
 ): Promise<readonly Listener[]> {
-  const place = { host, port, tls: tlsPort === undefined ? tls : undefined, proxies: proxy?.split(',') };
+  const address = { host, port, tls: tlsPort === undefined ? tls : undefined, proxies: proxy?.split(',') };
   const warn = (text: string) => log.warn(text);
   const forIrc = (where: ListenAddress) => listenForIrc(where, onClient, warn);
   const forWeb = async (where: ListenAddress) =>
     (await import('../../gateway/http/server')).listenForWeb(where, onClient, warn, onRequest as HttpHandler);
-  const irc = await whenFree(place, log, forIrc);
-  const secure = tlsPort !== undefined && (await whenFree({ ...place, host: '::', port: tlsPort, tls }, log, forIrc));
-  const web = webPort !== undefined && (await whenFree({ ...place, port: webPort }, log, forWeb));
+  const irc = await listenWhenFree(address, log, forIrc);
+  const secure =
+    tlsPort !== undefined && (await listenWhenFree({ ...address, host: '::', port: tlsPort, tls }, log, forIrc));
+  const web = webPort !== undefined && (await listenWhenFree({ ...address, port: webPort }, log, forWeb));
   const more = [
-    place.tls && ' with TLS',
+    address.tls && ' with TLS',
     web && `, and for browsers at port ${web.port}`,
     secure && `; for IRC with TLS everywhere at port ${secure.port}`,
   ];
@@ -120,15 +121,15 @@ async function listen(
 }
 
 /** Listens on a port, retrying while it is in use. Exiting instead would make `synod run` stop the servers too. */
-async function whenFree(
-  place: ListenAddress,
+async function listenWhenFree(
+  address: ListenAddress,
   log: Logger,
-  open: (place: ListenAddress) => Promise<Listener>,
+  open: (address: ListenAddress) => Promise<Listener>,
 ): Promise<Listener> {
-  const where = `${place.host} port ${place.port}`;
+  const where = `${address.host} port ${address.port}`;
   for (let tries = 0; ; tries += 1) {
     try {
-      return await open(place);
+      return await open(address);
     } catch (cause) {
       const { code } = cause as NodeJS.ErrnoException;
       if (code !== 'EADDRINUSE') {
@@ -144,27 +145,27 @@ async function whenFree(
 
 /** Validates the flags and the TLS files without starting the gateway. @throws ExitError */
 export function checkGateway(flags: GatewayFlags): void {
-  checkPlace(flags);
+  checkFlags(flags);
   const { tlsCert: cert, tlsKey: key } = flags;
   if (cert !== undefined && key !== undefined) readTls({ cert, key });
 }
 
 /** @throws ExitError if the flags conflict, or if passwords would cross the network unencrypted */
-function checkPlace({ host, port, webPort, name, tlsCert, tlsKey, tlsPort, proxy }: GatewayFlags): void {
+function checkFlags({ host, port, webPort, name, tlsCert, tlsKey, tlsPort, proxy }: GatewayFlags): void {
   if (port !== 0 && webPort === port)
     throw new ExitError(
       EXIT.usage,
       `--web-port ${webPort}: this port is already used for IRC (--port); choose another one`,
     );
   if (name !== undefined && !SERVER_NAME.test(name))
-    throw new ExitError(EXIT.usage, `--name ${name}: IRC allows letters, digits, dots and dashes, up to 63`);
+    throw new ExitError(EXIT.usage, `--name ${name}: IRC allows letters, digits, dots and dashes, up to 63 characters`);
   if ((tlsCert === undefined) !== (tlsKey === undefined)) {
     throw new ExitError(EXIT.usage, '--tls-cert and --tls-key: each needs the other; give both');
   }
   if (tlsPort !== undefined && (tlsCert === undefined || (tlsPort !== 0 && [port, webPort].includes(tlsPort))))
     throw new ExitError(EXIT.usage, `--tls-port ${tlsPort}: needs a port of its own, --tls-cert and --tls-key`);
   if (proxy !== undefined && !proxy.split(',').every(isNetwork))
-    throw new ExitError(EXIT.usage, `--proxy ${proxy}: allowed: ${A_NETWORK}; several with commas`);
+    throw new ExitError(EXIT.usage, `--proxy ${proxy}: expected ${A_NETWORK}; separate several with commas`);
   if (isLoopback(host)) return;
   if (proxy === undefined && (tlsCert === undefined || tlsPort !== undefined)) {
     const advice = tlsCert === undefined ? 'add --tls-cert and --tls-key' : 'leave out --tls-port';

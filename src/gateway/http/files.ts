@@ -35,19 +35,19 @@ const HEADERS = {
   'accept-ranges': 'bytes',
 };
 /** CORS headers for uploads. The upload URL contains its own secret, so web IRC clients on any origin may use it. */
-const FOR_ANY_SITE = {
+const CORS_HEADERS = {
   'access-control-allow-origin': '*',
   'access-control-allow-headers': 'authorization, content-type, content-disposition',
   'access-control-expose-headers': 'location',
 };
 /** The delay before retrying a failed lookup. This gateway's server may lag behind the server that confirmed a new file. */
-const LAG_MS = 250;
-/** The limit for the chunks of all downloads that their clients have not read yet. */
+const LOOKUP_RETRY_MS = 250;
+/** The memory limit for download data that is buffered for slow clients, across all downloads. */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
-/** How long a client may take to send one chunk. Less than `HOLD_MS`, so that the uploads behind it do not time out. */
+/** The timeout for receiving one chunk of an upload. It is below the request timeout, so uploads queued behind it survive. */
 export const CHUNK_MS = 20_000;
-const NO_CHUNK: Problem = { code: 'unavailable', message: `the upload stalled for ${CHUNK_MS / 1000} s` };
-/** The requests whose files a session is sending, one after the other. */
+const CHUNK_TIMEOUT: Problem = { code: 'unavailable', message: `the upload stalled for ${CHUNK_MS / 1000} s` };
+/** The upload requests in progress, by chat session. A session sends its files one at a time. */
 const uploadsOf = new WeakMap<object, Set<PendingRequest>>();
 
 export function fileRoutes(connection: ClusterConnection, requests: Requests, options: FileOptions) {
@@ -59,13 +59,13 @@ export function fileRoutes(connection: ClusterConnection, requests: Requests, op
       const file = { ...req.param(), isPreview: req.query('preview') !== undefined };
       return requests.run(env, (request) => downloads.send(request, file), asText({}));
     })
-    .options('/upload/:token', (context) => context.body(null, 204, { ...FOR_ANY_SITE, allow: 'OPTIONS, POST' }))
+    .options('/upload/:token', (context) => context.body(null, 204, { ...CORS_HEADERS, allow: 'OPTIONS, POST' }))
     .post('/upload/:token', ({ req, env }) =>
-      requests.run(env, (request) => receive(request, req.param('token'), options), asText(FOR_ANY_SITE)),
+      requests.run(env, (request) => receive(request, req.param('token'), options), asText(CORS_HEADERS)),
     );
 }
 
-interface Wanted {
+interface RequestedFile {
   readonly id: string;
   readonly name: string;
   readonly isPreview: boolean;
@@ -85,12 +85,14 @@ class Downloads {
     this.queue = new FairQueue(connection.limits.queriesAtOnce);
   }
 
-  async send(request: PendingRequest, file: Wanted): Promise<Response | undefined> {
+  async send(request: PendingRequest, file: RequestedFile): Promise<Response | undefined> {
     const { incoming, outgoing } = request.http;
     request.abortOnHangUp();
     request.setTimeout();
     const { media, size } = await this.read(request, file, 0, 0).catch(async () => {
-      await request.wait(new Promise<void>((resolve) => this.connection.machine.timers.after(LAG_MS, resolve)));
+      await request.wait(
+        new Promise<void>((resolve) => this.connection.machine.timers.after(LOOKUP_RETRY_MS, resolve)),
+      );
       return this.read(request, file, 0, 0);
     });
     const range = rangeOf(incoming.headers.range, size);
@@ -127,7 +129,12 @@ class Downloads {
   }
 
   /** @param length the maximum number of bytes; 0 only looks up the file's size and type @throws HttpError */
-  private read(request: PendingRequest, { id, isPreview }: Wanted, offset: number, length: number): Promise<Content> {
+  private read(
+    request: PendingRequest,
+    { id, isPreview }: RequestedFile,
+    offset: number,
+    length: number,
+  ): Promise<Content> {
     const anonymous = { nick: '', device: '', history: 0, withoutSession: true, onEvent: () => {} };
     this.client ??= new Client({ ...this.connection, ...anonymous, signer: signerOfKey(newKey()) });
     const { transfers } = this.client;
@@ -158,7 +165,7 @@ async function receive(request: PendingRequest, token: string, { sessionOf, url 
   request.setTimeout();
   const name = nameIn(request.http.incoming.headers['content-disposition'] ?? '');
   const id = await storeFile(request, session, { room: '', name, ...streamedBody(request) });
-  return new Response(null, { status: 201, headers: { ...FOR_ANY_SITE, location: urlOfFile(url, { id, name }) } });
+  return new Response(null, { status: 201, headers: { ...CORS_HEADERS, location: urlOfFile(url, { id, name }) } });
 }
 
 /**
@@ -181,7 +188,7 @@ export async function storeFile(
   uploadsOf.set(session, uploads);
   const read = (offset: number, length: number) => {
     for (const other of uploads) other.setTimeout();
-    request.setTimeout(CHUNK_MS, NO_CHUNK);
+    request.setTimeout(CHUNK_MS, CHUNK_TIMEOUT);
     return file.read(offset, length).finally(() => request.setTimeout());
   };
   const uploaded = session.upload({ ...file, read, isUnposted: true }, onStep, cancel.signal);

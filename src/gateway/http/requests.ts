@@ -12,7 +12,7 @@ import { HttpError, type Problem } from '../http-error';
 import { problem, respond, statusOf } from './api/responses';
 import type { Bindings } from './server';
 
-/** How long a request waits for a majority. Proxies and senders give up at 30 s. */
+/** How long a request waits for a majority of the servers. It is below 30 s, the usual timeout of proxies and webhook senders. */
 export const HOLD_MS = 25_000;
 /** How long a download, or the retry of an upload, may make no progress. */
 export const STALL_MS = 120_000;
@@ -26,7 +26,7 @@ const HUNG_UP: Problem = { code: 'unavailable', message: 'the client closed the 
 const NOT_DONE = 'nothing was done, so try again';
 const MAYBE_DONE = 'the request may take effect or not; with an Idempotency-Key it can safely be sent again';
 
-/** Makes the response for a problem. */
+/** Formats an error as an HTTP response. */
 type Format = (why: Problem) => Response;
 /** @returns undefined if the handler wrote to `http.outgoing` itself @throws HttpError, or SchemaError for 400 */
 type Handler = (request: PendingRequest) => Promise<Response | undefined>;
@@ -85,13 +85,13 @@ export class PendingRequest {
     });
   }
 
-  /** Call this right before posting a command. @throws HttpError if the client was already told that nothing was done */
+  /** Call this right before posting a command. @throws HttpError if the request was aborted, so the command must not be posted */
   markSubmitted(): void {
     if (this.abortedBy) throw this.abortedBy;
     this.isSubmitted = true;
   }
 
-  /** Answers with a problem, unless there is a response already. The handler stops at its present or next `wait`. */
+  /** Sends an error response, unless a response was already sent. The handler's current or next `wait` then throws. */
   abort(why: Problem): void {
     if (this.isAnswered) return;
     this.abortedBy = new HttpError(why);
@@ -158,7 +158,7 @@ export class Requests {
   private problemOf(error: unknown, { isSubmitted }: PendingRequest): Problem {
     if (error instanceof HttpError) return error;
     if (error instanceof SchemaError) return { code: 'bad-request', message: error.message };
-    this.log.error(`a request failed: ${(error as Error).stack}`);
+    this.log.error(`internal error in an HTTP request: ${(error as Error).stack}`);
     return {
       code: isSubmitted ? 'unconfirmed' : 'gateway-fault',
       message: 'internal error in the gateway; see its log',

@@ -22,7 +22,7 @@ interface Connection {
   /** The responses that are not completely sent yet. */
   readonly open: Set<ServerResponse>;
   readonly setAdmitted: (isAdmitted: boolean) => void;
-  hasMember: boolean;
+  isAuthenticated: boolean;
 }
 
 /** How long a request may take to arrive. Node's five minutes are too short for a large file from a phone. */
@@ -31,7 +31,7 @@ const REQUEST_MS = 3_600_000;
 const LINGER_MS = 10_000;
 /** A connection with more unanswered requests is closed. */
 const MAX_PIPELINED = 4;
-/** The limit for all responses that their clients have not read yet. */
+/** The memory limit for response data that is buffered for slow clients, across all connections. */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 const NO_UPGRADE =
   'a proxy does not pass WebSockets on, so the web app cannot connect; let it send the headers Upgrade and Connection';
@@ -48,14 +48,14 @@ const HEADERS = Object.entries({
 
 /** @throws the system's error if the port cannot be opened */
 export async function listenForWeb(
-  place: ListenAddress,
+  address: ListenAddress,
   onClient: OnClient,
   warn: (text: string) => void,
   handler: HttpHandler,
 ): Promise<Listener> {
   const options = { keepAliveTimeout: KEEP_ALIVE_MS, requestTimeout: REQUEST_MS, IncomingMessage: WebRequest };
-  const server = place.tls ? createHttpsServer({ ...options, ...place.tls.pems }) : createHttpServer(options);
-  const listener = new Listener(server, place, warn);
+  const server = address.tls ? createHttpsServer({ ...options, ...address.tls.pems }) : createHttpServer(options);
+  const listener = new Listener(server, address, warn);
   const onRequest = requestListener(handler, listener);
   server.on('request', onRequest).on('checkContinue', onRequest);
   acceptWebSockets(server, listener, onClient);
@@ -69,7 +69,11 @@ function requestListener(handler: HttpHandler, listener: Listener) {
   const connectionOf = (socket: Socket) => {
     const known = connections.get(socket);
     if (known) return known;
-    const connection: Connection = { open: new Set(), setAdmitted: listener.admissionOf(socket), hasMember: false };
+    const connection: Connection = {
+      open: new Set(),
+      setAdmitted: listener.admissionOf(socket),
+      isAuthenticated: false,
+    };
     connections.set(socket, connection);
     // When the socket closes, Node closes only the response being sent. Close the pipelined responses behind it too.
     socket.once('close', () => {
@@ -83,7 +87,7 @@ function requestListener(handler: HttpHandler, listener: Listener) {
       const connection = connectionOf(incoming.socket);
       const admit = () => {
         if (!connection.open.has(outgoing)) return;
-        connection.hasMember = true;
+        connection.isAuthenticated = true;
         connection.setAdmitted(true);
       };
       const address = clientAddresses.addressOf(incoming.socket, incoming.headers);
@@ -107,15 +111,15 @@ function requestListener(handler: HttpHandler, listener: Listener) {
     connection.open.add(outgoing);
     outgoing.on('close', () => {
       connection.open.delete(outgoing);
-      if (connection.open.size > 0 || !connection.hasMember) return;
-      connection.hasMember = false;
+      if (connection.open.size > 0 || !connection.isAuthenticated) return;
+      connection.isAuthenticated = false;
       connection.setAdmitted(false);
     });
     for (const [name, value] of HEADERS) outgoing.setHeader(name, value);
     await dispatch(incoming, outgoing);
     if (outgoing.writableLength === 0 || !connection.open.has(outgoing)) return;
-    // All unauthenticated clients count as one owner, so that they are evicted before any member.
-    const owner = connection.hasMember ? clientAddresses.addressOf(socket, headers) : '';
+    // All unauthenticated clients share one account in the memory budget, so they are evicted before authenticated ones.
+    const owner = connection.isAuthenticated ? clientAddresses.addressOf(socket, headers) : '';
     outgoing.on('close', () => unread.set(owner, outgoing, 0));
     unread.set(owner, outgoing, outgoing.writableLength);
   };

@@ -31,7 +31,7 @@ export class HttpService {
       .route('/', webAppFiles)
       .notFound((context) => context.text('There is no such page.\n', 404))
       .onError((error, context) => {
-        log.error(`a request failed: ${error.stack}`);
+        log.error(`internal error in an HTTP request: ${error.stack}`);
         return context.text('Internal error in the gateway.\n', 500);
       });
   }

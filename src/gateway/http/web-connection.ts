@@ -31,10 +31,10 @@ const IDLE_TIMEOUT_MS = 60_000;
 const HEARTBEAT_TICKS = 15;
 const PONG_TICKS = 20;
 const HELLOS_PER_SECOND = 1;
-const HELLOS_AT_ONCE = 8;
+const HELLO_BURST = 8;
 /** The overhead that a bundle adds to a payload (protocol/wire/bundles.ts), plus a margin. */
 const BUNDLING_BYTES = 64;
-const NOTHING = new Uint8Array(0);
+const EMPTY = new Uint8Array(0);
 const PONG = `${toBase64(encodeToClient({ type: 'pong', token: 0 }))} `;
 const UNKNOWN = `${toBase64(encodeToClient({ type: 'unknown' }))} `;
 /** Caches the last encoding, because the same payload is usually sent to many clients in a row. */
@@ -56,12 +56,12 @@ export class WebConnection implements Handler {
   private key = '';
   private isOpening = false;
   /** A line with an `open` request that the login throttle has delayed. It is retried at the next tick. */
-  private held: string | undefined;
+  private throttledLine: string | undefined;
   private isConnected = false;
   /** Whether a `hello` sent since the last tick is still unanswered. */
   private hasSentHello = false;
   private silentTicks = 0;
-  private heardMs: number;
+  private lastActiveMs: number;
   private readonly hellos: TokenBucket;
 
   constructor(
@@ -70,8 +70,8 @@ export class WebConnection implements Handler {
     readonly output: Output,
   ) {
     const { endpoints, cluster, limits, machine } = gateway;
-    this.heardMs = machine.clock.monotonicMs();
-    this.hellos = new TokenBucket(HELLOS_PER_SECOND, HELLOS_AT_ONCE, this.heardMs);
+    this.lastActiveMs = machine.clock.monotonicMs();
+    this.hellos = new TokenBucket(HELLOS_PER_SECOND, HELLO_BURST, this.lastActiveMs);
     this.dealer = connectBalancers(
       gateway,
       (frames) => this.toWebApp(frames),
@@ -94,12 +94,12 @@ export class WebConnection implements Handler {
   onLine(line: string): void {
     this.output.onLineDone();
     this.silentTicks = 0;
-    if (this.isAdmitted && !this.output.isFull) this.heardMs = this.gateway.machine.clock.monotonicMs();
+    if (this.isAdmitted && !this.output.isFull) this.lastActiveMs = this.gateway.machine.clock.monotonicMs();
     if (line === 'ping') this.sendUnlessFull('pong');
-    else if (line !== 'pong') this.take(line);
+    else if (line !== 'pong') this.toBalancer(line);
   }
 
-  /** The web app stays connected and shows that it is reconnecting. It gets a new greeting once the gateway has another balancer. */
+  /** Tells the web app that it has lost its server, but keeps its WebSocket open until the gateway reaches another balancer. */
   private onBalancerLost(): void {
     this.assignment = undefined;
     this.output.send(UNKNOWN);
@@ -109,7 +109,7 @@ export class WebConnection implements Handler {
     if (!this.output.isFull) this.output.send(line);
   }
 
-  private take(line: string): void {
+  private toBalancer(line: string): void {
     const [route, payload] = line.split(' ', 2).map((part) => Buffer.from(part, 'base64'));
     const frame = route && decodeClient(route);
     if (
@@ -126,7 +126,7 @@ export class WebConnection implements Handler {
     this.hasSentHello ||= frame.type === 'hello';
     if (frame.type === 'ping') return this.onPing(frame.assignment);
     const passed =
-      frame.type === 'data' ? frame.assignment === (this.assignment || -1) && this.allowed(payload, line) : NOTHING;
+      frame.type === 'data' ? frame.assignment === (this.assignment || -1) && this.filterRequest(payload, line) : EMPTY;
     if (passed) this.dealer.send([encodeClient(frame), passed]);
   }
 
@@ -136,15 +136,15 @@ export class WebConnection implements Handler {
   }
 
   /** Filters a request from the web app. @returns the payload to forward to the server; undefined: drop it */
-  private allowed(payload: Uint8Array, line: string): Uint8Array | undefined {
+  private filterRequest(payload: Uint8Array, line: string): Uint8Array | undefined {
     const request = this.codec.decodeRequest(payload);
     if ('bad' in request) return undefined;
     if (request.type !== 'open') return this.isAdmitted || request.type === 'greet' ? payload : undefined;
     const { throttle, machine } = this.gateway;
     this.key ||= keyText(request.key);
     if (this.key !== keyText(request.key)) return undefined;
-    this.held = throttle.mayTry(this.key, this.address, machine.clock.monotonicMs()) ? undefined : line;
-    if (this.held) return undefined;
+    this.throttledLine = throttle.mayTry(this.key, this.address, machine.clock.monotonicMs()) ? undefined : line;
+    if (this.throttledLine) return undefined;
     this.isOpening = true;
     // Clear the nick, so that this request cannot register a new person without an invitation.
     return this.codec.encodeRequest({ ...request, nick: '', named: false, anonymous: false, visit: undefined });
@@ -159,18 +159,18 @@ export class WebConnection implements Handler {
       this.assignment = frame.assignment;
       this.codec = createClientCodec(frame.cluster);
     } else if (frame.type === 'wait' || frame.type === 'unknown') this.assignment &&= 0;
-    else if (frame.type === 'data' && this.isOpening) this.onAnswer(payload);
+    else if (frame.type === 'data' && this.isOpening) this.onOpenResponse(payload);
     this.output.send(`${toBase64(route)} ${payloadText(payload)}`);
     if (frame.type === 'refused') this.onClose();
     return this.output.isFull ? this.output.drained() : undefined;
   }
 
-  private onAnswer(payload: Uint8Array): void {
+  private onOpenResponse(payload: Uint8Array): void {
     const message = this.codec.decodeMessage(payload);
     if ('bad' in message || (message.type !== 'welcome' && message.type !== 'refused')) return;
     this.isOpening = false;
     this.isAdmitted = message.type === 'welcome';
-    // The web app needs this to build links for new devices. It contains the client key, so send it only after login.
+    // The web app builds invitation links from this fragment. It contains the cluster's client key, so send it only after login.
     const baseLink = this.isAdmitted && this.gateway.baseLink?.();
     if (baseLink) this.output.send(baseLink.slice(baseLink.indexOf('#')));
     // Ignore `bad-proof`: anybody can present another device's public key, and that must not count against the device.
@@ -180,13 +180,13 @@ export class WebConnection implements Handler {
 
   /** The gateway initiates the heartbeat, because browsers throttle the timers of hidden tabs. */
   tick(): void {
-    const { held } = this;
-    this.held = undefined;
-    if (held) this.take(held);
+    const { throttledLine } = this;
+    this.throttledLine = undefined;
+    if (throttledLine) this.toBalancer(throttledLine);
     this.silentTicks += 1;
     this.hasSentHello = false;
     const isSilent = this.isAdmitted && this.silentTicks > HEARTBEAT_TICKS + PONG_TICKS;
-    if (isSilent || this.gateway.machine.clock.monotonicMs() - this.heardMs > IDLE_TIMEOUT_MS) this.onClose();
+    if (isSilent || this.gateway.machine.clock.monotonicMs() - this.lastActiveMs > IDLE_TIMEOUT_MS) this.onClose();
     else if (this.silentTicks === HEARTBEAT_TICKS) this.output.send('ping');
   }
 

@@ -9,10 +9,10 @@ import type { Delivery } from './sender';
 
 /** The body size that every push service must accept. */
 const MAX_BODY_BYTES = 4096;
-/** How long a service keeps a push for a device that is off. */
-const KEEP_SECONDS = 24 * 60 * 60;
+/** How long the push service keeps a notification for a device that is offline. */
+const TTL_SECONDS = 24 * 60 * 60;
 /** The fallback VAPID contact. Push services require one, and Apple's rejects localhost. */
-const NOBODY = 'mailto:nobody@example.org';
+const FALLBACK_CONTACT = 'mailto:nobody@example.org';
 /** How long a VAPID signature is cached. It is valid for twelve hours, and Apple asks for at most one new signature per hour. */
 const SIGNATURE_MS = 2 * 60 * 60_000;
 const MAX_SIGNATURES = 256;
@@ -44,36 +44,36 @@ export async function deliver(
     return { result: 'gone', why: 'its subscription is not valid' };
   }
   if (body.length > MAX_BODY_BYTES) return { result: 'refused', why: `it has more than ${MAX_BODY_BYTES} bytes` };
-  const subject = /^https:\/\/(?!localhost\b)/.test(origin) ? origin : NOBODY;
+  const subject = /^https:\/\/(?!localhost\b)/.test(origin) ? origin : FALLBACK_CONTACT;
   const sign = () => getVapidHeaders(url.origin, subject, publicKey, privateKey, 'aes128gcm');
   const headers = {
     ...signature(`${publicKey} ${url.origin}`, sign),
     'Content-Type': 'application/octet-stream',
     'Content-Encoding': 'aes128gcm',
-    TTL: String(KEEP_SECONDS),
+    TTL: String(TTL_SECONDS),
     Urgency: message.length > 0 ? 'high' : 'normal',
     // The topic is hashed per device, so that the push service cannot tell which devices get the same message.
     Topic: createHmac('sha256', auth).update(String(topic)).digest('base64url').slice(0, 32),
   };
   // Log only the host, because the rest of the endpoint URL is a secret.
-  const said = (what: string) => `${url.host} ${what}`;
+  const withHost = (what: string) => `${url.host} ${what}`;
   try {
     const status = await postToPublic(url, headers, body, network);
     if (status >= 200 && status < 300) return { result: 'taken', why: '' };
     if (status === 404 || status === 410) return { result: 'gone', why: '' };
     const isFinal = status < 400 || status === 400 || status === 413;
-    return { result: isFinal ? 'refused' : 'failed', why: said(`answers ${status}`) };
+    return { result: isFinal ? 'refused' : 'failed', why: withHost(`answers ${status}`) };
   } catch (error) {
-    if (error instanceof NotPublic) return { result: 'gone', why: said(error.message) };
-    return { result: 'failed', why: said(`cannot be reached (${(error as NodeJS.ErrnoException).code})`) };
+    if (error instanceof NotPublic) return { result: 'gone', why: withHost(error.message) };
+    return { result: 'failed', why: withHost(`cannot be reached (${(error as NodeJS.ErrnoException).code})`) };
   }
 }
 
 /** Returns a cached or new signature. Its age is measured by the wall clock, which the push service also uses to check expiry. */
 function signature(name: string, sign: () => object): object {
-  const [known, nowMs] = [signatures.get(name), systemClock.wallMs()];
-  const isFresh = known && Math.abs(nowMs - known.madeMs) < SIGNATURE_MS;
-  const latest = isFresh ? known : { header: sign(), madeMs: nowMs };
+  const [cached, nowMs] = [signatures.get(name), systemClock.wallMs()];
+  const isFresh = cached && Math.abs(nowMs - cached.madeMs) < SIGNATURE_MS;
+  const latest = isFresh ? cached : { header: sign(), madeMs: nowMs };
   setBounded(signatures, name, latest, MAX_SIGNATURES);
   return latest.header;
 }

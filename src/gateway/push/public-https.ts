@@ -79,7 +79,9 @@ export async function postToPublic(
       resolve(response.statusCode ?? 0);
       response.destroy();
     });
-    request.on('error', reject).on('close', () => reject(Object.assign(new Error('closed'), { code: 'ECONNRESET' })));
+    request
+      .on('error', reject)
+      .on('close', () => reject(Object.assign(new Error('no response'), { code: 'ECONNRESET' })));
     request.end(body);
   });
 }

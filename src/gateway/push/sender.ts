@@ -41,21 +41,21 @@ export interface SenderOptions {
 }
 
 /** The minimum interval between polls, so that the events of a busy chat are handled in batches. */
-const PAUSE_MS = 50;
+const MIN_POLL_INTERVAL_MS = 50;
 /** After this many events without a notification, the sender checkpoints its position in the log anyway. */
 const UNSAVED_EVENTS = 2000;
-/** Backoff after a refused session: the base delay, and how often it doubles. A new leader may not have logged the gateway key yet. */
+/** Backoff when the servers refuse this gateway's key, which they may not have recorded yet: base delay and number of doublings. */
 const REFUSED_MS = 500;
 const TRIES = 7;
-/** Errors on which the sender gives up after `TRIES`, as each try costs a round. Others, such as a full cluster, are transient. */
-const WRONG_KEY: readonly string[] = ['not-invited', 'not-allowed'];
-const ERROR_MS = 5000;
-const GOODBYE_MS = 1000;
+/** Refusals that mean a wrong gateway key. Retrying stops after `TRIES`, as each attempt writes to the log. Others retry for ever. */
+const WRONG_KEY_CODES: readonly string[] = ['not-invited', 'not-allowed'];
+const ERROR_RETRY_MS = 5000;
+const CLOSE_TIMEOUT_MS = 1000;
 /** The minimum interval between warnings about push services. */
 const WARN_MS = 60_000;
 
 export class PushSender {
-  /** False if the chat is known to have no subscription. */
+  /** Whether any device may have subscribed to push notifications. True until the first poll says otherwise. */
   isInUse = true;
   private connection: { readonly session: ChatSession; readonly client: Client } | undefined;
   private readonly alarm: Alarm;
@@ -73,7 +73,7 @@ export class PushSender {
   private readonly warnings = new Throttle(WARN_MS);
 
   constructor(private readonly options: SenderOptions) {
-    this.alarm = new Alarm(options.machine, () => void this.step());
+    this.alarm = new Alarm(options.machine, () => void this.poll());
     this.open();
   }
 
@@ -88,7 +88,7 @@ export class PushSender {
     this.alarm.clear();
     this.cancelRetry();
     this.cancelQuery();
-    if (connection) await settledWithin(GOODBYE_MS, connection.session.close(), this.options.machine);
+    if (connection) await settledWithin(CLOSE_TIMEOUT_MS, connection.session.close(), this.options.machine);
     connection?.session.drop();
   }
 
@@ -104,7 +104,7 @@ export class PushSender {
         if (this.connection?.session !== session) return;
         if (type === 'ended') this.onRefused(session.problem.code);
         if (type !== 'welcome') return;
-        // Reset the position, because the log may have been replaced.
+        // Forget the saved log position, because the cluster may have been restored from a backup since the last session.
         this.after = 0;
         this.querySoon();
       },
@@ -116,21 +116,21 @@ export class PushSender {
     const { machine, log, gatewayKey } = this.options;
     void this.close();
     this.refusals = Math.min(TRIES, this.refusals + 1);
-    if (this.refusals < TRIES || !WRONG_KEY.includes(code)) {
+    if (this.refusals < TRIES || !WRONG_KEY_CODES.includes(code)) {
       this.cancelRetry = machine.timers.after(REFUSED_MS * 2 ** this.refusals, () => this.open());
       return;
     }
-    const remedy = `give it the irc.secret of the cluster, or set people.gatewayKey to ${gatewayKey}, and start it again`;
-    log.warn(`this gateway cannot send push notifications: ${remedy}`);
+    const remedy = `give it the cluster's irc.secret file, or set people.gatewayKey to ${gatewayKey}, and start it again`;
+    log.warn(`this gateway cannot send push notifications: the servers refuse its key; ${remedy}`);
   }
 
   private querySoon(afterMs = 0): void {
     this.isStale ||= afterMs === 0;
-    const pauseMs = this.sentMs + PAUSE_MS - this.options.machine.clock.monotonicMs();
+    const pauseMs = this.sentMs + MIN_POLL_INTERVAL_MS - this.options.machine.clock.monotonicMs();
     if (this.connection && !this.isQuerying) this.alarm.within(Math.max(afterMs, pauseMs));
   }
 
-  private async step(): Promise<void> {
+  private async poll(): Promise<void> {
     const { connection, after } = this;
     if (!connection) return;
     [this.isQuerying, this.isStale] = [true, false];
@@ -140,7 +140,7 @@ export class PushSender {
       this.cancelQuery = () => resolve(undefined);
       connection.client.queryQuietly(query, resolve);
     });
-    let againMs: number | undefined = ERROR_MS;
+    let againMs: number | undefined = ERROR_RETRY_MS;
     if (answer?.type === 'pushes') againMs = await this.onAnswer(connection.session, answer);
     this.isQuerying = false;
     if (answer?.type === 'error' && answer.code === 'not-allowed') this.onRefused(answer.code);

@@ -14,9 +14,13 @@ export function messageOf({ message }: DuePush): MessageEvent | undefined {
 
 export function webMessage(push: DuePush): PushMessage {
   const message = messageOf(push);
-  const isTold = ({ why }: EndedNotification) =>
+  const needsDismissal = ({ why }: EndedNotification) =>
     isSafariEndpoint(push.endpoint) ? why === 'deleted' : why !== 'quietly';
-  const close = push.ended.filter(isTold).map(tagOf);
-  const said: WebAppPush | undefined = message ? noteOf(message, push.nick) : close.length > 0 ? { close } : undefined;
-  return { payload: said ? JSON.stringify(said) : '', ended: push.ended.map(({ position }) => position) };
+  const close = push.ended.filter(needsDismissal).map(tagOf);
+  const content: WebAppPush | undefined = message
+    ? noteOf(message, push.nick)
+    : close.length > 0
+      ? { close }
+      : undefined;
+  return { payload: content ? JSON.stringify(content) : '', ended: push.ended.map(({ position }) => position) };
 }

@@ -7,9 +7,9 @@ const BYTE_ORDER_MARKS: Readonly<Record<string, string>> = { '255,254': 'utf-16l
 /** Takes the character set from a byte order mark, else from `contentType`, else assumes UTF-8. @throws HttpError 400, 415 */
 export function decodeText(bytes: Uint8Array, contentType: string): string {
   const declared = /;\s*charset="?([^\s";]{1,40})/i.exec(contentType)?.[1] ?? 'utf-8';
-  // TextDecoder takes ASCII for windows-1252, but senders that declare it often pass UTF-8 on.
-  const meant = /ascii|ansi_x3/i.test(declared) ? 'utf-8' : declared.toLowerCase();
-  const charset = BYTE_ORDER_MARKS[`${bytes[0]},${bytes[1]}`] ?? meant;
+  // Decode a body declared as ASCII as UTF-8, which such senders often send. TextDecoder would use windows-1252.
+  const assumed = /ascii|ansi_x3/i.test(declared) ? 'utf-8' : declared.toLowerCase();
+  const charset = BYTE_ORDER_MARKS[`${bytes[0]},${bytes[1]}`] ?? assumed;
   try {
     const decoder = charset === 'utf-8' ? UTF8 : new TextDecoder(charset, { fatal: true });
     // Without `stream`, some versions of Node decode windows-1252 as Latin-1, and lose the euro sign.

@@ -26,7 +26,7 @@ const FORMATS: readonly Format[] = [
 ];
 
 /** The fields that hold a message's text, in display order. */
-export const WORD_KEYS: readonly string[] = [...FORMATS.flatMap(({ keys }) => keys), 'alerts'];
+export const TEXT_FIELDS: readonly string[] = [...FORMATS.flatMap(({ keys }) => keys), 'alerts'];
 
 /** Delivery settings in Slack and Discord payloads. They are ignored, because a webhook has a fixed name and room. */
 const SETTINGS =

@@ -25,7 +25,7 @@ const MAX_DEPTH = 16;
  * Truncates a JSON value to the limits above, so that later code needs no bounds of its own. `isCut`: something was dropped.
  * @param first the top-level fields to keep in preference to others
  */
-export function beginningOf(
+export function truncateJson(
   whole: unknown,
   first: readonly string[],
 ): { readonly value: unknown; readonly isCut: boolean } {

@@ -6,14 +6,14 @@ import { isLongerThan, shorten, utf8Length } from '../../chat/text';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { HttpError } from '../http-error';
 import { decodeText } from './charset';
-import { jsonText, WORD_KEYS } from './formats';
-import { beginningOf, fieldsOf, listOf } from './json';
+import { jsonText, TEXT_FIELDS } from './formats';
+import { fieldsOf, listOf, truncateJson } from './json';
 
 /** Replaces the end of a message that is too long. */
-const CUT = '\n[the rest was left out]';
+const TRUNCATION_NOTE = '\n[the rest was left out]';
 /** Matches a body that starts like JSON, but not text such as `[ERROR] x` or `{web1} is up`. */
 const MEANT_AS_JSON = /^(?:\[\s*)?\{\s*(?:["'\\]|$)/;
-/** A list that begins with a string or an object, is never closed, or has only numbers. `[1] done` is none. */
+/** Matches a body meant as a JSON array: it starts with a string or object, is unclosed, or has only numbers. Not `[1] done`. */
 const JSON_LIST = /^\s*\[(?:[\s[]*["{]|[^\]]*$|[\s\d.,[\]-]*$)/;
 /** What is left of JSON when a shell has removed its quotes. */
 const UNQUOTED_JSON = /^\{\s*\w+\s*:/;
@@ -39,8 +39,8 @@ const BAD_TYPE = new HttpError({
  * @returns a valid message text @throws HttpError 400, 415
  */
 export function readWebhook(body: Uint8Array, contentType: string, maxBytes: number): string {
-  const typed = decodeText(body, contentType);
-  const source = typed.trim();
+  const decoded = decodeText(body, contentType);
+  const source = decoded.trim();
   const json = parsed(source.replace(RAW_PAYLOAD, ''));
   const saysJson = /json/i.test(contentType);
   if (typeof json === 'object' || (typeof json === 'string' && saysJson))
@@ -51,7 +51,7 @@ export function readWebhook(body: Uint8Array, contentType: string, maxBytes: num
   const fields = urlEncodedForm(source, contentType);
   if (fields) return readForm(fields, false, maxBytes);
   if (!TEXT_TYPES.test(contentType)) throw BAD_TYPE;
-  return nonEmpty(messageOf(typed, false, maxBytes));
+  return nonEmpty(messageOf(decoded, false, maxBytes));
 }
 
 /** The message text of a form: from the JSON in `payload` or `payload_json`, or else from all fields. May be '' if it has files. */
@@ -81,7 +81,8 @@ function urlEncodedForm(source: string, contentType: string): Record<string, str
   }
   const fields = Object.fromEntries(values);
   const isEncoded = !/\s/.test(source) && (parts.length > 2 || /%[\da-f]{2}/i.test(source));
-  const isForm = /x-www-form-urlencoded/i.test(contentType) && (isEncoded || WORD_KEYS.some((key) => values.has(key)));
+  const isForm =
+    /x-www-form-urlencoded/i.test(contentType) && (isEncoded || TEXT_FIELDS.some((key) => values.has(key)));
   return isForm || payloadOf(fields) !== undefined ? fields : undefined;
 }
 
@@ -96,9 +97,9 @@ function unescaped(value: string, contentType: string): string {
 
 /** @returns '' if the content has no text */
 function messageOf(content: unknown, isJson: boolean, maxBytes: number): string {
-  const { value, isCut } = beginningOf(content, WORD_KEYS);
+  const { value, isCut } = truncateJson(content, TEXT_FIELDS);
   const text = cleanText(isJson ? jsonText(value) : (value as string));
-  return text && fitted(text, maxBytes, isCut);
+  return text && truncateText(text, maxBytes, isCut);
 }
 
 function nonEmpty(text: string): string {
@@ -121,12 +122,12 @@ function parsed(text: string): unknown {
 
 /** Strips colours, and leading and trailing blank lines. The first line keeps its indentation, which a table may need. */
 function cleanText(text: string): string {
-  const harmless = sanitizeWithTabs(text.replace(/\r\n?/g, '\n')).trimEnd();
-  return harmless.slice(harmless.lastIndexOf('\n', harmless.search(/\S/)) + 1);
+  const sanitized = sanitizeWithTabs(text.replace(/\r\n?/g, '\n')).trimEnd();
+  return sanitized.slice(sanitized.lastIndexOf('\n', sanitized.search(/\S/)) + 1);
 }
 
-/** Truncates a text to `maxBytes`, ending it with `CUT`. @param isCut whether it was truncated earlier, and so always needs `CUT` */
-export function fitted(text: string, maxBytes: number, isCut = false): string {
+/** Truncates a text to `maxBytes`, and appends a note if so. @param isCut it was truncated earlier, so always append the note */
+export function truncateText(text: string, maxBytes: number, isCut = false): string {
   if (!isCut && !isLongerThan(text, maxBytes)) return text;
-  return shorten(text, maxBytes - utf8Length(CUT)) + CUT;
+  return shorten(text, maxBytes - utf8Length(TRUNCATION_NOTE)) + TRUNCATION_NOTE;
 }

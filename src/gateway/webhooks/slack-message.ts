@@ -50,7 +50,8 @@ const TEXT_KEYS = [
   'author_name',
 ];
 /** Block fields that are not displayed: settings, and content that appears only after a click. */
-const UNSEEN = /^(?:style|confirm|fallback|filter|workflow|icon|slack_icon|slack_file|\w+_(?:config|settings|ids))$/;
+const HIDDEN_KEYS =
+  /^(?:style|confirm|fallback|filter|workflow|icon|slack_icon|slack_file|\w+_(?:config|settings|ids))$/;
 
 export function plainMessage(message: unknown, workspace: Workspace): string {
   return new MessageReader(workspace).message(fieldsOf(message)).replace(TOKEN, '');
@@ -63,18 +64,18 @@ class MessageReader {
   constructor(private readonly workspace: Workspace) {}
 
   message(message: Fields): string {
-    const own = this.textAndBlocks(message.text, message.blocks);
-    const attachments = listOf(message.attachments).map((one) => this.attachment(fieldsOf(one), own));
-    const said = lines(own, attachments);
-    // Older exports have one `file`, and comments on it. The text mostly repeats these.
-    const comment = this.marked(fieldsOf(message.comment).comment);
-    const files = [...listOf(message.files), ...listOf(message.file)].map((file) => this.file(fieldsOf(file), said));
-    return lines(said, covers(said, comment) ? '' : comment, files);
+    const body = this.textAndBlocks(message.text, message.blocks);
+    const attachments = listOf(message.attachments).map((one) => this.attachment(fieldsOf(one), body));
+    const text = lines(body, attachments);
+    // Older Slack exports have a single `file` and a `comment` on it, both of which the message's text usually repeats.
+    const comment = this.mrkdwn(fieldsOf(message.comment).comment);
+    const files = [...listOf(message.files), ...listOf(message.file)].map((file) => this.file(fieldsOf(file), text));
+    return lines(text, covers(text, comment) ? '' : comment, files);
   }
 
   /** Merges a message's text and blocks without duplication. The text may repeat the blocks, summarize them, or be unrelated. */
-  private textAndBlocks(marked: unknown, blocks: unknown): string {
-    const text = NO_TEXT.includes(marked) && listOf(blocks).length > 0 ? '' : this.marked(marked);
+  private textAndBlocks(mrkdwn: unknown, blocks: unknown): string {
+    const text = NO_TEXT.includes(mrkdwn) && listOf(blocks).length > 0 ? '' : this.mrkdwn(mrkdwn);
     const shown = listOf(blocks).map((block) => ({ block: fieldsOf(block), text: this.block(block, 0) }));
     const known = wordsOf(text);
     const more = shown.filter((one) => 'rows' in one.block || !covers(text, one.text, known)).map((one) => one.text);
@@ -85,7 +86,7 @@ class MessageReader {
 
   // ---- Text with markup -------------------------------------------------------------------------------------------
 
-  private marked(value: unknown): string {
+  private mrkdwn(value: unknown): string {
     const text = stringOf(value).replace(EMOJI_OR_NOT, (whole, names: string | undefined, at: number, all: string) => {
       // Colons inside a word, as in `std::thread::id` or `10:100:5`, are not emoji.
       const isInWord = /^[\w:]{2}$/.test(`${all[at - 1] ?? ''}${all[at + whole.length] ?? ''}`);
@@ -115,11 +116,11 @@ class MessageReader {
 
   /** Converts a block, or any part of one, to text. */
   private block(value: unknown, depth: number): string {
-    if (depth > MAX_DEPTH) return this.without('a block that is nested too deeply');
+    if (depth > MAX_DEPTH) return this.omit('a block that is nested too deeply');
     if (Array.isArray(value)) return lines(value.map((one) => this.block(one, depth + 1)));
-    if (typeof value !== 'object') return this.marked(value);
+    if (typeof value !== 'object') return this.mrkdwn(value);
     const block = fieldsOf(value);
-    if (listOf(block.visible_to_user_ids).length > 0) return this.without('a button that only some people saw');
+    if (listOf(block.visible_to_user_ids).length > 0) return this.omit('a button that only some people saw');
     const text = this.knownBlock(block, depth + 1) ?? this.anyBlock(block, depth + 1);
     return text !== '' && block.type === 'button' && !block.url ? `[${text}]` : text;
   }
@@ -130,7 +131,7 @@ class MessageReader {
     if (listOf(block.rows).some(Array.isArray)) {
       const row = (cells: unknown) => parts(cells).map((cell) => cell.trim().replaceAll('\n', ' '));
       return lines(
-        this.marked(block.caption),
+        this.mrkdwn(block.caption),
         listOf(block.rows).map((cells) => row(cells).join(' | ')),
       );
     }
@@ -139,7 +140,7 @@ class MessageReader {
         return '';
       case 'mrkdwn':
       case 'plain_text':
-        return this.marked(block.text);
+        return this.mrkdwn(block.text);
       case 'markdown':
       case 'raw_text':
       case 'raw_number':
@@ -178,7 +179,7 @@ class MessageReader {
       case 'color':
         return stringOf(block.value);
       case 'image':
-        return lines(this.block(block.title, depth), labelled('image', this.marked(block.alt_text), block.image_url));
+        return lines(this.block(block.title, depth), labelled('image', this.mrkdwn(block.alt_text), block.image_url));
       default:
         return undefined;
     }
@@ -186,42 +187,43 @@ class MessageReader {
 
   /** The fallback for sections, headers, cards, buttons, charts and future block types: their text fields, then their children. */
   private anyBlock(block: Fields, depth: number): string {
-    const isPart = (key: string) => typeof block[key] === 'object' && !TEXT_KEYS.includes(key) && !UNSEEN.test(key);
+    const isPart = (key: string) =>
+      typeof block[key] === 'object' && !TEXT_KEYS.includes(key) && !HIDDEN_KEYS.test(key);
     const parts = [...TEXT_KEYS, ...Object.keys(block).filter(isPart)].map((key) => this.block(block[key], depth));
-    const words = lines(parts) || this.marked(block.alt_text);
+    const words = lines(parts) || this.mrkdwn(block.alt_text);
     const address = block.url ?? block.title_url ?? block.video_url ?? block.join_url;
     const text = link(typeof block.value === 'number' ? `${words}: ${block.value}` : words, address);
-    return text === '' && block.type ? this.without('a block without words') : text;
+    return text === '' && block.type ? this.omit('a block without words') : text;
   }
 
   // ---- Attachments and files --------------------------------------------------------------------------------------
 
-  /** @param beside the text of the message itself */
-  private attachment(one: Fields, beside: string): string {
+  /** @param context the text of the message itself */
+  private attachment(one: Fields, context: string): string {
     const source = stringOf(one.from_url ?? one.original_url ?? one.app_unfurl_url);
     if (one.is_share || one.is_msg_unfurl) return this.forwarded(one, source);
-    if (source !== '' && beside.includes('://')) return this.without('the preview of a link');
+    if (source !== '' && context.includes('://')) return this.omit('the preview of a link');
     const head = lines(
-      this.marked(one.pretext),
-      this.marked(one.author_name),
-      link(this.marked(one.title), this.marked(one.title_link)),
+      this.mrkdwn(one.pretext),
+      this.mrkdwn(one.author_name),
+      link(this.mrkdwn(one.title), this.mrkdwn(one.title_link)),
     );
     const body = this.bodyOf(one, one.blocks);
     const foot = lines(
       one.image_url ? labelled('image', '', one.image_url) : '',
       this.block({ type: 'actions', elements: listOf(one.actions) }, 0),
-      this.marked(one.footer),
+      this.mrkdwn(one.footer),
     );
     // `fallback` is Slack's summary of the attachment for notifications, so it is used only if there is no body.
-    const fallback = body === '' ? this.marked(one.fallback) : '';
-    const isSaid = covers(lines(beside.slice(0, COMPARED_UNITS), head, foot), fallback);
-    return lines(head, body, isSaid ? '' : fallback, foot);
+    const fallback = body === '' ? this.mrkdwn(one.fallback) : '';
+    const isDuplicate = covers(lines(context.slice(0, COMPARED_UNITS), head, foot), fallback);
+    return lines(head, body, isDuplicate ? '' : fallback, foot);
   }
 
   private bodyOf(attachment: Fields, blocks: unknown): string {
     const fields = listOf(attachment.fields)
       .map(fieldsOf)
-      .map(({ title, value }) => named(this.marked(title), this.marked(value)));
+      .map(({ title, value }) => named(this.mrkdwn(title), this.mrkdwn(value)));
     const files = listOf(attachment.files).map((file) => this.file(fieldsOf(file), ''));
     return lines(this.textAndBlocks(attachment.text, blocks), fields, files);
   }
@@ -230,31 +232,31 @@ class MessageReader {
   private forwarded(one: Fields, source: string): string {
     const channel = stringOf(one.channel_id) || /\/archives\/(\w+)/.exec(source)?.[1];
     const mayQuote = channel === undefined || (this.workspace.mayQuote(channel) ?? Boolean(one.is_share));
-    if (!mayQuote) return this.without('a message that was quoted from a private channel');
+    if (!mayQuote) return this.omit('a message that was quoted from a private channel');
     const blocks = listOf(one.message_blocks).flatMap((part) => listOf(fieldsOf(fieldsOf(part).message).blocks));
     const body = this.bodyOf(one, one.blocks ?? blocks);
-    const author = this.marked(one.author_name ?? one.author_subname);
-    return quoted(body === '' ? this.marked(one.fallback) : named(author, body));
+    const author = this.mrkdwn(one.author_name ?? one.author_subname);
+    return quoted(body === '' ? this.mrkdwn(one.fallback) : named(author, body));
   }
 
-  /** @param beside the text converted so far, which is not repeated */
-  private file(file: Fields, beside: string): string {
+  /** @param context the text converted so far, which is not repeated */
+  private file(file: Fields, context: string): string {
     this.workspace.leaveOut('the content of a file');
-    const [name, title, address] = [stringOf(file.name), this.marked(file.title), stringOf(file.permalink)];
+    const [name, title, address] = [stringOf(file.name), this.mrkdwn(file.title), stringOf(file.permalink)];
     const label = covers(name, title) ? name : [title, name].filter(Boolean).join(', ');
     // Snippets, emails and posts include a preview of their beginning. A post's preview is HTML.
     const preview = stringOf(file.plain_text ?? file.preview_plain_text ?? file.preview);
-    const start = preview.startsWith('<document>') ? this.marked(preview.replace(/(?:<[^<>]*>)+/g, ' ')) : preview;
-    const spoken = stringOf(fieldsOf(fieldsOf(file.transcription).preview).content);
-    const comment = this.marked(fieldsOf(file.initial_comment).comment);
+    const start = preview.startsWith('<document>') ? this.mrkdwn(preview.replace(/(?:<[^<>]*>)+/g, ' ')) : preview;
+    const transcript = stringOf(fieldsOf(fieldsOf(file.transcription).preview).content);
+    const comment = this.mrkdwn(fieldsOf(file.initial_comment).comment);
     return lines(
-      address !== '' && beside.includes(address) ? '' : labelled('file', label || 'gone', address),
-      quoted(lines(start, spoken)),
-      covers(beside, comment) ? '' : comment,
+      address !== '' && context.includes(address) ? '' : labelled('file', label || 'gone', address),
+      quoted(lines(start, transcript)),
+      covers(context, comment) ? '' : comment,
     );
   }
 
-  private without(what: string): string {
+  private omit(what: string): string {
     this.workspace.leaveOut(what);
     return '';
   }

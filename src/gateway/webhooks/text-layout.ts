@@ -1,4 +1,4 @@
-/** Puts the parts of a message together. */
+/** Helpers that lay out the parts of a webhook payload as plain text. */
 import { stringOf } from './json';
 
 /** Joins the parts with line breaks, skipping blank ones. */

@@ -92,7 +92,7 @@ export interface ConnectionOptions {
  * may have changed since.
  */
 export class Connection {
-  /** The public key that the other end should have. */
+  /** The CURVE public key that the remote peer must present. */
   private theirs = '';
   /** The address given to ZeroMQ, or undefined until the host name is resolved. */
   private endpoint: string | undefined;
@@ -184,7 +184,7 @@ function localAddress(address: string): string {
   const parts = partsOf(address);
   if (!parts || parts.host === '*' || !isName(parts.host)) return address;
   if (parts.host === 'localhost') return addressOf({ ...parts, host: '127.0.0.1' });
-  throw new Error(`${parts.host} is not an IP address`);
+  throw new Error(`cannot listen on the host name ${parts.host}; use an IP address, * or localhost`);
 }
 
 /** Whether the host is an IPv6 address, which is written in brackets. */

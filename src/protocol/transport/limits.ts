@@ -1,4 +1,4 @@
-/** The limits of sockets. */
+/** Queue sizes, message sizes and timeouts of the ZeroMQ sockets. */
 export interface TransportLimits {
   /**
    * The maximum number of messages that ZeroMQ queues per peer; further ones are dropped or refused. Must not be 0, which means

@@ -40,7 +40,7 @@ export function decodeGroup(bytes: Uint8Array): Group | Bad {
 
 /** @param commands encoded entries */
 export function encodeBatch({ time, monotonicTime }: LogTime, commands: readonly Uint8Array[]): Buffer {
-  invariant(isCount(time) && isCount(monotonicTime), `a batch of the time ${time}, monotonic ${monotonicTime}`);
+  invariant(isCount(time) && isCount(monotonicTime), `batch times must be integers >= 0: ${time}, ${monotonicTime}`);
   const size = commands.reduce((sum, { length }) => sum + LENGTH_BYTES + length, TIMES_BYTES);
   const bytes = Buffer.allocUnsafe(size);
   bytes.writeDoubleBE(time);
@@ -54,7 +54,7 @@ export function encodeBatch({ time, monotonicTime }: LogTime, commands: readonly
   return bytes;
 }
 
-/** Finds the first membership change to this generation in a round's value. Paxos calls this for every value. */
+/** Finds the first entry in a round's value that changes the set of servers and has this generation number. Runs for every round. */
 export function changeIn(value: Uint8Array, generation: number): MemberChange | undefined {
   // Only servers write membership entries, so their layout is fixed: a one-byte array header, then the kind.
   const batch = decodeBatch(value, (start) => value[start + 1] === MEMBERS_KIND);

@@ -88,7 +88,7 @@ export const ClientRequest = union(
     named: flag,
     /** Whether a new person is an anonymous user, who is forgotten soon after leaving. */
     anonymous: flag,
-    /** `position`, `epoch` and `settled` say what the client has seen (`Seen` in chat/epochs.ts). */
+    /** `position`, `epoch` and `settled` say how far the client has read the log, so that a rollback is detected (chat/epochs.ts). */
     position: count,
     epoch: Name,
     settled: count,
@@ -215,7 +215,7 @@ export const ServerMessage = union(
     lastSeq: count,
     /** The rooms that the person is in, and their conversations with unread messages. */
     rooms: listOf(RoomState),
-    /** The person's number, or 0 for a read-only device. */
+    /** The person's numeric ID, or 0 for a read-only device. */
     person: count,
   }),
   typed('refused', {

@@ -17,7 +17,7 @@ export const MAX_RUN = 256 * 1024;
 export const runStart = countTo(Number.MAX_SAFE_INTEGER - MAX_RUN);
 
 const EventTexts = textsTo(MAX_RUN);
-const NOT_MESSAGES = 'several events that are not messages in one run';
+const NOT_MESSAGES = 'only messages may be grouped into a run of several events';
 
 /** An event as one reader sees it. The room of a conversation is `@` + the other person's nick. */
 export type WireEvent = ChatEvent;

@@ -30,9 +30,9 @@ import { MAX_SERVERS, ServerId } from '../../paxos/ballot';
 import { readU32, writeU32 } from './bytes';
 import { MAX_FAN_OUT } from './limits';
 
-/** The newest protocol version that this program supports. Servers use it among themselves once the log enables it. */
+/** The newest protocol version that this program supports. Servers switch to it once all of them have been upgraded. */
 export const PROTOCOL_VERSION = 18;
-/** The oldest supported version. Routing frames and client messages carry it, as they have only had additions since. */
+/** The oldest supported protocol version. Routing frames and client messages still declare it, as they remain compatible with it. */
 export const OLDEST_VERSION = 17;
 export const SUPPORTED_VERSIONS = versionsUpTo(PROTOCOL_VERSION);
 
@@ -47,7 +47,7 @@ export function isSupportedVersion(version: number, newest = PROTOCOL_VERSION): 
 const Assignment = countTo(2 ** 32 - 1);
 export type Assignment = number;
 
-/** A number that cannot be guessed. A client that sends it back has read the message that contained it. */
+/** An unguessable number for flow control. By echoing it, a client proves that it has read the message that contained it. */
 const Token = count;
 export type Token = number;
 
@@ -244,7 +244,7 @@ export function decodeToClient(bytes: Uint8Array): ToClientFrame | undefined {
 export function encodeServer(frame: ServerFrame): Uint8Array {
   if (frame.type !== 'data') return encodeJson(KINDS.server, FromServer, frame);
   const { to } = frame;
-  invariant(to.length <= MAX_FAN_OUT, `a payload for ${to.length} clients, at most ${MAX_FAN_OUT}`);
+  invariant(to.length <= MAX_FAN_OUT, `a payload may have at most ${MAX_FAN_OUT} recipients, but has ${to.length}`);
   // Eight bytes for each client. The frame's length tells how many there are.
   const bytes = new Uint8Array(1 + 8 * to.length);
   bytes[0] = KINDS.server + DATA;

@@ -13,7 +13,7 @@ export const MAX_DEPTH = 10;
 export const MAX_VALUES = 1024 * 1024;
 /** The maximum number of values in a client request. An encoded group of commands counts as one value. */
 export const MAX_REQUEST_VALUES = 24;
-/** The maximum number of values in a batch entry: enough for a full group, at seven per command including its array. */
+/** The maximum number of msgpack values in a log entry: enough for the largest group of commands, at seven values each. */
 export const MAX_ENTRY_VALUES = 32 * 1024;
 /** The maximum number of clients that one payload may be addressed to. */
 export const MAX_FAN_OUT = 256 * 1024;

@@ -169,7 +169,7 @@ const MembersRequest = typed('MembersRequest', { change: optional(MemberChange) 
 
 const MembersReply = typed('MembersReply', { report: MemberReport });
 
-/** Asks the server to propose a `Rescue`, with which the holder of a server's key grants admin access. */
+/** Asks the server to give somebody admin access, on the authority of a server's key. For recovery when admins are locked out. */
 const RescueRequest = typed('RescueRequest', { rescue: Rescue });
 
 /** `refusal` is the reason why the rescue is not possible, or '' if it is. */
@@ -217,7 +217,7 @@ export type RestoreMessage = Of<typeof FindSnapshot> | LatestSnapshot | FetchChu
 
 // ---- Between servers that do not have the same log ----------------------------------------------------------------
 
-/** Announces that the sender has no log yet. `disk` names its data folder if restored, else '' (server/peers/founding.ts). */
+/** Announces that the sender has no log yet. `disk` is the ID of its data folder if that was restored from a backup, else ''. */
 const NoLogId = typed('NoLogId', { disk: textLike(/^([0-9a-f]{16})?$/, 'the name of a folder') });
 export type NoLogId = Of<typeof NoLogId>;
 
@@ -228,7 +228,7 @@ export type Declined = Of<typeof Declined>;
 /** The maximum number of people in one `Typing` message. */
 export const MAX_TYPING = 32;
 
-/** Typing indicators from the sender's clients: who has started or stopped typing in which room, both given by key. */
+/** Typing indicators from the sending server's clients. `person` and `room` are internal keys, not display names. */
 const Typing = typed('Typing', { people: listOf(record({ person: text, room: text, on: flag }), MAX_TYPING) });
 export type Typing = Of<typeof Typing>;
 

@@ -6,7 +6,7 @@ import { WireRuns } from './events';
 /** The maximum number of pushes that the sender has in flight. */
 export const MAX_IN_FLIGHT = 512;
 
-/** Polls for due pushes. The sender has added the notifications up to the position `after`. For `busy`, see `packBusy`. */
+/** Polls for pushes to send. `after`: the log position that the gateway has processed. `busy`: its pushes in flight (`packBusy`). */
 export const PushesRequest = typed('pushes', { id: count, after: count, busy: bytes });
 export type PushesRequest = Of<typeof PushesRequest>;
 
@@ -54,7 +54,7 @@ export const PushesAnswer = typed('pushes', {
   sender: oneOf(['you', 'nobody', 'another']),
   /** Whether any push subscription exists. */
   isInUse: flag,
-  /** The notifications for messages up to `through`, which the sender must add. The log has recorded those up to `saved`. */
+  /** New notifications up to log position `through`, for the gateway to write to the log. `saved` is its last checkpoint. */
   notifications: listOf(record(NEW_NOTIFICATION)),
   through: count,
   saved: count,

@@ -1,6 +1,6 @@
 /**
  * The chat sessions of API tokens, and the memory budgets of their requests. The gateway validates a token by opening a session
- * with it. Until the servers accept that, the token's requests count as unauthenticated ("strangers").
+ * with it. Until the servers accept that, the token's requests count as unauthenticated.
  */
 
 import { createHmac } from 'node:crypto';
@@ -36,7 +36,7 @@ const IDLE_MS = 600_000;
 /** How long the servers' refusal of a token is cached. */
 const REFUSED_MS = 60_000;
 /** The error codes that mean the token itself is invalid. */
-const OF_TOKEN = ['bad-code', 'device-removed', 'removed', 'other-person'];
+const INVALID_TOKEN_CODES = ['bad-code', 'device-removed', 'removed', 'other-person'];
 /** How many message indexes each caller caches. It is more than the number of requests that can be in flight. */
 const MAX_INDEXES = TOKEN_BYTES / REQUEST_BYTES;
 
@@ -47,14 +47,14 @@ const BAD_TOKEN: Problem = {
 
 /** The memory held by all requests. Unauthenticated requests are accounted per client address. */
 interface Budgets {
-  memberBytes: number;
-  readonly strangers: FairBudget<PendingRequest>;
+  authenticatedBytes: number;
+  readonly unauthenticated: FairBudget<PendingRequest>;
 }
 
 export class Callers {
   private readonly budgets: Budgets = {
-    memberBytes: 0,
-    strangers: new FairBudget(TOKEN_BYTES, (request) =>
+    authenticatedBytes: 0,
+    unauthenticated: new FairBudget(TOKEN_BYTES, (request) =>
       request.abort(tooMany('too many requests are waiting for their token to be checked')),
     ),
   };
@@ -92,14 +92,15 @@ export class Callers {
     const { connection, throttle, bySecret, refusedAtMs } = this;
     const nowMs = () => connection.machine.clock.monotonicMs();
     if (nowMs() - (refusedAtMs.get(secret) ?? Number.NEGATIVE_INFINITY) < REFUSED_MS) throw new HttpError(BAD_TOKEN);
-    if (bySecret.size >= MAX_CALLERS) throw tooMany('this gateway serves too many tokens');
-    if (!throttle.mayTry(secret, address, nowMs())) throw tooMany('too many unknown tokens were tried');
+    if (bySecret.size >= MAX_CALLERS) throw tooMany('this gateway has reached its limit of API tokens in use');
+    if (!throttle.mayTry(secret, address, nowMs()))
+      throw tooMany('too many unknown tokens were tried from your IP address');
     const forget = () => bySecret.get(secret) === caller && bySecret.delete(secret);
     const caller = new Caller(secret, connection, this.budgets, throttle.knows(secret), forget);
     bySecret.set(secret, caller);
     void caller.session.opened.then(({ type }) => type === 'welcome' && throttle.onOutcome(secret, address, true));
     void caller.session.ended.then(({ code }) => {
-      if (!OF_TOKEN.includes(code)) return;
+      if (!INVALID_TOKEN_CODES.includes(code)) return;
       throttle.onOutcome(secret, address, false);
       setBounded(refusedAtMs, secret, nowMs());
     });
@@ -112,9 +113,9 @@ export class Caller {
   readonly session: ChatSession;
   /** Whether the servers are delaying this caller's posts because of the rate limit. */
   isSlowed = false;
-  /** The room indexes of this caller's latest messages, by log position. */
+  /** Maps the log position of each of this caller's latest messages to the message's index within its room. */
   readonly indexes = new Map<number, number>();
-  /** This caller's latest lock claims, by lock name and claim ID. True if the cluster's log was replaced since the claim. */
+  /** This caller's latest requests for locks, by lock name and claim ID. True if the lock was lost in a rollback of the cluster. */
   readonly isLostByClaim = new Map<string, boolean>();
   /** The bytes charged to each of this caller's requests, and their sum. */
   private readonly requests = new Map<PendingRequest, number>();
@@ -147,23 +148,23 @@ export class Caller {
 
   /** Opens one more session with this token. */
   openSession(hooks: SessionHooks): ChatSession {
-    const who = { signer: this.signer, code: this.secret, nick: '', device: 'HTTP', history: 0 };
-    return new ChatSession((own) => new Client({ ...this.connection, ...who, ...own }), hooks);
+    const identity = { signer: this.signer, code: this.secret, nick: '', device: 'HTTP', history: 0 };
+    return new ChatSession((clientHooks) => new Client({ ...this.connection, ...identity, ...clientHooks }), hooks);
   }
 
   /** Sets the bytes charged to a request. An unauthenticated request may be evicted, now or later. @throws HttpError 429 */
   hold(request: PendingRequest, bytes: number): void {
     const { budgets } = this;
     const more = bytes - (this.requests.get(request) ?? 0);
-    const total = budgets.memberBytes + more;
+    const total = budgets.authenticatedBytes + more;
     const limit = total > TOTAL_BYTES ? 0 : total > BUSY_BYTES ? SHARE_BYTES : TOKEN_BYTES;
     if (this.isValid && more > 0 && this.bytes + more > limit)
       throw tooMany('too many requests with this token are still in progress');
     if (this.isValid && !this.requests.has(request)) request.http.admit();
     this.requests.set(request, bytes);
     this.bytes += more;
-    if (this.isValid) budgets.memberBytes = total;
-    else budgets.strangers.set(request.http.address, request, bytes);
+    if (this.isValid) budgets.authenticatedBytes = total;
+    else budgets.unauthenticated.set(request.http.address, request, bytes);
   }
 
   release(request: PendingRequest): void {
@@ -196,7 +197,7 @@ export class Caller {
     return this.session.post({ type: 'once', key, keepMs: MAX_KEEP_MS, request: hashRequest(), command });
   }
 
-  /** An HMAC, keyed by the token, that represents content in the log. Without the token, nobody can test guesses of the content. */
+  /** Hashes request data for storing in the log. It is an HMAC keyed by the token, so readers of the log cannot guess the data. */
   hashOf(...parts: readonly (string | Uint8Array)[]): string {
     const hash = createHmac('sha256', this.secret);
     for (const part of parts) hash.update(part).update('\0');
@@ -217,19 +218,19 @@ export class Caller {
     if (event.type === 'welcome' || event.type === 'status') for (const wake of this.waiting) wake();
   }
 
-  /** Moves this caller's requests from the unauthenticated budget to the members' budget. */
+  /** Moves this caller's requests from the unauthenticated budget to the authenticated one. */
   private onValid(): void {
     this.isValid = true;
-    this.budgets.memberBytes += this.bytes;
+    this.budgets.authenticatedBytes += this.bytes;
     for (const request of this.requests.keys()) {
-      this.budgets.strangers.set(request.http.address, request, 0);
+      this.budgets.unauthenticated.set(request.http.address, request, 0);
       request.http.admit();
     }
   }
 
   /** Aborts the requests that are not yet submitted. Submitted ones get their outcomes from the session. */
   private onEnded(): void {
-    const why = OF_TOKEN.includes(this.session.problem.code) ? BAD_TOKEN : this.session.problem;
+    const why = INVALID_TOKEN_CODES.includes(this.session.problem.code) ? BAD_TOKEN : this.session.problem;
     for (const request of this.requests.keys()) if (!request.isSubmitted) request.abort(why);
     this.idle.clear();
     this.onEnd();

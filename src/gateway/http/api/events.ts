@@ -82,7 +82,11 @@ async function stream(request: PendingRequest, caller: Caller, after: number | u
     if (request.isAnswered) return;
     if (event.type === 'welcome' && !stopComments) {
       if (event.position >= (after ?? 0)) begin(after ?? event.position);
-      else end(`the log ends at position ${event.position}; it may have been restored`, 'other-log');
+      else
+        end(
+          `cannot resume after event ${after}: the last one is ${event.position}, so the chat may have been restored from a backup; reconnect without Last-Event-ID`,
+          'other-log',
+        );
     } else if ((event.type === 'message' || event.type === 'room-event') && event.room !== '' && stopComments) {
       outgoing.write(`id: ${event.position}\ndata: ${JSON.stringify(event)}\n\n`);
     } else if (event.type === 'error' && isOtherLog(event.code)) end(event.message);
@@ -109,7 +113,8 @@ async function stream(request: PendingRequest, caller: Caller, after: number | u
 async function startOf(request: PendingRequest, { session }: Caller): Promise<number | undefined> {
   const { consumer } = fromQuery(EVENTS_FIELDS, queryOf(request));
   const lastId = request.http.incoming.headers['last-event-id']?.toString() ?? '';
-  if (!/^\d{0,15}$/.test(lastId)) throw new SchemaError('Last-Event-ID has to be the id of an event');
+  if (!/^\d{0,15}$/.test(lastId))
+    throw new SchemaError('Last-Event-ID has to be the id of an event from this stream, which is a number');
   if (lastId !== '') return Number(lastId);
   if (consumer === undefined) return undefined;
   const [found] = (await session.query('consumers', consumer as string)) ?? [];

@@ -23,7 +23,7 @@ export const BODY_MS = 30_000;
 const TOO_SLOW: Problem = { code: 'too-slow', message: 'the body did not arrive in time; send it again' };
 const FORM_TOO_LARGE: Problem = {
   code: 'too-large',
-  message: `a form has at most ${FORM_LIMITS.parts} parts, ${FORM_LIMITS.files} files, and ${FORM_LIMITS.fieldSize} bytes in a field`,
+  message: `the form is too large: a form has at most ${FORM_LIMITS.parts} parts, ${FORM_LIMITS.files} files, and ${FORM_LIMITS.fieldSize} bytes in a field`,
 };
 
 export interface Form {
@@ -40,7 +40,7 @@ export function queryOf({ http: { incoming } }: PendingRequest): string {
 export function fromQuery(fields: Fields, query: string): Readonly<Record<string, unknown>> {
   const given = new Map<string, unknown>();
   for (const [name, value] of new URLSearchParams(query)) {
-    if (given.has(name)) throw new SchemaError('a parameter is given twice');
+    if (given.has(name)) throw new SchemaError('a parameter is given twice in the query string; give each only once');
     const { type } = Object.hasOwn(fields, name) ? jsonSchemaOf(fields[name] as Fields[string]) : { type: '' };
     given.set(name, type === 'integer' && /^\d+$/.test(value) ? Number(value) : value);
   }
@@ -63,7 +63,7 @@ export function encodingOf({ http: { incoming } }: PendingRequest): string {
 export async function readBody(request: PendingRequest, caller: Caller): Promise<Buffer> {
   const maxBytes = isMultipart(request) ? MAX_FORM_BYTES : MAX_BODY_BYTES;
   const hold = (bytes: number) => {
-    if (bytes > maxBytes) throw new HttpError({ code: 'too-large', message: `a body has at most ${maxBytes} bytes` });
+    if (bytes > maxBytes) throw new HttpError({ code: 'too-large', message: `the body exceeds ${maxBytes} bytes` });
     caller.hold(request, REQUEST_BYTES + bytes);
   };
   const declared = Number(request.http.incoming.headers['content-length'] ?? 0);
@@ -119,7 +119,7 @@ function decompress(body: Buffer, encoding: string, maxOutputLength: number): Bu
     return inflate(body, { maxOutputLength });
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ERR_BUFFER_TOO_LARGE') return undefined;
-    throw new SchemaError(`the body is not valid ${encoding}`);
+    throw new SchemaError(`the body is not valid ${encoding} data; check the request's Content-Encoding header`);
   }
 }
 
@@ -131,7 +131,7 @@ export async function parseForm(body: Buffer, contentType: string): Promise<Form
     const header = (name: string) => headers[name]?.[0]?.trim() ?? '';
     const content = Buffer.concat(chunks);
     if (!/^(?:|[78]bit|binary)$/i.test(header('content-transfer-encoding')))
-      throw new HttpError({ code: 'unsupported-type', message: 'send each part without a Content-Transfer-Encoding' });
+      throw new HttpError({ code: 'unsupported-type', message: 'send form parts without a Content-Transfer-Encoding' });
     const disposition = header('content-disposition');
     const name = parameterOf('name', disposition);
     const isFile = /;\s*filename\*?=/i.test(disposition) && name !== 'payload_json';

@@ -56,7 +56,7 @@ export function openApiDocument(): object {
   return {
     openapi: '3.1.0',
     info: { title: 'Synod', version: VERSION, description: 'docs/reference/http-api.md of the package explains it.' },
-    // Relative to this document, so that it is right below any path of a proxy.
+    // A relative URL, so that it stays correct when a proxy serves the API under a path prefix.
     servers: [{ url: '..' }],
     security: [{ token: [] }],
     paths,

@@ -52,7 +52,7 @@ export interface Operation {
 /** Validates a JSON object against `fields`. @throws SchemaError also for an unknown field */
 export function valuesOf(fields: Fields, given: unknown, more: Values = {}): Values {
   if (typeof given !== 'object' || given === null || Array.isArray(given))
-    throw new SchemaError('a JSON object is needed');
+    throw new SchemaError('the request needs a JSON object, not an array or a single value');
   const other = Object.keys(given).find((name) => !Object.hasOwn(fields, name) && !Object.hasOwn(more, name));
   if (other === undefined) return { ...given, ...fromJson(fields, given) };
   const allowed = Object.keys({ ...fields, ...more }).join(', ') || 'none';
@@ -110,11 +110,11 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   unlock: 'release a lock, or stop waiting for it',
 };
 
-/** @param then returns more fields for the result, which always has the command's log `position` */
+/** @param extraResult returns more fields for the result, which always has the command's log `position` */
 function command(
   form: JsonForm,
-  added: Fields = {},
-  then?: (caller: Caller, values: Values, position: number) => Promise<object>,
+  extraFields: Fields = {},
+  extraResult?: (caller: Caller, values: Values, position: number) => Promise<object>,
 ): Operation {
   return {
     method: 'POST',
@@ -122,13 +122,13 @@ function command(
     summary: SUMMARIES[form.type] ?? `the command ${form.type} of the chat`,
     fields: form.fields,
     takesKey: true,
-    result: objectOf({ position: count, ...added }),
+    result: objectOf({ position: count, ...extraFields }),
     async run(caller, values, key) {
       const action = actionOf(form, values);
       if (action.type === 'problem') throw new HttpError({ code: 'bad-input', message: action.message });
       const command = commandOf(action);
       const { position } = orThrow(await caller.post(command, key, () => caller.hashOf(JSON.stringify(command))));
-      return { position, ...(await then?.(caller, values, position)) };
+      return { position, ...(await extraResult?.(caller, values, position)) };
     },
   };
 }
@@ -151,7 +151,7 @@ async function forgetClaim({ isLostByClaim }: Caller, values: Values): Promise<o
   return {};
 }
 
-/** The state of a lock claim. Claims from before a rollback are refused: the restored log may have one that had since ended. */
+/** Reports whether the caller holds a lock. Refuses a claim made before a rollback, which may have revived a released lock. */
 async function claimOf({ session, isLostByClaim }: Caller, values: Values): Promise<object> {
   const key = claimKey(values);
   if (isLostByClaim.get(key))
@@ -166,8 +166,8 @@ async function claimOf({ session, isLostByClaim }: Caller, values: Values): Prom
       code: 'unconfirmed',
       message: 'the lock was requested, but it is unknown whether you hold it; send the request again',
     });
-  const own = rows.find(({ nick, claim }) => nick === session.nick && claim === values.claim);
-  return { holds: own?.holds ?? false, fence: own?.fence ?? 0 };
+  const claimed = rows.find(({ nick, claim }) => nick === session.nick && claim === values.claim);
+  return { holds: claimed?.holds ?? false, fence: claimed?.fence ?? 0 };
 }
 
 const CLAIM = { holds: flag, fence: count };
@@ -192,7 +192,7 @@ const COMMANDS = [
 
 const ANSWER_FORMS = [POST, ...['react', 'edit', 'delete', 'topic'].map(formOf)];
 const STEP = { consumer: ConsumerName, from: count, to: count };
-/** The error codes after which the consumer has not advanced, or its position is unknown. */
+/** Errors that mean the consumer's position did not advance, or may not have. Any other error refuses only one of its answers. */
 const NOT_MOVED = [
   'consumer-moved',
   'no-such-consumer',
@@ -206,7 +206,9 @@ const NOT_MOVED = [
 function answerOf(given: unknown): AnswerCommand {
   const form = ANSWER_FORMS.find(({ type }) => type === (given as Values | null)?.type);
   if (!form)
-    throw new SchemaError(`the type of an answer has to be one of ${ANSWER_FORMS.map(({ type }) => type).join(', ')}`);
+    throw new SchemaError(
+      `each item in answers needs one of these types: ${ANSWER_FORMS.map(({ type }) => type).join(', ')}`,
+    );
   return commandOf(actionOf(form, valuesOf(form.fields, given, { type: true }))) as AnswerCommand;
 }
 
@@ -230,7 +232,7 @@ const ADVANCE: Operation = {
   result: objectOf({ refused: optional(PROBLEM) }),
   async run(caller, { answers, ...step }) {
     if (!Array.isArray(answers) || answers.length > MAX_ANSWERS)
-      throw new SchemaError(`answers has to be a list of at most ${MAX_ANSWERS}`);
+      throw new SchemaError(`the field answers has to be a list of at most ${MAX_ANSWERS} commands`);
     const advance = { type: 'advance', ...(step as ValuesOf<typeof STEP>), answers: answers.map(answerOf) } as const;
     const unsendable = refusalOf(advance, caller.connection.limits.textBytes);
     if (unsendable) throw new HttpError(unsendable);
@@ -254,7 +256,7 @@ function invitation(form: JsonForm, summary: string): Operation {
   return { method: 'POST', name: form.type, summary, fields: form.fields, result, run };
 }
 
-function ownSecret(type: 'add-password' | 'add-token'): JsonForm {
+function secretForm(type: 'add-password' | 'add-token'): JsonForm {
   return {
     type,
     fields: { name: withDefault(text, '') },
@@ -271,8 +273,8 @@ const INVITATIONS = [
     { type: 'add-device', fields: {}, action: () => invite({ type: 'invite' }) },
     'make a link for a new device of yours',
   ),
-  invitation(ownSecret('add-password'), 'make a password for IRC'),
-  invitation(ownSecret('add-token'), 'make one more token of your own'),
+  invitation(secretForm('add-password'), 'make a password for IRC'),
+  invitation(secretForm('add-token'), 'make one more token of your own'),
 ];
 
 // ---- Queries ------------------------------------------------------------------------------------------------------

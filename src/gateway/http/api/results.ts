@@ -88,7 +88,7 @@ export const PROBLEM = record({ title: text, status: count, detail: text, code: 
 
 export const MESSAGES = arrayOf(ref('Message'));
 
-/** The result schemas of the queries that the session answers with an event. */
+/** The response schemas of the built-in GET operations, by operation name. */
 export const RESULTS = {
   history: { room: text, messages: arrayOf(ref('Event')), more: flag } satisfies Describes<events.HistoryEvent>,
   thread: { room: text, messages: MESSAGES, more: flag } satisfies Describes<events.ThreadEvent>,

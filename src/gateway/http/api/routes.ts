@@ -56,13 +56,14 @@ export function apiRoutes(requests: Requests, callers: Callers, url: string) {
     });
 }
 
-/** Hono drops the body of a response to HEAD. */
+/** Treats HEAD as GET. Hono then drops the body of the response. */
 function methodOf({ method }: { readonly method: string }): string {
   return method === 'HEAD' ? 'GET' : method;
 }
 
 function wrongMethod(allowed: readonly string[]): Response {
-  return problem({ code: 'wrong-method', message: `use ${allowed.join(' or ')}` }, { allow: allowed.join(', ') });
+  const message = `this URL accepts only ${allowed.join(' or ')} requests`;
+  return problem({ code: 'wrong-method', message }, { allow: allowed.join(', ') });
 }
 
 async function query(operation: Operation, request: PendingRequest, caller: Caller): Promise<Response> {
@@ -75,7 +76,7 @@ async function command(operation: Operation, request: PendingRequest, caller: Ca
   const { headers, socket } = request.http.incoming;
   const values = valuesOf(fields, jsonOf(await readBody(request, caller), headers['content-type']), more);
   const key = keyOf(headers, caller);
-  if (key && !takesKey) throw new SchemaError(`${name} takes no Idempotency-Key`);
+  if (key && !takesKey) throw new SchemaError(`/api/${name} takes no Idempotency-Key; remove that header`);
   if (caller.isSlowed) throw tooMany('this token has exceeded its rate limit');
   // Drop the command if the client has hung up: it may have sent newer commands since, which this one must not undo.
   if (socket.destroyed) request.abortOnHangUp();
@@ -89,6 +90,6 @@ function jsonOf(body: Buffer, contentType = ''): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw new SchemaError('the body is not JSON; without fields, send {}');
+    throw new SchemaError('the body is not JSON; send a JSON object, or {} if the operation has no parameters');
   }
 }

@@ -8,7 +8,7 @@ import type { CommandOf, PlainCommand } from '../../../chat/commands';
 import type { AckEvent } from '../../../client/session/events';
 import { toDate } from '../../../lib/format';
 import { HttpError, type Problem } from '../../http-error';
-import { fitted, readForm, readWebhook } from '../../webhooks/parse';
+import { readForm, readWebhook, truncateText } from '../../webhooks/parse';
 import { inMemory, storeFile } from '../files';
 import type { PendingRequest } from '../requests';
 import type { Caller } from './callers';
@@ -17,8 +17,8 @@ import { keyOf } from './operations';
 import { json, orThrow, problem, respond, statusOf } from './responses';
 
 /** A placeholder: the servers replace any room name from a webhook with that webhook's own room. */
-const OWN_ROOM = 'own';
-/** How long the text of a form waits for its files, which may be queued behind other uploads of this webhook. */
+const WEBHOOK_ROOM = 'own';
+/** The timeout for storing the files of a multipart webhook. After it, the text is posted without them. */
 export const FILES_MS = 15_000;
 const NO_WEBHOOK: Problem = { code: 'not-found', message: 'there is no such webhook; it may have been removed' };
 const NO_ROOM: Problem = { code: 'not-in-room', message: 'this webhook no longer has a room; add a new webhook' };
@@ -47,7 +47,7 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   try {
     const commands = files.length > 0 ? await storeFiles(request, caller, text, files, stored) : [say(text)];
     request.markSubmitted();
-    // The first goes alone, so that nothing is posted if the key was used for another form.
+    // Await the first message before posting the rest, so that nothing is posted if the key belongs to a different request.
     const first = orThrow(await post(commands[0] as PlainCommand, 0));
     const outcomes = await Promise.all(commands.slice(1).map((command, at) => post(command, at + 1)));
     const failed = outcomes.find((one) => one.type === 'error');
@@ -75,20 +75,20 @@ async function storeFiles(
   stored: CommandOf<'share'>[],
 ): Promise<readonly PlainCommand[]> {
   const { limits, machine } = caller.connection;
-  const late = new AbortController();
-  // Files without a text have nothing to fall back to, so they wait like any upload.
-  const cancelTimeout = text === '' ? undefined : machine.timers.after(FILES_MS, () => late.abort());
+  const timeout = new AbortController();
+  // A form without text has no text-only fallback, so only the normal upload timeout applies.
+  const cancelTimeout = text === '' ? undefined : machine.timers.after(FILES_MS, () => timeout.abort());
   try {
     for (const { name: wanted, content } of files) {
-      const place = { room: OWN_ROOM, name: safeName(wanted) };
-      const file = await storeFile(request, caller.session, { ...place, ...inMemory(content) }, late);
-      stored.push({ type: 'share', ...place, file, text: stored.length === 0 ? text : '' });
+      const destination = { room: WEBHOOK_ROOM, name: safeName(wanted) };
+      const file = await storeFile(request, caller.session, { ...destination, ...inMemory(content) }, timeout);
+      stored.push({ type: 'share', ...destination, file, text: stored.length === 0 ? text : '' });
     }
     return stored;
   } catch (error) {
     if (!(error instanceof HttpError) || text === '' || statusOf(error.code) === 503) throw error;
     const why = error.code === 'cancelled' ? 'the upload took too long' : error.message;
-    return [say(fitted(`${text}\n[files were left out: ${why}]`, limits.textBytes))];
+    return [say(truncateText(`${text}\n[files were left out: ${why}]`, limits.textBytes))];
   } finally {
     cancelTimeout?.();
   }
