@@ -256,6 +256,23 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['before', 'alert\n[files were left out: a: no space]']);
     }));
 
+  test.each([
+    [0, ['alert\n[files were left out: no space]']],
+    [1, ['alert', 'b']],
+  ])('counts once with a key, if only attempt %i falls back to its text', (failing, posted) =>
+    withPrograms(async ({ gateway, webhook, webhookPath, texts }) => {
+      await webhook('before');
+      const upload = jest.spyOn(gateway.http.callers.get(webhookPath.replace('/hooks/', ''), '').session, 'upload');
+      const form = formOf({ text: 'alert', a: new File(['a'], 'a'), b: new File(['b'], 'b') });
+      for (const attempt of [0, 1]) {
+        if (attempt === failing)
+          upload.mockResolvedValueOnce({ type: 'error', code: 'over-quota', message: 'no space' });
+        expect((await webhook(form, { headers: { 'idempotency-key': 'one' } })).status).toBe(200);
+      }
+      expect(await texts()).toEqual(['before', ...posted]);
+    }),
+  );
+
   test('whose file takes too long still posts its text, with a note', () =>
     withPrograms(async ({ gateway, webhook, webhookPath, texts }) => {
       await webhook('before');

@@ -41,22 +41,44 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   // Multipart boundaries change with each attempt, so hash a form's content and not its raw body.
   const content = form ? [text, ...files.flatMap((file) => [file.name, file.content])] : [body];
   const digest = key ? caller.hashOf('body', ...content) : '';
-  const post = (command: PlainCommand, at: number) =>
-    caller.post(command, key && at > 0 ? caller.hashOf(key, String(at)) : key, () => digest);
   const stored: CommandOf<'share'>[] = [];
   try {
     const commands = files.length > 0 ? await storeFiles(request, caller, text, files, stored) : [say(text)];
     request.markSubmitted();
-    // Await the first message before posting the rest, so that nothing is posted if the key belongs to a different request.
-    const first = orThrow(await post(commands[0] as PlainCommand, 0));
-    const outcomes = await Promise.all(commands.slice(1).map((command, at) => post(command, at + 1)));
-    const failed = outcomes.find((one) => one.type === 'error');
-    if (failed) throw new HttpError({ code: 'unconfirmed', message: failed.message });
-    return confirmation(request, caller, text, first);
+    const isFallback = files.length > 0 && commands[0]?.type === 'say';
+    return confirmation(request, caller, text, await postAll(caller, commands, key, digest, isFallback));
   } finally {
     // Cancel each upload, so that files without a message stop counting against the quota. The servers keep posted files.
     for (const { file } of stored) void caller.session.post({ type: 'cancel-upload', file });
   }
+}
+
+/**
+ * Posts the messages of one request. A text-only fallback is recorded with a different digest, so that a retry can detect it, and
+ * does not add some of the files that were left out.
+ * @returns the acknowledgement of the first message @throws HttpError
+ */
+async function postAll(
+  caller: Caller,
+  commands: readonly PlainCommand[],
+  key: string | undefined,
+  digest: string,
+  isFallback: boolean,
+): Promise<AckEvent> {
+  const postFirst = (asFallback: boolean) =>
+    caller.post(commands[0] as PlainCommand, key, () => (asFallback ? caller.hashOf('fallback', digest) : digest));
+  const first = await postFirst(isFallback);
+  // With a used key this posts nothing. It succeeds if the earlier request differed only in whether it fell back to text.
+  if (first.type === 'error' && first.code === 'key-reused') return orThrow(await postFirst(!isFallback));
+  if (first.type === 'error') throw new HttpError(first);
+  const outcomes = await Promise.all(
+    commands
+      .slice(1)
+      .map((command, at) => caller.post(command, key && caller.hashOf(key, String(at + 1)), () => digest)),
+  );
+  const failed = outcomes.find((one) => one.type === 'error');
+  if (failed) throw new HttpError({ code: 'unconfirmed', message: failed.message });
+  return first;
 }
 
 function say(text: string): PlainCommand {
