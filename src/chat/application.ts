@@ -1,4 +1,4 @@
-/** The context in which a batch is applied: the state, and the events and outcomes produced so far. */
+/** `Application` is the act of applying one batch of log entries: it holds the state, and collects the resulting events and outcomes. */
 
 import { keyOfFile } from './attachments';
 import { payerOf } from './budgets';
@@ -14,10 +14,10 @@ import { type EditableSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
 import type { Table } from './table';
 import { Texts, utf8Length } from './text';
-import { Work } from './work';
+import { WorkBudget } from './work-budget';
 
 /** A nick change is announced in at most this many of the person's conversations, the newest ones. */
-const MAX_TOLD_CONVERSATIONS = 256;
+const MAX_NOTIFIED_CONVERSATIONS = 256;
 
 /** Who caused an event. */
 export interface Author {
@@ -25,7 +25,7 @@ export interface Author {
   /** The sequence number of the command that caused the event; 0 if no command did. */
   readonly seq: number;
   readonly nick: string;
-  /** The person's number; 0 for nobody. */
+  /** The author's numeric account ID; 0 if the event has no author. */
   readonly number: number;
 }
 
@@ -35,15 +35,15 @@ export interface Request {
   readonly state: ChatState;
   readonly person: EditablePerson;
   readonly author: Author;
-  /** The messages that the commands in this group refer to, as the server looked them up before proposing it. */
+  /** Facts about the earlier messages that the command refers to. The server read them from the history before proposing it. */
   readonly checked: readonly CheckedMessage[];
   /** Adds an event to a room, attributed to this command. */
   emit(room: Room, happening: Happening): undefined;
 }
 
-/** A table with entries that count against the budget of an account. */
+/** A feature's table whose entries, such as locks or uploads, count against the quota of an account. */
 export interface Releasing extends Table {
-  /** Frees the entries of accounts that are about to be removed, or whose owners are. Not called under the rules of release 0.2.0. */
+  /** Frees the entries of these accounts when they or their owners are removed. Not called in 0.2.0 compatibility mode. */
   release?(request: Request, accounts: ReadonlySet<PersonKey>): void;
 }
 
@@ -65,7 +65,7 @@ export class Application implements Applied {
   readonly closed: Closed[] = [];
   readonly changed = new Map<PersonKey, string>();
   readonly newLevels = new Set<PersonKey>();
-  readonly work: Work;
+  readonly work: WorkBudget;
   erasure: Erasure | undefined;
 
   constructor(
@@ -76,7 +76,7 @@ export class Application implements Applied {
     /** The time on the log's monotonic clock, which measures durations. */
     readonly monotonicTime: number,
   ) {
-    this.work = new Work(state.limits.roundWork, (key) => (state.isLegacy ? key : payerOf(state, key)));
+    this.work = new WorkBudget(state.limits.roundWork, (key) => (state.isLegacy ? key : payerOf(state, key)));
   }
 
   /** Adds an event to a room. It gets the next position and, if it is a message, the room's next index. */
@@ -98,7 +98,7 @@ export class Application implements Applied {
     const isMessage = this.events.messageKinds.has(kind);
     const position = state.position + 1;
     const index = isMessage ? room.messages + 1 : room.messages;
-    // Conversations have no retention limits, so they need no retention marks.
+    // Direct messages are kept forever, so they need no checkpoints (marks) for deleting old history.
     const hasMarks = !isConversation(room.key);
     const eventBytes = EVENT_BYTES + (details === undefined ? 0 : utf8Length(details));
     for (let offset = 0; offset < texts.count; offset += 1) {
@@ -144,12 +144,12 @@ export class Application implements Applied {
     this.audiences.push([]);
   }
 
-  /** Adds an event about a person that none of their own commands caused. @param by the person number of the actor */
+  /** Adds an event about a person who sent no command for it, such as a kick. @param by the numeric ID of whoever acted */
   addAbout(room: Room, { nick, number }: Person, happening: Happening, by = number): void {
     this.addEvent(room, withoutCommand(nick, by), happening);
   }
 
-  /** Like `addAbout`, for every room that the person is in, in the order of joining. */
+  /** Adds the same event about a person to every room that they are in, in the order of joining. */
   addEverywhere(person: Person, happening: Happening, by = person.number): void {
     for (const key of person.rooms.keys()) this.addAbout(this.state.editRoom(key), person, happening, by);
   }
@@ -192,7 +192,7 @@ export class Application implements Applied {
   rename(person: EditablePerson, nick: string, { session, seq } = { session: NO_SESSION, seq: 0 }): void {
     const { state } = this;
     const author = { session, seq, nick: person.nick, number: person.number };
-    const conversations = state.conversations(person.key).slice(-MAX_TOLD_CONVERSATIONS);
+    const conversations = state.conversations(person.key).slice(-MAX_NOTIFIED_CONVERSATIONS);
     for (const key of [...person.rooms.keys(), ...conversations]) {
       this.addEvent(state.editRoom(key), author, { kind: 'nick', text: nick });
     }
@@ -203,7 +203,7 @@ export class Application implements Applied {
   /** Marks a session as online. Called on any activity of the session. */
   comeOnline(session: EditableSession): void {
     if (session.online) return;
-    if (!this.state.isOnline(session.person)) this.onAttendance(session.person);
+    if (!this.state.isOnline(session.person)) this.onOnlineChange(session.person);
     session.online = true;
     this.noteUse(session);
   }
@@ -214,7 +214,7 @@ export class Application implements Applied {
     session.lastActive = this.monotonicTime;
     this.noteUse(session);
     for (const table of this.state.tables) table.onSessionOffline?.(session.person);
-    if (!this.state.isOnline(session.person)) this.onAttendance(session.person);
+    if (!this.state.isOnline(session.person)) this.onOnlineChange(session.person);
   }
 
   private noteUse({ person: key, device }: Session): void {
@@ -237,7 +237,7 @@ export class Application implements Applied {
   }
 
   /** Called when a person goes online or offline. */
-  private onAttendance(key: PersonKey): void {
+  private onOnlineChange(key: PersonKey): void {
     const person = this.state.people.get(key);
     if (!person) return;
     this.onChanged(person);

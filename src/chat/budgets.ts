@@ -14,27 +14,30 @@ import { type Of, record, SchemaError } from '../lib/schema';
 import { PersonKey } from './ids';
 import { BUDGETS_VERSION } from './limits';
 import { isBot, type Person } from './people';
-import type { Refusal, RefusalCode } from './refusals';
+import type { Refusal } from './refusals';
 import type { Session } from './sessions';
 import type { ChatState } from './state';
 import type { Table, TableFormat } from './table';
-import type { Work } from './work';
+import type { WorkBudget } from './work-budget';
 
-/** The fraction of a table's free capacity that a person may use however much their invitation tree uses. Below 1 / `invitedPerPerson`. */
+/**
+ * Each person may always use this fraction of a resource's free capacity, however much their inviter and fellow invitees use.
+ * It is below 1 / `invitedPerPerson`, so that together they cannot use all of it.
+ */
 export const GUARANTEED_SHARE = 1 / 128;
 
-/** The bots that share a budget may together have this many times one person's limit of room memberships and read markers. */
+/** The bots of one owner may together have this many times the room memberships and read markers allowed to one person. */
 export const BOTS_FACTOR = 4;
-/** How many levels of an invitation tree are followed upwards. New trees are shallower; an import may have longer chains, or cycles. */
+/** How many inviters are followed upwards from a person. Only imported data can have longer chains of invitations, or cycles. */
 const MAX_DEPTH = 32;
 
-/** How much of a table one account uses, in the table's own unit. */
+/** Returns how much of a resource one account uses, such as its number of rooms or its bytes of files. */
 export type UsedBy = (account: PersonKey) => number;
 
 const OwnBudget = record({ key: PersonKey });
 type OwnBudget = Of<typeof OwnBudget>;
 
-/** The bots and webhooks that do not use their owner's budget, and the people who are not in their inviter's tree. */
+/** The accounts with independent quotas: bots and webhooks that do not share their owner's, and people who do not share their inviter's. */
 export class OwnBudgets implements Table<OwnBudget> {
   static readonly format: TableFormat<OwnBudget> = {
     name: 'ownBudgets',
@@ -42,7 +45,7 @@ export class OwnBudgets implements Table<OwnBudget> {
     since: BUDGETS_VERSION,
     check({ key }, snapshot) {
       snapshot.once('budget', key);
-      if (!snapshot.isPerson(key)) throw new SchemaError('a budget belongs to nobody');
+      if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has a quota for an account that does not exist');
     },
   };
 
@@ -102,7 +105,7 @@ export function botsInBudget(state: ChatState, key: PersonKey): readonly PersonK
  */
 export function sessionsInPool(state: ChatState, key: PersonKey): readonly Session[] {
   if (state.isLegacy || payerOf(state, key) === key) return state.sessionsOf(key);
-  // Sorted, so that a restored state has the same order.
+  // Sorted, so that the order is the same on every server.
   return botsInBudget(state, key)
     .toSorted()
     .flatMap((bot) => state.sessionsOf(bot));
@@ -139,7 +142,7 @@ export function treeOf(
   return [...tree];
 }
 
-/** Whether somebody counts against the tree of their inviter. */
+/** Whether a person's usage counts against the quota that their inviter shares with all invitees. */
 function isBranch(chat: ChatState, { key, role, state }: Person): boolean {
   return role === 'member' && state !== 'removed' && !chat.table(OwnBudgets).has(key);
 }
@@ -154,12 +157,20 @@ export function invitationsLeft(state: ChatState, key: PersonKey): number {
   return left;
 }
 
-/** A cluster-wide table whose limited capacity all people share. */
-export interface SharedTable {
-  /** Completes `… use too much of the cluster's …`. */
-  readonly name: string;
-  /** The refusal code to use when the table is too full. */
-  readonly code: RefusalCode;
+/** The resources whose cluster-wide capacity all people share, each with the refusal code for using too much. */
+const SHARED_RESOURCES = {
+  accounts: 'too-many-people',
+  sessions: 'too-many-sessions',
+  rooms: 'too-many-rooms',
+  'idempotency keys': 'too-many-keys',
+  'file storage': 'over-quota',
+  deletions: 'list-full',
+  pins: 'list-full',
+  locks: 'list-full',
+  'queue for this lock': 'list-full',
+} as const;
+
+interface Usage {
   readonly capacity: number;
   /** The usage of all accounts together, including capacity that is only reserved. */
   readonly used: number;
@@ -171,23 +182,24 @@ export interface SharedTable {
  * per-person limit and the table's capacity are not checked here.
  */
 export function refuseTreeShare(
-  { state, work }: { readonly state: ChatState; readonly work: Work },
+  { state, work }: { readonly state: ChatState; readonly work: WorkBudget },
   key: PersonKey,
-  { name, code, capacity, used, usedBy }: SharedTable,
+  resource: keyof typeof SHARED_RESOURCES,
+  { capacity, used, usedBy }: Usage,
   needed = 1,
 ): Refusal | undefined {
   const free = capacity - used;
   if (state.isLegacy || used + needed <= free || isExempt(state, key)) return undefined;
   const payer = payerOf(state, key);
-  const own = totalOf(accountsOf(state, payer), usedBy);
-  if (own + needed <= GUARANTEED_SHARE * free || state.isAdmin(payer)) return undefined;
+  const ofPayer = totalOf(accountsOf(state, payer), usedBy);
+  if (ofPayer + needed <= GUARANTEED_SHARE * free || state.isAdmin(payer)) return undefined;
   const root = pathToRoot(state, payer).at(-1) as PersonKey;
   const accounts = treeOf(state, root).flatMap((one) => accountsOf(state, one));
   work.chargeScan(key, accounts.length - 1);
   const ofTree = totalOf(accounts, usedBy);
-  if (ofTree === own || ofTree + needed <= free) return undefined;
+  if (ofTree === ofPayer || ofTree + needed <= free) return undefined;
   return {
-    code,
-    message: `${state.nickOf(root)} and the people whom they invited use too much of the cluster's ${name}; ask an admin`,
+    code: SHARED_RESOURCES[resource],
+    message: `${state.nickOf(root)} and the people whom they invited use too much of the cluster's ${resource}; ask an admin`,
   };
 }

@@ -40,12 +40,12 @@ import { Texts } from './text';
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
 /** The commands of all features, by their numbers on the wire. */
-const OF_FEATURES = numbered(FEATURES.map(({ commands }): readonly FeatureCommand[] => commands));
+const FEATURE_COMMANDS = numbered(FEATURES.map(({ commands }): readonly FeatureCommand[] => commands));
 type FeatureCommand = (typeof FEATURES)[number]['commands'][number];
 
 /** A feature's command as clients create it: one `say` per message, not batched. */
 export type PlainCommand = Of<typeof Say> | Exclude<Of<FeatureCommand>, Messages>;
-/** The commands that a consumer may send as replies in an `advance`. Each causes at most one event. */
+/** The commands that a bot may send atomically with moving its event cursor (`advance`). Each causes at most one event. */
 export const ANSWERS = ['say', 'direct', 'react', 'edit', 'delete', 'topic'] as const;
 export type AnswerCommand = Extract<PlainCommand, { readonly type: (typeof ANSWERS)[number] }>;
 
@@ -58,17 +58,17 @@ function withSay<One extends TypedSchema<{ readonly type: string }>>(
 }
 
 const Once = describeOnce(
-  withSay(OF_FEATURES, (type) => type !== 'close' && type !== 'depart') as Schema<PlainCommand>,
+  withSay(FEATURE_COMMANDS, (type) => type !== 'close' && type !== 'depart') as Schema<PlainCommand>,
 );
 const Advance = describeAdvance(
-  withSay(OF_FEATURES, (type) => ANSWERS.some((one) => one === type)) as Schema<AnswerCommand>,
+  withSay(FEATURE_COMMANDS, (type) => ANSWERS.some((one) => one === type)) as Schema<AnswerCommand>,
 );
 /** `once` and `advance` wrap other commands and belong to no feature. Their wire numbers start here. */
-const CARRIERS_FROM = 10_000;
+const FIRST_WRAPPER_NUMBER = 10_000;
 const COMMANDS = new Map<number, FeatureCommand | typeof Once | typeof Advance>([
-  ...OF_FEATURES,
-  [CARRIERS_FROM, Once],
-  [CARRIERS_FROM + 1, Advance],
+  ...FEATURE_COMMANDS,
+  [FIRST_WRAPPER_NUMBER, Once],
+  [FIRST_WRAPPER_NUMBER + 1, Advance],
 ]);
 
 /** A command in a group. */
@@ -99,7 +99,7 @@ export function needsConfirmation(code: string): boolean {
   return code === 'deletes-messages' || code === 'needs-confirmation';
 }
 
-/** How many sequence numbers a command of a group takes. */
+/** How many of the session's sequence numbers a command uses: one per text for a batch of messages, otherwise one. */
 export function countOf(command: GroupCommand): number {
   return command.type === 'messages' ? command.texts.count : 1;
 }
@@ -145,7 +145,7 @@ export const Group = checked(
     const size = countOfAll(commands);
     return size > 0 && size <= MAX_GROUP_COMMANDS && settled < firstSeq;
   },
-  `no command, more than ${MAX_GROUP_COMMANDS}, or settled before it was sent`,
+  `must have 1 to ${MAX_GROUP_COMMANDS} commands, and may acknowledge only earlier commands`,
 );
 export type Group = Of<typeof Group>;
 
@@ -153,7 +153,7 @@ const ABOUT_MESSAGE = new Set<string>(
   GroupCommand.members.flatMap((one) => ('isAboutMessage' in one ? [one.type] : [])),
 );
 
-/** Whether the server looks up the message that such a command names. The command then needs a real index, not 0. */
+/** Whether the server must read the command's target message from the history first. The index 0 for "latest" is then not allowed. */
 export function needsLookup({ type }: { readonly type: string }): boolean {
   return ABOUT_MESSAGE.has(type);
 }
@@ -167,15 +167,18 @@ const SINCE = new Map<string, number | undefined>(
   GroupCommand.members.map((one) => [one.type, 'since' in one ? one.since : undefined]),
 );
 
-/** The minimum protocol version that the log must have enabled to accept this group; 0 for any. */
-export function versionNeededBy({ commands }: Group): number {
+/** The minimum protocol version that the log must have enabled to accept these commands; 0 for any. */
+export function versionNeededBy({ commands }: { readonly commands: readonly (Command | GroupCommand)[] }): number {
   return commands.flatMap(carriedBy).reduce((needed, { type }) => Math.max(needed, SINCE.get(type) ?? 0), 0);
 }
 
+/** A command that every version decodes, and refuses with `not-allowed` unless a gateway sends it. It only uses up a sequence number. */
+export const PLACEHOLDER: Command = { type: 'pushed', subscription: 0, result: 'done', shown: 0, ended: [] };
+
 /** The first value of a new cluster. Its random id distinguishes this log from all others. */
 const LogIdEntry = typed('log-id', {
-  id: checked(LogId, hasLogId, 'a log ID that is not complete'),
-  /** After a restore: the IDs of the data folders that start the log, as in the `disk` field of their tickets. */
+  id: checked(LogId, hasLogId, 'the log ID is empty or incomplete'),
+  /** After a restore from a backup: the IDs of the data folders of the servers that start the new log. */
   disks: optional(listOf(textLike(ID, 'the name of a folder'), MAX_MEMBERS)),
   /** The initial access rules, so that they apply from the very first session. */
   access: optional(AccessRules),
@@ -243,9 +246,15 @@ export const Entry = union(
   /** Enables the new features of a protocol version, once all servers of the cluster support it. */
   typed('version', { version: count }),
   typed('members', { change: MemberChange }),
-  /** Applied only if the audit room has exactly `audited` messages. Applying it adds one, so a late duplicate is ignored. */
+  /**
+   * Grants admin access on the authority of a server's key. `audited` must equal the length of the audit log, which the entry
+   * extends, so a late duplicate is ignored.
+   */
   typed('rescue', { rescue: Rescue, audited: count }),
-  /** A group plus the messages that it refers to, looked up by its server after the erasure at round `erasedAt`. Clients cannot send it. */
+  /**
+   * Commands together with facts about their target messages, which the server read from the history. `erasedAt` is the round of
+   * the last erasure of deleted data before that read. Clients cannot send this entry.
+   */
   typed('checked', { group: Group, messages: listOf(CheckedMessage, MAX_GROUP_COMMANDS), erasedAt: count }),
   /** After this round, every server erases from disk everything that was deleted so far (erasure.ts). */
   typed('erase', {}),

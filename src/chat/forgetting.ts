@@ -10,12 +10,12 @@ import type { Refusal } from './refusals';
 import { partnersIn } from './rooms';
 import type { ChatState } from './state';
 
-/** A person keeps at most this many conversations whose other participants were all forgotten, the newest ones. */
+/** A person keeps at most this many conversations whose other participants' accounts were all deleted, the newest ones. */
 export const MAX_ORPHANED = 256;
-/** The maximum number of people that one sweep forgets. The round's work budget may allow fewer. */
+/** The maximum number of expired accounts that one periodic clean-up deletes. */
 const MAX_FORGOTTEN = 2000;
 
-/** Whether a sweep would forget the person, or expire their one-time code. @param monotonicTime now, on the log's monotonic clock */
+/** Whether the person's temporary account or one-time code has expired. @param monotonicTime now, on the log's monotonic clock */
 export function isOverdue(state: ChatState, person: Person, monotonicTime: number): boolean {
   if (person.key === HOST_ADMIN) return expiredHostTokens(state, monotonicTime).length > 0;
   if (person.until > 0) return person.until < monotonicTime && !state.isOnline(person.key);
@@ -29,32 +29,32 @@ export function forgetOverdue(application: Application): void {
   for (const { key, role } of overdue.slice(0, MAX_FORGOTTEN)) {
     if (work.isSpent) return;
     if (role === 'anonymous') forget(application, state.editPerson(key), 'was away for too long');
-    else endConnection(application, state.editPerson(key));
+    else cancelLink(application, state.editPerson(key));
   }
 }
 
 /** Cancels the person's invitation link or one-time code. A person who exists only through that unused link is forgotten. */
-export function endConnection(application: Application, person: EditablePerson): void {
+export function cancelLink(application: Application, person: EditablePerson): void {
   if (person.until > 0) forget(application, person, '');
   else application.state.endCode(person);
 }
 
 /** Cancels all outstanding invitation links and one-time codes that a person has created. */
-export function endLinksOf(application: Application, maker: PersonKey): void {
+export function cancelLinksOf(application: Application, maker: PersonKey): void {
   const { state } = application;
-  for (const key of state.linksOf(maker)) endConnection(application, state.editPerson(key));
+  for (const key of state.linksOf(maker)) cancelLink(application, state.editPerson(key));
 }
 
 /** Cancels unused admin invitations created with a server's key. `synod run` prints one to its output, which others may read. */
-export function endRescueLinks(application: Application): void {
+export function cancelRescueLinks(application: Application): void {
   const { state } = application;
   for (const { key, role, state: now, code, codeBy } of [...state.people.values()]) {
     if (role === 'admin' && now === 'invited' && code !== '' && codeBy === '')
-      endConnection(application, state.editPerson(key));
+      cancelLink(application, state.editPerson(key));
   }
 }
 
-/** @param text the reason shown to other people @param refusal the reason sent to the person's own clients */
+/** Deletes a temporary account. @param text the reason shown to other people @param refusal the reason sent to the person's clients */
 export function forget(application: Application, person: EditablePerson, text: string, refusal?: Refusal): void {
   const { state } = application;
   const { key } = person;
@@ -68,22 +68,25 @@ export function forget(application: Application, person: EditablePerson, text: s
   }
 }
 
-/** Removes forgotten people from a room's lists. Those who never joined the room are removed only when a list is next changed. */
+/** Removes deleted accounts from a room's lists of moderators, muted people, speakers and invitees. */
 export function dropForgotten(state: ChatState, key: string): void {
   const room = state.roomsByKey.get(key);
-  const isThere = (one: PersonKey) => state.people.has(one);
+  const isKnown = (one: PersonKey) => state.people.has(one);
   for (const list of ['moderators', 'quiet', 'speakers', 'invited'] as const) {
-    if (room && !room[list].every(isThere)) state.editRoom(key)[list] = room[list].filter(isThere);
+    if (room && !room[list].every(isKnown)) state.editRoom(key)[list] = room[list].filter(isKnown);
   }
 }
 
-/** Cleans up after a participant was forgotten. The conversation is kept for the others, up to `MAX_ORPHANED`, as it may be unread. */
+/**
+ * Cleans up a conversation after a participant's account was deleted. It is kept for the others, up to `MAX_ORPHANED`, as it
+ * may be unread.
+ */
 function endOrphaned(state: ChatState, room: string, partners: readonly PersonKey[]): void {
-  const isThere = (one: PersonKey) => state.people.has(one);
-  const [partner, third] = partners.filter(isThere);
+  const isKnown = (one: PersonKey) => state.people.has(one);
+  const [partner, third] = partners.filter(isKnown);
   if (partner === undefined) return state.removeRoom(room);
   const all = state.conversations(partner);
   if (third !== undefined || all.length <= MAX_ORPHANED) return;
-  const orphaned = all.filter((one) => !partnersIn(one, partner).some(isThere));
+  const orphaned = all.filter((one) => !partnersIn(one, partner).some(isKnown));
   for (const oldest of orphaned.slice(0, -MAX_ORPHANED)) state.removeRoom(oldest);
 }

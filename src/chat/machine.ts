@@ -3,6 +3,7 @@
  * log order, and gets the same state and the same digest.
  */
 
+import { pushTo } from '../lib/multimap';
 import { toRow } from '../lib/schema';
 import { Application } from './application';
 import { applyBatch } from './apply';
@@ -22,7 +23,7 @@ import { type Person, PersonFacts } from './people';
 import { dueFloor } from './retention';
 import { isAbandoned, RoomFacts } from './rooms';
 import { SessionFacts } from './sessions';
-import { type ChatImage, readSnapshot, SnapshotWalk, TABLES } from './snapshot';
+import { type ChatImage, SnapshotReader, SnapshotWalk, TABLES } from './snapshot';
 import { ChatState } from './state';
 import type { Table } from './table';
 
@@ -41,19 +42,7 @@ export class ChatMachine extends ChatState {
     super(TABLES);
     if (!image) return;
     const { head, lists } = image;
-    const { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure } = head;
-    Object.assign(this, {
-      logId,
-      position,
-      time,
-      monotonicTime,
-      lastNumber,
-      chain,
-      limits,
-      cluster,
-      access,
-      lastErasure,
-    });
+    Object.assign(this, plainFieldsOf(head));
     this.epochs = new Epochs(head.epochs);
     this.unerased = new Erasure(head.unerased);
     for (const id of head.ended) this.endedTable.add(id);
@@ -69,7 +58,9 @@ export class ChatMachine extends ChatState {
    * @throws SchemaError if a chunk is wrong or missing
    */
   static restore(chunks: Iterable<unknown>): ChatMachine {
-    return new ChatMachine(readSnapshot(chunks));
+    const reader = new SnapshotReader(true);
+    for (const chunk of chunks) reader.add(chunk);
+    return new ChatMachine(reader.end());
   }
 
   /** A frozen view of the present state, which later batches do not change. Takes milliseconds. */
@@ -79,13 +70,12 @@ export class ChatMachine extends ChatState {
   }
 
   private image(): ChatImage {
-    const { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure } = this;
     const byName = <Value>(of: (table: Table) => Value) =>
       Object.fromEntries(TABLES.map((Class) => [Class.format.name, of(this.table(Class))]));
     return {
       head: {
         ...byName((table) => table.head?.()),
-        ...{ logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure },
+        ...plainFieldsOf(this),
         epochs: [...this.epochs],
         ended: [...this.endedTable],
         unerased: this.unerased.stored,
@@ -130,7 +120,7 @@ export class ChatMachine extends ChatState {
     return new Application(this, EVENT_RULES, round, time, monotonicTime);
   }
 
-  /** Whether the event's room still retains it, that is, the event is above the room's retention floor. */
+  /** Whether the event still exists, that is, the room's retention limits have not deleted it. */
   keeps({ room, kind, position, index }: Pick<ChatEvent, 'room' | 'kind' | 'position' | 'index'>): boolean {
     const floor = this.roomsByKey.get(room)?.floor;
     if (!floor || position <= this.floorOf(room)) return false;
@@ -164,15 +154,17 @@ export class ChatMachine extends ChatState {
   }
 }
 
+/** The fields that have the same form in the state and in the header of a snapshot. */
+function plainFieldsOf(source: ChatMachine | ChatImage['head']) {
+  const { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure } = source;
+  return { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure };
+}
+
 /** The members of each room, in the order of joining. */
 function membersOf(people: readonly Person[]): ReadonlyMap<string, readonly PersonKey[]> {
   const joins = people.flatMap(({ key, rooms }) => Array.from(rooms, ([room, from]) => ({ key, room, from })));
   const members = new Map<string, PersonKey[]>();
-  for (const { key, room } of joins.sort((a, b) => a.from - b.from)) {
-    const existing = members.get(room);
-    if (existing) existing.push(key);
-    else members.set(room, [key]);
-  }
+  for (const { key, room } of joins.sort((a, b) => a.from - b.from)) pushTo(members, room, key);
   return members;
 }
 
@@ -205,7 +197,7 @@ function nextChain(
     const { members, marks, recentPosts, moderators, quiet, speakers, invited } = room;
     digest.row(toRow(RoomFacts, room)).row([members.length, marks.length, recentPosts.length, room.formerNames.length]);
     digest.row([moderators, quiet, speakers, invited]);
-    // Only the last entry is new. Earlier ones went into the chain when they were the last.
+    // Hash only the newest recent post: each earlier one was hashed in the batch that added it.
     const last = recentPosts.at(-1);
     if (last) digest.row([last.key, last.time]);
   }

@@ -69,7 +69,7 @@ interface ListFormat extends Pick<TableFormat, 'name' | 'row' | 'since'> {
   check(row: unknown, snapshot: Consistency): void;
 }
 
-/** The lists of an image, in the order in which chunks have them. */
+/** The lists in a snapshot, in the order in which they are written. */
 export const LISTS: readonly ListFormat[] = [
   { name: 'people', row: Person, check: (row: Person, snapshot) => snapshot.addPerson(row) },
   { name: 'sessions', row: Session, check: (row: Session, snapshot) => snapshot.addSession(row) },
@@ -143,16 +143,6 @@ function sizeOf(value: unknown): number {
   return Array.isArray(value) ? value.reduce((sum: number, one) => sum + sizeOf(one), VALUE_BYTES) : VALUE_BYTES;
 }
 
-/**
- * Reads all chunks of a SnapshotWalk.
- * @throws SchemaError if they are not one complete and consistent snapshot, in order
- */
-export function readSnapshot(chunks: Iterable<unknown>): ChatImage {
-  const reader = new SnapshotReader(true);
-  for (const chunk of chunks) reader.add(chunk);
-  return reader.end();
-}
-
 /** Reads and checks one chunk at a time, so that a snapshot can be checked while the service continues. */
 export class SnapshotReader {
   private chunks = 0;
@@ -184,7 +174,7 @@ export class SnapshotReader {
 
   /** To be called after the last chunk. @throws SchemaError */
   end(): ChatImage {
-    if (!this.head || !this.ended) throw new SchemaError('the snapshot has no end');
+    if (!this.head || !this.ended) throw new SchemaError('the snapshot is truncated: its end marker is missing');
     for (const [at, { name }] of LISTS.entries()) {
       const [found, expected] = [this.found[at], this.expected[at] ?? 0];
       if (found !== expected) throw new SchemaError(`the snapshot has ${found} ${name}, not ${expected}`);
@@ -235,16 +225,17 @@ class Consistency implements SnapshotCheck {
   addSession(session: Session): void {
     const { id, person, since } = session;
     this.once('session', id);
-    if (!this.isPerson(person) && !isReader(person)) throw new SchemaError(`session ${id} belongs to nobody`);
-    if (since > this.position) throw new SchemaError(`session ${id} is ahead of the snapshot`);
+    if (!this.isPerson(person) && !isReader(person))
+      throw new SchemaError(`session ${id} in the snapshot belongs to a person who does not exist`);
+    if (since > this.position) throw new SchemaError(`session ${id} refers to a log position after the snapshot`);
     checkOutcomes(session);
   }
 
   addRoom(room: Of<typeof StoredRoom>): void {
     const { key, messages, lastPosition } = room;
-    if (this.messages.has(key)) throw twice('room');
+    this.once('room', key);
     for (const name of namesOf(room)) this.once('name of a room', name);
-    if (lastPosition > this.position) throw new SchemaError(`room ${key} is ahead of the snapshot`);
+    if (lastPosition > this.position) throw new SchemaError(`room ${key} refers to a log position after the snapshot`);
     this.messages.set(key, messages);
     this.awaited.delete(key);
   }
@@ -263,13 +254,9 @@ class Consistency implements SnapshotCheck {
 
   once(what: string, key: string): void {
     const keys = this.seen.get(what) ?? new Set();
-    if (keys.has(key)) throw twice(what);
+    if (keys.has(key)) throw new SchemaError(`the snapshot has a ${what} twice`);
     this.seen.set(what, keys.add(key));
   }
-}
-
-function twice(what: string): SchemaError {
-  return new SchemaError(`the snapshot has a ${what} twice`);
 }
 
 /** Checks that the outcomes have no gap and end with the last command. */
@@ -277,11 +264,11 @@ function checkOutcomes({ id, lastSeq, outcomes }: Session): void {
   let through = outcomes.droppedThrough;
   let isWhole = true;
   for (const { firstSeq, count: length } of outcomes) {
-    // Part of the first run may be dropped.
+    // The first entry may begin with commands whose outcomes were already dropped.
     const follows = through === outcomes.droppedThrough ? firstSeq <= through + 1 : firstSeq === through + 1;
     isWhole &&= follows && firstSeq + length > through + 1;
     through = firstSeq + length - 1;
   }
   if (!isWhole || through !== lastSeq)
-    throw new SchemaError(`the outcomes of session ${id} do not reach its last command`);
+    throw new SchemaError(`the snapshot lacks the outcomes of some commands of session ${id}`);
 }

@@ -4,21 +4,21 @@
  */
 import { type Claim, Locks } from '../chat/features/locks';
 import { encodeEntry } from '../protocol/wire/batch';
-import type { ServerParts } from './parts';
+import type { ServerContext } from './context';
 
 const POLL_MS = 100;
 /** The maximum number of expirations proposed per scan. The rest wait for the next scan. */
 const MAX_AT_ONCE = 256;
 
 export class Leases {
-  /** When to propose each claim's expiry. Any change of a claim creates a new object and restarts the timer, which only extends it. */
+  /** When each claim on a lock expires. A changed claim is a new object and gets a new deadline, so a lease is never cut short. */
   private readonly dueMs = new WeakMap<Claim, number>();
   private pollDueMs = 0;
 
-  constructor(private readonly parts: ServerParts) {}
+  constructor(private readonly context: ServerContext) {}
 
   tick(nowMs: number): void {
-    const { chat, view, propose, options } = this.parts;
+    const { chat, view, propose, options } = this.context;
     const locks = chat.table(Locks).byName;
     if (locks.size === 0 || nowMs < this.pollDueMs || view().role !== 'leader') return;
     this.pollDueMs = nowMs + POLL_MS;

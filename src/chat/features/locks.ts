@@ -21,13 +21,13 @@ import {
 } from '../../lib/schema';
 import type { Application, Releasing, Request } from '../application';
 import { payerOf, refuseTreeShare, type UsedBy } from '../budgets';
-import { notInRoom, refuseInRoom, refuseMuted, requireStrictModerator, requireVoice, roomOf } from '../checks';
 import type { Happening } from '../events';
 import { command, event, feature, listed, query, type Result } from '../feature';
 import { PersonKey, withoutCommand } from '../ids';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../limits';
 import { findPerson, noSuchPerson } from '../nicks';
 import { isBot, type Person } from '../people';
+import { notInRoom, refuseInRoom, refuseMuted, requireStrictModerator, requireVoice, roomOf } from '../preconditions';
 import type { Refusal } from '../refusals';
 import { maxRoomKeyUnits, type Room } from '../rooms';
 import type { ChatState } from '../state';
@@ -35,19 +35,19 @@ import type { Table, TableFormat } from '../table';
 import { excerpt, refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
 
-/** How many claims a person and their bots may have together: in total, and on one lock. */
+/** How many locks a person and their bots may together hold or wait for, and how many places they may have in one lock's queue. */
 export const MAX_CLAIMS = 100;
 export const SHARE_OF_QUEUE = 50;
 /** The maximum number of locks. Admins can always take one more. */
 export const MAX_LOCKS = 1000;
-/** An event about a claim goes to the claim's own room, and to at most this many rooms of other claims on the lock. */
+/** A lock change is announced in the room where the lock was requested, and in at most this many rooms of others in its queue. */
 const MAX_OTHER_ROOMS = 8;
 /** In `unlock`, this name means all locks. */
 const ALL = '*';
 
 // ---- State --------------------------------------------------------------------------------------------------------
 
-/** How many claims a lock has at most, that of its holder included. */
+/** The maximum length of a lock's queue, including its holder. */
 export const MAX_QUEUE = 200;
 
 /** Lock names are lower case and global, not per room, because a resource such as `staging` exists only once. */
@@ -89,7 +89,7 @@ export class Locks implements Table<Lock>, Releasing {
     row: Lock,
     check({ name, claims }, snapshot) {
       snapshot.once('lock', name);
-      if (!claims[0]?.fence) throw new SchemaError(`the lock ${name} has no holder`);
+      if (!claims[0]?.fence) throw new SchemaError(`the lock ${name} in the snapshot has no holder`);
     },
     bounds: (limits) => ({ 'locks.claims.room': maxRoomKeyUnits(limits), 'locks.claims.why': limits.topicBytes }),
   };
@@ -123,7 +123,7 @@ export class Locks implements Table<Lock>, Releasing {
     endClaimsOf(application, accounts);
   }
 
-  /** Claims outlive their room, but lose their reason and their room key, which another room may reuse. */
+  /** A lock stays held when the room where it was requested is removed. Clear the reason and the room key, which may be reused. */
   onRoomRemoved(room: string): void {
     for (const { name, claims } of this.ofRoom(room))
       this.set({ name, claims: claims.map((one) => (one.room === room ? { ...one, room: '', why: '' } : one)) });
@@ -163,7 +163,7 @@ export class Locks implements Table<Lock>, Releasing {
     }
   }
 
-  /** Sorted, so that a restored state has the same order. */
+  /** Sorted, so that the order is the same on every server. */
   private named(names: Iterable<string> = []): readonly Lock[] {
     return [...names].sort().map((name) => this.table.get(name) as Lock);
   }
@@ -171,7 +171,7 @@ export class Locks implements Table<Lock>, Releasing {
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
-const WHICH = { name: text, claim: withDefault(ClaimId, '') };
+const CLAIM_FIELDS = { name: text, claim: withDefault(ClaimId, '') };
 
 /**
  * Acquires a lock or queues for it; with `wait: false` it is refused instead of queued. `text`: the reason. `room` defaults to
@@ -181,7 +181,7 @@ const WHICH = { name: text, claim: withDefault(ClaimId, '') };
 const lock = command(
   'lock',
   {
-    ...WHICH,
+    ...CLAIM_FIELDS,
     room: withDefault(text, ''),
     text: withDefault(text, ''),
     leaseMs: withDefault(countTo(MAX_LEASE_MS), 0),
@@ -191,10 +191,14 @@ const lock = command(
     const { application, state, person } = request;
     const { name, claims } = lockNamed(state, requested);
     const [holder] = claims;
-    const own = claimOf(claims, person, id);
-    if (holder && (own?.isRevoked || (!wait && own !== holder))) return held(state, name, holder);
-    if (own) return own.leaseMs === leaseMs ? renewClaim(application, { name, claims }, own) : otherLease(name, own);
-    const room = where === '' ? usualRoom(state, person, holder) : roomOf(state, person, where);
+    const existing = claimOf(claims, person, id);
+    if (holder && (existing?.isRevoked || (!wait && existing !== holder)))
+      return { code: 'locked', message: `${state.nickOf(holder.person)} holds ${name}` };
+    if (existing)
+      return existing.leaseMs === leaseMs
+        ? renewClaim(application, { name, claims }, existing)
+        : otherLease(name, existing);
+    const room = where === '' ? defaultRoom(state, person, holder) : roomOf(state, person, where);
     if (!room) return notInRoom(where);
     const refusal =
       refuseLease(id, leaseMs) ??
@@ -207,19 +211,26 @@ const lock = command(
     const claim = { ...whose, room: room.key, why, since, fence: 0, leaseMs, round, isRevoked: false };
     const next = { name, claims: [...claims, claim] };
     if (holder)
-      tell(application, next, claim, { kind: 'lock-wanted', lock: name, holder: state.nickOf(holder.person) });
+      announce(application, next, claim, { kind: 'lock-wanted', lock: name, holder: state.nickOf(holder.person) });
     settle(application, next);
   },
 );
 
-/** Restarts a lease, whether its claim holds the lock or waits. */
-const renew = command('renew', WHICH, ({ application, state, person }, { name: requested, claim: id }): Result => {
-  const { name, claims } = lockNamed(state, requested);
-  const own = claimOf(claims, person, id);
-  if (!own || own.isRevoked)
-    return { code: 'no-claim', message: `you no longer hold or wait for the lock ${excerpt(name)}; request it again` };
-  return renewClaim(application, { name, claims }, own);
-});
+/** Renews a lease. A program must do so both while it holds the lock and while it waits for it. */
+const renew = command(
+  'renew',
+  CLAIM_FIELDS,
+  ({ application, state, person }, { name: requested, claim: id }): Result => {
+    const { name, claims } = lockNamed(state, requested);
+    const existing = claimOf(claims, person, id);
+    if (!existing || existing.isRevoked)
+      return {
+        code: 'no-claim',
+        message: `you no longer hold or wait for the lock ${excerpt(name)}; request it again`,
+      };
+    return renewClaim(application, { name, claims }, existing);
+  },
+);
 
 /**
  * Releases a lock, or leaves its queue. With `nick`, it revokes that person's first claim, if permitted; with the name `*`, all
@@ -228,18 +239,18 @@ const renew = command('renew', WHICH, ({ application, state, person }, { name: r
  */
 const unlock = command(
   'unlock',
-  { ...WHICH, nick: withDefault(text, '') },
+  { ...CLAIM_FIELDS, nick: withDefault(text, '') },
   (request, { name: requested, claim: id, nick }): Result => {
     const { application, state, person } = request;
     const found = lockNamed(state, requested);
     if (nick !== '') {
-      const meant = findPerson(state, nick);
-      if (!meant) return noSuchPerson(nick);
-      return requested === ALL ? endAll(request, meant) : endFirst(request, found, meant, id);
+      const matching = findPerson(state, nick);
+      if (!matching) return noSuchPerson(nick);
+      return requested === ALL ? endAll(request, matching) : endFirst(request, found, matching, id);
     }
     const [holder, next] = found.claims;
-    const own = claimOf(found.claims, person, id);
-    if (own) return drop(application, found, own, 'released');
+    const existing = claimOf(found.claims, person, id);
+    if (existing) return drop(application, found, existing, 'released');
     if (!holder || id !== '')
       return { code: 'no-claim', message: `you neither hold the lock ${excerpt(found.name)} nor wait for it` };
     if (next && mayEnd(request, holder)) {
@@ -301,14 +312,14 @@ function revokeAll(
   const { state } = application;
   const locks = new Set(keys.flatMap((key) => state.table(Locks).ofPerson(key)));
   // Revoke from the back of each queue, so that no claim is granted the lock just before it is revoked.
-  const meant = [...locks].flatMap(({ name, claims }) =>
+  const matching = [...locks].flatMap(({ name, claims }) =>
     claims
       .filter(matches)
       .reverse()
       .map((claim) => ({ name, claim })),
   );
-  for (const { name, claim } of meant) revoke(application, lockNamed(state, name), claim, by);
-  return meant.length;
+  for (const { name, claim } of matching) revoke(application, lockNamed(state, name), claim, by);
+  return matching.length;
 }
 
 function lockNamed(state: ChatState, requested: string): Lock {
@@ -324,7 +335,7 @@ function claimOf(claims: readonly Claim[], { key }: Pick<Person, 'key'>, id: str
   return claims.find((one) => one.person === key && one.id === id);
 }
 
-function usualRoom(state: ChatState, { rooms }: Person, holder: Claim | undefined) {
+function defaultRoom(state: ChatState, { rooms }: Person, holder: Claim | undefined) {
   const [key] = holder && rooms.has(holder.room) ? [holder.room] : rooms.keys();
   return key === undefined ? undefined : state.editRoom(key);
 }
@@ -333,7 +344,7 @@ function usualRoom(state: ChatState, { rooms }: Person, holder: Claim | undefine
 function revoke(application: Application, { name, claims }: Lock, claim: Claim, by: string): undefined {
   if (claim.leaseMs === 0 || claim.fence === 0) return drop(application, { name, claims }, claim, 'ended', by);
   if (claim.isRevoked) return undefined;
-  tell(application, { name, claims }, claim, { kind: 'unlocked', lock: name, how: 'stopping', by });
+  announce(application, { name, claims }, claim, { kind: 'unlocked', lock: name, how: 'stopping', by });
   // Clear the reason now, because the claim's person may be erased before the lease expires.
   const revoked = { ...claim, why: '', isRevoked: true };
   application.state.table(Locks).set({ name, claims: claims.map((one) => (one === claim ? revoked : one)) });
@@ -347,7 +358,7 @@ function drop(
   by = '',
 ): undefined {
   const { name, claims } = found;
-  tell(application, found, claim, { kind: 'unlocked', lock: name, how: claim.fence === 0 ? 'withdrawn' : why, by });
+  announce(application, found, claim, { kind: 'unlocked', lock: name, how: claim.fence === 0 ? 'withdrawn' : why, by });
   settle(application, { name, claims: claims.filter((one) => one !== claim) });
 }
 
@@ -358,19 +369,20 @@ function settle(application: Application, { name, claims: [first, ...others] }: 
   const holder = first.fence > 0 ? first : { ...first, since, fence: state.newNumber() };
   const next = { name, claims: [holder, ...others] };
   state.table(Locks).set(next);
-  if (holder !== first) tell(application, next, holder, { kind: 'locked', lock: name, fence: holder.fence });
+  if (holder !== first) announce(application, next, holder, { kind: 'locked', lock: name, fence: holder.fence });
 }
 
 /**
  * Announces a change of a claim. The claim's own room gets the event with the reason. The rooms of other claims get it only if
  * the claim's person may post there: otherwise anybody could write into them by joining and leaving the queue.
  */
-function tell(application: Application, { claims }: Lock, about: Claim, happening: Happening): void {
+function announce(application: Application, { claims }: Lock, about: Claim, happening: Happening): void {
   const { state } = application;
   const person = state.people.get(about.person);
   const author = withoutCommand(state.nickOf(about.person), person?.number);
-  const own = state.roomsByKey.get(about.room);
-  if (own) application.addEvent(own, author, { ...happening, text: happening.kind === 'unlocked' ? '' : about.why });
+  const origin = state.roomsByKey.get(about.room);
+  if (origin)
+    application.addEvent(origin, author, { ...happening, text: happening.kind === 'unlocked' ? '' : about.why });
   const others = [...new Set(claims.map(({ room }) => room))]
     .flatMap((key) => state.roomsByKey.get(key) ?? [])
     .filter((room) => room.key !== about.room && person && postsFreely(state, person, room));
@@ -380,10 +392,6 @@ function tell(application: Application, { claims }: Lock, about: Claim, happenin
 function postsFreely(state: ChatState, { key, rooms }: Person, room: Room): boolean {
   const isSlowed = state.isLegacy && room.pauseMs > 0 && !state.isAdmin(key);
   return rooms.has(room.key) && !isSlowed && !requireVoice(state, room, key) && !refuseMuted(state, key);
-}
-
-function held(state: ChatState, name: string, { person }: Claim): Refusal {
-  return { code: 'locked', message: `${state.nickOf(person)} holds ${name}` };
 }
 
 /** Refuses to renew a claim with a different lease duration, because the sender would time its work by the wrong duration. */
@@ -400,7 +408,7 @@ function refuseLease(id: string, leaseMs: number): Result {
   if (id === '')
     return { code: 'bad-text', message: 'a lock with a lease needs a claim ID; choose one that no other program uses' };
   return leaseMs < MIN_LEASE_MS
-    ? { code: 'bad-text', message: `a lease lasts at least ${MIN_LEASE_MS} ms` }
+    ? { code: 'bad-text', message: `the lease of a lock must be at least ${MIN_LEASE_MS} ms` }
     : undefined;
 }
 
@@ -422,21 +430,17 @@ function refuseClaim({ application, state, person }: Request, { name, claims }: 
     return full(
       `${who} have ${SHARE_OF_QUEUE} places in the queue for the lock ${name}, the most allowed; /unlock one first`,
     );
-  if (
-    state
-      .table(Locks)
-      .ofPerson(owner)
-      .reduce((sum, one) => sum + countIn(one.claims), 0) >= MAX_CLAIMS
-  )
-    return full(`${who} hold or wait for ${MAX_CLAIMS} locks, the most allowed; /unlock one first`);
   const locks = state.table(Locks);
-  if (claims.length === 0 && locks.byName.size >= MAX_LOCKS && !state.isAdmin(key))
+  if (locks.ofPerson(owner).reduce((sum, one) => sum + countIn(one.claims), 0) >= MAX_CLAIMS)
+    return full(`${who} hold or wait for ${MAX_CLAIMS} locks, the most allowed; /unlock one first`);
+  if (claims.length > 0) {
+    const usage = { capacity: MAX_QUEUE, used: claims.length, usedBy: claimsBy(claims) };
+    return refuseTreeShare(application, key, 'queue for this lock', usage);
+  }
+  const used = locks.byName.size;
+  if (used >= MAX_LOCKS && !state.isAdmin(key))
     return full(`there are ${MAX_LOCKS} locks, the most allowed; an admin can /unlock some`);
-  const table =
-    claims.length === 0
-      ? { name: 'locks', capacity: MAX_LOCKS, used: locks.byName.size, usedBy: (one: PersonKey) => locks.heldBy(one) }
-      : { name: `queue for ${name}`, capacity: MAX_QUEUE, used: claims.length, usedBy: claimsBy(claims) };
-  return refuseTreeShare(application, key, { ...table, code: 'list-full' });
+  return refuseTreeShare(application, key, 'locks', { capacity: MAX_LOCKS, used, usedBy: (one) => locks.heldBy(one) });
 }
 
 function claimsBy(claims: readonly Claim[]): UsedBy {
@@ -468,7 +472,8 @@ const CLAIM_ROW = {
 };
 
 /** Lists the queue of the named lock. Without a name, lists all locks with a claim in a room that the sender may read; admins get all. */
-const list = query('locks', CLAIM_ROW, {
+const list = query('locks', {
+  row: CLAIM_ROW,
   answer: ({ state, person, name, limit }) => {
     const isSeen = (claim: Claim) =>
       claim.person === person || (claim.room !== '' && mayRead(state, person, claim.room));
@@ -489,25 +494,19 @@ const list = query('locks', CLAIM_ROW, {
         text: isSeen(claim) ? claim.why : '',
       }));
   },
-  scans: ({ state, name }) =>
-    name === ''
-      ? state
-          .table(Locks)
-          .rows()
-          .reduce((sum, { claims }) => sum + claims.length, 0)
-      : 0,
+  scans: ({ state, name }) => {
+    const scanned = name === '' ? state.table(Locks).rows() : [];
+    return scanned.reduce((sum, { claims }) => sum + claims.length, 0);
+  },
   format: (rows, _, dateOf) =>
-    listed(
-      'locks',
-      rows.map(({ name, nick, holds, since, leaseMs, text }) => {
-        const who = `${nick}${leaseMs > 0 ? ' (a program)' : ''}`;
-        const what = holds ? `${name}: ${who} holds it` : `  ${who} waits`;
-        return withReason(`${what} since ${dateOf(since, true)}`, text);
-      }),
-    ),
+    listed('locks', rows, ({ name, nick, holds, since, leaseMs, text }) => {
+      const who = `${nick}${leaseMs > 0 ? ' (a program)' : ''}`;
+      const what = holds ? `${name}: ${who} holds it` : `  ${who} waits`;
+      return withReason(`${what} since ${dateOf(since, true)}`, text);
+    }),
 });
 
-const HOW = ['released', 'expired', 'ended', 'stopping', 'withdrawn'] as const;
+const UNLOCK_CAUSES = ['released', 'expired', 'ended', 'stopping', 'withdrawn'] as const;
 
 export const locks = feature({
   commands: [lock, renew, unlock],
@@ -525,7 +524,7 @@ export const locks = feature({
     }),
     // `by`: the nick of the person who revoked the claim; '' if nobody did.
     event('unlocked', {
-      details: { lock: text, how: oneOf(HOW), by: text },
+      details: { lock: text, how: oneOf(UNLOCK_CAUSES), by: text },
       format: ({ nick, lock, how, by }) =>
         ({
           released: `${nick} released the lock ${lock}`,

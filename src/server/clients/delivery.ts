@@ -10,6 +10,7 @@ import { isConversation } from '../../chat/names';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
 import { mayRead } from '../../chat/visibility';
+import { pushTo } from '../../lib/multimap';
 import type { AckRun, ServerMessage, WireRun } from '../../protocol/wire/client';
 import type { AssignedClient, AssignedClients } from './assigned';
 
@@ -45,10 +46,10 @@ export function messagesOf(outcomes: readonly Outcome[]): readonly ServerMessage
   return runs.length === 0 ? messages : [...messages, { type: 'acks', runs }];
 }
 
-/** A run as `reader` sees it: a room has the name it had at the time, and a direct conversation is named after the other members. */
+/** Events as `reader` sees them: a room has its name at the time, and a direct conversation is named after the other members. */
 export function viewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireRun {
   const room = chat.nameFor(reader, run.room, run.position);
-  // Most names equal their lookup key. Then the run needs no change.
+  // A room's display name usually equals its key, so the events can be sent without a copy.
   if (room === run.room) return run;
   const { kind, position, round, time, index, session, nick, author, seq, texts, target, details } = run;
   const conversation = isConversation(room) ? conversationNumber(run.room) : undefined;
@@ -61,7 +62,7 @@ export function presentViewOf(run: EventRun, reader: PersonKey, chat: ChatState)
   return { ...viewOf(run, reader, chat), room: chat.nameFor(reader, run.room), nickNow };
 }
 
-/** Handles a round with several audiences. Clients that receive the same stretches of runs are grouped into one delivery. */
+/** Handles a round whose events have different recipients. Clients that receive the same events share one delivery. */
 function grouped({ runs, audiences }: Applied, chat: ChatState, clients: AssignedClients): readonly Delivery[] {
   const stretches = stretchesOf(audiences);
   const stretchesFor = new Map<AssignedClient, number[]>();
@@ -70,23 +71,19 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Assigne
   stretches.forEach(({ audience, from }, number) => {
     const listeners = live.get(audience) ?? readersOf(runs[from] as EventRun, audience, chat, clients);
     live.set(audience, listeners);
-    for (const client of listeners) {
-      const numbers = stretchesFor.get(client);
-      if (numbers) numbers.push(number);
-      else stretchesFor.set(client, [number]);
-    }
+    for (const client of listeners) pushTo(stretchesFor, client, number);
   });
   const groups = new Map<string, { members: AssignedClient[]; reader: PersonKey; runs: readonly EventRun[] }>();
   for (const [client, numbers] of stretchesFor) {
-    const own = numbers.map((number) => stretches[number] as Stretch);
+    const received = numbers.map((number) => stretches[number] as Stretch);
     // Each member of a direct conversation sees it under a different name, so they cannot share a message.
-    const personal = own.some(({ from }) => isConversation((runs[from] as EventRun).room));
-    const same = `${personal ? client.person : ''}:${numbers.join()}`;
-    const group = groups.get(same);
+    const personal = received.some(({ from }) => isConversation((runs[from] as EventRun).room));
+    const key = `${personal ? client.person : ''}:${numbers.join()}`;
+    const group = groups.get(key);
     if (group) group.members.push(client);
     else {
-      const theirs = own.flatMap(({ from, to }) => runs.slice(from, to));
-      groups.set(same, { members: [client], reader: client.person, runs: theirs });
+      const shared = received.flatMap(({ from, to }) => runs.slice(from, to));
+      groups.set(key, { members: [client], reader: client.person, runs: shared });
     }
   }
   const addressees = stretches.reduce((sum, { audience }) => sum + (live.get(audience)?.length ?? 0), 0);
@@ -99,13 +96,13 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Assigne
         : { clients: listeners, runs: runs.slice(from, to).map((run) => viewOf(run, '', chat)) };
     });
   }
-  return [...groups.values()].map(({ members, reader, runs: theirs }) => ({
+  return [...groups.values()].map(({ members, reader, runs: shared }) => ({
     clients: members,
-    runs: theirs.map((run) => viewOf(run, reader, chat)),
+    runs: shared.map((run) => viewOf(run, reader, chat)),
   }));
 }
 
-/** Consecutive runs with the same audience. */
+/** A range of consecutive event runs that have the same recipients. */
 interface Stretch {
   readonly audience: readonly PersonKey[];
   readonly from: number;

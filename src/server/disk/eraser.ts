@@ -11,13 +11,13 @@
 import { type LastErasure, NEVER_ERASED } from '../../chat/erasure';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { StoredServer } from '../../store/data-folder/stored';
-import { call } from '../../store/journal/work';
-import type { ServerParts } from '../parts';
+import { call } from '../../store/journal/file-tasks';
+import type { ServerContext } from '../context';
 import type { Indexer } from '../search/indexer';
 import type { Checkpoints } from './checkpoints';
 
 export class Eraser {
-  /** The last erasure that is finished here. */
+  /** The latest erasure of deleted content that this server has completed on its disk. */
   private finished = NEVER_ERASED;
   /** For each server, the position up to which it is known to have erased all deleted content. */
   private readonly positions = new Map<number, number>();
@@ -27,7 +27,7 @@ export class Eraser {
   private cutAtMs: number | undefined;
 
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly checkpoints: Checkpoints,
     private readonly indexer: Indexer,
     { snapshot, erased }: StoredServer,
@@ -40,23 +40,23 @@ export class Eraser {
     return this.positions.get(server) ?? 0;
   }
 
-  onTold(server: number, position: number): void {
+  onErased(server: number, position: number): void {
     this.positions.set(server, position);
   }
 
   tick(nowMs: number): void {
-    const { parts, checkpoints, finished } = this;
+    const { context, checkpoints, finished } = this;
     this.maybePropose(nowMs);
     checkpoints.cleanUp(nowMs);
     if (checkpoints.cleanedUp.round > finished.round) this.maybeFinish(checkpoints.cleanedUp, nowMs);
     const { latest, hasUnerased } = checkpoints;
     const isErased = latest?.isErased && !hasUnerased && latest.lastErasure.round === finished.round;
-    if (isErased && this.indexer.hasErased(finished.round)) this.onTold(parts.options.id, finished.position);
+    if (isErased && this.indexer.hasErased(finished.round)) this.onErased(context.options.id, finished.position);
   }
 
   /** On the leader, proposes `erase`. Waits until its own previous erasure is written, so that erasures cannot outpace the disk. */
   private maybePropose(nowMs: number): void {
-    const { chat, logClock, options, view, propose } = this.parts;
+    const { chat, logClock, options, view, propose } = this.context;
     const { erasePauseMs, retryMs } = options.limits.server;
     if (chat.unerased.isEmpty || nowMs < this.proposeAtMs || this.checkpoints.isErasing) return;
     const isEarly =
@@ -68,7 +68,7 @@ export class Eraser {
 
   /** Truncates the log and finishes the erasure. First waits briefly for lagging peers, which would otherwise need a snapshot. */
   private maybeFinish(erasure: LastErasure, nowMs: number): void {
-    const { options, files, view, cut } = this.parts;
+    const { options, files, view, cut } = this.context;
     if (this.isFinishing) return;
     const { committed, peers } = view();
     this.cutAtMs ??= nowMs + options.limits.server.retryMs;

@@ -20,10 +20,10 @@ import { Digest } from '../../chat/digest';
 import { hasLogId } from '../../chat/log-id';
 import type { Round, ServerId } from '../../paxos/ballot';
 import type { StateDigest } from '../../protocol/wire/peer';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 
 /** How often each server sends its digest, milliseconds. */
-const TELL_MS = 1000;
+const DIGEST_INTERVAL_MS = 1000;
 /** How many rounds' digests are kept, for peers that are behind. */
 const KEPT_ROUNDS = 4096;
 
@@ -40,22 +40,22 @@ export class Divergence {
   private readonly equalAt = new Map<ServerId, Round>();
   /** The first round at which each peer differed; removed once it is equal again. */
   private readonly differsAt = new Map<ServerId, Round>();
-  private tellDueMs = 0;
+  private sendDueMs = 0;
 
-  constructor(private readonly parts: ServerParts) {}
+  constructor(private readonly context: ServerContext) {}
 
   /** Records the digests after a round was applied. @param since the round of the last checkpoint before it */
   onApplied(applied: Round, value: Uint8Array, since: Round): void {
     if (applied === since) this.values = new Digest();
     const values = this.values.bytes(value).hex();
     const round = applied + 1;
-    const { chain, isLegacy } = this.parts.chat;
+    const { chain, isLegacy } = this.context.chat;
     if (!isLegacy) this.digests[round % KEPT_ROUNDS] = { round, digest: chain, values, since };
   }
 
-  onDigest(from: ServerId, told: StateDigest): void {
-    this.waiting.set(from, told);
-    this.compareWith(from, told);
+  onDigest(from: ServerId, remote: StateDigest): void {
+    this.waiting.set(from, remote);
+    this.compareWith(from, remote);
   }
 
   /**
@@ -63,17 +63,17 @@ export class Divergence {
    * @param restoring this server is getting the state of a peer
    */
   tick(applied: Round, restoring: boolean): void {
-    for (const [from, told] of this.waiting) this.compareWith(from, told);
-    const nowMs = this.parts.options.clock.monotonicMs();
-    if (nowMs < this.tellDueMs || restoring || !hasLogId(this.parts.chat.logId)) return;
-    this.tellDueMs = nowMs + TELL_MS;
+    for (const [from, remote] of this.waiting) this.compareWith(from, remote);
+    const nowMs = this.context.nowMs();
+    if (nowMs < this.sendDueMs || restoring || !hasLogId(this.context.chat.logId)) return;
+    this.sendDueMs = nowMs + DIGEST_INTERVAL_MS;
     const equal = [...this.equalAt].map(([server, round]) => ({ server, round }));
-    const { chain, isLegacy } = this.parts.chat;
-    // Just after loading a snapshot there is no digest of values. Legacy state is sent as round 0, which no peer compares.
-    const own = this.at(applied) ?? { round: isLegacy ? 0 : applied, digest: chain, values: '', since: applied };
-    const erased = this.parts.erasedOn(this.parts.options.id);
-    const freeBytes = this.parts.freeBytes();
-    this.parts.send({ type: 'broadcast', message: { type: 'StateDigest', ...own, equal, erased, freeBytes } });
+    const { chain, isLegacy } = this.context.chat;
+    // Just after loading a snapshot there is no digest of values. During an upgrade, send round 0, which no peer compares.
+    const local = this.at(applied) ?? { round: isLegacy ? 0 : applied, digest: chain, values: '', since: applied };
+    const erased = this.context.erasedOn(this.context.options.id);
+    const freeBytes = this.context.freeBytes();
+    this.context.send({ type: 'broadcast', message: { type: 'StateDigest', ...local, equal, erased, freeBytes } });
   }
 
   /** Discards the comparison state of servers that are not in `peers`. */
@@ -89,39 +89,36 @@ export class Divergence {
   }
 
   private at(round: Round): Digests | undefined {
-    const own = this.digests[round % KEPT_ROUNDS];
-    return own?.round === round ? own : undefined;
+    const local = this.digests[round % KEPT_ROUNDS];
+    return local?.round === round ? local : undefined;
   }
 
-  private compareWith(from: ServerId, told: StateDigest): void {
-    const { round, equal } = told;
-    const own = this.at(round);
-    if (!own) return;
+  private compareWith(from: ServerId, remote: StateDigest): void {
+    const { round, equal } = remote;
+    const local = this.at(round);
+    if (!local) return;
     this.waiting.delete(from);
-    if (own.digest === told.digest && (own.since !== told.since || own.values === told.values)) {
+    if (local.digest === remote.digest && (local.since !== remote.since || local.values === remote.values)) {
       this.equalAt.set(from, round);
       this.differsAt.delete(from);
       return;
     }
-    if (!this.differsAt.has(from)) this.warnOf(from, round);
+    if (!this.differsAt.has(from)) {
+      this.context.log('warn', `server ${from} has a different history than this server, noticed at round ${round}`);
+    }
     const since = Math.min(this.differsAt.get(from) ?? round, round);
     this.differsAt.set(from, since);
-    const { id } = this.parts.options;
-    const { servers } = this.parts.view();
+    const { id } = this.context.options;
+    const { servers } = this.context.view();
     const alike = equal.filter((one) => one.server !== id && one.round >= since).map(({ server }) => server);
     const voters = [from, ...alike].filter((server) => servers.includes(server));
     if (voters.length > servers.length / 2) this.leave(voters, since);
   }
 
-  private warnOf(peer: ServerId, round: Round): void {
-    const text = `server ${peer} has a different history than this server, noticed at round ${round}`;
-    this.parts.send({ type: 'log', level: 'warn', text });
-  }
-
   private leave(others: readonly ServerId[], round: Round): void {
     const ids = [...others].sort((a, b) => a - b).join(', ');
-    this.parts.send({ type: 'toBalancer', frame: { type: 'leaving', differs: true } });
+    this.context.send({ type: 'toBalancer', frame: { type: 'leaving', differs: true } });
     const reason = `the history here differs from that of servers ${ids}, noticed at round ${round}`;
-    this.parts.send({ type: 'damaged', reason });
+    this.context.send({ type: 'damaged', reason });
   }
 }

@@ -4,8 +4,8 @@
  */
 
 import type { FileChunk, FileInfo } from '../../protocol/wire/peer';
-import { call } from '../../store/journal/work';
-import type { ServerParts } from '../parts';
+import { call } from '../../store/journal/file-tasks';
+import type { ServerContext } from '../context';
 
 /** Backoff for a peer that did not respond, in request timeouts. */
 const SILENCE_TIMEOUTS = 6;
@@ -27,7 +27,7 @@ interface Transfer {
   requestedAtMs: number | undefined;
   /** The number of chunk writes or hash checks in progress. */
   writing: number;
-  /** Peers that do not have the file, or have a wrong copy. */
+  /** Peers that do not have the file, or whose copy is damaged. */
   readonly without: Set<number>;
   /** The sender of each copy that failed the hash check. A peer may appear more than once. */
   readonly wrong: number[];
@@ -53,7 +53,7 @@ export class Fetching {
    * @param onGone called when no peer supplies the file; `isCertain` if all of them replied that they do not have it
    */
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     private readonly sources: Sources,
     private readonly onFetched: (file: FileInfo) => void,
     private readonly onGone: (file: FileInfo, isCertain: boolean) => void,
@@ -89,18 +89,18 @@ export class Fetching {
     if (transfer?.requestedAtMs === undefined || transfer.offset !== offset) return;
     transfer.requestedAtMs = undefined;
     transfer.silent.delete(from);
-    this.sources.backOff(from, this.nowMs(), waitMs);
+    this.sources.backOff(from, this.context.nowMs(), waitMs);
     const isTooLong = offset + bytes.length > transfer.file.bytes;
-    if (isTooLong || (bytes.length === 0 && waitMs === 0)) this.leave(transfer);
-    else if (bytes.length === 0) this.onNothing(transfer);
+    if (isTooLong || (bytes.length === 0 && waitMs === 0)) this.giveUpOnPeer(transfer);
+    else if (bytes.length === 0) this.onNoData(transfer);
     else {
       transfer.offset += bytes.length;
-      transfer.progressAtMs = this.nowMs();
+      transfer.progressAtMs = this.context.nowMs();
       transfer.writing += 1;
       // Request the next chunks while this one is written.
       this.start();
       this.sendRequests();
-      this.parts.files.run(
+      this.context.files.run(
         () => call('receive', name, offset, bytes),
         () => {
           transfer.writing -= 1;
@@ -112,14 +112,14 @@ export class Fetching {
   }
 
   tick(): void {
-    const lateMs = this.nowMs() - this.timeouts(2);
+    const lateMs = this.context.nowMs() - this.timeouts(2);
     for (const transfer of this.transfers) {
       const { peer, requestedAtMs } = transfer;
       if (requestedAtMs === undefined || requestedAtMs > lateMs) continue;
       transfer.requestedAtMs = undefined;
-      this.onNothing(transfer);
+      this.onNoData(transfer);
       if (transfer.peer !== 0) continue;
-      this.sources.backOff(peer, this.nowMs(), this.timeouts(SILENCE_TIMEOUTS));
+      this.sources.backOff(peer, this.context.nowMs(), this.timeouts(SILENCE_TIMEOUTS));
       transfer.silent.add(peer);
       this.endIfGone(transfer);
     }
@@ -149,7 +149,7 @@ export class Fetching {
 
   /** Ends the transfer if the file on disk is complete and matches its hash. Calls `otherwise` if not. */
   private check(transfer: Transfer, otherwise: () => void): void {
-    this.parts.files.run(
+    this.context.files.run(
       () => call('complete', transfer.file),
       (isComplete) => {
         transfer.writing = 0;
@@ -167,16 +167,16 @@ export class Fetching {
     this.check(transfer, () => {
       this.refused += 1;
       const text = `server ${transfer.peer} sent a damaged file (${this.refused} so far): ${transfer.file.name}`;
-      this.parts.send({ type: 'log', level: 'warn', text });
+      this.context.log('warn', text);
       transfer.wrong.push(transfer.peer);
       if (transfer.wrong.filter((peer) => peer === transfer.peer).length < MAX_WRONG_COPIES) this.restart(transfer);
-      else this.leave(transfer);
+      else this.giveUpOnPeer(transfer);
       this.sendRequests();
     });
   }
 
   /** Gives up on the transfer's current peer, which lacks the file or has a damaged copy. */
-  private leave(transfer: Transfer): void {
+  private giveUpOnPeer(transfer: Transfer): void {
     transfer.without.add(transfer.peer);
     this.restart(transfer);
     this.endIfGone(transfer);
@@ -190,8 +190,8 @@ export class Fetching {
   }
 
   /** Handles a timeout or a busy reply. Releases the peer if it has sent nothing yet, or the transfer has stalled for too long. */
-  private onNothing(transfer: Transfer): void {
-    const isStuck = transfer.progressAtMs <= this.nowMs() - this.timeouts(STALL_TIMEOUTS);
+  private onNoData(transfer: Transfer): void {
+    const isStuck = transfer.progressAtMs <= this.context.nowMs() - this.timeouts(STALL_TIMEOUTS);
     if (transfer.offset === 0 || isStuck) this.restart(transfer);
   }
 
@@ -208,7 +208,7 @@ export class Fetching {
 
   /** Requests the next chunk of each file whose peer is not in backoff. */
   private sendRequests(): void {
-    const nowMs = this.nowMs();
+    const nowMs = this.context.nowMs();
     for (const transfer of this.transfers) {
       const { file, offset, requestedAtMs, writing, without, wrong, silent } = transfer;
       if (requestedAtMs !== undefined || !isIncomplete(transfer)) continue;
@@ -222,17 +222,13 @@ export class Fetching {
       if (transfer.peer === 0 || !this.sources.isFree(transfer.peer, nowMs)) continue;
       transfer.requestedAtMs = nowMs;
       const message = { type: 'FetchChunk', name: file.name, offset } as const;
-      this.parts.send({ type: 'request', to: transfer.peer, message });
+      this.context.send({ type: 'request', to: transfer.peer, message });
     }
-  }
-
-  private nowMs(): number {
-    return this.parts.options.clock.monotonicMs();
   }
 
   /** The duration of `count` request timeouts, in milliseconds. */
   private timeouts(count: number): number {
-    return count * this.parts.options.limits.paxos.requestTimeoutMs;
+    return count * this.context.options.limits.paxos.requestTimeoutMs;
   }
 }
 

@@ -10,8 +10,8 @@ import type { StoredState } from '../../paxos/effects';
 import { HistoryError } from '../history/bytes';
 import { checkHistory, type HistoryCheck } from '../history/check';
 import type { Hole } from '../history/damage';
+import { finish } from '../journal/file-tasks';
 import { type Storage, StorageError } from '../journal/storage';
-import { finish } from '../journal/work';
 import type { Snapshot } from './snapshot-file';
 import { openStored } from './stored';
 
@@ -75,7 +75,8 @@ export async function examine(storage: Storage): Promise<Examined> {
     }
   }
   const round = latest?.round ?? 0;
-  if (log.first > round) problems.push(`the log begins at round ${log.first}, the last snapshot ends at ${round}`);
+  if (log.first > round)
+    problems.push(`rounds are missing: the log begins at round ${log.first}, the last snapshot ends at ${round}`);
   const history = latest && (await historyOf(latest, storage));
   problems.push(...(history?.problems ?? []));
   const { committed: end } = log.state;

@@ -3,7 +3,7 @@
  * segments sequentially.
  */
 import type { Floor } from '../../chat/erasure';
-import { call, type Work } from '../journal/work';
+import { call, type Work } from '../journal/file-tasks';
 import { type Block, runsOf } from './block';
 import { type Hole, type Moment, readBlocks } from './damage';
 import type { SegmentInfo } from './segment';
@@ -11,7 +11,6 @@ import type { SegmentInfo } from './segment';
 const NO_FLOOR = { position: 0, index: 0, time: 0 };
 
 export interface HistoryCheck {
-  readonly blocks: number;
   readonly bytes: number;
   /** The number of retained events. */
   readonly events: number;
@@ -46,7 +45,7 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
   const [holes, problems, damaged]: [Hole[], string[], SegmentInfo[]] = [[], [], []];
   const floors = new Map(rooms.map(({ room, floor }) => [room, floor]));
   const reached = new Map<string, Reached>();
-  let [blocks, bytes, events, lost] = [0, 0, 0, 0];
+  let [bytes, events, lost] = [0, 0, 0];
   const reachedIn = (room: string): Reached => {
     const { index: messages, position, time } = floors.get(room) ?? NO_FLOOR;
     return reached.get(room) ?? { messages, position, time };
@@ -59,7 +58,6 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
   };
   const onBlock = (block: Block) => {
     const { room, position, last } = block;
-    blocks += 1;
     bytes += block.bytes;
     // Skip leftover blocks of expired messages and of rooms that no longer exist.
     if (last <= (floors.get(room)?.position ?? last)) return;
@@ -85,8 +83,8 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
     if (!reached.has(room) && lastPosition <= floor.position) continue;
     onNext(room, messages, { position: lastPosition + 1, time: lastTime });
     if (reachedIn(room).messages > messages) {
-      problems.push(`${room}: the last message is ${reachedIn(room).messages}, it should be ${messages}`);
+      problems.push(`${room}: the history ends at message ${reachedIn(room).messages}, the snapshot at ${messages}`);
     }
   }
-  return { blocks, bytes, events, lost, damaged, holes, problems };
+  return { bytes, events, lost, damaged, holes, problems };
 }
