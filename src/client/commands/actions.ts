@@ -16,7 +16,7 @@ export type Action =
   | { readonly type: 'query'; readonly query: Query }
   /** Retry or cancel the user's posts. `which`: '' for the last one, `all`, or a number counted back from the last one. */
   | { readonly type: 'retry' | 'cancel'; readonly which: string }
-  /** Show help. `about`: the name of a command, the topic that lists the admins' commands, or '' for all other commands. */
+  /** Show help. `about`: the name of a command, `admins` for the admin commands, or '' for all other commands. */
   | { readonly type: 'help'; readonly about: string }
   | { readonly type: 'window'; readonly command: WindowCommand }
   /** Create an invitation code for a new device. */
@@ -29,9 +29,8 @@ export type Action =
 export type WindowCommand =
   /** Changes a setting. An empty value shows the setting, and an empty key shows all settings. */
   | { readonly type: 'set'; readonly key: string; readonly value: string }
-  /** Adds a nick to the ignore list. An empty nick shows the list. */
-  | { readonly type: 'ignore'; readonly nick: string }
-  | { readonly type: 'unignore'; readonly nick: string }
+  /** Adds a nick to the ignore list, or removes it. An empty nick shows the list. */
+  | { readonly type: 'ignore' | 'unignore'; readonly nick: string }
   | { readonly type: 'clear' }
   /** Shows the results of the last search again. */
   | { readonly type: 'found' }
@@ -50,9 +49,9 @@ export const JOIN_FIRST = 'join a room first: /join NAME';
 
 /** Posts to a room, or to `@nick` or `@bob,carol`. @param target the index of the message to reply to; 0: the selected or last one */
 export function say(room: string, text: string, kind: MessageKind, target?: number): Action {
-  const said = { text, kind, ...(target !== undefined && { target }) };
-  if (isConversation(room)) return post({ type: 'direct', nick: room.slice(1), ...said });
-  return inRoom(room, (name) => post({ type: 'say', room: name, ...said }));
+  const content = { text, kind, ...(target !== undefined && { target }) };
+  if (isConversation(room)) return post({ type: 'direct', nick: room.slice(1), ...content });
+  return inRoom(room, (name) => post({ type: 'say', room: name, ...content }));
 }
 
 export function post(command: Command): Action {
@@ -65,6 +64,11 @@ export function invite(invitation: Invitation): Action {
 
 export function sendQuery(query: Query): Action {
   return { type: 'query', query };
+}
+
+/** Sends one of the queries that the server answers with rows. @param name the room, nick or pattern that it is about */
+export function queryRows(what: Extract<Query, { readonly type: 'query' }>['what'], name = ''): Action {
+  return sendQuery({ type: 'query', what, name });
 }
 
 export function problem(message: string): Action {
@@ -83,8 +87,8 @@ export function inRoom(room: string, action: (room: string) => Action): Action {
   return room === '' ? problem(JOIN_FIRST) : action(bareRoom(room));
 }
 
-/** Like `inRoom`, but refuses direct conversations. @param what the feature that they lack, for the error message */
-export function ofRoom(what: string, room: string, action: (room: string) => Action): Action {
+/** Builds an action that needs a room rather than a direct conversation. @param what the feature's name, for the error */
+export function roomOnly(what: string, room: string, action: (room: string) => Action): Action {
   return isConversation(room) ? problem(`a direct message has no ${what}`) : inRoom(room, action);
 }
 

@@ -4,13 +4,15 @@
  */
 
 import { constants } from 'node:os';
+import { setImmediate } from 'node:timers/promises';
 import type { Attachment } from '../../chat/attachments';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences';
+import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { writeError } from '../../lib/log';
 import type { Drafts } from '../model/drafts';
 import { passToSession, type SessionOfView } from '../model/effects';
-import { hasUnread } from '../model/read-markers';
+import type { PreferenceResult } from '../model/preferences';
 import type { Opening } from '../model/update';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, UNCONFIRMED, type UploadEvent } from '../session/events';
@@ -20,11 +22,10 @@ import { openInBrowser } from './browser';
 import { DraftSaver } from './draft-saver';
 import { ExternalEditor } from './external-editor';
 import { Keyboard } from './keyboard';
-import { fileAt, pathOf, saveFile } from './own-files';
+import { fileAt, pathOf, saveFile } from './local-files';
 import { clipboardSequence, notificationSequence, Painter, takesLinks } from './painter';
 import type { WindowEffect } from './state';
-import { openWindow, update, type WindowEvent } from './update';
-import { hasConnectionProblem } from './view/status';
+import { needsTick, openWindow, update, type WindowEvent } from './update';
 import { ASCII_GLYPHS, UNICODE_GLYPHS } from './view/style';
 import { view } from './view/view';
 
@@ -44,11 +45,8 @@ export interface WindowClient extends SessionOfView {
 
 /** Writes the user's local files: preferences and drafts. */
 export interface UserFiles {
-  /**
-   * Changes a preference in the configuration file.
-   * @returns all preferences after that, or one line that says what is wrong
-   */
-  prefer(preferences: Preferences, key: string, text: string): Preferences | { readonly problem: string };
+  /** Changes a preference in the configuration file. */
+  prefer(preferences: Preferences, key: string, text: string): PreferenceResult;
   /** Saves the drafts for the next window. @returns one line that says what went wrong; '' for nothing */
   keepDrafts(drafts: Drafts): string;
 }
@@ -62,9 +60,9 @@ export type WindowOptions = Opening & UserFiles & Omit<ConnectOptions, 'onEvent'
 
 /** The least time between two draws, milliseconds. */
 const DRAW_MS = 33;
-/** How long leaving waits for the last posts to be confirmed, milliseconds. */
+/** How long to wait at exit for pending posts to be confirmed. */
 const CLOSE_MS = 3000;
-/** The notice after copying. It is conditional because a terminal does not acknowledge a clipboard write. */
+/** The notice after `/copy`. It cannot promise success, because a terminal does not acknowledge a clipboard write. */
 const COPIED = 'copied, if your terminal allows that (tmux: set -g set-clipboard on); F3 lets you select it';
 /** How long to wait for the session to close after a signal. */
 const SIGNAL_MS = 500;
@@ -78,7 +76,7 @@ const BUSY_MS = 8;
 const SLOW_BYTES = 1024 * 1024;
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 
-/** Runs until the person leaves. @returns the exit status */
+/** Shows the chat window until the user quits. @returns the exit status */
 export function runWindow(options: WindowOptions): Promise<number> {
   return showWindow({
     ...options,
@@ -87,7 +85,7 @@ export function runWindow(options: WindowOptions): Promise<number> {
   });
 }
 
-/** Like `runWindow`, with any client. */
+/** Shows the chat window with a client that the caller supplies, so that tests and benchmarks need no cluster. */
 export function showWindow(parts: WindowParts): Promise<number> {
   return new ChatWindow(parts).run();
 }
@@ -108,15 +106,15 @@ class ChatWindow {
   private drawing: NodeJS.Timeout | undefined;
   private lastError = '';
   private uploads = 0;
-  /** The uploads that were under way when the person left. */
+  /** The uploads that were still in progress when the user quit. */
   private unsent: readonly UploadEvent[] = [];
   /** Whether the terminal is temporarily released to the shell or the external editor. */
   private suspended = false;
   /** Whether the terminal has been restored for good, at exit. */
   private restored = false;
   /** The exit status (128 + signal number), once a signal has started the shutdown. */
-  private stopped: number | undefined;
-  private finish: (status: number) => void = () => {};
+  private signalStatus: number | undefined;
+  private readonly exitStatus = deferred<number>();
 
   constructor(private readonly parts: WindowParts) {
     this.keyboard = new Keyboard(process.stdin, {
@@ -126,11 +124,7 @@ class ChatWindow {
       onPaste: (text) => this.onInput({ type: 'paste', text, time: parts.wallMs() }),
       onEnd: () => this.onSignal('SIGHUP'),
     });
-    this.drafts = new DraftSaver(
-      parts.drafts ?? [],
-      (drafts) => parts.keepDrafts(drafts),
-      (text) => this.notice(text),
-    );
+    this.drafts = new DraftSaver(parts.drafts ?? [], parts.keepDrafts, (text) => this.notice(text));
     const first = openWindow({ ...parts, preferences: preferencesOf(parts) }, this.painter.size, parts.wallMs());
     this.state = first.model;
     const pauses = new Pauses(() => performance.now());
@@ -139,7 +133,7 @@ class ChatWindow {
         this.handle({ type: 'client', event, time: parts.wallMs() });
         // Keep the root cause for the exit message: an unconfirmed post only results from another error.
         if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = event.message;
-        if (event.type === 'ended') this.finish(this.stopped ?? event.status);
+        if (event.type === 'ended') this.exitStatus.resolve(this.signalStatus ?? event.status);
       },
       () => pauses.next(),
     );
@@ -153,15 +147,12 @@ class ChatWindow {
   }
 
   async run(): Promise<number> {
-    const status = new Promise<number>((resolve) => {
-      this.finish = resolve;
-    });
     const unlisten = this.listen();
     this.painter.onResize(() => this.handle({ type: 'resize', size: this.painter.size }));
     this.keyboard.start();
     this.drawSoon();
     const ticking = setInterval(() => this.tick(), TICK_MS);
-    const ended = await status;
+    const ended = await this.exitStatus.promise;
     await this.editor.end();
     clearInterval(ticking);
     this.restore();
@@ -169,9 +160,10 @@ class ChatWindow {
     for (const timer of this.timers) clearTimeout(timer);
     const { unconfirmedMessages: messages, savedIn } = this.client;
     this.client.dispose();
-    if (ended === EXIT.unconfirmed || (savedIn !== '' && messages > 0)) complain(formatUnconfirmed(messages, savedIn));
-    for (const { name } of this.unsent) complain(`${name} was not sent`);
-    if (ended === EXIT.failure && this.lastError !== '') complain(this.lastError);
+    if (ended === EXIT.unconfirmed || (savedIn !== '' && messages > 0))
+      printError(formatUnconfirmed(messages, savedIn));
+    for (const { name } of this.unsent) printError(`the upload of ${name} was not finished; upload it again`);
+    if (ended === EXIT.failure && this.lastError !== '') printError(this.lastError);
     return ended;
   }
 
@@ -193,7 +185,7 @@ class ChatWindow {
     process.stdout.removeAllListeners('error').on('error', this.onNoTerminal);
     return () => {
       // After a signal, keep the listeners, so that another signal or a terminal error cannot interrupt the remaining cleanup.
-      if (this.stopped !== undefined) return;
+      if (this.signalStatus !== undefined) return;
       process.stdout.off('error', this.onNoTerminal);
       for (const listener of others) process.stdout.on('error', listener);
       for (const signal of SIGNALS) process.off(signal, onSignal);
@@ -210,17 +202,14 @@ class ChatWindow {
     // Ctrl-C is meant for the editor, but reaches every process on the terminal.
     if (this.editor.isRunning && (signal === 'SIGINT' || signal === 'SIGQUIT')) return;
     const status = statusOf(signal);
-    if (this.stopped !== undefined) return this.finish(status);
-    this.stopped = status;
+    if (this.signalStatus !== undefined) return this.exitStatus.resolve(status);
+    this.signalStatus = status;
     this.client.close();
-    this.after(SIGNAL_MS, () => this.finish(status));
+    this.after(SIGNAL_MS, () => this.exitStatus.resolve(status));
   }
 
   private tick(): void {
-    const { chat, overlay } = this.state;
-    const showsTimes = hasConnectionProblem(chat) || overlay?.type === 'cluster';
-    // Keep ticking while there are unread messages, because they may have been read on another device.
-    if (!showsTimes && !hasUnread(chat) && chat.markersInTicks === 0) return;
+    if (!needsTick(this.state)) return;
     this.handle({ type: 'tick', time: this.parts.wallMs(), nextTryMs: this.client.nextTryMs });
   }
 
@@ -246,14 +235,16 @@ class ChatWindow {
         case 'quit':
           this.leave();
           break;
-        case 'set-preference':
-          this.setPreference(effect.key, effect.text);
+        case 'set-preference': {
+          const result = this.parts.prefer(this.state.chat.preferences, effect.key, effect.text);
+          this.handle({ type: 'preference-set', key: effect.key, result, time: this.parts.wallMs() });
           break;
+        }
         case 'notify':
-          this.painter.signal(notificationSequence(effect, process.env));
+          this.painter.write(notificationSequence(effect, process.env));
           break;
         case 'copy':
-          this.painter.signal(clipboardSequence(effect.text));
+          this.painter.write(clipboardSequence(effect.text));
           this.notice(COPIED);
           break;
         case 'open-link':
@@ -294,18 +285,13 @@ class ChatWindow {
   private readonly onFileError = ({ message }: Error) =>
     this.handle({ type: 'client', event: { type: 'error', code: 'bad-file', message }, time: this.parts.wallMs() });
 
-  private setPreference(key: string, text: string): void {
-    const result = this.parts.prefer(this.state.chat.preferences, key, text);
-    this.handle({ type: 'preference-set', key, result, time: this.parts.wallMs() });
-  }
-
   private notice(text: string): void {
     this.handle({ type: 'notice', text, time: this.parts.wallMs() });
   }
 
   /** Exits without waiting for confirmations. The exit status says whether all posts were committed. */
   private leave(): void {
-    this.finish(this.client.unconfirmedMessages > 0 ? EXIT.unconfirmed : EXIT.ok);
+    this.exitStatus.resolve(this.client.unconfirmedMessages > 0 ? EXIT.unconfirmed : EXIT.ok);
   }
 
   /** Schedules a draw after `DRAW_MS`, coalescing all changes until then. */
@@ -320,15 +306,15 @@ class ChatWindow {
   /** Gives the terminal to the person's own editor. Events are handled meanwhile, but nothing is drawn. */
   private async editDraft(room: string, text: string): Promise<void> {
     if (this.suspended || this.restored) return;
-    this.giveBack();
+    this.releaseTerminal();
     const edited = await this.editor.edit(text);
-    if (this.stopped !== undefined) return;
+    if (this.signalStatus !== undefined) return;
     this.resume();
     this.handle({ type: 'draft-edited', room, ...edited, time: this.parts.wallMs() });
   }
 
   /** Releases the terminal to another program. The SIGTSTP handler is removed, so that Ctrl-Z there suspends this process too. */
-  private giveBack(): void {
+  private releaseTerminal(): void {
     this.suspended = true;
     this.stopDrawing();
     this.keyboard.stop();
@@ -339,7 +325,7 @@ class ChatWindow {
   /** Ctrl-Z: releases the terminal, and suspends this process's whole process group. */
   private suspend(): void {
     if (this.suspended || this.restored) return;
-    this.giveBack();
+    this.releaseTerminal();
     process.kill(0, 'SIGTSTP');
     // Without a job-control shell, SIGTSTP does not suspend the process, so reopen the window after a short delay.
     this.after(STOPPED_MS, () => this.resume());
@@ -365,7 +351,7 @@ class ChatWindow {
     this.drafts.saveNow();
     this.editor.dispose();
     this.stopDrawing();
-    if (this.stopped === statusOf('SIGHUP')) this.keyboard.abandon();
+    if (this.signalStatus === statusOf('SIGHUP')) this.keyboard.abandon();
     else this.keyboard.stop();
     this.painter.destroy();
   }
@@ -386,7 +372,7 @@ function statusOf(signal: NodeJS.Signals): number {
 
 function formatUnconfirmed(messages: number, savedIn: string): string {
   const posts = `${messages} of your messages ${messages === 1 ? 'was' : 'were'} not confirmed`;
-  return savedIn === '' ? posts : `${posts}. The next window sends them from ${savedIn}`;
+  return savedIn === '' ? posts : `${posts}. Start synod chat again to send them from ${savedIn}`;
 }
 
 /** The preferences, with the colourless theme if NO_COLOR is set and not empty (no-color.org). `/theme` can override that. */
@@ -394,7 +380,7 @@ function preferencesOf({ preferences = DEFAULT_PREFERENCES }: WindowParts): Pref
   return process.env.NO_COLOR ? { ...preferences, theme: 'none' } : preferences;
 }
 
-function complain(message: string): void {
+function printError(message: string): void {
   writeError(`synod chat: ${sanitizeLine(message)}\n`);
 }
 
@@ -407,11 +393,8 @@ export class Pauses {
   /** To be called after each event. @returns a promise if it is time for a pause: the next event has to wait for it */
   next(): Promise<void> | undefined {
     if (this.nowMs() - this.busySince < BUSY_MS) return undefined;
-    return new Promise((resolve) => {
-      setImmediate(() => {
-        this.busySince = this.nowMs();
-        resolve();
-      });
+    return setImmediate().then(() => {
+      this.busySince = this.nowMs();
     });
   }
 }
