@@ -149,7 +149,7 @@ export class Caller {
   /** Opens one more session with this token. */
   openSession(hooks: SessionHooks): ChatSession {
     const identity = { signer: this.signer, code: this.secret, nick: '', device: 'HTTP', history: 0 };
-    return new ChatSession((clientHooks) => new Client({ ...this.connection, ...identity, ...clientHooks }), hooks);
+    return new ChatSession((callbacks) => new Client({ ...this.connection, ...identity, ...callbacks }), hooks);
   }
 
   /** Sets the bytes charged to a request. An unauthenticated request may be evicted, now or later. @throws HttpError 429 */
