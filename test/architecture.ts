@@ -252,7 +252,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'markdown-it': ['client/text/markdown.ts'],
   preact: ['web/'],
   'highlight.js/': ['web/view/highlighter.tsx'],
-  'preact/hooks': ['web/dialogs/'],
+  'preact/hooks': ['web/'],
   '@noble/hashes/sha2.js': ['web/'],
   'prom-client': ['monitor/endpoint.ts'],
   'web-push': ['gateway/push/deliver.ts'],

@@ -82,11 +82,10 @@ export class Chat {
   banner: Banner | undefined;
   /** How many messages of the room were visible at the last scroll. */
   visibleEntries = 1;
-  readonly toasts = new Toasts(() => this.redraw());
-  readonly navigation = new Navigation(
-    (room) => this.showAgain(room),
-    () => this.redraw(),
-  );
+  /** Schedules a render. Call it after changing state that is outside the model. */
+  readonly redraw = () => this.parts.onChange();
+  readonly toasts = new Toasts(this.redraw);
+  readonly navigation = new Navigation((room) => this.showAgain(room), this.redraw);
   readonly threads = new Threads(this);
   readonly messageLists = new MessageLists(this);
   readonly writing = new Writing(this);
@@ -152,11 +151,6 @@ export class Chat {
     this.tell(model.notices ?? [], cause);
     for (const effect of effects) this.execute(effect, cause);
     this.redraw();
-  }
-
-  /** Schedules a render. Call it after changing state that is outside the model. */
-  redraw(): void {
-    this.parts.onChange();
   }
 
   private onOtherRoom({ current, connecting }: ChatModel, cause: ClientEvent | undefined): void {

@@ -4,8 +4,9 @@ import type { ComponentChildren, ComponentProps } from 'preact';
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { needsConfirmation } from '../../chat/commands';
 import type { AckEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
+import { useFirstFocus } from '../view/filter';
 import { formatRefusalMessage } from './format';
-import { Summary, useFirstFocus } from './layout';
+import { Summary } from './layout';
 import { useDialogContext } from './queries';
 
 export type Outcome = AckEvent | InvitedEvent | ErrorEvent | undefined;

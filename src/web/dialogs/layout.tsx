@@ -1,10 +1,10 @@
 /** The building blocks of dialogs: groups of entries, and paged lists. */
 
 import type { ComponentChildren } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { fold } from '../../chat/names';
 import { sanitizeLine } from '../../client/text/sanitize';
-import { isTouch } from '../screen';
+import { Filter } from '../view/filter';
 import { Icon, type IconName } from '../view/icon';
 import type { Dialog } from './dialog';
 import { type Rows, useDialogContext } from './queries';
@@ -112,36 +112,6 @@ export function Missing({ refusal }: { refusal?: string | undefined }) {
     <p class="nothing" aria-busy="true">
       {isOnline ? 'Loading…' : 'You are offline. This will load when you reconnect.'}
     </p>
-  );
-}
-
-/** Returns a ref that focuses the input on mount if `isFirst`, except on touch screens, where that would open the keyboard. */
-export function useFirstFocus(isFirst = false) {
-  const input = useRef<HTMLInputElement>(null);
-  useEffect(() => {
-    if (isFirst && !isTouch()) input.current?.focus();
-  }, []);
-  return input;
-}
-
-interface FilterProps {
-  readonly label: string;
-  readonly value: string;
-  readonly isFirst?: boolean;
-  onInput(text: string): void;
-}
-
-export function Filter({ label, value, isFirst, onInput }: FilterProps) {
-  return (
-    <input
-      ref={useFirstFocus(isFirst)}
-      type="search"
-      aria-label={label}
-      placeholder={label}
-      autocapitalize="none"
-      value={value}
-      onInput={({ currentTarget }) => onInput(currentTarget.value)}
-    />
   );
 }
 

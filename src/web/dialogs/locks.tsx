@@ -3,9 +3,10 @@
 import { useMemo, useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/queries';
 import { Avatar } from '../view/avatar';
+import { Filter } from '../view/filter';
 import { Button, Field, Form } from './controls';
 import { facts, relative } from './format';
-import { bare, Entry, Filter, Group, List, Tile } from './layout';
+import { bare, Entry, Group, List, Tile } from './layout';
 import { useDialogContext, useRows } from './queries';
 import { useRoomName } from './room';
 

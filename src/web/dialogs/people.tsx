@@ -5,9 +5,10 @@ import { useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/queries';
 import type { Chat } from '../chat';
 import { Avatar } from '../view/avatar';
+import { Filter } from '../view/filter';
 import { goTo as showRoom } from '../view/sidebar';
 import { formatPresence, roleOf } from './format';
-import { bare, DialogLink, Filter, List } from './layout';
+import { bare, DialogLink, List } from './layout';
 import { useDialogContext, useRows } from './queries';
 
 type Listed = RowOf<'directory'>;

@@ -5,9 +5,10 @@ import type { CommandOf } from '../../chat/commands';
 import { findRoom } from '../../client/model/rooms';
 import { counted } from '../../lib/format';
 import type { Chat } from '../chat';
+import { Filter } from '../view/filter';
 import { Button, Field, Form, type Outcome } from './controls';
 import { facts } from './format';
-import { bare, Entry, Filter, Group, List, Summary, Tile } from './layout';
+import { bare, Entry, Group, List, Summary, Tile } from './layout';
 import { goTo } from './people';
 import { rowsOf, useDialogContext, useRows } from './queries';
 

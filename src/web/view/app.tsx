@@ -1,6 +1,6 @@
 /** The root component: the sidebar, the room, a panel and the overlays. It also handles the global keyboard shortcuts. */
 
-import { Component, createRef } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { roomLabel } from '../../chat/names';
 import { countsOf, formatTyping } from '../../client/model/attention';
 import { leaveRoom } from '../../client/model/drafts';
@@ -33,91 +33,84 @@ const MOMENT_MS = 3000;
 /** The `keyCode` of a key event that an input method (IME) has consumed. */
 const COMPOSING = 229;
 
-export class App extends Component<{ chat: Chat }> {
-  private readonly ruler = createRef<HTMLDivElement>();
-
-  override componentDidMount(): void {
-    if (this.ruler.current) watchScreen(this.ruler.current, () => this.props.chat.redraw());
+export function App({ chat }: { chat: Chat }) {
+  const ruler = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    if (ruler.current) watchScreen(ruler.current, chat.redraw);
     addEventListener('keydown', leaveToInputMethod, { capture: true });
-    addEventListener('keydown', this.onKeyDown);
+    addEventListener('keydown', (event) => onShortcut(chat, event));
     focusRoom();
-    this.componentDidUpdate();
-  }
-
-  override componentDidUpdate(): void {
-    const { chat } = this.props;
+  }, []);
+  useLayoutEffect(() => {
     afterDraw();
     chat.setCovered(chat.navigation.coversRoom);
+  });
+
+  const { model, ending, announcements } = chat;
+  const rooms = roomsOf(model);
+  if (ending) {
+    const unsent = rooms.flatMap(({ failed, draft }) => [...failed.map(({ text }) => text), draft]);
+    return <Ending text={ending} unsent={unsent.filter(Boolean).join('\n')} />;
   }
+  const { name } = model.current;
+  const unread = rooms.reduce((sum, room) => sum + countsOf(room).unread, 0);
+  const title = `${roomLabel(name) || 'No room'}${unread > 0 ? ` (${unread})` : ''} – Synod`;
+  if (document.title !== title) document.title = title;
+  // Assign avatar colours from the first room, which usually has the whole team, so that they stay the same in every room.
+  const nicks = nicksOf(listedRooms(model)[0] ?? model.current, model.nick);
+  return (
+    <Nicks.Provider value={nicks.join()}>
+      <div class="app">
+        <div class="ruler" ref={ruler} />
+        {screenSize() !== 'narrow' && <Sidebar chat={chat} />}
+        <main>
+          <div class="room">
+            <Header chat={chat} />
+            <Conversation key={name} chat={chat} />
+            <p class="typing" aria-hidden="true">
+              {sanitize(formatTyping(model))}
+            </p>
+            <MissingRoom chat={chat} />
+            <Kicked chat={chat} />
+            <Banner chat={chat} />
+            <Uploads chat={chat} />
+            <Composer chat={chat} place="room" />
+          </div>
+          {panelOf(chat)}
+          <div class="spoken" role="log" aria-label="New messages">
+            {announcements.map(([key, text]) => (
+              <p key={key}>{text}</p>
+            ))}
+          </div>
+        </main>
+      </div>
+      <Overlays chat={chat} />
+    </Nicks.Provider>
+  );
+}
 
-  private readonly onKeyDown = (event: KeyboardEvent) => {
-    const { chat } = this.props;
-    const { navigation, model } = chat;
-    const { key, altKey, ctrlKey, metaKey } = event;
-    const target = event.target as Element;
-    if (chat.ending) return;
-    if (key === 'k' && (ctrlKey || metaKey)) {
-      event.preventDefault();
-      return navigation.overlay?.type === 'switcher' ? navigation.close() : navigation.open({ type: 'switcher' });
-    }
-    if (navigation.overlay) return;
-    const by = altKey && { ArrowUp: -1, ArrowDown: 1 }[key];
-    if (by) {
-      const rooms = listedRooms(model);
-      const next = rooms.at((rooms.findIndex((room) => room.key === model.current.key) + by) % rooms.length);
-      event.preventDefault();
-      if (next) goTo(chat, next.name);
-    } else if (key === 'Escape') {
-      if (target.matches('.room .messages, .room .messages *')) focusRoom();
-      else closePanel(chat);
-    } else if (/^\S$/u.test(key) && !ctrlKey && !metaKey && !target.matches('input, textarea')) {
-      // Focus the input during `keydown`, so that the typed character goes into it.
-      document.querySelector<HTMLElement>(target.closest('.thread') ? '.thread textarea' : '.room textarea')?.focus();
-    }
-  };
-
-  render({ chat }: this['props']) {
-    const { model, ending, announcements } = chat;
-    const rooms = roomsOf(model);
-    if (ending) {
-      const unsent = rooms.flatMap(({ failed, draft }) => [...failed.map(({ text }) => text), draft]);
-      return <Ending text={ending} unsent={unsent.filter(Boolean).join('\n')} />;
-    }
-    const { name } = model.current;
-    const unread = rooms.reduce((sum, room) => sum + countsOf(room).unread, 0);
-    const title = `${roomLabel(name) || 'No room'}${unread > 0 ? ` (${unread})` : ''} – Synod`;
-    if (document.title !== title) document.title = title;
-    // Assign avatar colours from the first room, which usually has the whole team, so that they stay the same in every room.
-    const nicks = nicksOf(listedRooms(model)[0] ?? model.current, model.nick);
-    return (
-      <Nicks.Provider value={nicks.join()}>
-        <div class="app">
-          <div class="ruler" ref={this.ruler} />
-          {screenSize() !== 'narrow' && <Sidebar chat={chat} />}
-          <main>
-            <div class="room">
-              <Header chat={chat} />
-              <Conversation key={name} chat={chat} />
-              <p class="typing" aria-hidden="true">
-                {sanitize(formatTyping(model))}
-              </p>
-              <MissingRoom chat={chat} />
-              <Kicked chat={chat} />
-              <Banner chat={chat} />
-              <Uploads chat={chat} />
-              <Composer chat={chat} place="room" />
-            </div>
-            {panelOf(chat)}
-            <div class="spoken" role="log" aria-label="New messages">
-              {announcements.map(([key, text]) => (
-                <p key={key}>{text}</p>
-              ))}
-            </div>
-          </main>
-        </div>
-        <Overlays chat={chat} />
-      </Nicks.Provider>
-    );
+function onShortcut(chat: Chat, event: KeyboardEvent): void {
+  const { navigation, model } = chat;
+  const { key, altKey, ctrlKey, metaKey } = event;
+  const target = event.target as Element;
+  if (chat.ending) return;
+  if (key === 'k' && (ctrlKey || metaKey)) {
+    event.preventDefault();
+    return navigation.overlay?.type === 'switcher' ? navigation.close() : navigation.open({ type: 'switcher' });
+  }
+  if (navigation.overlay) return;
+  const by = altKey && { ArrowUp: -1, ArrowDown: 1 }[key];
+  if (by) {
+    const rooms = listedRooms(model);
+    const next = rooms.at((rooms.findIndex((room) => room.key === model.current.key) + by) % rooms.length);
+    event.preventDefault();
+    if (next) goTo(chat, next.name);
+  } else if (key === 'Escape') {
+    if (target.matches('.room .messages, .room .messages *')) focusRoom();
+    else closePanel(chat);
+  } else if (/^\S$/u.test(key) && !ctrlKey && !metaKey && !target.matches('input, textarea')) {
+    // Focus the input during `keydown`, so that the typed character goes into it.
+    document.querySelector<HTMLElement>(target.closest('.thread') ? '.thread textarea' : '.room textarea')?.focus();
   }
 }
 

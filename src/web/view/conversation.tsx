@@ -18,7 +18,7 @@ import type { Chat } from '../chat';
 import { Beginning } from './beginning';
 import { Icon } from './icon';
 import { continues, dayOf, EchoView, EntryView } from './message';
-import { messageGestures } from './message-gestures';
+import { MessagePane } from './message-pane';
 
 /** The minimum height of a row. */
 const ENTRY_PX = 24;
@@ -40,7 +40,6 @@ function keyOf(entry: RoomEntry): number | string {
 export class Conversation extends Component<{ chat: Chat }> {
   private readonly pane = createRef<HTMLElement>();
   private readonly resizing = new ResizeObserver(() => this.place());
-  private readonly gestures = messageGestures(this.props.chat);
   /** The room as last rendered, and for each rendered row its index in the room's list. */
   private room!: RoomModel;
   private drawn: number[] = [];
@@ -204,15 +203,7 @@ export class Conversation extends Component<{ chat: Chat }> {
     const last = entries.at(drawn.at(-1) ?? entries.length);
     return (
       <div class="conversation">
-        <section
-          class="messages"
-          aria-label="Conversation"
-          // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls what has the focus
-          tabIndex={0}
-          ref={this.pane}
-          onScroll={this.onScroll}
-          {...this.gestures}
-        >
+        <MessagePane chat={chat} aria-label="Conversation" ref={this.pane} onScroll={this.onScroll}>
           {isKnown && hasEarlier && (
             <button type="button" class="earlier" onClick={fetchEarlier}>
               Earlier messages
@@ -224,7 +215,7 @@ export class Conversation extends Component<{ chat: Chat }> {
             echoes.map((echo, at) => (
               <EchoView key={`echo ${echo.id}`} chat={chat} echo={echo} before={at === 0 ? last : echoes[at - 1]} />
             ))}
-        </section>
+        </MessagePane>
         {scrolled && (
           <button type="button" class={unread > 0 ? 'to-end primary' : 'to-end'} onClick={this.toEnd}>
             <Icon name="down" />

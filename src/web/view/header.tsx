@@ -8,14 +8,13 @@ import { NO_ROOM, roomsOf } from '../../client/model/rooms';
 import { run } from '../../client/model/run-command';
 import type { Chat } from '../chat';
 import { screenSize } from '../screen';
-import { focusSoon } from './focus';
 import { Icon, IconButton, type IconName } from './icon';
 import { withLinks } from './markdown';
 import { Menu, placeOf } from './menu';
 import { showMessageList } from './message-list';
+import { showPanel } from './panel';
 import { findPerson, presenceOf } from './people';
 import { RoomName } from './room-name';
-import { showSearch } from './search';
 import { Count } from './sidebar';
 
 const LEVELS: readonly (readonly [Level, IconName, string])[] = [
@@ -32,11 +31,7 @@ export function Header({ chat }: { chat: Chat }) {
   const title = (
     <RoomName name={name} isPrivate={isPrivate} presence={nick ? presenceOf(findPerson(model, nick)) : undefined} />
   );
-  const showMembers = () => {
-    if (navigation.panel === 'members') return navigation.close();
-    navigation.open({ type: 'members' });
-    focusSoon('.panel h2');
-  };
+  const toggleMembers = () => (navigation.panel === 'members' ? navigation.close() : showPanel(chat, 'members'));
   const leave = () => chat.act((now) => run(now, post({ type: 'leave', room: name, text: '' })));
   return (
     <header class="bar">
@@ -66,7 +61,7 @@ export function Header({ chat }: { chat: Chat }) {
           class="icon-button members"
           title="Members"
           aria-expanded={navigation.panel === 'members'}
-          onClick={showMembers}
+          onClick={toggleMembers}
         >
           <Icon name="people" label="Members" />
           <small>{people.length}</small>
@@ -89,7 +84,7 @@ export function Header({ chat }: { chat: Chat }) {
         icon="search"
         label="Search"
         aria-expanded={navigation.panel === 'search'}
-        onClick={() => showSearch(chat)}
+        onClick={() => showPanel(chat, 'search')}
       />
       {isConversation(name) && <IconButton icon="leave" label="Close direct message" onClick={leave} />}
     </header>

@@ -24,6 +24,7 @@ import typescript from 'highlight.js/lib/languages/typescript';
 import xml from 'highlight.js/lib/languages/xml';
 import yaml from 'highlight.js/lib/languages/yaml';
 import type { ComponentChildren } from 'preact';
+import { useMemo } from 'preact/hooks';
 
 const LANGUAGES = {
   ...{ bash, c, cpp, csharp, css, diff, dockerfile, go, ini, java, javascript },
@@ -33,8 +34,12 @@ for (const [name, grammar] of Object.entries(LANGUAGES)) hljs.registerLanguage(n
 
 const ESCAPED: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', '#x27': "'" };
 
+export function Highlighted({ text, language }: { text: string; language: string }) {
+  return useMemo(() => highlighted(text, language), [text, language]);
+}
+
 /** Converts the HTML from highlight.js into Preact nodes, so that the browser never parses untrusted text as markup. */
-export function highlighted(text: string, language: string): ComponentChildren {
+function highlighted(text: string, language: string): ComponentChildren {
   if (!hljs.getLanguage(language)) return text;
   const open: string[] = [];
   const parts = hljs.highlight(text, { language }).value.matchAll(/<span class="([^"]*)">|<\/span>|([^<]+)/g);

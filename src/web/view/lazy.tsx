@@ -1,28 +1,21 @@
-/** Wraps a component whose code is loaded when it is first rendered. */
+import type { ComponentChildren, ComponentType } from 'preact';
+import { useLayoutEffect, useState } from 'preact/hooks';
 
-import { Component, type ComponentType } from 'preact';
-
-export function lazy<Props extends object>(load: () => Promise<ComponentType<Props>>): ComponentType<Props> {
+/** Wraps a component whose code is loaded when it is first rendered. `fallback` is shown until then, and if loading fails. */
+export function lazy<Props extends object>(load: () => Promise<ComponentType<Props>>) {
   let Loaded: ComponentType<Props> | undefined;
-  return class extends Component<Props, { hasFailed: boolean }> {
-    override componentDidMount(): void {
+  return (props: Props & { fallback?: ComponentChildren }) => {
+    const [status, setStatus] = useState('Loading…');
+    useLayoutEffect(() => {
       if (Loaded) return;
       load().then(
-        (loaded) => {
-          Loaded = loaded;
-          this.forceUpdate(() => document.querySelector<HTMLElement>('dialog [autofocus]')?.focus());
+        (component) => {
+          Loaded = component;
+          setStatus('');
         },
-        () => this.setState({ hasFailed: true }),
+        () => setStatus('Could not load this view. Check your connection and reload the page.'),
       );
-    }
-
-    render(props: Props) {
-      if (Loaded) return <Loaded {...props} />;
-      return (
-        <p class="empty">
-          {this.state.hasFailed ? 'Could not load this view. Check your connection and reload the page.' : 'Loading…'}
-        </p>
-      );
-    }
+    }, []);
+    return Loaded ? <Loaded {...props} /> : (props.fallback ?? <p class="empty">{status}</p>);
   };
 }

@@ -4,7 +4,11 @@ import type { ComponentChildren } from 'preact';
 import { splitAtLinks } from '../../client/text/links';
 import type { Block, Span } from '../../client/text/markdown';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
-import { Code } from './code';
+import { lazy } from './lazy';
+
+const Highlighted = lazy(async () => (await import('./highlighter')).Highlighted);
+/** Code longer than this is not highlighted, because some grammars take superlinear time. In UTF-16 units. */
+const MAX_HIGHLIGHTED = 5000;
 
 /** Matches a link label that looks like an address. Against spoofing, such a link, or one split across spans, also shows its real URL. */
 const LIKE_ADDRESS = /\S[.@。]\S|:\/\//;
@@ -12,57 +16,54 @@ const LIKE_ADDRESS = /\S[.@。]\S|:\/\//;
 /** Matches `@nick`, but not the `@` inside an email address. */
 const MENTION = /(?<![\p{L}\p{N}/_.-])(@[\p{L}\p{N}][\p{L}\p{N}\p{M}_-]*)/u;
 
-export function Blocks({ blocks }: { blocks: readonly Block[] }) {
-  const drawn: ComponentChildren[] = [];
-  for (let at = 0; at < blocks.length; at += 1) {
-    const block = blocks[at] as Block;
+export function Blocks({ blocks }: { blocks: readonly Block[] }): ComponentChildren {
+  return blocks.map((block, at) => {
     const style = block.isSpaced ? 'spaced' : undefined;
-    if (block.type === 'text') {
-      drawn.push(
+    if (block.type === 'code') return <Code text={sanitizeWithTabs(block.text)} language={block.language} />;
+    if (block.type === 'text')
+      return (
         <p class={style}>
           <bdi>{block.spans.map(spanOf)}</bdi>
-        </p>,
+        </p>
       );
-    } else if (block.type === 'code') {
-      drawn.push(<Code text={sanitizeWithTabs(block.text)} language={block.language} />);
-    } else if (block.type === 'quote') {
-      drawn.push(
+    if (block.type === 'quote')
+      return (
         <blockquote class={style}>
           <Blocks blocks={block.blocks} />
-        </blockquote>,
+        </blockquote>
       );
-    } else {
-      const items = [block];
-      for (let next = blocks[at + 1]; next?.type === 'item'; next = blocks[at + 1]) {
-        items.push(next);
-        at += 1;
-      }
-      drawn.push(
-        <ul class={style}>
-          {items.map(({ mark, blocks: inner }, place) => (
-            <li key={place}>
-              <span>{/^[*-]$/.test(mark) ? '•' : mark}</span>
-              <div>
-                <Blocks blocks={inner} />
-              </div>
-            </li>
-          ))}
-        </ul>,
+    // Consecutive items form one list, which is rendered at its first item.
+    if (blocks[at - 1]?.type === 'item') return null;
+    const items: ComponentChildren[] = [];
+    for (let item = blocks[at]; item?.type === 'item'; item = blocks[at + items.length]) {
+      items.push(
+        <li>
+          <span>{/^[*-]$/.test(item.mark) ? '•' : item.mark}</span>
+          <div>
+            <Blocks blocks={item.blocks} />
+          </div>
+        </li>,
       );
     }
-  }
-  return <>{drawn}</>;
+    return <ul class={style}>{items}</ul>;
+  });
+}
+
+function Code({ text, language }: { text: string; language: string }) {
+  const isHighlighted = language !== '' && text.length <= MAX_HIGHLIGHTED;
+  return (
+    <pre dir="ltr">
+      {language && <small class="language">{language}</small>}
+      <code>{isHighlighted ? <Highlighted text={text} language={language} fallback={text} /> : text}</code>
+    </pre>
+  );
 }
 
 function spanOf({ text, bold, italic, code, href }: Span, at: number, all: readonly Span[]): ComponentChildren {
   const isInParts = all[at - 1]?.href === href || all[at + 1]?.href === href;
   const isMasked = href !== undefined && text !== href && (isInParts || LIKE_ADDRESS.test(text));
-  let drawn: ComponentChildren =
-    href !== undefined && !isMasked
-      ? linkTo(href, sanitizeWithTabs(text))
-      : code
-        ? sanitizeWithTabs(text)
-        : withLinks(text);
+  let drawn = code ? sanitizeWithTabs(text) : withLinks(text);
+  if (href !== undefined && !isMasked) drawn = linkTo(href, sanitizeWithTabs(text));
   if (code) drawn = <code>{drawn}</code>;
   if (italic) drawn = <em>{drawn}</em>;
   if (bold) drawn = <strong>{drawn}</strong>;

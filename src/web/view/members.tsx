@@ -1,47 +1,36 @@
 /** The panel that lists the room's members. */
 
+import { useMemo } from 'preact/hooks';
 import type { Person } from '../../client/model/room';
 import type { Chat } from '../chat';
 import { Avatar, Nick } from './avatar';
 import { Icon } from './icon';
 import { Panel } from './panel';
 import { hereFirst, presenceOf } from './people';
-import { Pure } from './pure';
 
 export function Members({ chat }: { chat: Chat }) {
   const { people } = chat.model.current;
-  return (
-    <Panel
-      chat={chat}
-      title="Members"
-      note={`${people.filter(({ offline }) => !offline).length} of ${people.length} are here`}
-    >
-      <List chat={chat} people={people} />
-    </Panel>
+  const online = people.filter(({ offline }) => !offline).length;
+  const rowOf = (person: Person) => (
+    <li key={person.nick}>
+      <button type="button" class="item" onClick={() => chat.show({ type: 'person', nick: person.nick })}>
+        <PersonRow person={person} />
+        {person.moderator && <small class="tag">moderator</small>}
+      </button>
+    </li>
   );
-}
-
-/** A room may have thousands of members, so this list re-renders only when they change. */
-class List extends Pure<{ chat: Chat; people: readonly Person[] }> {
-  render({ chat, people }: this['props']) {
-    return (
+  // Memoized, because a room may have thousands of members.
+  const list = useMemo(() => <ul>{people.toSorted(hereFirst).map(rowOf)}</ul>, [people]);
+  return (
+    <Panel chat={chat} title="Members" note={`${online} of ${people.length} are here`}>
       <div class="cards">
         <button type="button" class="item muted" onClick={() => chat.show({ type: 'add-people' })}>
           <Icon name="invite" /> Add people
         </button>
-        <ul>
-          {people.toSorted(hereFirst).map((person) => (
-            <li key={person.nick}>
-              <button type="button" class="item" onClick={() => chat.show({ type: 'person', nick: person.nick })}>
-                <PersonRow person={person} />
-                {person.moderator && <small class="tag">moderator</small>}
-              </button>
-            </li>
-          ))}
-        </ul>
+        {list}
       </div>
-    );
-  }
+    </Panel>
+  );
 }
 
 export function PersonRow({ person }: { person: Person }) {

@@ -1,7 +1,6 @@
 /** The panel for a query that lists messages. A click on a message shows it in the room. */
 
 import { messageListOf, type QueryKind } from '../../chat/queries';
-import { openFound } from '../../client/model/search';
 import { withoutIgnored } from '../../client/text/relevance';
 import type { Chat } from '../chat';
 import type { ShownList } from '../message-lists';
@@ -15,7 +14,7 @@ export function showMessageList(chat: Chat, what: QueryKind): void {
 
 export function MessageListView({ chat, list: { what, messages, error } }: { chat: Chat; list: ShownList }) {
   const { title = '', hint } = messageListOf(what) ?? {};
-  const cards = withoutIgnored(chat.model.preferences.ignored, messages ?? []).map((one) => ({ ...one, matches: [] }));
+  const cards = withoutIgnored(chat.model.preferences.ignored, messages ?? []);
   return (
     <Panel chat={chat} title={title}>
       <div class="cards">
@@ -31,12 +30,7 @@ export function MessageListView({ chat, list: { what, messages, error } }: { cha
         )}
         <ul>
           {cards.map((message) => (
-            <MessageCard
-              key={message.position}
-              chat={chat}
-              message={message}
-              onOpen={() => chat.act((model) => openFound(model, message))}
-            />
+            <MessageCard key={message.position} chat={chat} message={message} />
           ))}
         </ul>
       </div>

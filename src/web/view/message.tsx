@@ -149,7 +149,7 @@ export function EchoView(props: { chat: Chat; echo: Echo; before: RoomEntry | Ec
   );
 }
 
-function Failed({ chat, entry }: { chat: Chat; entry: FailedEntry }) {
+export function Failed({ chat, entry }: { chat: Chat; entry: FailedEntry }) {
   const retry = () =>
     chat.act((model) => {
       const { failed } = model.current;

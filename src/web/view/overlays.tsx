@@ -7,11 +7,10 @@ import { LevelMenu } from './header';
 import { lazy } from './lazy';
 import { withLinks } from './markdown';
 import { DeleteMessage, MessageMenu } from './message-menu';
-import { Modal } from './modal';
+import { Modal, ToastList } from './modal';
 import { NewConversation } from './new-conversation';
 import { SettingsMenu, Sidebar } from './sidebar';
 import { Switcher } from './switcher';
-import { ToastList } from './toasts';
 import { Viewer } from './viewer';
 
 const DialogView = lazy(async () => (await import('../dialogs/index')).DialogView);

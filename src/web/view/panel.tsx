@@ -3,15 +3,16 @@
 import type { ComponentChildren } from 'preact';
 import { shownNick } from '../../client/model/messages';
 import { findRoom } from '../../client/model/rooms';
+import { openFound } from '../../client/model/search';
 import type { FoundMessage } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
 import { foundParts } from '../../client/text/events';
 import { plainOf } from '../../client/text/markdown';
 import type { Chat } from '../chat';
-import { isPanel } from '../navigation';
+import { isPanel, type Panel as PanelLayer } from '../navigation';
 import { screenSize } from '../screen';
 import { Avatar, Nick } from './avatar';
-import { focusRoom } from './focus';
+import { focusRoom, focusSoon } from './focus';
 import { Icon, IconButton, type IconName } from './icon';
 import { dayOf } from './message';
 import { RoomName } from './room-name';
@@ -19,6 +20,11 @@ import { RoomName } from './room-name';
 const FENCE = /```\w*/g;
 /** Delimits search matches in an excerpt while its Markdown is stripped. An excerpt never contains this character. */
 const MATCH = '\u0001';
+
+export function showPanel(chat: Chat, type: PanelLayer['type']): void {
+  chat.navigation.open({ type });
+  focusSoon(type === 'search' ? '.search input' : '.panel h2');
+}
 
 export function closePanel(chat: Chat): void {
   chat.navigation.closeAll(isPanel);
@@ -60,21 +66,18 @@ export function Empty({ icon, title, children }: { icon: IconName; title: string
   );
 }
 
-interface CardProps {
-  readonly chat: Chat;
-  readonly message: FoundMessage & { readonly unread?: true };
-  readonly onOpen: () => void;
-}
+type ListedMessage = Omit<FoundMessage, 'matches'> & { readonly unread?: true };
 
 /** A message in a list, such as the search results. A click shows it in its room. */
-export function MessageCard({ chat, message, onOpen }: CardProps) {
+export function MessageCard({ chat, message }: { chat: Chat; message: ListedMessage }) {
+  const found = { matches: [], ...message };
   const { model, navigation } = chat;
   const [nick, room] = [shownNick(message), findRoom(model, message.room)];
-  const parts = plainOf(foundParts(message).join(MATCH).replace(FENCE, '')).split(MATCH);
+  const parts = plainOf(foundParts(found).join(MATCH).replace(FENCE, '')).split(MATCH);
   const open = () => {
     if (navigation.coversRoom) focusRoom();
     navigation.lookAway(model.current.name);
-    onOpen();
+    chat.act((now) => openFound(now, found));
   };
   return (
     <li>

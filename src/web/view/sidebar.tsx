@@ -11,8 +11,8 @@ import { CONTROL } from '../screen';
 import { Avatar, Nick } from './avatar';
 import { focusRoom } from './focus';
 import { Icon, IconButton, type IconName } from './icon';
-import { showInbox } from './inbox';
 import { Menu, placeOf } from './menu';
+import { showPanel } from './panel';
 import { findPerson, presenceOf } from './people';
 import { Pure } from './pure';
 import { RoomName } from './room-name';
@@ -88,7 +88,12 @@ export function Sidebar({ chat }: { chat: Chat }) {
           <span>Go to…</span>
           <kbd>{CONTROL} K</kbd>
         </button>
-        <button type="button" class="item" aria-current={navigation.panel === 'inbox'} onClick={() => showInbox(chat)}>
+        <button
+          type="button"
+          class="item"
+          aria-current={navigation.panel === 'inbox'}
+          onClick={() => showPanel(chat, 'inbox')}
+        >
           <Icon name="inbox" />
           <span>Inbox</span>
           {waiting > 0 && <b class="waiting">{waiting}</b>}

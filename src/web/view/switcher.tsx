@@ -1,6 +1,7 @@
 /** The quick switcher (Ctrl K): jumps to a room, a person or a dialog by part of its name, or searches for the typed text. */
 
-import { Component, type ComponentChildren } from 'preact';
+import type { ComponentChildren, ComponentProps } from 'preact';
+import { useLayoutEffect, useState } from 'preact/hooks';
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import { countsOf } from '../../client/model/attention';
 import { QUERY_ALL_ROOMS } from '../../client/model/completion';
@@ -9,9 +10,9 @@ import { startSearch } from '../../client/model/search';
 import type { Chat } from '../chat';
 import { focusSoon } from './focus';
 import { Icon } from './icon';
-import { showInbox } from './inbox';
 import type { Choice } from './menu';
 import { Modal } from './modal';
+import { showPanel } from './panel';
 import { knownPeople, presenceOf } from './people';
 import { RoomName } from './room-name';
 import { Count, goTo, listedRooms, settingsOf } from './sidebar';
@@ -25,126 +26,103 @@ interface Target {
   readonly act: () => void;
 }
 
-export class Switcher extends Component<{ chat: Chat }> {
-  private typed = '';
-  private at = 0;
+export function Switcher({ chat }: { chat: Chat }) {
+  const [{ typed, selected }, setState] = useState({ typed: '', selected: 0 });
+  const targets = matchingTargets(chat, typed.trim());
+  useLayoutEffect(() => chat.act((model) => ({ model, effects: [QUERY_ALL_ROOMS] })), []);
 
-  override componentDidMount(): void {
-    this.props.chat.act((model) => ({ model, effects: [QUERY_ALL_ROOMS] }));
-  }
-
-  /** The entries that match the input, with prefix matches first. */
-  private get targets(): readonly Target[] {
-    const { chat } = this.props;
-    const typed = this.typed.trim();
-    const part = fold(typed);
-    const found = allTargets(chat).filter(({ name }) => fold(name).includes(part));
-    const rank = ({ name }: Target) => (fold(name).replace(/^[#@]/, '').startsWith(part) ? 0 : 1);
-    const best = found.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_SHOWN);
-    if (typed === '') return best;
-    const search = () => {
-      chat.act((model) => startSearch(model, typed));
-      focusSoon('.search input');
-    };
-    const isUnknown = /^[#@]\S+$/.test(typed) && !best.some(({ name }) => fold(name) === part);
-    const unknown = isUnknown
-      ? [plain({ icon: 'next', label: `Open ${typed}`, act: () => goTo(chat, typed.replace(/^#/, '')) })]
-      : [];
-    return [...best, ...unknown, plain({ icon: 'search', label: `Search for “${typed}”`, act: search })];
-  }
-
-  private choose(target: Target | undefined): void {
-    this.props.chat.navigation.close();
+  const choose = (target: Target | undefined) => {
+    chat.navigation.close();
     target?.act();
-  }
-
-  private readonly onInput = ({ currentTarget }: Event) => {
-    [this.typed, this.at] = [(currentTarget as HTMLInputElement).value, 0];
-    this.forceUpdate();
   };
-
-  private readonly onKeyDown = (event: KeyboardEvent) => {
-    const { targets } = this;
+  const onKeyDown = (event: KeyboardEvent) => {
     const by = { ArrowUp: targets.length - 1, ArrowDown: 1 }[event.key];
     if (by === undefined && event.key !== 'Enter') return;
     event.preventDefault();
-    if (by === undefined) return this.choose(targets[this.at]);
-    this.at = (this.at + by) % targets.length;
-    this.forceUpdate(() => document.getElementById(`target-${this.at}`)?.scrollIntoView({ block: 'nearest' }));
+    if (by === undefined) return choose(targets[selected]);
+    const next = (selected + by) % targets.length;
+    setState({ typed, selected: next });
+    document.getElementById(`target-${next}`)?.scrollIntoView({ block: 'nearest' });
   };
 
-  render({ chat }: this['props']) {
-    return (
-      <Modal chat={chat} class="switcher" title="Go to" isBare>
-        <input
-          role="combobox"
-          aria-label="Go to"
-          aria-expanded="true"
-          aria-controls="targets"
-          aria-activedescendant={`target-${this.at}`}
-          placeholder="Search rooms, people, settings and messages"
-          autocapitalize="none"
-          autocomplete="off"
-          onInput={this.onInput}
-          onKeyDown={this.onKeyDown}
-        />
-        <div id="targets" role="listbox" aria-label="Suggestions">
-          {this.targets.map((target, at) => (
-            <button
-              key={target.name}
-              id={`target-${at}`}
-              type="button"
-              role="option"
-              class="item"
-              tabIndex={-1}
-              aria-selected={at === this.at}
-              onClick={() => this.choose(target)}
-            >
-              {target.draw()}
-            </button>
-          ))}
-        </div>
-      </Modal>
-    );
-  }
+  return (
+    <Modal chat={chat} class="switcher" title="Go to" isBare>
+      <input
+        role="combobox"
+        aria-label="Go to"
+        aria-expanded="true"
+        aria-controls="targets"
+        aria-activedescendant={`target-${selected}`}
+        placeholder="Search rooms, people, settings and messages"
+        autocapitalize="none"
+        autocomplete="off"
+        onInput={({ currentTarget }) => setState({ typed: currentTarget.value, selected: 0 })}
+        onKeyDown={onKeyDown}
+      />
+      <div id="targets" role="listbox" aria-label="Suggestions">
+        {targets.map((target, at) => (
+          <button
+            key={target.name}
+            id={`target-${at}`}
+            type="button"
+            role="option"
+            class="item"
+            tabIndex={-1}
+            aria-selected={at === selected}
+            onClick={() => choose(target)}
+          >
+            {target.draw()}
+          </button>
+        ))}
+      </div>
+    </Modal>
+  );
+}
+
+/** The entries that match the typed text, with prefix matches first. */
+function matchingTargets(chat: Chat, typed: string): readonly Target[] {
+  const part = fold(typed);
+  const found = allTargets(chat).filter(({ name }) => fold(name).includes(part));
+  const rank = ({ name }: Target) => (fold(name).replace(/^[#@]/, '').startsWith(part) ? 0 : 1);
+  const best = found.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_SHOWN);
+  if (typed === '') return best;
+  const search = () => {
+    chat.act((model) => startSearch(model, typed));
+    focusSoon('.search input');
+  };
+  const isUnknown = /^[#@]\S+$/.test(typed) && !best.some(({ name }) => fold(name) === part);
+  const unknown = isUnknown
+    ? [plain({ icon: 'next', label: `Open ${typed}`, act: () => goTo(chat, typed.replace(/^#/, '')) })]
+    : [];
+  return [...best, ...unknown, plain({ icon: 'search', label: `Search for “${typed}”`, act: search })];
 }
 
 function plain({ icon, label, act }: Choice): Target {
   return { name: label, act, draw: () => [<Icon key="icon" name={icon} />, <span key="label">{label}</span>] };
 }
 
+function roomTarget(chat: Chat, room: ComponentProps<typeof RoomName>, note?: ComponentChildren): Target {
+  const draw = () => [<RoomName key="name" {...room} />, note];
+  return { name: roomLabel(room.name), draw, act: () => goTo(chat, room.name) };
+}
+
 /** All entries. Open rooms come first, in this order: those with unread messages, the previous one, the rest, the current one. */
 function allTargets(chat: Chat): readonly Target[] {
   const { model, navigation } = chat;
-  const room = (name: string, draw: Target['draw']) => ({ name: roomLabel(name), draw, act: () => goTo(chat, name) });
   const rank = ({ key, unread, level }: typeof model.current) =>
     key === model.current.key ? 3 : unread > 0 && level !== 'muted' ? 0 : key === model.previous ? 1 : 2;
   const open = listedRooms(model)
     .toSorted((a, b) => rank(a) - rank(b))
-    .map((one) =>
-      room(one.name, () => (
-        <>
-          <RoomName name={one.name} isPrivate={one.isPrivate} />
-          <Count {...countsOf(one)} />
-        </>
-      )),
-    );
+    .map((room) => roomTarget(chat, { name: room.name, isPrivate: room.isPrivate }, <Count {...countsOf(room)} />));
   const people = knownPeople(model)
     .filter(({ nick }) => !findRoom(model, `@${nick}`))
-    .map((one) => room(`@${one.nick}`, () => <RoomName name={`@${one.nick}`} presence={presenceOf(one)} />));
+    .map((person) => roomTarget(chat, { name: `@${person.nick}`, presence: presenceOf(person) }));
   const others = model.allRooms
     .filter((name) => !findRoom(model, name))
-    .map((name) =>
-      room(name, () => (
-        <>
-          <RoomName name={name} />
-          <small>Join</small>
-        </>
-      )),
-    );
+    .map((name) => roomTarget(chat, { name }, <small>Join</small>));
   const { name } = model.current;
   const choices: readonly Choice[] = [
-    { icon: 'inbox', label: 'Inbox', act: () => showInbox(chat) },
+    { icon: 'inbox', label: 'Inbox', act: () => showPanel(chat, 'inbox') },
     { icon: 'compass', label: 'Browse rooms', act: () => chat.show({ type: 'rooms' }) },
     { icon: 'plus', label: 'New room', act: () => chat.show({ type: 'new-room' }) },
     { icon: 'plus', label: 'New direct message', act: () => navigation.open({ type: 'new-conversation' }) },

@@ -1,6 +1,6 @@
 /** The full-screen image viewer. The arrow keys or a swipe move through the images of the room's loaded messages. */
 
-import { Component } from 'preact';
+import { useRef, useState } from 'preact/hooks';
 import type { Attachment } from '../../chat/attachments';
 import { isHidden, shownNick } from '../../client/model/messages';
 import type { MessageEvent } from '../../client/session/events';
@@ -15,69 +15,63 @@ import { Modal } from './modal';
 
 const SWIPE_PX = 60;
 
-export class Viewer extends Component<{ chat: Chat; message: MessageEvent }, { zoomed: number }> {
-  private touchedX: number | undefined;
+export function Viewer({ chat, message }: { chat: Chat; message: MessageEvent }) {
+  const { current, preferences } = chat.model;
+  const [isZoomed, setZoomed] = useState(false);
+  const swipeStartX = useRef<number>(undefined);
+  const images = [...current.entries].filter(
+    (one): one is MessageEvent => one.type === 'message' && isPicture(one.file) && !isHidden(one, preferences),
+  );
+  const previous = images.findLast(({ index }) => index < message.index);
+  const next = images.find(({ index }) => index > message.index);
 
-  private neighbour(by: number): MessageEvent | undefined {
-    const { chat, message } = this.props;
-    const all = [...chat.model.current.entries].filter(
-      (one): one is MessageEvent =>
-        one.type === 'message' && isPicture(one.file) && !isHidden(one, chat.model.preferences),
-    );
-    return by < 0 ? all.findLast(({ index }) => index < message.index) : all.find(({ index }) => index > message.index);
-  }
-
-  private go(by: number | undefined): void {
-    const message = by && this.neighbour(by);
-    if (!message) return;
-    this.props.chat.navigation.close();
-    this.props.chat.navigation.open({ type: 'picture', message });
-  }
-
-  private readonly onTouch = ({ type, touches, changedTouches }: TouchEvent) => {
+  const show = (other: MessageEvent | undefined) => {
+    if (!other) return;
+    setZoomed(false);
+    chat.navigation.close();
+    chat.navigation.open({ type: 'picture', message: other });
+  };
+  const onTouch = ({ type, touches, changedTouches }: TouchEvent) => {
     const { clientX } = changedTouches[0] as Touch;
-    const moved = type === 'touchend' ? (this.touchedX ?? clientX) - clientX : 0;
-    const isZoomed = this.state.zoomed === this.props.message.index || (visualViewport?.scale ?? 1) > 1;
-    this.touchedX = type === 'touchstart' && touches.length === 1 && !isZoomed ? clientX : undefined;
-    if (Math.abs(moved) > SWIPE_PX) this.go(Math.sign(moved));
+    const moved = type === 'touchend' ? (swipeStartX.current ?? clientX) - clientX : 0;
+    const isPanning = isZoomed || (visualViewport?.scale ?? 1) > 1;
+    swipeStartX.current = type === 'touchstart' && touches.length === 1 && !isPanning ? clientX : undefined;
+    if (Math.abs(moved) > SWIPE_PX) show(moved < 0 ? previous : next);
   };
 
-  render({ chat, message }: this['props'], { zoomed }: this['state']) {
-    const { url = '', name, bytes } = message.file as Attachment;
-    const isZoomed = zoomed === message.index;
-    const nick = shownNick(message);
-    return (
-      <Modal chat={chat} class="viewer" title={name} isBare>
-        {/* biome-ignore lint/a11y/noStaticElementInteractions: the keys of its buttons come here */}
-        <div onKeyDown={({ key }) => isZoomed || this.go({ ArrowLeft: -1, ArrowRight: 1 }[key])}>
-          <div class="bar">
-            <Avatar nick={nick} bot={message.bot} />
-            <p>
-              <Nick nick={nick} bot={message.bot} />
-              <small>
-                {dayOf(message.time, chat.model.time, 'short')}, {clockOf(message.time)} · <bdi>{name}</bdi> ·{' '}
-                {formatBytes(bytes)}
-              </small>
-            </p>
-            {this.neighbour(-1) && <IconButton icon="back" label="Previous image" onClick={() => this.go(-1)} />}
-            {this.neighbour(1) && <IconButton icon="next" label="Next image" onClick={() => this.go(1)} />}
-            <a class="icon-button" href={url} download={name} aria-label="Download" title="Download">
-              <Icon name="download" />
-            </a>
-            <IconButton icon="close" label="Close" autofocus onClick={() => chat.navigation.close()} />
-          </div>
-          <div class="stage" onTouchStart={this.onTouch} onTouchEnd={this.onTouch}>
-            <button
-              type="button"
-              aria-label="Show actual size"
-              aria-pressed={isZoomed}
-              onClick={() => this.setState({ zoomed: isZoomed ? 0 : message.index })}
-            >
-              <img key={url} src={url} alt={name} />
-            </button>
-          </div>
+  const { url = '', name, bytes } = message.file as Attachment;
+  const nick = shownNick(message);
+  return (
+    <Modal chat={chat} class="viewer" title={name} isBare>
+      {/* biome-ignore lint/a11y/noStaticElementInteractions: the keys of its buttons come here */}
+      <div onKeyDown={({ key }) => isZoomed || show({ ArrowLeft: previous, ArrowRight: next }[key])}>
+        <div class="bar">
+          <Avatar nick={nick} bot={message.bot} />
+          <p>
+            <Nick nick={nick} bot={message.bot} />
+            <small>
+              {dayOf(message.time, chat.model.time, 'short')}, {clockOf(message.time)} · <bdi>{name}</bdi> ·{' '}
+              {formatBytes(bytes)}
+            </small>
+          </p>
+          {previous && <IconButton icon="back" label="Previous image" onClick={() => show(previous)} />}
+          {next && <IconButton icon="next" label="Next image" onClick={() => show(next)} />}
+          <a class="icon-button" href={url} download={name} aria-label="Download" title="Download">
+            <Icon name="download" />
+          </a>
+          <IconButton icon="close" label="Close" autofocus onClick={() => chat.navigation.close()} />
         </div>
-      </Modal>
-    );
-  }
+        <div class="stage" onTouchStart={onTouch} onTouchEnd={onTouch}>
+          <button
+            type="button"
+            aria-label="Show actual size"
+            aria-pressed={isZoomed}
+            onClick={() => setZoomed(!isZoomed)}
+          >
+            <img key={url} src={url} alt={name} />
+          </button>
+        </div>
+      </div>
+    </Modal>
+  );
 }

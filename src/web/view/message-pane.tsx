@@ -1,5 +1,7 @@
-/** Opens a message's menu without a mouse: with the arrow keys and Enter, or with a long press. */
+/** The scrolling container of a room's or thread's messages. Arrow keys select a message; Enter or a long press opens its menu. */
 
+import type { ComponentProps } from 'preact';
+import { useMemo } from 'preact/hooks';
 import type { Chat } from '../chat';
 import { messageAt } from './message-menu';
 
@@ -7,8 +9,13 @@ const PRESS_MS = 450;
 /** A touch that moves further than this is a scroll and cancels the long press. CSS pixels. */
 const STILL_PX = 10;
 
-/** Returns the event listeners to put on a message list. */
-export function messageGestures(chat: Chat) {
+export function MessagePane({ chat, ...section }: { chat: Chat } & ComponentProps<'section'>) {
+  const listeners = useMemo(() => messageGestures(chat), []);
+  // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls what has the focus
+  return <section class="messages" tabIndex={0} {...listeners} {...section} />;
+}
+
+function messageGestures(chat: Chat) {
   let press: { x: number; y: number; timer: ReturnType<typeof setTimeout>; isLong: boolean } | undefined;
 
   const openMenu = (target: EventTarget | null) => {
