@@ -30,7 +30,7 @@ import { isOfOthers, notifies } from '../client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import { linkParts } from '../lib/format';
 import { systemClock } from '../lib/machine';
-import type { Dialog } from './dialogs/dialog';
+import type { Dialog } from './dialogs/catalog';
 import { toSend } from './files';
 import { isAccessRevoked, LastSeenStore } from './last-seen-store';
 import { MessageLists } from './message-lists';
@@ -422,7 +422,7 @@ export class Chat {
       case 'notify':
         return withPush((push) => cause?.type === 'message' && push.showMessage(this, cause));
       case 'help':
-        return this.show({ type: 'help' });
+        return this.show('help');
       case 'copy':
         return void this.copy(effect.text);
       case 'found':

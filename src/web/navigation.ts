@@ -4,11 +4,13 @@
  */
 
 import type { MessageEvent } from '../client/session/events';
-import type { Dialog } from './dialogs/dialog';
+import type { Dialog } from './dialogs/catalog';
 import { screenSize } from './screen';
+import type { Choice } from './view/menu';
 
+const PANELS = ['thread', 'search', 'inbox', 'members', 'message-list'] as const;
 /** A panel appears beside the room on a wide screen, and replaces it on smaller ones. At most one is open. */
-export type Panel = { readonly type: 'thread' | 'search' | 'inbox' | 'members' | 'message-list' };
+export type Panel = { readonly type: (typeof PANELS)[number] };
 
 /** An overlay covers everything else, and only the topmost one is shown. `near` is the rectangle of the element that opened it. */
 export type Overlay =
@@ -16,7 +18,7 @@ export type Overlay =
   | { readonly type: 'dialog'; readonly dialog: Dialog }
   | { readonly type: 'picture' | 'delete'; readonly message: MessageEvent }
   | { readonly type: 'message-menu'; readonly message: MessageEvent; readonly near: DOMRect }
-  | { readonly type: 'levels' | 'settings'; readonly near: DOMRect }
+  | { readonly type: 'menu'; readonly title: string; readonly choices: readonly Choice[]; readonly near: DOMRect }
   | { readonly type: 'emoji'; readonly choose: (emoji: string) => void; readonly near: DOMRect }
   | { readonly type: 'text'; readonly text: string };
 
@@ -26,12 +28,11 @@ export type Layer = Panel | Overlay;
 type Left = { readonly type: 'left'; readonly room: string };
 type Step = Layer | Left;
 
-const PANELS = ['thread', 'search', 'inbox', 'members', 'message-list'];
 /** Stays below the 50 history entries that browsers keep. */
 const MAX_STEPS = 40;
 
 export function isPanel(layer: Layer): layer is Panel {
-  return PANELS.includes(layer.type);
+  return PANELS.some((type) => type === layer.type);
 }
 
 export class Navigation {

@@ -1,6 +1,6 @@
 /** Buttons, forms and switches that run an action. Each asks for confirmation if it is irreversible, and shows errors inline. */
 
-import type { ComponentChildren, ComponentProps } from 'preact';
+import type { ComponentChildren, ComponentProps, RenderableProps } from 'preact';
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { needsConfirmation } from '../../chat/commands';
 import type { AckEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
@@ -20,12 +20,15 @@ interface ConfirmationPrompt {
   readonly hasWhy?: boolean | undefined;
 }
 
+/** A prompt that is shown. `onAnswer` gets the entered reason, or undefined if the user cancels. */
+type OpenPrompt = ConfirmationPrompt & { onAnswer(why?: string): void };
+
 /** Runs a control's action, with confirmation and errors. Render `note` right after the control. `verb` labels the confirm button. */
 function useAction(verb: string, details?: ComponentChildren) {
   const { chat, onActionDone } = useDialogContext();
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState('');
-  const [confirmation, setConfirmation] = useState<ConfirmationPrompt & { onAnswer(why: string | undefined): void }>();
+  const [confirmation, setConfirmation] = useState<OpenPrompt>();
 
   /** Shows the confirmation prompt. @returns the reason entered, possibly ''; undefined if the user cancelled */
   async function confirm(confirmation: ConfirmationPrompt): Promise<string | undefined> {
@@ -56,7 +59,11 @@ function useAction(verb: string, details?: ComponentChildren) {
 
   const note = (
     <>
-      {confirmation && <Confirmation {...{ verb, details }} {...confirmation} />}
+      {confirmation && (
+        <Confirmation verb={verb} {...confirmation}>
+          {details}
+        </Confirmation>
+      )}
       {refusal && (
         <p class="refusal" role="alert">
           {refusal}
@@ -72,13 +79,7 @@ function useAction(verb: string, details?: ComponentChildren) {
   return { run, isBusy, note };
 }
 
-function Confirmation({
-  text,
-  hasWhy,
-  details,
-  verb,
-  onAnswer,
-}: ConfirmationPrompt & { verb: string; details: ComponentChildren; onAnswer(why?: string): void }) {
+function Confirmation({ text, hasWhy, verb, onAnswer, children }: RenderableProps<OpenPrompt & { verb: string }>) {
   const [id, box] = [useId(), useRef<HTMLDivElement>(null)];
   useLayoutEffect(() => {
     box.current?.querySelector<HTMLElement>(':scope > label input, :scope > button')?.focus();
@@ -97,7 +98,7 @@ function Confirmation({
   return (
     <div class="confirmation" role="alertdialog" aria-labelledby={id} ref={box} onKeyDown={onKeyDown}>
       <p id={id}>{text}</p>
-      {details}
+      {children}
       {hasWhy && <Field label="Reason (optional)" name="why" autocapitalize="sentences" />}
       <button type="button" onClick={() => onAnswer()}>
         Cancel
@@ -115,7 +116,7 @@ interface ButtonProps {
   readonly of?: string;
   readonly action: ControlAction;
   /** The text of a confirmation prompt, for irreversible actions. */
-  readonly confirmText?: string | undefined;
+  readonly confirmText?: string | false | undefined;
   readonly hasWhy?: boolean;
   /** Extra content for the confirmation prompt. */
   readonly details?: ComponentChildren;
@@ -189,15 +190,8 @@ export function Field({ label, isFirst, ...input }: { label: string; isFirst?: b
   );
 }
 
-interface SettingProps<Value> {
-  readonly title: string;
-  readonly detail?: string | undefined;
-  readonly value: Value;
-  set(value: Value): Promise<Outcome>;
-}
-
 /** Optimistic update of a setting: shows the chosen value at once, and rolls it back if the change is refused. */
-function useSetting<Value>({ value, set }: SettingProps<Value>, verb = '') {
+export function useSetting<Value>(value: Value, set: (value: Value) => Promise<Outcome>, verb = '') {
   const { run, note } = useAction(verb);
   const [wanted, setWanted] = useState<Value>();
   useEffect(() => setWanted(undefined), [value]);
@@ -208,43 +202,24 @@ function useSetting<Value>({ value, set }: SettingProps<Value>, verb = '') {
   return { shown: wanted ?? value, choose, note };
 }
 
-/** A toggle. `confirmOn` and `confirmOff` are optional confirmation prompts for turning it on and off. */
-export function Switch(props: SettingProps<boolean> & { confirmOn?: string; confirmOff?: string | undefined }) {
-  const { shown, choose, note } = useSetting(props, props.value ? 'Turn off' : 'Turn on');
-  return (
-    <div class="entry">
-      <label class="setting">
-        <Summary title={props.title} detail={props.detail} />
-        <input
-          type="checkbox"
-          role="switch"
-          checked={shown}
-          aria-checked={shown}
-          onChange={() => choose(!shown, shown ? props.confirmOff : props.confirmOn)}
-        />
-      </label>
-      {note}
-    </div>
-  );
+interface SwitchProps {
+  readonly title: string;
+  readonly detail?: string;
+  readonly value: boolean;
+  /** The confirmation prompts for turning the switch on and off. */
+  readonly confirmOn?: string;
+  readonly confirmOff?: string | undefined;
+  set(value: boolean): Promise<Outcome>;
 }
 
-/** A drop-down setting. `options` maps each value to its label. */
-export function Choice<Value extends string | number>(
-  props: SettingProps<Value> & { options: ReadonlyMap<Value, string> },
-) {
-  const { shown, choose, note } = useSetting(props);
-  const values = [...props.options.keys()];
+export function Switch({ title, detail, value, confirmOn, confirmOff, set }: SwitchProps) {
+  const { shown, choose, note } = useSetting(value, set, value ? 'Turn off' : 'Turn on');
+  const toggle = () => choose(!shown, shown ? confirmOff : confirmOn);
   return (
     <div class="entry">
       <label class="setting">
-        <Summary title={props.title} detail={props.detail} />
-        <select value={shown} onChange={({ currentTarget }) => choose(values[currentTarget.selectedIndex] as Value)}>
-          {values.map((value) => (
-            <option key={value} value={value}>
-              {props.options.get(value)}
-            </option>
-          ))}
-        </select>
+        <Summary title={title} detail={detail} />
+        <input type="checkbox" role="switch" checked={shown} aria-checked={shown} onChange={toggle} />
       </label>
       {note}
     </div>

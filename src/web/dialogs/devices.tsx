@@ -1,8 +1,8 @@
 /** The dialog that lists the user's credentials: browsers, terminals, IRC passwords and API tokens. */
 
 import { Button, Field, Form } from './controls';
-import { facts, formatLastUse, relative } from './format';
-import { Entry, Group, List, Tile } from './layout';
+import { formatDevice } from './format';
+import { Entry, Group, List } from './layout';
 import { useDialogContext, useRows } from './queries';
 
 export function Devices() {
@@ -21,10 +21,10 @@ export function Devices() {
       <List title="Your devices" {...devices} empty="You have no devices." filter="Find a device">
         {(device) => (
           <Entry
-            picture={<Tile icon="device" />}
+            icon="device"
             title={device.name}
             tags={[device.current && 'this device']}
-            detail={facts(formatLastUse(device, model.time), `added ${relative(device.since, model.time)}`)}
+            detail={formatDevice(device, model.time)}
           >
             {!isOnly && (
               <Button

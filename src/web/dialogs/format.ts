@@ -28,6 +28,10 @@ export function formatLastUse({ online, lastUse }: { online: boolean; lastUse: n
   return online ? 'In use now' : lastUse === 0 ? 'Never used' : `Last used ${relative(lastUse, now)}`;
 }
 
+export function formatDevice(device: { online: boolean; lastUse: number; since: number }, now: number): string {
+  return facts(formatLastUse(device, now), `added ${relative(device.since, now)}`);
+}
+
 /** Joins short facts with ` · `, skipping falsy ones, and sanitizes the result. */
 export function facts(...all: readonly (string | false | undefined)[]): string {
   return sanitizeLine(all.filter(Boolean).join(' · '));
@@ -38,12 +42,9 @@ export function formatPresence({ online, away, bot }: { online: boolean; away: s
   return away === '' ? 'Online' : away === 'away' ? 'Away' : `Away: ${away}`;
 }
 
+const ROLES = ['admin', 'moderator', 'anonymous', 'bot'] as const;
+
 /** The label of a person's role; '' for an ordinary member. */
-export function roleOf({
-  admin,
-  moderator,
-  anonymous,
-  bot,
-}: Partial<Record<'admin' | 'moderator' | 'anonymous' | 'bot', boolean>>): string {
-  return admin ? 'admin' : moderator ? 'moderator' : anonymous ? 'anonymous' : bot ? 'bot' : '';
+export function roleOf(person: Partial<Record<(typeof ROLES)[number], boolean>>): string {
+  return ROLES.find((role) => person[role]) ?? '';
 }

@@ -4,9 +4,9 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/queries';
 import type { InvitedEvent } from '../../client/session/events';
 import type { Chat } from '../chat';
+import type { Dialog } from './catalog';
 import { Audit, Servers } from './cluster';
 import { Devices } from './devices';
-import type { Dialog } from './dialog';
 import { Help } from './help';
 import { Invite } from './invite';
 import { Locks } from './locks';
@@ -57,15 +57,15 @@ export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {
     setActionsDone((count) => count + 1);
     setSecret(made);
   };
-  const View = dialog.type !== 'person' && VIEWS[dialog.type];
+  const View = typeof dialog === 'string' && VIEWS[dialog];
   // Remount the view when the current room changes (say, it is deleted), so that input and prompts do not apply to the next room.
-  const key = dialog.type === 'rooms' || dialog.type === 'new-room' ? 0 : chat.model.current.draftId;
+  const key = dialog === 'rooms' || dialog === 'new-room' ? 0 : chat.model.current.draftId;
   return (
     <DialogContext.Provider value={{ chat, me: me.current, actionsDone, onActionDone }}>
       <div class="manage" tabIndex={-1} ref={root}>
         {secret && <Secret secret={secret} onDone={() => setSecret(undefined)} />}
         {!secret && View && <View key={key} />}
-        {!secret && dialog.type === 'person' && <Person key={key} nick={dialog.nick} />}
+        {!secret && typeof dialog === 'object' && <Person key={key} nick={dialog.nick} />}
       </div>
     </DialogContext.Provider>
   );

@@ -18,6 +18,8 @@ export function Invite() {
     ({ name, isPrivate }) =>
       name !== NO_ROOM && !isConversation(name) && (!isPrivate || me.admin || me.moderatorOf.includes(name)),
   );
+  // The current room comes first, which makes it the default.
+  rooms.sort((a, b) => Number(b === model.current) - Number(a === model.current));
   const invite = async (nick: string, room: string) => {
     const invited = await requests.invite({ type: 'invite-person', nick }, room || undefined);
     if (invited.type === 'error' || !findRoom(model, room)?.isPrivate) return invited;
@@ -36,10 +38,7 @@ export function Invite() {
             <label class="field">
               <span>Their first room</span>
               <select name="room">
-                {[
-                  ...rooms.filter((room) => room === model.current),
-                  ...rooms.filter((room) => room !== model.current),
-                ].map(({ name }) => (
+                {rooms.map(({ name }) => (
                   <option key={name} value={name}>
                     #{sanitizeLine(name)}
                   </option>

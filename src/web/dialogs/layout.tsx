@@ -1,30 +1,23 @@
 /** The building blocks of dialogs: groups of entries, and paged lists. */
 
-import type { ComponentChildren } from 'preact';
+import type { ComponentChildren, RenderableProps } from 'preact';
 import { useState } from 'preact/hooks';
 import { fold } from '../../chat/names';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { Filter } from '../view/filter';
 import { Icon, type IconName } from '../view/icon';
-import type { Dialog } from './dialog';
+import type { Dialog } from './catalog';
+import { DIALOGS } from './catalog';
 import { type Rows, useDialogContext } from './queries';
 
 /** How many rows of a list are rendered at first, and added by each click on "Show more". */
 const PAGE_ROWS = 50;
 /** A list with at most this many rows gets no filter field. */
-const FEW_ROWS = 8;
+export const FEW_ROWS = 8;
 /** The servers truncate most query results at this many rows. */
 const ANSWER_ROWS = 500;
 
-export function Group({
-  title,
-  hint,
-  children,
-}: {
-  title?: string;
-  hint?: string | false;
-  children: ComponentChildren;
-}) {
+export function Group({ title, hint, children }: RenderableProps<{ title?: string; hint?: string | false }>) {
   return (
     <section>
       {title && <h3>{sanitizeLine(title)}</h3>}
@@ -35,29 +28,27 @@ export function Group({
 }
 
 interface SummaryProps {
-  /** An icon or an avatar. */
+  readonly icon?: IconName;
+  /** Shown if there is no `icon`. Usually an avatar. */
   readonly picture?: ComponentChildren;
   readonly title: string;
   readonly tags?: readonly (string | false | undefined)[];
   readonly detail?: string | false | undefined;
 }
 
-export function Summary({ picture, title, tags = [], detail }: SummaryProps) {
+export function Summary({ icon, picture, title, tags = [], detail }: SummaryProps) {
   return (
     <span class="what">
-      {picture}
+      {icon ? <Tile icon={icon} /> : picture}
       <span>
         <span class="what-title">
           <bdi>{sanitizeLine(title)}</bdi>
-          {tags.map(
-            (tag) =>
-              tag && [
-                ' ',
-                <small key={tag} class="tag">
-                  {tag}
-                </small>,
-              ],
-          )}
+          {tags.filter(Boolean).map((tag) => [
+            ' ',
+            <small key={tag} class="tag">
+              {tag}
+            </small>,
+          ])}
         </span>{' '}
         {detail && <bdi class="what-detail">{sanitizeLine(detail)}</bdi>}
       </span>
@@ -83,12 +74,12 @@ export function Entry({ children, ...summary }: SummaryProps & { children?: Comp
   );
 }
 
-/** An entry that opens another dialog. */
-export function DialogLink({ to, ...summary }: SummaryProps & { to: Dialog }) {
+/** An entry that opens another dialog. It shows that dialog's title and icon by default. */
+export function DialogLink({ to, ...summary }: Partial<SummaryProps> & { to: Dialog }) {
   const { chat } = useDialogContext();
   return (
     <button type="button" class="entry way" onClick={() => chat.show(to)}>
-      <Summary {...summary} />
+      <Summary {...(typeof to === 'string' ? DIALOGS[to] : { title: to.nick })} {...summary} />
       <Icon name="next" />
     </button>
   );

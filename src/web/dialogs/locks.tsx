@@ -6,7 +6,7 @@ import { Avatar } from '../view/avatar';
 import { Filter } from '../view/filter';
 import { Button, Field, Form } from './controls';
 import { facts, relative } from './format';
-import { bare, Entry, Group, List, Tile } from './layout';
+import { bare, Entry, FEW_ROWS, Group, List } from './layout';
 import { useDialogContext, useRows } from './queries';
 import { useRoomName } from './room';
 
@@ -14,8 +14,6 @@ type Claim = RowOf<'locks'>;
 
 /** How many claims to a lock are shown at first. */
 const FIRST_CLAIMS = 4;
-/** With at most this many locks there is no filter field. */
-const FEW_LOCKS = 8;
 
 export function Locks() {
   const { chat, me } = useDialogContext();
@@ -27,10 +25,8 @@ export function Locks() {
   const bots = useRows('bots', '').rows ?? [];
   const room = useRoomName() ?? '';
   const locks = useMemo(() => {
-    const byName = new Map<string, Claim[]>();
     const others = rows?.filter(({ name }) => name.includes(part) && name !== named?.[0]?.name) ?? [];
-    for (const claim of [...(named ?? []), ...others])
-      byName.set(claim.name, [...(byName.get(claim.name) ?? []), claim]);
+    const byName = Map.groupBy([...(named ?? []), ...others], ({ name }) => name);
     return Array.from(byName, ([name, claims]) => ({ name, claims }));
   }, [rows, named, part]);
   const take = (name: string, text: string) =>
@@ -51,7 +47,7 @@ export function Locks() {
           </Form>
         </Group>
       )}
-      {(typed !== '' || locks.length > FEW_LOCKS) && <Filter label="Find a lock" value={typed} onInput={setTyped} />}
+      {(typed !== '' || locks.length > FEW_ROWS) && <Filter label="Find a lock" value={typed} onInput={setTyped} />}
       <List
         title="In use"
         rows={rows && locks}
@@ -64,11 +60,7 @@ export function Locks() {
           const mayWait = me && !claims.some(({ nick, claim }) => nick === me.name && claim === '');
           return (
             <>
-              <Entry
-                picture={<Tile icon="key" />}
-                title={name}
-                tags={[claims.length > 1 && `${claims.length - 1} waiting`]}
-              >
+              <Entry icon="key" title={name} tags={[claims.length > 1 && `${claims.length - 1} waiting`]}>
                 {mayWait && <Button label="Wait in the queue" of={name} action={() => take(name, '')} />}
               </Entry>
               <Queue claims={claims} mayEnd={mayEnd} />
@@ -88,37 +80,31 @@ function Queue({ claims, mayEnd }: { claims: readonly Claim[]; mayEnd(claim: Cla
       {claims.map((one, at) => {
         const { name, nick, holds, since, leaseMs, claim, room, text } = one;
         const isOwn = nick === model.nick && leaseMs === 0;
+        if (!isWhole && at >= FIRST_CLAIMS && !isOwn) return null;
+        const unlock = () => requests.post({ type: 'unlock', name, claim, nick });
         const loss = holds
           ? `will lose the lock ${name}, but may still be using what it protects`
           : `will be removed from the queue for ${name}`;
         return (
-          (isWhole || at < FIRST_CLAIMS || isOwn) && (
-            <li key={`${nick} ${since} ${claim}`}>
-              <Entry
-                picture={<Avatar nick={nick} size="small" />}
-                title={nick}
-                tags={[holds ? 'holds it' : `waiting (${at})`, leaseMs > 0 && 'program']}
-                detail={facts(text, relative(since, model.time), room && `#${room}`)}
-              >
-                {isOwn && (
-                  <Button
-                    label={holds ? 'Release' : 'Stop waiting'}
-                    of={name}
-                    action={() => requests.post({ type: 'unlock', name, claim, nick })}
-                  />
-                )}
-                {!isOwn && mayEnd(one) && (
-                  <Button
-                    label={holds ? 'Force release' : 'Remove'}
-                    of={`${nick}, ${name}`}
-                    look="danger"
-                    confirmText={`${nick} ${loss}.`}
-                    action={() => requests.post({ type: 'unlock', name, claim, nick })}
-                  />
-                )}
-              </Entry>
-            </li>
-          )
+          <li key={`${nick} ${since} ${claim}`}>
+            <Entry
+              picture={<Avatar nick={nick} size="small" />}
+              title={nick}
+              tags={[holds ? 'holds it' : `waiting (${at})`, leaseMs > 0 && 'program']}
+              detail={facts(text, relative(since, model.time), room && `#${room}`)}
+            >
+              {isOwn && <Button label={holds ? 'Release' : 'Stop waiting'} of={name} action={unlock} />}
+              {!isOwn && mayEnd(one) && (
+                <Button
+                  label={holds ? 'Force release' : 'Remove'}
+                  of={`${nick}, ${name}`}
+                  look="danger"
+                  confirmText={`${nick} ${loss}.`}
+                  action={unlock}
+                />
+              )}
+            </Entry>
+          </li>
         );
       })}
       {!isWhole && claims.length > FIRST_CLAIMS && (

@@ -4,9 +4,10 @@ import type { ComponentProps } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { counted } from '../../lib/format';
 import { Avatar } from '../view/avatar';
+import { DialogButton } from './catalog';
 import { Button } from './controls';
 import { DialogLink, Entry, List, Missing } from './layout';
-import { about, Directory, InviteButton } from './people';
+import { about, Directory } from './people';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 
@@ -31,17 +32,13 @@ export function Members() {
         <p>
           {sorted ? `${counted(sorted.length, 'member')} in` : 'In'} <bdi>#{room}</bdi>
         </p>
-        {mayAddMembers(settings) && (
-          <button type="button" class="primary" onClick={() => chat.show({ type: 'add-people' })}>
-            Add people
-          </button>
-        )}
+        {mayAddMembers(settings) && <DialogButton chat={chat} to="add-people" class="primary" />}
       </div>
       <List {...members} rows={sorted} empty="Nobody is here." filter="Find a member">
         {(row) => {
           const shown = about(row);
           const tags = [...shown.tags, row.speaker && options.includes('moderated') && 'voice'];
-          return <DialogLink to={{ type: 'person', nick: row.name }} {...shown} tags={tags} />;
+          return <DialogLink to={{ nick: row.name }} {...shown} tags={tags} />;
         }}
       </List>
       {invited.length > 0 && (
@@ -80,14 +77,15 @@ export function Members() {
 }
 
 export function AddPeople() {
-  const { people } = useDialogContext().chat.model.current;
+  const { chat } = useDialogContext();
+  const { people } = chat.model.current;
   const { rows: [settings] = [], refusal } = useSettings();
   const inside = useMemo(() => new Set(people.map(({ nick }) => nick)), [people]);
   if (!settings) return <Missing refusal={refusal} />;
   if (!mayAddMembers(settings)) return <Missing refusal="This room is private. Only its moderators can add people." />;
   return (
     <Directory
-      beside={<InviteButton label="Invite someone new" />}
+      beside={<DialogButton chat={chat} to="invite" label="Invite someone new" class="primary" />}
       keeps={({ name, state, bot }) => state !== 'removed' && !bot && !inside.has(name)}
     >
       {(row) => <InviteToRoom room={settings.name} nick={row.name} {...about(row)} />}

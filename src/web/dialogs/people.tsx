@@ -7,6 +7,7 @@ import type { Chat } from '../chat';
 import { Avatar } from '../view/avatar';
 import { Filter } from '../view/filter';
 import { goTo as showRoom } from '../view/sidebar';
+import { DialogButton } from './catalog';
 import { formatPresence, roleOf } from './format';
 import { bare, DialogLink, List } from './layout';
 import { useDialogContext, useRows } from './queries';
@@ -57,19 +58,11 @@ export function Directory({ beside, keeps = () => true, children }: DirectoryPro
   );
 }
 
-export function InviteButton({ label }: { label: string }) {
+export function People() {
   const { chat } = useDialogContext();
   return (
-    <button type="button" class="primary" onClick={() => chat.show({ type: 'invite' })}>
-      {label}
-    </button>
-  );
-}
-
-export function People() {
-  return (
-    <Directory beside={<InviteButton label="Invite" />}>
-      {(row) => <DialogLink to={{ type: 'person', nick: row.name }} {...about(row)} />}
+    <Directory beside={<DialogButton chat={chat} to="invite" label="Invite" class="primary" />}>
+      {(row) => <DialogLink to={{ nick: row.name }} {...about(row)} />}
     </Directory>
   );
 }

@@ -4,9 +4,10 @@ import { fold } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
 import { isIgnored } from '../../client/text/relevance';
 import { Avatar } from '../view/avatar';
+import { DialogButton } from './catalog';
 import { Button, Switch } from './controls';
-import { facts, formatLastUse, relative } from './format';
-import { DialogHeader, Entry, Group, Missing, Tile } from './layout';
+import { formatDevice, relative } from './format';
+import { DialogHeader, Entry, Group, Missing } from './layout';
 import { InviteToRoom } from './members';
 import { about, goTo } from './people';
 import { ignore } from './profile';
@@ -27,13 +28,10 @@ export function Person({ nick: requested }: { nick: string }) {
   return (
     <>
       <DialogHeader {...shown}>
-        {person && (
-          <button
-            type="button"
-            class="primary"
-            onClick={() => (isSelf ? chat.show({ type: 'profile' }) : goTo(chat, `@${nick}`))}
-          >
-            {isSelf ? 'Your profile' : 'Message'}
+        {person && isSelf && <DialogButton chat={chat} to="profile" label="Your profile" class="primary" />}
+        {person && !isSelf && (
+          <button type="button" class="primary" onClick={() => goTo(chat, `@${nick}`)}>
+            Message
           </button>
         )}
       </DialogHeader>
@@ -65,13 +63,11 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
   if (!settings) return null;
   const [{ name: room, mayModerate, maySetModerator, muted }, who] = [settings, person.name];
   if (!person.rooms.some((one) => fold(one) === fold(room))) {
+    if (person.bot || !mayAddMembers(settings)) return null;
     return (
-      !person.bot &&
-      mayAddMembers(settings) && (
-        <Group title={`In #${room}`}>
-          <InviteToRoom room={room} nick={who} title="Not in this room" />
-        </Group>
-      )
+      <Group title={`In #${room}`}>
+        <InviteToRoom room={room} nick={who} title="Not in this room" />
+      </Group>
     );
   }
   if (!mayModerate || (isSelf && !maySetModerator)) return null;
@@ -120,6 +116,9 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
   );
 }
 
+const RESTORE = { title: 'Restore the account', detail: 'Gives you a new link for them' };
+const RECOVER = { title: 'Recover the account', detail: 'Signs out all their devices, and gives you a new link' };
+
 /** A person's account details and account actions. Shown only to admins. */
 function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boolean }) {
   const { requests, model } = useDialogContext().chat;
@@ -137,12 +136,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
         {invited.length > 0 && <Entry title="Has invited" detail={invited.join(', ')} />}
         {formerNicks.length > 0 && <Entry title="Previous usernames" detail={formerNicks.join(', ')} />}
         {devices.map((device) => (
-          <Entry
-            key={device.key}
-            picture={<Tile icon="device" />}
-            title={device.name}
-            detail={facts(formatLastUse(device, model.time), `added ${relative(device.since, model.time)}`)}
-          />
+          <Entry key={device.key} icon="device" title={device.name} detail={formatDevice(device, model.time)} />
         ))}
         {devices.length === 0 && <Entry title="No devices" />}
         {linkUntil > 0 && (
@@ -195,20 +189,11 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           </Entry>
         )}
         {!isSelf && isPerson && (
-          <Entry
-            title={isRemoved ? 'Restore the account' : 'Recover the account'}
-            detail={
-              isRemoved
-                ? 'Gives you a new link for them'
-                : 'For lost devices: signs out all their devices, and gives you a new link for them'
-            }
-          >
+          <Entry {...(isRemoved ? RESTORE : RECOVER)}>
             <Button
               label="Recover"
               confirmText={
-                devices.length > 0
-                  ? `All devices, passwords and tokens of ${who} will stop working immediately.`
-                  : undefined
+                devices.length > 0 && `All devices, passwords and tokens of ${who} will stop working immediately.`
               }
               details={affected}
               action={() => requests.invite({ type: 'recover', nick: who })}

@@ -6,9 +6,9 @@ import { ignoredAfter } from '../../client/text/relevance';
 import type { Chat } from '../chat';
 import { type PushState, pushState } from '../push';
 import { Avatar } from '../view/avatar';
-import { Button, Choice, Field, Form, type Outcome, Switch } from './controls';
+import { Button, Field, Form, type Outcome, Switch, useSetting } from './controls';
 import { formatPresence, roleOf } from './format';
-import { bare, DialogHeader, DialogLink, Entry, Group, List, Tile } from './layout';
+import { bare, DialogHeader, DialogLink, Entry, Group, List, Summary } from './layout';
 import { useDialogContext } from './queries';
 
 export function Profile() {
@@ -43,38 +43,11 @@ export function Profile() {
         )}
       </Group>
       <Group>
-        <DialogLink
-          to={{ type: 'notifications' }}
-          picture={<Tile icon="bell" />}
-          title="Notifications"
-          detail="Mentions, keywords and ignored people"
-        />
-        <DialogLink
-          to={{ type: 'devices' }}
-          picture={<Tile icon="device" />}
-          title="Devices"
-          detail="Add a phone, an IRC client or a program"
-        />
-        <DialogLink
-          to={{ type: 'invite' }}
-          picture={<Tile icon="invite" />}
-          title="Invite people"
-          detail="With a link or a QR code"
-        />
-        <DialogLink
-          to={{ type: 'servers' }}
-          picture={<Tile icon="server" />}
-          title="Servers"
-          detail="Status of the servers that run this chat"
-        />
-        {me?.admin && (
-          <DialogLink
-            to={{ type: 'audit' }}
-            picture={<Tile icon="clock" />}
-            title="Audit log"
-            detail="What admins did, and who invited whom"
-          />
-        )}
+        <DialogLink to="notifications" detail="Mentions, keywords and ignored people" />
+        <DialogLink to="devices" detail="Add a phone, an IRC client or a program" />
+        <DialogLink to="invite" detail="With a link or a QR code" />
+        <DialogLink to="servers" detail="Status of the servers that run this chat" />
+        {me?.admin && <DialogLink to="audit" detail="What admins did, and who invited whom" />}
       </Group>
     </>
   );
@@ -93,22 +66,23 @@ export async function ignore(chat: Chat, nick: string, on: boolean): Promise<Out
     : prefer(chat, 'ignored', after.ignored.join(' '));
 }
 
-const LEVEL_NAMES = new Map([
-  ['all', 'All messages'],
-  ['mentions', 'Mentions'],
-  ['muted', 'Nothing'],
-] as const);
-
 /** The drop-down for a room's notification level. */
-export function LevelChoice({ room, title, detail }: { room: string; title: string; detail?: string }) {
+export function LevelChoice({ room, title }: { room: string; title: string }) {
   const { model, requests } = useDialogContext().chat;
   const value = model.rooms.get(fold(room))?.level ?? 'mentions';
+  const { shown, choose, note } = useSetting(value, (level) => requests.post({ type: 'level', room, level }));
   return (
-    <Choice
-      {...{ title, detail, value }}
-      options={LEVEL_NAMES}
-      set={(level) => requests.post({ type: 'level', room, level })}
-    />
+    <div class="entry">
+      <label class="setting">
+        <Summary title={title} />
+        <select value={shown} onChange={({ currentTarget }) => choose(currentTarget.value as typeof value)}>
+          <option value="all">All messages</option>
+          <option value="mentions">Mentions</option>
+          <option value="muted">Nothing</option>
+        </select>
+      </label>
+      {note}
+    </div>
   );
 }
 

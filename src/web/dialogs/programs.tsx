@@ -4,21 +4,19 @@ import { formatRooms } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
 import { Button, Field, Form } from './controls';
 import { facts, formatLastUse } from './format';
-import { bare, Entry, List, Missing, Tile } from './layout';
+import { bare, Entry, List, Missing } from './layout';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 
 const KINDS = {
   webhook: {
     title: 'Webhooks',
-    name: 'webhook',
     secret: 'URL',
     example: 'alerts',
     hint: 'A webhook is a URL that programs use to post in one room. It accepts the formats of Slack, Mattermost and Discord.',
   },
   bot: {
     title: 'Bots',
-    name: 'bot',
     secret: 'token',
     example: 'deployer',
     hint: 'A bot reads and posts in the rooms that you add it to, using the HTTP API or the client library.',
@@ -46,22 +44,22 @@ interface KindProps {
 
 function OfKind({ kind, room }: KindProps) {
   const { requests } = useDialogContext().chat;
-  const { title, name, example, hint } = KINDS[kind];
+  const { title, example, hint } = KINDS[kind];
   const add = (nick: string) =>
     requests.invite({ type: kind === 'webhook' ? 'add-webhook' : 'add-bot', nick, room: room ?? '', renew: false });
   const form =
     room === undefined && kind === 'webhook' ? (
       <p class="nothing">To add one, open a public room, or a private one of which you are a moderator.</p>
     ) : (
-      <Form label="Add" of={name} look="primary" action={(value) => add(bare(value('nick')))}>
-        <Field label={`New ${name}${room ? ` in #${room}` : ''}`} name="nick" required placeholder={example} />
+      <Form label="Add" of={kind} look="primary" action={(value) => add(bare(value('nick')))}>
+        <Field label={`New ${kind}${room ? ` in #${room}` : ''}`} name="nick" required placeholder={example} />
       </Form>
     );
   return (
     <List
       {...{ title, hint }}
       {...useRows(`${kind}s`, '', true)}
-      filter={`Find a ${name}`}
+      filter={`Find a ${kind}`}
       cut="Only the oldest are listed. You can find the others under People."
       first={form}
     >
@@ -96,7 +94,7 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
   const isAdmin = useDialogContext().me?.admin;
   return (
     <Entry
-      picture={<Tile icon={kind === 'bot' ? 'bot' : 'link'} />}
+      icon={kind === 'bot' ? 'bot' : 'link'}
       title={nick}
       detail={facts(
         hasToken ? formatLastUse(row, model.time) : `Needs a new ${secret}`,
@@ -123,9 +121,8 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
         label="Renew"
         of={nick}
         confirmText={
-          hasToken
-            ? `The ${secret} of ${nick} will stop working, and you will get a new one.${owner === model.nick ? '' : ' You become its owner.'}`
-            : undefined
+          hasToken &&
+          `The ${secret} of ${nick} will stop working, and you will get a new one.${owner === model.nick ? '' : ' You become its owner.'}`
         }
         action={() => requests.invite({ type: `add-${kind}`, nick, room: '', renew: true })}
       />

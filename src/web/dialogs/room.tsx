@@ -8,7 +8,7 @@ import { counted } from '../../lib/format';
 import { focusRoom } from '../view/focus';
 import { Button, Field, Form, type Outcome, Switch } from './controls';
 import { facts } from './format';
-import { bare, DialogHeader, DialogLink, Entry, Group, Missing, Tile } from './layout';
+import { bare, DialogHeader, DialogLink, Entry, Group, Missing } from './layout';
 import { LevelChoice } from './profile';
 import { useDialogContext, useRows } from './queries';
 
@@ -20,6 +20,8 @@ const KEPT = [
   { name: 'count', label: 'Messages', unit: 'message', size: 1 },
   { name: 'bytes', label: 'Megabytes', unit: 'megabyte', size: 1_000_000 },
 ] as const;
+
+export const TOPIC_INPUT = { name: 'topic', placeholder: 'What is it about?', autocapitalize: 'sentences' } as const;
 
 /** The name of the current room; undefined if a direct conversation or no room is shown. */
 export function useRoomName(): string | undefined {
@@ -48,7 +50,7 @@ export function Room() {
   return (
     <>
       <DialogHeader
-        picture={<Tile icon={isPrivate ? 'lock' : 'hash'} />}
+        icon={isPrivate ? 'lock' : 'hash'}
         title={room}
         tags={[isPrivate ? 'private' : 'public', settings?.options.includes('archived') && 'archived']}
         detail={topic}
@@ -61,41 +63,18 @@ export function Room() {
             done="Saved."
             action={(value) => requests.post({ type: 'topic', room, text: value('topic') })}
           >
-            <Field
-              label="Topic"
-              name="topic"
-              defaultValue={topic}
-              placeholder="What is it about?"
-              autocapitalize="sentences"
-            />
+            <Field label="Topic" defaultValue={topic} {...TOPIC_INPUT} />
           </Form>
         )}
         <LevelChoice room={room} title="Notify me of" />
       </Group>
       <Group>
-        <DialogLink
-          to={{ type: 'members' }}
-          picture={<Tile icon="people" />}
-          title="Members"
-          detail={counted(people.length, 'member')}
-        />
-        <DialogLink
-          to={{ type: 'programs' }}
-          picture={<Tile icon="bot" />}
-          title="Bots and webhooks"
-          detail="Let programs post here"
-        />
-        <DialogLink to={{ type: 'locks' }} picture={<Tile icon="key" />} title="Locks" detail="Who is using what" />
+        <DialogLink to="members" detail={counted(people.length, 'member')} />
+        <DialogLink to="programs" detail="Let programs post here" />
+        <DialogLink to="locks" detail="Who is using what" />
       </Group>
-      {settings ? (
-        settings.mayModerate ? (
-          <Options {...settings} />
-        ) : (
-          <OptionsSummary {...settings} />
-        )
-      ) : (
-        <Missing refusal={refusal} />
-      )}
+      {!settings && <Missing refusal={refusal} />}
+      {settings && (settings.mayModerate ? <Options {...settings} /> : <OptionsSummary {...settings} />)}
       <LifecycleControls room={room} settings={settings} />
     </>
   );
@@ -105,21 +84,13 @@ const inUnits = (amount: number, size: number) => Number((amount / size).toPreci
 
 /** A read-only summary of the room's rules, for users who cannot change them. */
 function OptionsSummary({ options, retention }: Settings) {
+  const posters = options.includes('moderated') ? 'Moderators, and people with voice' : 'All members';
   const limits = KEPT.map(
     ({ name, unit, size }) => retention[name] > 0 && counted(Number((retention[name] / size).toFixed(3)), unit),
   );
   return (
     <Group title="Options" hint="Only the room’s moderators can change these.">
-      <Entry
-        title="Who can post"
-        detail={
-          options.includes('archived')
-            ? 'Nobody'
-            : options.includes('moderated')
-              ? 'Moderators, and people with voice'
-              : 'All members'
-        }
-      />
+      <Entry title="Who can post" detail={options.includes('archived') ? 'Nobody' : posters} />
       <Entry title="Message retention" detail={facts(...limits) || 'No limit'} />
     </Group>
   );
@@ -203,9 +174,7 @@ function LifecycleControls({ room, settings }: { room: string; settings: Setting
         <Button
           label="Leave"
           look="danger"
-          confirmText={
-            model.current.isPrivate ? `#${room} is private. You may need a new invitation to come back.` : undefined
-          }
+          confirmText={model.current.isPrivate && `#${room} is private. You may need a new invitation to come back.`}
           action={() => requests.post({ type: 'leave', room, text: '' }).then(closing)}
         />
       </Entry>

@@ -6,11 +6,13 @@ import { findRoom } from '../../client/model/rooms';
 import { counted } from '../../lib/format';
 import type { Chat } from '../chat';
 import { Filter } from '../view/filter';
+import { DialogButton } from './catalog';
 import { Button, Field, Form, type Outcome } from './controls';
 import { facts } from './format';
-import { bare, Entry, Group, List, Summary, Tile } from './layout';
+import { bare, Entry, Group, List, Summary } from './layout';
 import { goTo } from './people';
 import { rowsOf, useDialogContext, useRows } from './queries';
+import { TOPIC_INPUT } from './room';
 
 function join(chat: Chat, command: CommandOf<'join'>): Promise<Outcome> {
   // Setting `joinedFrom` makes the model switch to the room as soon as the join event arrives.
@@ -21,10 +23,9 @@ function join(chat: Chat, command: CommandOf<'join'>): Promise<Outcome> {
 export function Rooms() {
   const { chat } = useDialogContext();
   const [typed, setTyped] = useState('');
+  const isMember = (room: string) => Boolean(findRoom(chat.model, room)?.people.length);
   const enter = async (room: string) => {
-    const outcome = findRoom(chat.model, room)?.people.length
-      ? undefined
-      : await join(chat, { type: 'join', room, create: false });
+    const outcome = isMember(room) ? undefined : await join(chat, { type: 'join', room, create: false });
     if (outcome?.type !== 'error') goTo(chat, room);
     return outcome;
   };
@@ -34,22 +35,18 @@ export function Rooms() {
     <>
       <div class="finder">
         <Filter label="Find a room" value={typed} onInput={setTyped} isFirst />
-        <button type="button" class="primary" onClick={() => chat.show({ type: 'new-room' })}>
-          New room
-        </button>
+        <DialogButton chat={chat} to="new-room" class="primary" />
       </div>
       <List {...rooms} empty="No rooms found." cut="There are more rooms. Type part of a name to find them.">
         {(room) => (
           <Entry
-            picture={<Tile icon={room.private ? 'lock' : 'hash'} />}
+            icon={room.private ? 'lock' : 'hash'}
             title={room.name}
             tags={[room.private && 'private', room.archived && 'archived']}
             detail={facts(counted(room.members, 'member'), room.topic)}
           >
             <Button
-              {...(findRoom(chat.model, room.name)?.people.length
-                ? { label: 'Open', look: 'plain' }
-                : { label: 'Join' })}
+              {...(isMember(room.name) ? { label: 'Open', look: 'plain' } : { label: 'Join' })}
               of={room.name}
               action={() => enter(room.name)}
             />
@@ -96,14 +93,14 @@ export function NewRoom() {
         action={(value) => create(bare(value('name')), value('topic'), value('who') === 'private')}
       >
         <Field label="Name" name="name" required placeholder="launch-plan" isFirst />
-        <Field label="Topic (optional)" name="topic" placeholder="What is it about?" autocapitalize="sentences" />
+        <Field label="Topic (optional)" {...TOPIC_INPUT} />
         <div class="group" role="radiogroup" aria-label="Who can read it">
           <label class="entry setting">
-            <Summary picture={<Tile icon="hash" />} title="Public" detail="Everybody can find it, read it and join" />
+            <Summary icon="hash" title="Public" detail="Everybody can find it, read it and join" />
             <input type="radio" name="who" value="public" defaultChecked />
           </label>
           <label class="entry setting">
-            <Summary picture={<Tile icon="lock" />} title="Private" detail="Only for the people that you invite" />
+            <Summary icon="lock" title="Private" detail="Only for the people that you invite" />
             <input type="radio" name="who" value="private" />
           </label>
         </div>

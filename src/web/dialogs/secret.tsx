@@ -1,6 +1,6 @@
 /** Shows a newly created link, password or token. It is stored nowhere, so this is the only time it can be seen. */
 
-import { useMemo, useRef, useState } from 'preact/hooks';
+import { useMemo, useRef } from 'preact/hooks';
 import { encode } from 'uqr';
 import type { InvitedEvent } from '../../client/session/events';
 import { sanitizeLine } from '../../client/text/sanitize';
@@ -100,12 +100,8 @@ interface CopyableProps {
 }
 
 function Copyable({ name, text, isMain, isWhole }: CopyableProps) {
-  const [said, setSaid] = useState('');
-  const copy = () =>
-    navigator.clipboard.writeText(text).then(
-      () => setSaid('Copied.'),
-      () => setSaid('Could not copy to the clipboard. Select the text and copy it yourself.'),
-    );
+  const { chat } = useDialogContext();
+  const copy = () => chat.copy(text);
   return (
     <div class="entry">
       {/* biome-ignore lint/a11y/noLabelWithoutControl: it has one of two */}
@@ -120,22 +116,17 @@ function Copyable({ name, text, isMain, isWhole }: CopyableProps) {
       <button type="button" class={isMain ? 'primary' : undefined} aria-label={`Copy: ${name}`} onClick={copy}>
         Copy
       </button>
-      <p class="remark good" role="status">
-        {said}
-      </p>
     </div>
   );
 }
 
 /** A QR code. It is black on white in every theme, so that cameras can scan it. */
 function QrCode({ text }: { text: string }) {
-  const { size, path } = useMemo(() => {
-    const { data, size } = encode(text, { border: 4 });
-    return {
-      size,
-      path: data.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : ''))).join(''),
-    };
-  }, [text]);
+  const { data, size } = useMemo(() => encode(text, { border: 4 }), [text]);
+  const path = useMemo(
+    () => data.flatMap((row, y) => row.map((isDark, x) => (isDark ? `M${x} ${y}h1v1h-1z` : ''))).join(''),
+    [data],
+  );
   return (
     <svg class="qr" role="img" aria-label="QR code of the link" viewBox={`0 0 ${size} ${size}`}>
       <rect width={size} height={size} fill="#fff" />

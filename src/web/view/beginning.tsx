@@ -2,25 +2,20 @@ import { isConversation, nicksIn } from '../../chat/names';
 import { NO_ROOM } from '../../client/model/rooms';
 import { sanitize } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
-import type { Dialog } from '../dialogs/dialog';
-import { Icon, type IconName } from './icon';
+import { DialogButton } from '../dialogs/catalog';
+import { Icon } from './icon';
 
 /** The introduction above a room's first message, or the placeholder for a user who is in no room. */
 export function Beginning({ chat }: { chat: Chat }) {
   const { name, isPrivate } = chat.model.current;
-  const button = (icon: IconName, label: string, dialog: Dialog) => (
-    <button type="button" onClick={() => chat.show(dialog)}>
-      <Icon name={icon} /> {label}
-    </button>
-  );
   if (name === NO_ROOM)
     return (
       <div class="beginning empty">
         <Icon name="compass" />
         <h2>You are not in any room</h2>
         <div class="choices">
-          {button('compass', 'Find a room', { type: 'rooms' })}
-          {button('plus', 'Create a room', { type: 'new-room' })}
+          <DialogButton chat={chat} to="rooms" label="Find a room" />
+          <DialogButton chat={chat} to="new-room" label="Create a room" />
         </div>
       </div>
     );
@@ -45,7 +40,9 @@ export function Beginning({ chat }: { chat: Chat }) {
           ? 'This room is private. Only invited people can join.'
           : 'Everybody in this chat can join this room.'}
       </p>
-      <div class="choices">{button('invite', 'Add people', { type: isPrivate ? 'add-people' : 'invite' })}</div>
+      <div class="choices">
+        <DialogButton chat={chat} to={isPrivate ? 'add-people' : 'invite'} label="Add people" />
+      </div>
     </div>
   );
 }

@@ -10,7 +10,7 @@ import type { Chat } from '../chat';
 import { screenSize } from '../screen';
 import { Icon, IconButton, type IconName } from './icon';
 import { withLinks } from './markdown';
-import { Menu, placeOf } from './menu';
+import { placeOf } from './menu';
 import { showMessageList } from './message-list';
 import { showPanel } from './panel';
 import { findPerson, presenceOf } from './people';
@@ -28,9 +28,8 @@ export function Header({ chat }: { chat: Chat }) {
   const { name, topic, isPrivate, people, level } = model.current;
   const isRoom = name !== NO_ROOM && !isConversation(name);
   const nick = isConversation(name) && !isGroup(name) ? name.slice(1) : undefined;
-  const title = (
-    <RoomName name={name} isPrivate={isPrivate} presence={nick ? presenceOf(findPerson(model, nick)) : undefined} />
-  );
+  const presence = nick ? presenceOf(findPerson(model, nick)) : undefined;
+  const title = name === NO_ROOM ? 'Synod' : <RoomName name={name} isPrivate={isPrivate} presence={presence} />;
   const toggleMembers = () => (navigation.panel === 'members' ? navigation.close() : showPanel(chat, 'members'));
   const leave = () => chat.act((now) => run(now, post({ type: 'leave', room: name, text: '' })));
   return (
@@ -39,12 +38,10 @@ export function Header({ chat }: { chat: Chat }) {
       <div class="title">
         <h1>
           {isRoom || nick ? (
-            <button type="button" onClick={() => chat.show(nick ? { type: 'person', nick } : { type: 'room' })}>
+            <button type="button" onClick={() => chat.show(nick ? { nick } : 'room')}>
               {title}
               <Icon name="next" />
             </button>
-          ) : name === NO_ROOM ? (
-            'Synod'
           ) : (
             title
           )}
@@ -74,11 +71,11 @@ export function Header({ chat }: { chat: Chat }) {
         <IconButton
           icon={level === 'muted' ? 'bell-off' : 'bell'}
           label="Notification level"
-          onClick={(event) => navigation.open({ type: 'levels', near: placeOf(event) })}
+          onClick={(event) => showLevelMenu(chat, placeOf(event))}
         />
       )}
       {isRoom && screenSize() !== 'narrow' && (
-        <IconButton icon="settings" label="Room settings" onClick={() => chat.show({ type: 'room' })} />
+        <IconButton icon="settings" label="Room settings" onClick={() => chat.show('room')} />
       )}
       <IconButton
         icon="search"
@@ -102,7 +99,7 @@ function SidebarButton({ chat }: { chat: Chat }) {
   );
 }
 
-export function LevelMenu({ chat, near }: { chat: Chat; near: DOMRect }) {
+function showLevelMenu(chat: Chat, near: DOMRect): void {
   const { name: room, level: present } = chat.model.current;
   const choices = LEVELS.map(([level, icon, label]) => ({
     icon,
@@ -110,5 +107,5 @@ export function LevelMenu({ chat, near }: { chat: Chat; near: DOMRect }) {
     isChosen: level === present,
     act: () => chat.act((model) => run(model, post({ type: 'level', room, level }))),
   }));
-  return <Menu chat={chat} title="Notification level" near={near} choices={choices} />;
+  chat.navigation.open({ type: 'menu', title: 'Notification level', near, choices });
 }

@@ -25,6 +25,7 @@ const PATHS = {
   edit: 'M4 20l1-4.5L16 4.5q1-1 2 0L19.5 6q1 1 0 2l-11 11zM14 6.5l3.5 3.5',
   file: 'M13.5 3H8Q6 3 6 5v14q0 2 2 2h9q2 0 2-2V8.5zM13 3.5V9h5.5',
   hash: 'M10 4L8 20M16 4l-2 16M5 9h15M4 15h15',
+  help: `${circle(12, 12, 9)}M9.5 9.5a2.5 2.5 0 1 1 3.8 2.1Q12 12.3 12 13.5M12 16.7v.1`,
   inbox: 'M3.5 13L6 5h12l2.5 8v4q0 2-2 2h-13q-2 0-2-2zM4 13h4.5l1 2.5h5l1-2.5H20',
   invite: `${circle(9.5, 8, 3.5)}M3 20a6.5 6 0 0 1 13 0M19 8v6M16 11h6`,
   key: `${circle(8, 15.5, 4)}M11 12.5L19.5 4M16.5 7l3 3`,
@@ -67,15 +68,14 @@ interface IconButtonProps {
   readonly icon: IconName;
   readonly label: string;
   readonly onClick: (event: MouseEvent & { currentTarget: HTMLElement }) => void;
-  readonly class?: string;
   readonly tabIndex?: number;
   readonly autofocus?: boolean;
   readonly 'aria-expanded'?: boolean;
 }
 
-export function IconButton({ icon, label, class: style = '', ...rest }: IconButtonProps) {
+export function IconButton({ icon, label, ...rest }: IconButtonProps) {
   return (
-    <button type="button" class={`icon-button ${style}`} aria-label={label} title={label} {...rest}>
+    <button type="button" class="icon-button" aria-label={label} title={label} {...rest}>
       <Icon name={icon} />
     </button>
   );

@@ -3,8 +3,8 @@
 import { useMemo } from 'preact/hooks';
 import type { Person } from '../../client/model/room';
 import type { Chat } from '../chat';
+import { DialogButton } from '../dialogs/catalog';
 import { Avatar, Nick } from './avatar';
-import { Icon } from './icon';
 import { Panel } from './panel';
 import { hereFirst, presenceOf } from './people';
 
@@ -13,7 +13,7 @@ export function Members({ chat }: { chat: Chat }) {
   const online = people.filter(({ offline }) => !offline).length;
   const rowOf = (person: Person) => (
     <li key={person.nick}>
-      <button type="button" class="item" onClick={() => chat.show({ type: 'person', nick: person.nick })}>
+      <button type="button" class="item" onClick={() => chat.show({ nick: person.nick })}>
         <PersonRow person={person} />
         {person.moderator && <small class="tag">moderator</small>}
       </button>
@@ -24,9 +24,7 @@ export function Members({ chat }: { chat: Chat }) {
   return (
     <Panel chat={chat} title="Members" note={`${online} of ${people.length} are here`}>
       <div class="cards">
-        <button type="button" class="item muted" onClick={() => chat.show({ type: 'add-people' })}>
-          <Icon name="invite" /> Add people
-        </button>
+        <DialogButton chat={chat} to="add-people" class="item muted" />
         {list}
       </div>
     </Panel>

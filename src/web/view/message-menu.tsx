@@ -136,7 +136,7 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
     isThere && { icon: 'copy', label: 'Copy text', act: () => chat.copy(message.text) },
     copied !== message.text && { icon: 'code', label: 'Copy code', act: () => chat.copy(copied) },
     { icon: 'link', label: 'Copy link', act: () => chat.copy(link) },
-    !isOwn && { icon: 'person', label: `About ${author}`, act: () => chat.show({ type: 'person', nick: author }) },
+    !isOwn && { icon: 'person', label: `About ${author}`, act: () => chat.show({ nick: author }) },
     isThere &&
       mayDelete && {
         icon: 'trash',

@@ -195,7 +195,7 @@ function Happening({
 function Author({ chat, said }: { chat: Chat; said: DisplayedMessage }) {
   const nick = shownNick(said);
   return (
-    <button type="button" class="author" tabIndex={-1} onClick={() => chat.show({ type: 'person', nick })}>
+    <button type="button" class="author" tabIndex={-1} onClick={() => chat.show({ nick })}>
       <Avatar nick={nick} bot={said.bot} />
       <Nick nick={nick} bot={said.bot} />
     </button>

@@ -1,15 +1,15 @@
 /** Renders the topmost overlay. */
 
 import type { Chat } from '../chat';
-import { titleOf } from '../dialogs/dialog';
+import { DIALOGS } from '../dialogs/catalog';
 import { loadEmojiNames } from '../emoji-names';
-import { LevelMenu } from './header';
 import { lazy } from './lazy';
 import { withLinks } from './markdown';
+import { Menu } from './menu';
 import { DeleteMessage, MessageMenu } from './message-menu';
 import { Modal, ToastList } from './modal';
 import { NewConversation } from './new-conversation';
-import { SettingsMenu, Sidebar } from './sidebar';
+import { Sidebar } from './sidebar';
 import { Switcher } from './switcher';
 import { Viewer } from './viewer';
 
@@ -21,12 +21,14 @@ export function Overlays({ chat }: { chat: Chat }) {
   switch (overlay?.type) {
     case undefined:
       return <ToastList chat={chat} />;
-    case 'dialog':
+    case 'dialog': {
+      const title = typeof overlay.dialog === 'string' ? DIALOGS[overlay.dialog].title : 'Person';
       return (
-        <Modal key={JSON.stringify(overlay.dialog)} chat={chat} class="dialog" title={titleOf(overlay.dialog)}>
+        <Modal key={JSON.stringify(overlay.dialog)} chat={chat} class="dialog" title={title}>
           <DialogView chat={chat} dialog={overlay.dialog} />
         </Modal>
       );
+    }
     case 'sidebar':
       return (
         <Modal key="sidebar" chat={chat} class="drawer" title="Rooms and direct messages" isBare>
@@ -43,10 +45,8 @@ export function Overlays({ chat }: { chat: Chat }) {
       return <MessageMenu chat={chat} message={overlay.message} near={overlay.near} />;
     case 'delete':
       return <DeleteMessage chat={chat} message={overlay.message} />;
-    case 'levels':
-      return <LevelMenu chat={chat} near={overlay.near} />;
-    case 'settings':
-      return <SettingsMenu chat={chat} near={overlay.near} />;
+    case 'menu':
+      return <Menu chat={chat} {...overlay} />;
     case 'emoji': {
       const onChoose = (emoji: string) => {
         chat.navigation.close();

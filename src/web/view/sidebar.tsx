@@ -6,34 +6,21 @@ import type { ChatModel } from '../../client/model/model';
 import type { RoomModel } from '../../client/model/room';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
 import type { Chat } from '../chat';
-import type { Dialog } from '../dialogs/dialog';
+import { DialogButton, dialogChoice } from '../dialogs/catalog';
 import { CONTROL } from '../screen';
 import { Avatar, Nick } from './avatar';
 import { focusRoom } from './focus';
-import { Icon, IconButton, type IconName } from './icon';
-import { Menu, placeOf } from './menu';
+import { Icon, IconButton } from './icon';
+import { placeOf } from './menu';
 import { showPanel } from './panel';
 import { findPerson, presenceOf } from './people';
 import { Pure } from './pure';
 import { RoomName } from './room-name';
 
-const SETTINGS: readonly (readonly [IconName, string, Dialog])[] = [
-  ['person', 'Profile', { type: 'profile' }],
-  ['bell', 'Notifications', { type: 'notifications' }],
-  ['device', 'Devices', { type: 'devices' }],
-  ['invite', 'Invite people', { type: 'invite' }],
-  ['people', 'People', { type: 'people' }],
-  ['bot', 'Bots and webhooks', { type: 'programs' }],
-  ['lock', 'Locks', { type: 'locks' }],
-  ['key', 'Help and shortcuts', { type: 'help' }],
-];
+const SETTINGS = ['profile', 'notifications', 'devices', 'invite', 'people', 'programs', 'locks', 'help'] as const;
 
 export function settingsOf(chat: Chat) {
-  return SETTINGS.map(([icon, label, dialog]) => ({ icon, label, act: () => chat.show(dialog) }));
-}
-
-export function SettingsMenu({ chat, near }: { chat: Chat; near: DOMRect }) {
-  return <Menu chat={chat} title="Settings" near={near} choices={settingsOf(chat)} />;
+  return SETTINGS.map((name) => dialogChoice(chat, name));
 }
 
 /** The sidebar's entries in order: rooms first, then direct conversations. */
@@ -51,27 +38,13 @@ export function goTo(chat: Chat, room: string): void {
 export function Sidebar({ chat }: { chat: Chat }) {
   const { model, navigation } = chat;
   const all = listedRooms(model);
-  const list = (areConversations: boolean) =>
-    all
-      .filter(({ name }) => isConversation(name) === areConversations)
-      .map((room) => {
-        const { name, isPrivate, level, draft } = room;
-        const { unread, mentions } = countsOf(room);
-        const isCurrent = room.key === model.current.key;
-        const presence = areConversations ? presenceOf(findPerson(model, name.slice(1))) : undefined;
-        const facts = { name, isPrivate, unread, mentions, isCurrent, presence };
-        return (
-          <RoomItem
-            key={name}
-            chat={chat}
-            {...facts}
-            isMuted={level === 'muted'}
-            hasDraft={!isCurrent && draft !== ''}
-          />
-        );
-      });
+  const rooms = all.filter(({ name }) => !isConversation(name));
+  const conversations = all.filter(({ name }) => isConversation(name));
+  const itemOf = (room: RoomModel) => <RoomItem key={room.name} {...itemProps(chat, room)} />;
   const waiting = all.reduce((sum, room) => sum + countsOf(room).mentions, 0);
   const isUndecided = (window.Notification?.permission ?? 'default') === 'default';
+  const showSettings = (event: Event) =>
+    navigation.open({ type: 'menu', title: 'Settings', near: placeOf(event), choices: settingsOf(chat) });
   const begin = () => navigation.open({ type: 'new-conversation' });
   return (
     <nav class="sidebar" aria-label="Rooms">
@@ -100,18 +73,16 @@ export function Sidebar({ chat }: { chat: Chat }) {
         </button>
         <div class="heading">
           <h2>Rooms</h2>
-          <IconButton icon="plus" label="New room" onClick={() => chat.show({ type: 'new-room' })} />
+          <IconButton icon="plus" label="New room" onClick={() => chat.show('new-room')} />
         </div>
-        <ul>{list(false)}</ul>
-        <button type="button" class="item muted" onClick={() => chat.show({ type: 'rooms' })}>
-          <Icon name="compass" /> Browse rooms
-        </button>
+        <ul>{rooms.map(itemOf)}</ul>
+        <DialogButton chat={chat} to="rooms" class="item muted" />
         <div class="heading">
           <h2>Direct messages</h2>
           <IconButton icon="plus" label="New direct message" onClick={begin} />
         </div>
-        <ul>{list(true)}</ul>
-        {!all.some(({ name }) => isConversation(name)) && (
+        <ul>{conversations.map(itemOf)}</ul>
+        {conversations.length === 0 && (
           <button type="button" class="item muted" onClick={begin}>
             <Icon name="thread" /> New message
           </button>
@@ -119,18 +90,10 @@ export function Sidebar({ chat }: { chat: Chat }) {
       </div>
       <div class="foot">
         {isUndecided && (
-          <button type="button" class="item muted" onClick={() => chat.show({ type: 'notifications' })}>
-            <Icon name="bell" /> Turn on notifications
-          </button>
+          <DialogButton chat={chat} to="notifications" label="Turn on notifications" class="item muted" />
         )}
-        <button type="button" class="item muted" onClick={() => chat.show({ type: 'invite' })}>
-          <Icon name="invite" /> Invite people
-        </button>
-        <button
-          type="button"
-          class="item"
-          onClick={(event) => navigation.open({ type: 'settings', near: placeOf(event) })}
-        >
+        <DialogButton chat={chat} to="invite" class="item muted" />
+        <button type="button" class="item" onClick={showSettings}>
           <Avatar
             nick={model.nick}
             presence={model.connection.state === 'online' ? presenceOf(findPerson(model, model.nick)) : undefined}
@@ -145,16 +108,18 @@ export function Sidebar({ chat }: { chat: Chat }) {
   );
 }
 
-interface ItemProps extends Pick<RoomModel, 'name' | 'isPrivate' | 'unread' | 'mentions'> {
-  readonly chat: Chat;
-  readonly presence: 'here' | 'away' | undefined;
-  readonly isCurrent: boolean;
-  readonly isMuted: boolean;
-  readonly hasDraft: boolean;
+/** The values that a sidebar entry shows, so that other changes to its room cause no re-render. */
+function itemProps(chat: Chat, room: RoomModel) {
+  const { name, isPrivate, level, draft } = room;
+  const { unread, mentions } = countsOf(room);
+  const isCurrent = room.key === chat.model.current.key;
+  const hasDraft = !isCurrent && draft !== '';
+  const presence = isConversation(name) ? presenceOf(findPerson(chat.model, name.slice(1))) : undefined;
+  return { chat, name, isPrivate, presence, unread, mentions, isCurrent, isMuted: level === 'muted', hasDraft };
 }
 
-class RoomItem extends Pure<ItemProps> {
-  render({ chat, name, isPrivate, presence, unread, mentions, isCurrent, isMuted, hasDraft }: ItemProps) {
+class RoomItem extends Pure<ReturnType<typeof itemProps>> {
+  render({ chat, name, isPrivate, presence, unread, mentions, isCurrent, isMuted, hasDraft }: this['props']) {
     return (
       <li>
         <button

@@ -8,6 +8,7 @@ import { QUERY_ALL_ROOMS } from '../../client/model/completion';
 import { findRoom, NO_ROOM } from '../../client/model/rooms';
 import { startSearch } from '../../client/model/search';
 import type { Chat } from '../chat';
+import { dialogChoice } from '../dialogs/catalog';
 import { focusSoon } from './focus';
 import { Icon } from './icon';
 import type { Choice } from './menu';
@@ -123,12 +124,10 @@ function allTargets(chat: Chat): readonly Target[] {
   const { name } = model.current;
   const choices: readonly Choice[] = [
     { icon: 'inbox', label: 'Inbox', act: () => showPanel(chat, 'inbox') },
-    { icon: 'compass', label: 'Browse rooms', act: () => chat.show({ type: 'rooms' }) },
-    { icon: 'plus', label: 'New room', act: () => chat.show({ type: 'new-room' }) },
+    dialogChoice(chat, 'rooms'),
+    dialogChoice(chat, 'new-room'),
     { icon: 'plus', label: 'New direct message', act: () => navigation.open({ type: 'new-conversation' }) },
-    ...(name === NO_ROOM || isConversation(name)
-      ? []
-      : [{ icon: 'settings', label: 'Room settings', act: () => chat.show({ type: 'room' }) } as const]),
+    ...(name === NO_ROOM || isConversation(name) ? [] : [dialogChoice(chat, 'room')]),
     ...settingsOf(chat),
   ];
   return [...open, ...people, ...others, ...choices.map(plain)];
