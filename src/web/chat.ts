@@ -1,7 +1,8 @@
 /** The web app's main loop: feeds events to the client's model, and performs the resulting effects. `view/` renders the model. */
 
+import type { Command } from '../chat/commands';
 import { DEFAULT_ROOM, isConversation, roomLabel } from '../chat/names';
-import { JOIN_FIRST } from '../client/commands/actions';
+import { type Action, JOIN_FIRST, post } from '../client/commands/actions';
 import { changeList } from '../client/model/changes';
 import { draftsOf } from '../client/model/drafts';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
@@ -36,8 +37,7 @@ import { isAccessRevoked, LastSeenStore } from './last-seen-store';
 import { MessageLists } from './message-lists';
 import { Navigation } from './navigation';
 import { sentence } from './sentence';
-import type { Greeting } from './socket';
-import { GatewaySocket } from './socket';
+import { GatewaySocket, type Greeting } from './socket';
 import { load, save } from './storage';
 import { Threads } from './threads';
 import { Toasts } from './toasts';
@@ -50,11 +50,6 @@ export interface ChatParts {
   /** The outboxes left by closed tabs, followed by a new one for this tab. */
   readonly outboxes: readonly Outbox[];
   readonly onChange: () => void;
-}
-
-export interface Banner {
-  readonly text: string;
-  readonly action?: { readonly label: string; readonly act: () => void };
 }
 
 const NO_INVITATION = 'You need an invitation. Ask a member of this chat for an invitation link.';
@@ -78,8 +73,6 @@ export class Chat {
   announcements: readonly (readonly [number, string])[] = [];
   /** Set when the user tried to open a room that does not exist. Holds similar room names to offer. */
   missingRoom: AnswerEvent<'similar'> | undefined;
-  /** The banner about a connection problem or a new version, if any. */
-  banner: Banner | undefined;
   /** How many messages of the room were visible at the last scroll. */
   visibleEntries = 1;
   /** Schedules a render. Call it after changing state that is outside the model. */
@@ -129,12 +122,6 @@ export class Chat {
     if (code === '') this.lastSeen.showUntilOnline();
   }
 
-  setBanner(banner: Banner | undefined): void {
-    if (banner === this.banner) return;
-    this.banner = banner;
-    this.parts.onChange();
-  }
-
   /** Applies a change to the model, performs its effects and schedules a render. @param cause the event that led to the change */
   act(change: (model: ChatModel) => Updated | ChatModel, cause?: ClientEvent): void {
     const before = this.model;
@@ -151,6 +138,15 @@ export class Chat {
     this.tell(model.notices ?? [], cause);
     for (const effect of effects) this.execute(effect, cause);
     this.redraw();
+  }
+
+  /** Runs an action as if the user had typed its slash command. */
+  run(action: Action): void {
+    this.act((model) => run(model, action));
+  }
+
+  post(command: Command): void {
+    this.run(post(command));
   }
 
   private onOtherRoom({ current, connecting }: ChatModel, cause: ClientEvent | undefined): void {
@@ -186,10 +182,8 @@ export class Chat {
   open(room: string, create = false): void {
     this.missingRoom = undefined;
     this.navigation.uncover();
-    const isOpen = isConversation(room) || findRoom(this.model, room);
-    this.act((model) =>
-      run(model, isOpen ? { type: 'switch', room } : { type: 'command', command: { type: 'join', room, create } }),
-    );
+    if (isConversation(room) || findRoom(this.model, room)) this.run({ type: 'switch', room });
+    else this.post({ type: 'join', room, create });
   }
 
   private showAgain(room: string): boolean {
@@ -201,10 +195,6 @@ export class Chat {
   show(dialog: Dialog | undefined): void {
     if (dialog) this.navigation.open({ type: 'dialog', dialog });
     else this.navigation.closeAll(({ type }) => type === 'dialog');
-  }
-
-  toast(text: string, kind?: 'error'): void {
-    this.toasts.add(text, kind === 'error');
   }
 
   /** Uploads files to the current room, in the given order. */
@@ -255,30 +245,21 @@ export class Chat {
     return 'problem' in result ? result.problem : '';
   }
 
-  private connect(
-    transport: GatewaySocket,
-    outbox: Outbox,
-    code: string,
-    onEvent: (event: ClientEvent) => void,
-  ): Client {
-    const {
-      greeting: { cluster, limits },
-      signer,
-    } = this.parts;
-    const { machine } = transport;
+  private connect(transport: GatewaySocket, outbox: Outbox, code: string, onEvent: Chat['onEvent']): Client {
+    const { greeting, signer } = this.parts;
     return new Client({
       endpoints: [location.host],
-      cluster,
+      cluster: greeting.cluster,
       nick: '',
       signer,
       device: deviceName(navigator.userAgent),
       code,
       baseLink: () => `${new URL('.', location.href)}${transport.baseLink}`,
       history: HISTORY_MESSAGES,
-      limits,
+      limits: greeting.limits,
       transport,
       transportHasHeartbeat: true,
-      machine,
+      machine: transport.machine,
       outbox,
       onEvent,
     });
@@ -358,7 +339,7 @@ export class Chat {
     this.writing.onEvent(event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
     if (event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased')) this.forgetCopies(event);
-    if (isAccessRevoked(event)) withPush((push) => push.closeAll());
+    if (isAccessRevoked(event)) withPush((push) => push.closeNotifications());
     if (event.type === 'message' && !event.earlier && !event.deleted && isOfOthers(viewerOf(before), event)) {
       const said = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
       if (event.room === before.current.name) this.speak(said);
@@ -401,9 +382,9 @@ export class Chat {
   async copy(text: string): Promise<void> {
     try {
       await navigator.clipboard.writeText(text);
-      this.toast('Copied.');
+      this.toasts.add('Copied.');
     } catch {
-      this.toast('Could not copy to the clipboard. Select the text and copy it yourself.', 'error');
+      this.toasts.add('Could not copy to the clipboard. Select the text and copy it yourself.', true);
     }
   }
 
@@ -414,7 +395,7 @@ export class Chat {
     ];
   }
 
-  private execute(effect: Effect, cause?: ClientEvent): void {
+  execute(effect: Effect, cause?: ClientEvent): void {
     passToSession(this.client, effect);
     switch (effect.type) {
       case 'set-preference':

@@ -1,12 +1,12 @@
 /** The web app's entry point. It uses the same session and model as the terminal client, and renders with Preact. */
 
 import { render } from 'preact';
+import { deferred } from '../lib/deferred';
 import { linkParts } from '../lib/format';
 import { withLegacyLimits } from '../lib/legacy-names';
-import { type Banner, Chat } from './chat';
-import { GatewayCheck } from './gateway-check';
-import type { Greeting } from './socket';
-import { GatewaySocket } from './socket';
+import { Chat } from './chat';
+import { GatewayCheck, NO_WEBSOCKETS } from './gateway-check';
+import { GatewaySocket, type Greeting } from './socket';
 import { deviceKey, load, save, takeOutboxes } from './storage';
 import { App } from './view/app';
 import { Ending, Joining, Waiting } from './view/welcome';
@@ -15,34 +15,22 @@ import { Ending, Joining, Waiting } from './view/welcome';
 const PAUSE_FACTOR = 2;
 
 async function start(): Promise<void> {
-  let onGreeting = (_: Greeting) => {};
-  const greeted = new Promise<Greeting>((resolve) => {
-    onGreeting = resolve;
-  });
-  let onBanner = (banner?: Banner) => banner && render(<Waiting text={banner.text} />, document.body);
-  const check = new GatewayCheck((banner) => onBanner(banner));
-  const socket = new GatewaySocket({
-    onGreeting: (told) => {
-      save('greeting', told);
-      onGreeting(told);
-    },
-    onOpened: () => check.onOpened(),
-    onFailed: () => void check.onFailed(),
+  const greeted = deferred<Greeting>();
+  let redraw: () => void = () => gateway.isBlocked && render(<Waiting text={NO_WEBSOCKETS} />, document.body);
+  const gateway = new GatewayCheck(() => redraw());
+  const socket = new GatewaySocket(gateway, (greeting) => {
+    save('greeting', greeting);
+    greeted.resolve(greeting);
   });
   try {
     const [signer, outboxes] = await Promise.all([deviceKey(), takeOutboxes()]);
     // Use the stored greeting of the last visit if there is one, so that the user can write before the connection is up.
-    const greeting = load<Greeting>('greeting') ?? (await greeted);
-    const chat: Chat = new Chat({
-      greeting: { ...greeting, limits: withLegacyLimits(greeting.limits) },
-      socket,
-      signer,
-      outboxes,
-      onChange: drawing(() => render(<App chat={chat} />, document.body)),
-    });
-    onBanner = (banner) => chat.setBanner(banner);
+    const greeting = load<Greeting>('greeting') ?? (await greeted.promise);
+    const limits = withLegacyLimits(greeting.limits);
+    redraw = drawing(() => render(<App chat={chat} gateway={gateway} />, document.body));
+    const chat = new Chat({ greeting: { ...greeting, limits }, socket, signer, outboxes, onChange: redraw });
   } catch (error) {
-    onBanner = () => {};
+    redraw = () => {};
     socket.close();
     render(<Ending text={(error as Error).message} />, document.body);
   }

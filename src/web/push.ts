@@ -22,11 +22,7 @@ const RENEW_MS = 60 * 60_000;
 const INPUTS = ['keydown', 'pointerdown', 'pointermove', 'wheel', 'focus'];
 const ONLY_OPEN = 'notifications work only while this tab is open';
 
-let state: PushState = 'off';
-
-export function pushState(): PushState {
-  return state;
-}
+export let pushState: PushState = 'off';
 
 /** Call once, when the client is online. From then on the subscription follows the `notify` and `ignored` preferences. */
 export function start(chat: Chat, setActive: (on: boolean) => void): void {
@@ -43,8 +39,9 @@ export function start(chat: Chat, setActive: (on: boolean) => void): void {
   if (!document.hidden) onInput();
   const follow = (isRequested: boolean) => {
     renewedMs = performance.now();
-    if (chat.model.preferences.notify === 'off') void turnOffPush(chat);
-    else void turnOnPush(chat).then((why) => why && isRequested && chat.act((model) => errorNotice(model, why)));
+    const update = chat.model.preferences.notify === 'off' ? turnOffPush : turnOnPush;
+    // All tabs share one subscription, so changing it takes a cross-tab lock.
+    void navigator.locks.request('push', () => update(chat, isRequested));
   };
   follow(false);
   navigator.serviceWorker?.addEventListener('message', ({ data }) => data === 'renew' && follow(false));
@@ -52,7 +49,8 @@ export function start(chat: Chat, setActive: (on: boolean) => void): void {
     const [before, now] = [wanted, String(roomsOf(chat.model).map(({ readThrough }) => readThrough))];
     wanted = wantedBy(chat);
     if (wanted !== before || performance.now() - renewedMs > RENEW_MS) follow(wanted !== before);
-    if (now !== read) void close(({ room, index }) => index <= (findRoom(chat.model, room)?.readThrough ?? 0));
+    if (now !== read)
+      void closeNotifications(({ room, index }) => index <= (findRoom(chat.model, room)?.readThrough ?? 0));
     read = now;
   }, POLL_MS);
 }
@@ -61,36 +59,27 @@ function wantedBy({ model: { preferences } }: Chat): string {
   return String([preferences.notify, preferences.ignored]);
 }
 
-/** Subscribes, unless the servers already have this browser's current subscription. @returns an error message; '' on success */
-function turnOnPush(chat: Chat): Promise<string> {
-  return inTurn(async () => {
-    if (state !== 'on') show(chat, 'trying');
-    const why = await subscribe(chat).catch(({ message }: Error) => message);
-    show(chat, why ? 'failed' : 'on');
-    return why && `${ONLY_OPEN}: ${why}`;
-  });
+/** Subscribes, unless the servers already have this browser's subscription. Reports a failure only if the user asked for the change. */
+async function turnOnPush(chat: Chat, isRequested: boolean): Promise<void> {
+  if (pushState !== 'on') show(chat, 'trying');
+  const problem = await subscribe(chat).catch(({ message }: Error) => message);
+  show(chat, problem ? 'failed' : 'on');
+  if (problem && isRequested) chat.act((model) => errorNotice(model, `${ONLY_OPEN}: ${problem}`));
 }
 
-function turnOffPush(chat: Chat): Promise<void> {
-  return inTurn(async () => {
-    const [endpoint] = load<[string]>('push') ?? [];
-    show(chat, 'off');
-    if (endpoint === undefined) return;
-    await chat.requests.post({ type: 'unsubscribe', endpoint });
-    save('push', undefined);
-    const worker = await navigator.serviceWorker.getRegistration();
-    void (await worker?.pushManager.getSubscription())?.unsubscribe().catch(() => {});
-  });
-}
-
-/** Runs `work` under a cross-tab lock, because all tabs share one subscription. */
-function inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-  return navigator.locks.request('push', work) as Promise<Result>;
+async function turnOffPush(chat: Chat): Promise<void> {
+  const [endpoint] = load<[string]>('push') ?? [];
+  show(chat, 'off');
+  if (endpoint === undefined) return;
+  await chat.requests.post({ type: 'unsubscribe', endpoint });
+  save('push', undefined);
+  const worker = await navigator.serviceWorker.getRegistration();
+  void (await worker?.pushManager.getSubscription())?.unsubscribe().catch(() => {});
 }
 
 function show(chat: Chat, next: PushState): void {
-  if (next === state) return;
-  state = next;
+  if (next === pushState) return;
+  pushState = next;
   chat.redraw();
 }
 
@@ -130,20 +119,19 @@ async function subscriptionFor(vapid: string, isKnown: boolean): Promise<PushSub
 /** Notifies of a message via the service worker, which deduplicates across tabs and pushes. Not in Safari, which shows the push too. */
 export async function showMessage(chat: Chat, message: MessageEvent): Promise<void> {
   const [endpoint = ''] = load<[string]>('push') ?? [];
-  if (state === 'on' && isSafariEndpoint(endpoint)) return;
+  if (pushState === 'on' && isSafariEndpoint(endpoint)) return;
   (await navigator.serviceWorker.ready).active?.postMessage(noteOf(message, chat.model.nick));
 }
 
 /** Closes the notification of a deleted message. Closes all if the event has no target, as when a person's messages are erased. */
 export function closeDeleted({ room, target }: RoomEvent): Promise<void> {
-  return close((note) => target === undefined || (note.index === target && fold(note.room) === fold(room)));
+  return closeNotifications(
+    (note) => target === undefined || (note.index === target && fold(note.room) === fold(room)),
+  );
 }
 
-export function closeAll(): Promise<void> {
-  return close(() => true);
-}
-
-async function close(isOver: (note: Note) => boolean): Promise<void> {
+/** Closes the notifications that match, or by default all. */
+export async function closeNotifications(matches = (_: Note) => true): Promise<void> {
   const worker = await navigator.serviceWorker?.getRegistration();
-  for (const shown of (await worker?.getNotifications?.()) ?? []) if (!shown.data || isOver(shown.data)) shown.close();
+  for (const shown of (await worker?.getNotifications?.()) ?? []) if (!shown.data || matches(shown.data)) shown.close();
 }

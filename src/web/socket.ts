@@ -5,6 +5,7 @@ import type { ClientLimits } from '../config/client-limits';
 import { type Machine, systemClock, systemTimers } from '../lib/machine';
 import type { ClientTransport, Dealer, Frames, OnConnectionChange } from '../protocol/transport/transport';
 import type { GatewayGreeting } from '../protocol/wire/greeting';
+import type { GatewayCheck } from './gateway-check';
 import { Heartbeat } from './heartbeat';
 
 export type Greeting = GatewayGreeting<ClientLimits>;
@@ -13,14 +14,6 @@ const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 4000;
 /** Events that trigger a check of the connection, because the device may have slept or changed networks. */
 const RETURNS = ['focus', 'visibilitychange'];
-
-/** Callbacks for the connection's events. */
-export interface SocketCallbacks {
-  onGreeting(greeting: Greeting): void;
-  onOpened(): void;
-  /** Called when a connection attempt ends before the WebSocket has opened. */
-  onFailed(): void;
-}
 
 export class GatewaySocket implements ClientTransport {
   readonly machine: Machine = {
@@ -44,7 +37,10 @@ export class GatewaySocket implements ClientTransport {
   private onMessage: (frames: Frames) => unknown = () => {};
   private onConnectionChange: OnConnectionChange = () => {};
 
-  constructor(private readonly callbacks?: SocketCallbacks) {
+  constructor(
+    private readonly check?: GatewayCheck,
+    private readonly onGreeting?: (greeting: Greeting) => void,
+  ) {
     this.connect();
     addEventListener('online', this.connect);
     for (const type of RETURNS) addEventListener(type, this.onActivity);
@@ -82,11 +78,11 @@ export class GatewaySocket implements ClientTransport {
     this.hasOpened = false;
     socket.onopen = () => {
       this.hasOpened = true;
-      this.callbacks?.onOpened();
+      this.check?.onOpened();
     };
     socket.onmessage = ({ data }) => this.onLine(data);
     socket.onclose = () => {
-      if (!this.hasOpened) this.callbacks?.onFailed();
+      if (!this.hasOpened) void this.check?.onFailed();
       this.disconnect();
       this.cancelReconnect = systemTimers.after(this.pauseMs * (0.5 + Math.random()), this.connect);
       this.pauseMs = Math.min(2 * this.pauseMs, LONGEST_PAUSE_MS);
@@ -121,11 +117,11 @@ export class GatewaySocket implements ClientTransport {
     this.greeting = greeting;
     this.pauseMs = FIRST_PAUSE_MS;
     this.onConnectionChange('up');
-    this.callbacks?.onGreeting(greeting);
+    this.onGreeting?.(greeting);
   }
 
   private onTimeout(): void {
-    if (!this.hasOpened) this.callbacks?.onFailed();
+    if (!this.hasOpened) void this.check?.onFailed();
     this.connect();
   }
 }

@@ -24,10 +24,8 @@ export class Threads {
 
   /** Whether the thread panel is open and contains the message with this index. */
   has(index: number | undefined): boolean {
-    return (
-      this.chat.navigation.panel === 'thread' &&
-      this.shown?.messages.some((message) => message.index === index) === true
-    );
+    if (this.chat.navigation.panel !== 'thread' || !this.shown) return false;
+    return this.shown.messages.some((message) => message.index === index);
   }
 
   /** Opens a message's thread: shows the messages that are already loaded, and queries the servers for the rest. */
@@ -42,8 +40,7 @@ export class Threads {
     this.show(capped(messages, false));
     const id = `thread ${message.position}`;
     this.requested = messages.length < found.size ? { id, meanwhile: [] } : undefined;
-    const effect = sendQuery({ type: 'thread', room: room.name, index: message.index }, id);
-    if (this.requested) this.chat.act((model) => ({ model, effects: [effect] }));
+    if (this.requested) this.chat.execute(sendQuery({ type: 'thread', room: room.name, index: message.index }, id));
   }
 
   onEvent(event: ClientEvent): void {

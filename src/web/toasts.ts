@@ -18,7 +18,7 @@ export class Toasts {
 
   constructor(private readonly onChange: () => void) {}
 
-  add(text: string, isError: boolean): void {
+  add(text: string, isError = false): void {
     const id = ++this.count;
     this.shown = [...this.shown.filter((toast) => toast.text !== text), { id, text, isError }].slice(-MAX_TOASTS);
     setTimeout(() => this.remove(id), (isError ? 2 : 1) * SHOWN_MS + CHARACTER_MS * Math.min(text.length, MAX_READ));

@@ -7,7 +7,7 @@ import { type Action, post, say } from '../client/commands/actions';
 import { tellTyping } from '../client/model/attention';
 import { setDraft } from '../client/model/drafts';
 import type { ChatModel } from '../client/model/model';
-import { enter, run, tooLong } from '../client/model/run-command';
+import { enter, tooLong } from '../client/model/run-command';
 import type { ClientEvent, MessageEvent } from '../client/session/events';
 import type { Chat } from './chat';
 
@@ -59,10 +59,6 @@ export class Writing {
     if (place === 'thread') return this.threadDrafts.get(this.first?.position ?? 0) ?? EMPTY;
     const [command = '', index] = REPLY.exec(draft) ?? [];
     return { text: draft.slice(command.length), cursor: cursor - command.length, about: Number(index) || undefined };
-  }
-
-  about(place: ComposerKind): number | undefined {
-    return this.read(place).about;
   }
 
   write(place: ComposerKind, change: Partial<Draft>): void {
@@ -124,8 +120,8 @@ export class Writing {
   /** Runs the action. @returns false, after showing an error, if its text is too long */
   private run(action: Action): boolean {
     const problem = tooLong(action, this.chat.model.maxTextBytes);
-    if (problem === '') this.chat.act((model) => run(model, action));
-    else this.chat.toast(this.chat.formatNotice(problem), 'error');
+    if (problem === '') this.chat.run(action);
+    else this.chat.toasts.add(this.chat.formatNotice(problem), true);
     return problem === '';
   }
 

@@ -26,7 +26,7 @@ export function Invite() {
     // The invitation link is already valid, so it is shown even if the invitation to the private room fails.
     const letIn = await requests.post({ type: 'invite-to-room', room, nick });
     if (letIn.type === 'error')
-      chat.toast(`${nick} cannot join #${room} yet. ${formatRefusalMessage(letIn.message)}`, 'error');
+      chat.toasts.add(`${nick} cannot join #${room} yet. ${formatRefusalMessage(letIn.message)}`, true);
     return invited;
   };
   return (

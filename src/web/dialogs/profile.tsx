@@ -101,7 +101,7 @@ export function Notifications() {
       <Group title="In this browser">
         <Switch
           title="Notify me"
-          detail={`About mentions, direct messages, and the rooms that you choose below${REACH[pushState()]}`}
+          detail={`About mentions, direct messages, and the rooms that you choose below${REACH[pushState]}`}
           value={notify !== 'off'}
           set={(on) => prefer(chat, 'notify', on ? 'desktop' : 'off')}
         />

@@ -7,9 +7,9 @@ import { leaveRoom } from '../../client/model/drafts';
 import type { ChatModel } from '../../client/model/model';
 import { nicksOf } from '../../client/model/room';
 import { roomsOf } from '../../client/model/rooms';
-import { run } from '../../client/model/run-command';
 import { sanitize } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
+import { type GatewayCheck, NO_WEBSOCKETS } from '../gateway-check';
 import { screenSize, watchScreen } from '../screen';
 import { sentence } from '../sentence';
 import { Nicks } from './avatar';
@@ -33,7 +33,7 @@ const MOMENT_MS = 3000;
 /** The `keyCode` of a key event that an input method (IME) has consumed. */
 const COMPOSING = 229;
 
-export function App({ chat }: { chat: Chat }) {
+export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   const ruler = useRef<HTMLDivElement>(null);
   useLayoutEffect(() => {
     if (ruler.current) watchScreen(ruler.current, chat.redraw);
@@ -72,7 +72,7 @@ export function App({ chat }: { chat: Chat }) {
             </p>
             <MissingRoom chat={chat} />
             <Kicked chat={chat} />
-            <Banner chat={chat} />
+            <Banner chat={chat} gateway={gateway} />
             <Uploads chat={chat} />
             <Composer chat={chat} place="room" />
           </div>
@@ -137,16 +137,17 @@ function panelOf(chat: Chat) {
   }
 }
 
-function Banner({ chat }: { chat: Chat }) {
-  const { text = statusOf(chat.model), action } = chat.banner ?? {};
+function Banner({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
+  const { isBlocked, isOutdated } = gateway;
+  const text = isBlocked ? NO_WEBSOCKETS : isOutdated ? 'A new version of Synod is available.' : statusOf(chat.model);
   return (
     <div role="status">
       {text && (
         <div class="banner">
           <p>{text}</p>
-          {action && (
-            <button type="button" onClick={action.act}>
-              {action.label}
+          {isOutdated && !isBlocked && (
+            <button type="button" onClick={() => location.reload()}>
+              Reload
             </button>
           )}
         </div>
@@ -168,13 +169,12 @@ function statusOf({ connection, troubleSince = 0, time, connecting, current }: C
 function Kicked({ chat }: { chat: Chat }) {
   const { name, isKicked } = chat.model.current;
   if (!isKicked) return null;
-  const join = { type: 'command', command: { type: 'join', room: name, create: false } } as const;
   return (
     <div class="banner prompt">
       <p>
         You are no longer in <bdi>{sanitize(roomLabel(name))}</bdi>.
       </p>
-      <button type="button" onClick={() => chat.act((model) => run(model, join))}>
+      <button type="button" onClick={() => chat.post({ type: 'join', room: name, create: false })}>
         Join again
       </button>
       <button type="button" onClick={() => chat.act((model) => leaveRoom(model, name))}>

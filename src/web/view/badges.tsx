@@ -1,8 +1,7 @@
 /** The buttons below a message. Most are left out of the tab order, which would get too long; the message's menu has the same actions. */
 
 import type { Command } from '../../chat/commands';
-import { post, window } from '../../client/commands/actions';
-import { run } from '../../client/model/run-command';
+import { window } from '../../client/commands/actions';
 import type { MessageEvent } from '../../client/session/events';
 import { folded } from '../../client/text/folding';
 import { badgesFor, isOwn } from '../../client/text/relevance';
@@ -21,18 +20,13 @@ interface Props {
 export function MessageButton({ chat, message, isUnfolded }: Props & { isUnfolded: boolean }) {
   const { index, invitation } = message;
   const rest = folded(message.text)?.rest;
-  const [text, onClick] =
-    invitation !== undefined && !isOwn(chat.model, message)
-      ? [`Join #${invitation}`, () => chat.open(invitation)]
-      : [
-          rest && (isUnfolded ? 'Show less' : `Show ${rest}`),
-          () => chat.act((model) => run(model, window({ type: 'fold', index }))),
-        ];
-  if (!text) return null;
+  const isInvited = invitation !== undefined && !isOwn(chat.model, message);
+  if (!isInvited && !rest) return null;
+  const onClick = () => (isInvited ? chat.open(invitation) : chat.run(window({ type: 'fold', index })));
   return (
     <div class="badges">
       <button type="button" onClick={onClick}>
-        {text}
+        {isInvited ? `Join #${invitation}` : `Show ${isUnfolded ? 'less' : rest}`}
       </button>
     </div>
   );
@@ -46,7 +40,7 @@ export function Badges({ chat, message, isInThread }: Props & { isInThread: bool
   );
   if (badges.length === 0) return null;
   const send = (command: object) =>
-    chat.act((model) => run(model, post({ ...command, room: model.current.name, index: message.index } as Command)));
+    chat.post({ ...command, room: chat.model.current.name, index: message.index } as Command);
   const [reactions, replies] = [badges.filter(({ command }) => command), badges.find(({ opensThread }) => opensThread)];
   const labels = badges.filter(({ command, opensThread }) => !command && !opensThread);
   return (

@@ -94,15 +94,8 @@ export class Conversation extends Component<{ chat: Chat }> {
     const { model, writing } = this.props.chat;
     const { draft, cursor, people, ...room } = model.current;
     const { nick, preferences, destination, time } = model;
-    return [
-      ...Object.values(room),
-      nick,
-      preferences,
-      destination,
-      dateOf(time),
-      writing.about('room'),
-      this.lastEntries,
-    ];
+    const { about } = writing.read('room');
+    return [...Object.values(room), nick, preferences, destination, dateOf(time), about, this.lastEntries];
   }
 
   /** How many rows are rendered while the list is at its end. */
@@ -232,7 +225,7 @@ function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
   const { model, writing } = chat;
   const room = model.current;
   const viewer = viewerOf(model);
-  const about = writing.about('room');
+  const about = writing.read('room').about;
   const days = new Map<string, { time: number; rows: VNode[] }>();
   let rows: VNode[] = [];
   let before: RoomEntry | undefined;

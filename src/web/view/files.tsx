@@ -51,16 +51,12 @@ export function FileView({ chat, message, file }: { chat: Chat; message: Message
 }
 
 export function Uploads({ chat }: { chat: Chat }) {
-  const cancel = (id: string) => chat.act((model) => ({ model, effects: [{ type: 'cancel', id }] }));
-  return (
-    <>
-      {chat.model.uploads.map((upload) => (
-        <div key={upload.id} class="upload">
-          <progress aria-label={`Sending ${upload.name}`} value={upload.sent} max={upload.bytes} />
-          <small>{formatUpload(upload)}</small>
-          <IconButton icon="close" label="Cancel" onClick={() => cancel(upload.id)} />
-        </div>
-      ))}
-    </>
-  );
+  const cancel = (id: string) => chat.execute({ type: 'cancel', id });
+  return chat.model.uploads.map((upload) => (
+    <div key={upload.id} class="upload">
+      <progress aria-label={`Sending ${upload.name}`} value={upload.sent} max={upload.bytes} />
+      <small>{formatUpload(upload)}</small>
+      <IconButton icon="close" label="Cancel" onClick={() => cancel(upload.id)} />
+    </div>
+  ));
 }

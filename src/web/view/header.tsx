@@ -2,10 +2,8 @@
 
 import type { Level } from '../../chat/levels';
 import { isConversation, isGroup } from '../../chat/names';
-import { post } from '../../client/commands/actions';
 import { countsOf } from '../../client/model/attention';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
-import { run } from '../../client/model/run-command';
 import type { Chat } from '../chat';
 import { screenSize } from '../screen';
 import { Icon, IconButton, type IconName } from './icon';
@@ -31,7 +29,7 @@ export function Header({ chat }: { chat: Chat }) {
   const presence = nick ? presenceOf(findPerson(model, nick)) : undefined;
   const title = name === NO_ROOM ? 'Synod' : <RoomName name={name} isPrivate={isPrivate} presence={presence} />;
   const toggleMembers = () => (navigation.panel === 'members' ? navigation.close() : showPanel(chat, 'members'));
-  const leave = () => chat.act((now) => run(now, post({ type: 'leave', room: name, text: '' })));
+  const leave = () => chat.post({ type: 'leave', room: name, text: '' });
   return (
     <header class="bar">
       {screenSize() === 'narrow' && <SidebarButton chat={chat} />}
@@ -105,7 +103,7 @@ function showLevelMenu(chat: Chat, near: DOMRect): void {
     icon,
     label,
     isChosen: level === present,
-    act: () => chat.act((model) => run(model, post({ type: 'level', room, level }))),
+    act: () => chat.post({ type: 'level', room, level }),
   }));
   chat.navigation.open({ type: 'menu', title: 'Notification level', near, choices });
 }

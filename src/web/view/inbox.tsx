@@ -4,7 +4,6 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 import { sendQuery } from '../../client/commands/actions';
 import { countsOf, inboxItems } from '../../client/model/attention';
 import { findRoom, roomsOf } from '../../client/model/rooms';
-import { run } from '../../client/model/run-command';
 import { counted } from '../../lib/format';
 import type { Chat } from '../chat';
 import { focusRoom } from './focus';
@@ -22,7 +21,7 @@ export function Inbox({ chat }: { chat: Chat }) {
     const mentions = roomsOf(model).reduce((sum, room) => sum + countsOf(room).mentions, 0);
     if (mentions === lastQuery.current.mentions || Math.abs(model.time - lastQuery.current.time) < AGAIN_MS) return;
     lastQuery.current = { mentions, time: model.time };
-    chat.act((model) => run(model, sendQuery({ type: 'inbox' })));
+    chat.run(sendQuery({ type: 'inbox' }));
   });
 
   const items = inboxItems(model);

@@ -1,12 +1,10 @@
 /** The actions on a message: the common ones in a hover toolbar, and all of them in a menu. */
 
-import { post } from '../../client/commands/actions';
 import { parseInput } from '../../client/commands/input';
 import { linkTo } from '../../client/commands/place';
 import { MESSAGE_COMMANDS } from '../../client/commands/table';
 import { answeredBy } from '../../client/model/changes';
 import { shownNick } from '../../client/model/messages';
-import { run } from '../../client/model/run-command';
 import type { MessageEvent } from '../../client/session/events';
 import { quotation } from '../../client/text/events';
 import { copiedOf } from '../../client/text/markdown';
@@ -15,7 +13,7 @@ import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import { isTouch } from '../screen';
 import { focusInput, focusSoon } from './focus';
-import { IconButton, isIconName } from './icon';
+import { IconButton, type IconName, isIconName } from './icon';
 import { type Choice, Menu, placeOf } from './menu';
 import { Modal } from './modal';
 
@@ -52,7 +50,7 @@ function beginReply({ writing }: Chat, message: MessageEvent): void {
 /** Toggles the user's reaction with this emoji. */
 function react(chat: Chat, message: MessageEvent, emoji: string): void {
   const on = !badgesFor(message, [], chat.model.person).some(({ isOwn, command }) => isOwn && command?.emoji === emoji);
-  chat.act((model) => run(model, post({ type: 'react', room: model.current.name, index: message.index, emoji, on })));
+  chat.post({ type: 'react', room: chat.model.current.name, index: message.index, emoji, on });
 }
 
 export function pickReaction(chat: Chat, message: MessageEvent, near: DOMRect): void {
@@ -124,35 +122,26 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   const mayDelete = isOwn || current.people.some((one) => one.moderator && one.nick === nick);
   const link = `${location.origin}${location.pathname}#${linkTo(current.name, message.position, nick)}`;
   const [copied, author] = [copiedOf(message.text), shownNick(message)];
-  const all: readonly (Choice | false)[] = [
-    isThere && { icon: 'reply', label: 'Reply', act: () => beginReply(chat, message) },
-    !chat.threads.has(message.index) && {
-      icon: 'thread',
-      label: 'Open the thread',
-      act: () => showThread(chat, message),
-    },
-    isThere && isOwn && { icon: 'edit', label: 'Edit', act: () => beginEdit(chat, message) },
-    ...(isThere ? commandChoices(chat, message) : []),
-    isThere && { icon: 'copy', label: 'Copy text', act: () => chat.copy(message.text) },
-    copied !== message.text && { icon: 'code', label: 'Copy code', act: () => chat.copy(copied) },
-    { icon: 'link', label: 'Copy link', act: () => chat.copy(link) },
-    !isOwn && { icon: 'person', label: `About ${author}`, act: () => chat.show({ nick: author }) },
-    isThere &&
-      mayDelete && {
-        icon: 'trash',
-        label: 'Delete',
-        isDangerous: true,
-        act: () => chat.navigation.open({ type: 'delete', message }),
-      },
-  ];
-  return all.filter((choice) => choice !== false);
+  const choices: Choice[] = [];
+  const add = (icon: IconName, label: string, act: () => void) => choices.push({ icon, label, act });
+  if (isThere) add('reply', 'Reply', () => beginReply(chat, message));
+  if (!chat.threads.has(message.index)) add('thread', 'Open the thread', () => showThread(chat, message));
+  if (isThere && isOwn) add('edit', 'Edit', () => beginEdit(chat, message));
+  if (isThere) choices.push(...commandChoices(chat, message));
+  if (isThere) add('copy', 'Copy text', () => chat.copy(message.text));
+  if (copied !== message.text) add('code', 'Copy code', () => chat.copy(copied));
+  add('link', 'Copy link', () => chat.copy(link));
+  if (!isOwn) add('person', `About ${author}`, () => chat.show({ nick: author }));
+  const confirmDelete = () => chat.navigation.open({ type: 'delete', message });
+  if (isThere && mayDelete) choices.push({ icon: 'trash', label: 'Delete', act: confirmDelete, isDangerous: true });
+  return choices;
 }
 
 /** The slash commands that ask for an entry in the menu. Each gets the icon of its name, if there is one. */
 function commandChoices(chat: Chat, message: MessageEvent): readonly Choice[] {
   return MESSAGE_COMMANDS.flatMap(({ name, start, menuLabel }) => {
     if (!start || !menuLabel) return [];
-    const act = () => chat.act((model) => run(model, parseInput(start(message), model.current.name, 'window')));
+    const act = () => chat.run(parseInput(start(message), chat.model.current.name, 'window'));
     return [{ icon: isIconName(name) ? name : 'next', label: menuLabel(message), act }];
   });
 }
@@ -160,7 +149,7 @@ function commandChoices(chat: Chat, message: MessageEvent): readonly Choice[] {
 export function DeleteMessage({ chat, message }: Props) {
   const confirm = () => {
     chat.navigation.close();
-    chat.act((model) => run(model, post({ type: 'delete', room: model.current.name, index: message.index })));
+    chat.post({ type: 'delete', room: chat.model.current.name, index: message.index });
   };
   return (
     <Modal chat={chat} class="prompt" title="Delete this message?">

@@ -1,5 +1,6 @@
 /** Renders one row of a room or a thread: a message, a pending or failed post, or an event. */
 
+import type { VNode } from 'preact';
 import { linkTo } from '../../client/commands/place';
 import { answeredBy } from '../../client/model/changes';
 import { type Echo, withoutFailed } from '../../client/model/echoes';
@@ -11,7 +12,6 @@ import {
   shownNick,
 } from '../../client/model/messages';
 import { changeCurrent } from '../../client/model/rooms';
-import { run } from '../../client/model/run-command';
 import type { MessageEvent } from '../../client/session/events';
 import { clockOf, formatDay, isSameDay } from '../../client/text/dates';
 import { eventText, outageText, quotation } from '../../client/text/events';
@@ -40,6 +40,7 @@ interface Props {
   readonly isContinued: boolean;
   readonly isUnfolded: boolean;
   readonly ownNick: string;
+  /** The ignored nicks. Passed only so that a change re-renders the row's quote and reactions. */
   readonly ignored: readonly string[];
   /** The message that this one replies to, if it is loaded. */
   readonly answered: MessageEvent | undefined;
@@ -52,7 +53,7 @@ export class EntryView extends Pure<Props, { isPointedAt: boolean }> {
   private readonly onPointer = ({ type, pointerType }: PointerEvent) =>
     this.setState({ isPointedAt: type === 'pointerenter' && pointerType !== 'touch' });
 
-  render({ chat, entry, isContinued, ownNick, ignored, answered, isUnfolded, thread }: Props) {
+  render({ chat, entry, isContinued, ownNick, answered, isUnfolded, thread }: Props) {
     if (entry.type === 'failed') return <Failed chat={chat} entry={entry} />;
     if (entry.type !== 'message' && entry.type !== 'past') return <Happening entry={entry} />;
     const message = entry.type === 'message' ? entry : undefined;
@@ -75,20 +76,9 @@ export class EntryView extends Pure<Props, { isPointedAt: boolean }> {
         onPointerLeave={this.onPointer}
       >
         {message?.target && message.target !== thread && !isContinued && (
-          <Quote
-            target={message.target}
-            answered={answered}
-            ignored={ignored}
-            onClick={() => showThread(chat, message)}
-          />
+          <Quote chat={chat} target={message.target} answered={answered} onClick={() => showThread(chat, message)} />
         )}
-        {isContinued ? (
-          time
-        ) : (
-          <div class="head">
-            <Author chat={chat} said={entry} /> {time}
-          </div>
-        )}
+        {isContinued ? time : <Heading chat={chat} said={entry} time={time} />}
         <Text said={entry} isUnfolded={isUnfolded} />
         {message?.file && <FileView chat={chat} message={message} file={message.file} />}
         {message && <MessageButton chat={chat} message={message} isUnfolded={isUnfolded} />}
@@ -121,19 +111,15 @@ export function dayOf(time: number, now: number, length?: 'short'): string {
 export function EchoView(props: { chat: Chat; echo: Echo; before: RoomEntry | Echo | undefined; thread?: number }) {
   const { chat, echo, before, thread } = props;
   const { id, state, target } = echo;
-  const { current, preferences, time } = chat.model;
+  const { current, time } = chat.model;
   const isContinued = continues(before, echo, time);
-  const cancel = () => chat.act((model) => ({ model, effects: [{ type: 'cancel', id }] }));
+  const cancel = () => chat.execute({ type: 'cancel', id });
   return (
     <div class={`room-entry echo${isContinued ? '' : ' first'}`}>
       {target && target !== thread && !isContinued && (
-        <Quote target={target} answered={answeredBy(current, echo)} ignored={preferences.ignored} />
+        <Quote chat={chat} target={target} answered={answeredBy(current, echo)} />
       )}
-      {!isContinued && (
-        <div class="head">
-          <Author chat={chat} said={echo} />
-        </div>
-      )}
+      {!isContinued && <Heading chat={chat} said={echo} />}
       <Text said={echo} />
       {state !== 'committed' && (
         <span class="mark" title={state === 'sent' ? 'Sending…' : 'Waiting for a connection'}>
@@ -150,17 +136,14 @@ export function EchoView(props: { chat: Chat; echo: Echo; before: RoomEntry | Ec
 }
 
 export function Failed({ chat, entry }: { chat: Chat; entry: FailedEntry }) {
-  const retry = () =>
-    chat.act((model) => {
-      const { failed } = model.current;
-      return run(model, { type: 'retry', which: String(failed.length - failed.indexOf(entry)) });
-    });
+  const retry = () => {
+    const { failed } = chat.model.current;
+    chat.run({ type: 'retry', which: String(failed.length - failed.indexOf(entry)) });
+  };
   const discard = () => chat.act((model) => changeCurrent(model, (room) => withoutFailed(room, [entry])));
   return (
     <div class="room-entry failed first">
-      <div class="head">
-        <Author chat={chat} said={entry} />
-      </div>
+      <Heading chat={chat} said={entry} />
       <Text said={entry} />
       <p class="reason">
         <Icon name="alert" label="failed" /> {sanitize(chat.formatNotice(entry.reason))}{' '}
@@ -175,11 +158,7 @@ export function Failed({ chat, entry }: { chat: Chat; entry: FailedEntry }) {
   );
 }
 
-function Happening({
-  entry,
-}: {
-  entry: Exclude<RoomEntry, DisplayedMessage & { type: 'message' | 'past' | 'failed' }>;
-}) {
+function Happening({ entry }: { entry: Exclude<RoomEntry, { type: 'message' | 'past' | 'failed' }> }) {
   const text =
     entry.type === 'room-event' ? eventText(entry) : entry.type === 'notice' ? entry.text : outageText(entry.outage);
   const nick = entry.type === 'room-event' && text.startsWith(entry.nick) ? entry.nick : '';
@@ -192,19 +171,22 @@ function Happening({
   );
 }
 
-function Author({ chat, said }: { chat: Chat; said: DisplayedMessage }) {
+function Heading({ chat, said, time }: { chat: Chat; said: DisplayedMessage; time?: VNode }) {
   const nick = shownNick(said);
   return (
-    <button type="button" class="author" tabIndex={-1} onClick={() => chat.show({ nick })}>
-      <Avatar nick={nick} bot={said.bot} />
-      <Nick nick={nick} bot={said.bot} />
-    </button>
+    <div class="head">
+      <button type="button" class="author" tabIndex={-1} onClick={() => chat.show({ nick })}>
+        <Avatar nick={nick} bot={said.bot} />
+        <Nick nick={nick} bot={said.bot} />
+      </button>{' '}
+      {time}
+    </div>
   );
 }
 
-function Quote(props: Pick<Props, 'answered' | 'ignored'> & { target: number; onClick?: () => void }) {
-  const { target, answered, ignored, onClick } = props;
-  const isKnown = answered && !isIgnored(ignored, answered.nick);
+function Quote(props: Pick<Props, 'chat' | 'answered'> & { target: number; onClick?: () => void }) {
+  const { chat, target, answered, onClick } = props;
+  const isKnown = answered && !isIgnored(chat.model.preferences.ignored, answered.nick);
   const nick = isKnown ? shownNick(answered) : '';
   return (
     <button type="button" class="quote" tabIndex={-1} title="Show the thread" onClick={onClick}>

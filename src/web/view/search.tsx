@@ -12,7 +12,7 @@ import { Empty, MessageCard, Panel } from './panel';
 export function Search({ chat }: { chat: Chat }) {
   const { search, preferences, current, nick } = chat.model;
   const [typed, setTyped] = useState('');
-  useLayoutEffect(() => setTyped(search?.text ?? ''), [search?.text]);
+  useLayoutEffect(() => search && setTyped(search.text), [search?.text]);
   // Memoized, because there may be a thousand results.
   const cards = useMemo(
     () => foundItems(chat.model).map((message) => <MessageCard key={message.position} chat={chat} message={message} />),

@@ -30,7 +30,7 @@ interface Target {
 export function Switcher({ chat }: { chat: Chat }) {
   const [{ typed, selected }, setState] = useState({ typed: '', selected: 0 });
   const targets = matchingTargets(chat, typed.trim());
-  useLayoutEffect(() => chat.act((model) => ({ model, effects: [QUERY_ALL_ROOMS] })), []);
+  useLayoutEffect(() => chat.execute(QUERY_ALL_ROOMS), []);
 
   const choose = (target: Target | undefined) => {
     chat.navigation.close();

@@ -21,25 +21,19 @@ export async function dropOldVersions(): Promise<void> {
 }
 
 /** Handles a fetch. @returns undefined if the request is not for a file of the web app */
-export function answer({ request, clientId, resultingClientId }: FetchEvent): Promise<Response> | undefined {
+export function answer(event: FetchEvent): Promise<Response> | undefined {
+  const { request } = event;
   const name = new URL(request.url).pathname.slice(FOLDER.length);
   // Lazily loaded bundles have content-hashed names, so a cached copy is never stale.
   if (name.startsWith('part-')) return caches.match(name, { ignoreVary: true }).then((kept) => kept ?? fetch(request));
   if (request.method !== 'GET' || !WEB_APP.files.includes(name)) return undefined;
-  return newest(request, name, clientId).then(({ response, isKept }) => {
-    if (isKept && request.mode === 'navigate') fromCache.add(resultingClientId);
-    return response;
-  });
+  return networkFirst(event, name);
 }
 
-async function newest(
-  request: Request,
-  name: string,
-  clientId: string,
-): Promise<{ response: Response; isKept: boolean }> {
+async function networkFirst({ request, clientId, resultingClientId }: FetchEvent, name: string): Promise<Response> {
   const isOpening = request.mode === 'navigate';
   const kept = await caches.match(name || '.', { cacheName: WEB_APP.version, ignoreVary: true });
-  if (kept && !isOpening && fromCache.has(clientId)) return { response: kept, isKept: true };
+  if (kept && !isOpening && fromCache.has(clientId)) return kept;
   const fetched = fetch(request).catch(() => Response.error());
   const late = new Promise<Response>(
     (resolve) => kept && isOpening && setTimeout(resolve, NETWORK_TIMEOUT_MS, Response.error()),
@@ -48,5 +42,7 @@ async function newest(
   // Fall back to the cache on errors and 5xx (a proxy's 502 while the gateway is down), but pass on a proxy's login page or
   // redirect.
   const isDown = response.type === 'error' || response.status >= 500;
-  return kept && isDown ? { response: kept, isKept: true } : { response, isKept: false };
+  if (!kept || !isDown) return response;
+  if (isOpening) fromCache.add(resultingClientId);
+  return kept;
 }
