@@ -67,7 +67,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
           <div class="room">
             <Header chat={chat} />
             <Conversation key={name} chat={chat} />
-            <p class="typing" aria-hidden="true">
+            <p class="typing truncated" aria-hidden="true">
               {sanitize(formatTyping(model))}
             </p>
             <MissingRoom chat={chat} />

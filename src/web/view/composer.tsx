@@ -181,7 +181,7 @@ export class Composer extends Component<{ chat: Chat; place: ComposerKind }> {
         {about && (
           <div class="about">
             <Icon name={isEdit ? 'edit' : 'reply'} />
-            <small>
+            <small class="truncated">
               <b>{isEdit ? 'Editing your message' : 'Replying to'}</b>{' '}
               {!isEdit && <bdi>{sanitizeLine(quotation(about, messageAt(chat, about)))}</bdi>}
             </small>
@@ -232,7 +232,7 @@ function Completions({ menu, onChoose }: { menu: Menu; onChoose: (at: number) =>
             onClick={() => onChoose(first + at)}
           >
             {text.startsWith('@') && <Avatar nick={text.slice(1)} size="small" />}
-            <bdi>{text}</bdi> <small>{note}</small>
+            <bdi>{text}</bdi> <small class="truncated">{note}</small>
           </button>
         </li>
       ))}

@@ -45,7 +45,7 @@ export function Header({ chat }: { chat: Chat }) {
           )}
         </h1>
         {topic && (
-          <p title={topic}>
+          <p class="truncated" title={topic}>
             <bdi>{withLinks(topic)}</bdi>
           </p>
         )}

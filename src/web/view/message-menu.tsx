@@ -102,7 +102,7 @@ export function MessageMenu({ chat, message: opened, near }: Props & { near: DOM
   const reactions = badgesFor(message, chat.model.preferences.ignored).filter(({ command }) => command);
   return (
     <Menu chat={chat} title="Message" near={near} choices={choicesFor(chat, message)}>
-      <p class="about">
+      <p class="about truncated">
         <bdi>{sanitizeLine(quotation(message.index, message))}</bdi>
       </p>
       {!message.deleted && (

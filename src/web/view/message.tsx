@@ -190,7 +190,7 @@ function Quote(props: Pick<Props, 'chat' | 'answered'> & { target: number; onCli
   const nick = isKnown ? shownNick(answered) : '';
   return (
     <button type="button" class="quote" tabIndex={-1} title="Show the thread" onClick={onClick}>
-      <span>
+      <span class="truncated">
         <Nick nick={nick} />{' '}
         <bdi>
           {isKnown ? sanitizeLine(plainOf(quotation(target, answered).slice(nick.length + 2))) : 'An earlier message'}

@@ -21,7 +21,7 @@ export function RoomName({ name, isPrivate, presence }: Props) {
         <Icon name={nicks ? 'people' : isPrivate ? 'lock' : 'hash'} {...(isPrivate && { label: 'private' })} />
       )}
       <span class="spoken">{nicks ? '@' : '#'}</span>
-      <bdi>{sanitize(nicks?.join(', ') ?? name)}</bdi>
+      <bdi class="truncated">{sanitize(nicks?.join(', ') ?? name)}</bdi>
     </span>
   );
 }
