@@ -47,7 +47,7 @@ export interface ChatParts {
   readonly greeting: Greeting;
   readonly socket: GatewaySocket;
   readonly signer: DeviceKey;
-  /** The outboxes left by closed tabs, followed by a new one for this tab. */
+  /** The stores of unconfirmed posts: those left by closed tabs, followed by a new one for this tab. */
   readonly outboxes: readonly Outbox[];
   readonly onChange: () => void;
 }
@@ -60,7 +60,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'bad-code': 'This link has expired, was revoked, or has already been used. Ask for a new one.',
   'other-person': 'This link is for a different account than the one signed in here. Open it in another browser.',
 };
-/** How many recent messages stay in the screen reader's live region, so that it can lag behind by that many. */
+/** How many recent messages stay in the screen reader's live region, so that a screen reader that lags behind misses none. */
 const MAX_ANNOUNCEMENTS = 20;
 const HISTORY_MESSAGES = 50;
 const DEFAULTS: Preferences = { ...DEFAULT_PREFERENCES, notify: 'off' };
@@ -85,7 +85,7 @@ export class Chat {
   /** Sends the dialogs' queries and commands. Their results bypass the model, so they produce no notice or toast. */
   readonly requests: Requests = new Requests(() => this.client, 'dialog ');
   private readonly client: Client;
-  /** Outboxes left by closed tabs. Each gets a temporary client that sends its posts and then closes. */
+  /** Unconfirmed posts left by closed tabs. Each outbox gets a temporary client that sends its posts and then closes. */
   private readonly others: readonly Outbox[];
   private readonly lastSeen = new LastSeenStore(this);
   private isCovered = false;
@@ -112,13 +112,13 @@ export class Chat {
     };
     const { model, effects } = opening(how, systemClock.wallMs());
     this.model = { ...model, notices: [] };
-    // An invitation code can only be used by a new session, so take the new outbox if there is a code.
+    // Only a new session can redeem an invitation code. So with a code take the last outbox, which has no saved session.
     const outbox = parts.outboxes.at(code === '' ? 0 : -1) as Outbox;
     this.others = parts.outboxes.filter((other) => other !== outbox && other.saved);
     this.client = this.connect(parts.socket, outbox, code, (event) => this.onEvent(event));
     for (const effect of effects) this.execute(effect);
     this.listen();
-    // An invitation code may switch this browser to another person, so the offline copy is not shown then.
+    // An invitation code may switch this browser to another person, who must not see the previous user's saved messages.
     if (code === '') this.lastSeen.showUntilOnline();
   }
 
@@ -308,7 +308,7 @@ export class Chat {
     this.act((model) => goToPlace(model, link));
   }
 
-  /** Saves the drafts and the current room, but only if they changed in this tab, so that a background tab overwrites nothing. */
+  /** Saves the drafts and the current room, but only if they changed in this tab, so that an idle tab does not overwrite another's. */
   private saveDrafts(): void {
     const { name } = this.model.current;
     const drafts = draftsOf(this.model);
@@ -435,7 +435,7 @@ export function chooseFiles(): void {
   document.querySelector<HTMLElement>('[type=file]')?.click();
 }
 
-/** A name such as `Firefox on Android`. The order of the lists matters: a user agent string also names later entries. */
+/** A name such as `Firefox on Android`. The first match wins, because Edge's user agent also says Chrome, and Chrome's says Safari. */
 function deviceName(agent: string): string {
   const first = (names: readonly string[]) => names.find((name) => agent.includes(name));
   const browser = first(['Edg', 'Firefox', 'FxiOS', 'CriOS', 'Chrome', 'Safari']) ?? 'browser';

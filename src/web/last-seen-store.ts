@@ -11,7 +11,7 @@ const NAME = 'last seen 2';
 const SHOW_AFTER_MS = 1000;
 const SAVE_AFTER_MS = 5000;
 const REVOKED_CODES = ['removed', 'device-removed', 'not-invited', 'bad-nick'];
-/** Events that schedule a save. `welcome` is included because it may be the only event, if the user has lost all their rooms. */
+/** Events that schedule a save. A user who was removed from all rooms gets only `welcome`, and the copy must then be emptied. */
 const CHANGES = ['welcome', 'message', 'history'];
 const ERASING = ['delete', 'erased', 'edit', 'room-deleted'];
 
@@ -26,7 +26,7 @@ export class LastSeenStore {
   private saving: ReturnType<typeof setTimeout> | undefined;
 
   constructor(private readonly chat: Pick<Chat, 'model' | 'act'>) {
-    // An old copy would keep messages that are deleted later.
+    // Delete the copy saved by earlier versions. Nothing updates it, so deleted messages would stay in it.
     save(LEGACY_LAST_SEEN, undefined);
     for (const type of ['visibilitychange', 'pagehide']) addEventListener(type, () => this.saving && this.save());
   }

@@ -9,10 +9,10 @@ import type { ChatModel } from '../client/model/model';
 import { asPast, isJoined, type RoomModel } from '../client/model/room';
 import { changeRoom, changeRooms, findRoom, inOrder, roomsOf } from '../client/model/rooms';
 
-/** Limits of the copy: messages per room, and UTF-16 units in total. Browser storage is small, and unsent posts need it more. */
+/** Limits of the copy: messages per room, and UTF-16 units in total. They leave space in browser storage for unsent posts. */
 const MAX_MESSAGES = 30;
 const MAX_UNITS = 400_000;
-/** The estimated size of a stored message, excluding its text. */
+/** The estimated size of a stored message without its text, in UTF-16 units. */
 const MESSAGE_UNITS = 100;
 
 interface SeenRoom extends Pick<RoomModel, 'name' | 'topic' | 'isPrivate' | 'level'> {

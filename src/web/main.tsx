@@ -24,7 +24,7 @@ async function start(): Promise<void> {
   });
   try {
     const [signer, outboxes] = await Promise.all([deviceKey(), takeOutboxes()]);
-    // Use the stored greeting of the last visit if there is one, so that the user can write before the connection is up.
+    // The gateway's greeting names the cluster and its limits. Use the last visit's, so that the user can write while offline.
     const greeting = load<Greeting>('greeting') ?? (await greeted.promise);
     const limits = withLegacyLimits(greeting.limits);
     redraw = drawing(() => render(<App chat={chat} gateway={gateway} />, document.body));
@@ -52,8 +52,8 @@ function drawing(draw: () => void): () => void {
 }
 
 addEventListener('hashchange', () => location.hash.startsWith('#join=') && location.reload());
-// Start in a microtask. Chromium may capture the stack when a WebSocket opens, and a top-level frame on it costs two more parses
-// of the whole script.
+// Start in a microtask. Chromium may capture a stack trace when a WebSocket is created. If that trace includes top-level code,
+// Chromium parses the whole script twice more, which slows the page load.
 queueMicrotask(() => {
   if (!location.hash.startsWith('#join=')) return start();
   const nick = linkParts(location.hash.slice(1)).get('nick') ?? '';

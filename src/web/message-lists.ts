@@ -1,4 +1,4 @@
-/** The state of the panel that shows the result of a query that lists messages of the current room. */
+/** The state of the panel that lists selected messages of the current room, such as the pinned ones. */
 
 import { fold } from '../chat/names';
 import { messageListOf, type QueryKind } from '../chat/queries';
@@ -9,7 +9,7 @@ import type { Chat } from './chat';
 
 export interface ShownList {
   readonly what: QueryKind;
-  /** Undefined until the first response. */
+  /** The listed messages; undefined until the servers have responded. */
   messages: readonly MessageEvent[] | undefined;
   /** Why the last query failed. */
   error?: string | undefined;
@@ -19,7 +19,7 @@ export interface ShownList {
 }
 
 export class MessageLists {
-  /** Cleared when another room is shown. */
+  /** The list in the panel. Cleared when the user switches rooms. */
   shown: ShownList | undefined;
 
   constructor(private readonly chat: Chat) {}
@@ -33,7 +33,7 @@ export class MessageLists {
 
   onEvent(event: ClientEvent): void {
     const { shown, chat } = this;
-    // The answer to a typed command.
+    // The response to a slash command such as /pins opens the panel.
     if (event.type === 'answer' && event.messages && fold(event.name) === chat.model.current.key)
       return this.open(event.what, event.messages);
     if (event.type !== 'room-event' || !shown) return;

@@ -28,7 +28,7 @@ export type Layer = Panel | Overlay;
 type Left = { readonly type: 'left'; readonly room: string };
 type Step = Layer | Left;
 
-/** Stays below the 50 history entries that browsers keep. */
+/** How many steps Back can undo. Each needs a history entry, and browsers keep only 50. */
 const MAX_STEPS = 40;
 
 export function isPanel(layer: Layer): layer is Panel {
@@ -71,7 +71,7 @@ export class Navigation {
     return this.layers.some((layer) => layer.type === 'sidebar' || (isPanel(layer) && screenSize() !== 'wide'));
   }
 
-  /** Whether such a layer is open, or hidden until Back returns to it. */
+  /** Whether a panel or overlay of this type is open, or would reappear after pressing Back. */
   has(type: Layer['type']): boolean {
     return this.steps.some((step) => step.type === type);
   }
@@ -152,7 +152,7 @@ export class Navigation {
   private onPopState(): void {
     const [wasRequested, state] = [this.isRewinding, history.state as Navigation['entry'] | null];
     this.isRewinding = false;
-    // An entry without a state was created by a click on a link, or by a typed URL.
+    // A history entry without a state was created by a click on a link, or by a typed URL.
     this.depth = !state ? this.depth + 1 : state.load === this.load ? state.depth : 0;
     history.replaceState(this.entry, '');
     if (state && state.load !== this.load) return history.back();

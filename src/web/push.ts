@@ -14,7 +14,7 @@ import { load, save } from './storage';
 /** The state of the push subscription. With `failed`, notifications arrive only while the web app is open. */
 export type PushState = 'off' | 'trying' | 'on' | 'failed';
 
-/** The timeout for subscribing, which never settles if the browser cannot reach its push service. */
+/** The timeout for `pushManager.subscribe()`, whose promise never settles if the browser cannot reach its push service. */
 const SUBSCRIBE_MS = 15_000;
 const POLL_MS = 1000;
 /** How often an open tab checks that the servers still have its subscription. */
@@ -85,7 +85,7 @@ function show(chat: Chat, next: PushState): void {
 
 async function subscribe(chat: Chat): Promise<string> {
   if (!('PushManager' in window)) return 'this browser does not support push notifications';
-  if (Notification.permission !== 'granted') return 'they are blocked in your browser’s settings';
+  if (Notification.permission !== 'granted') return 'your browser’s settings block notifications from this site';
   const answer = await chat.requests.sendQuery({ type: 'query', what: 'push', name: '' });
   const [known] = answer.type === 'answer' && answer.what === 'push' ? answer.rows : [];
   if (!known) return 'push notifications are not set up for this chat';
@@ -116,7 +116,7 @@ async function subscriptionFor(vapid: string, isKnown: boolean): Promise<PushSub
   return pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: vapid });
 }
 
-/** Notifies of a message via the service worker, which deduplicates across tabs and pushes. Not in Safari, which shows the push too. */
+/** Shows a notification through the service worker, which drops duplicates. Skipped if Safari will show a push for the same message. */
 export async function showMessage(chat: Chat, message: MessageEvent): Promise<void> {
   const [endpoint = ''] = load<[string]>('push') ?? [];
   if (pushState === 'on' && isSafariEndpoint(endpoint)) return;

@@ -11,7 +11,7 @@ const FIRST_WORD =
 /** @param withCommands whether to keep the hints about commands */
 export function sentence(notice: string, withCommands = false): string {
   const text = (withCommands ? notice : withoutCommands(notice)).replace(FIRST_WORD, (letter) => letter.toUpperCase());
-  // Add no full stop after a URL or a command, where it would be taken as part of it.
+  // Add no full stop after a URL or a command, because a user might copy it as part of the URL or command.
   return /[.!?…]$|\/\S*$/.test(text) || COMMAND.test(text) ? text : `${text}.`;
 }
 

@@ -22,7 +22,7 @@ export class GatewaySocket implements ClientTransport {
     randomBytes,
     timers: { ...systemTimers, soon: (act) => queueMicrotask(act) },
   };
-  /** The suffix that links append to the web app's URL. The gateway sends it only to clients that are logged in. */
+  /** The URL fragment from which invitation links are built. The gateway sends it only to clients that are logged in. */
   baseLink = '#';
   private socket: WebSocket | undefined;
   private greeting: Greeting | undefined;

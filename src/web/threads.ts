@@ -17,7 +17,7 @@ const MAX_MEANWHILE = 1000;
 export class Threads {
   /** The thread in the panel, with at least one message. Cleared when another room is shown. */
   shown: Thread | undefined;
-  /** The pending thread query. Its response is not an atomic snapshot, so events that arrive `meanwhile` are replayed onto it. */
+  /** The pending thread query. Its response may lack edits and replies that arrive `meanwhile`, so these are applied to it. */
   private requested: { readonly id: string; readonly meanwhile: Later[] } | undefined;
 
   constructor(private readonly chat: Chat) {}

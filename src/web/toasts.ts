@@ -9,7 +9,7 @@ export interface Toast {
 const MAX_TOASTS = 3;
 /** How long a toast is shown: a base time, doubled for errors, plus a time per character. */
 const [SHOWN_MS, CHARACTER_MS] = [3500, 50];
-/** Characters beyond this do not extend a toast's time, because they are not visible. */
+/** At most this many characters count towards a toast's time, so that a long text does not cover the screen for minutes. */
 const MAX_READ = 300;
 
 export class Toasts {

@@ -1,6 +1,6 @@
 /**
- * The user's drafts: in the room, in a thread, or as an edit of an earlier message. The room's draft lives in the model. If it is
- * a reply, it starts there with a `/reply` command, which the input hides.
+ * The user's drafts: in the room, in a thread, or as an edit of an earlier message. The room's draft lives in the model. A reply
+ * is stored there with a `/reply #N` prefix, which the input hides.
  */
 
 import { type Action, post, say } from '../client/commands/actions';

@@ -89,7 +89,7 @@ function Confirmation({ text, hasWhy, verb, onAnswer, children }: RenderableProp
   const onKeyDown = (event: KeyboardEvent) => {
     const isAgreed = event.key === 'Enter' && event.target instanceof HTMLInputElement;
     if (!isAgreed && event.key !== 'Escape') return;
-    // The key applies to this prompt only, and must not close the surrounding dialog.
+    // Enter and Esc apply to this prompt only, and must not submit the form or close the dialog around it.
     event.preventDefault();
     event.stopPropagation();
     if (isAgreed) agree();

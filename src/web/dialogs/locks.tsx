@@ -12,7 +12,7 @@ import { useRoomName } from './room';
 
 type Claim = RowOf<'locks'>;
 
-/** How many claims to a lock are shown at first. */
+/** How many entries of a lock's queue (the holder, then the waiters) are shown until the user expands it. */
 const FIRST_CLAIMS = 4;
 
 export function Locks() {

@@ -104,7 +104,7 @@ function Copyable({ name, text, isMain, isWhole }: CopyableProps) {
   const copy = () => chat.copy(text);
   return (
     <div class="entry">
-      {/* biome-ignore lint/a11y/noLabelWithoutControl: it has one of two */}
+      {/* biome-ignore lint/a11y/noLabelWithoutControl: the label wraps either an input or a textarea */}
       <label class="field">
         <span>{name}</span>
         {!isWhole ? (

@@ -28,7 +28,7 @@ export const Nicks = createContext('');
 interface AvatarProps {
   readonly nick: string;
   readonly bot?: boolean | undefined;
-  /** Shown as a dot. */
+  /** Whether the person is online or away, shown as a coloured dot. */
   readonly presence?: 'here' | 'away' | undefined;
   readonly size?: 'small';
 }

@@ -19,7 +19,7 @@ import { beginEdit, messageAt } from './message-menu';
 
 const MAX_SHOWN = 6;
 const MAX_WORD_UNITS = 256;
-/** This much text fills the input at its maximum height, so the hidden copy that sizes the input is truncated here. */
+/** The input gets its height from a hidden copy of its text. The copy is cut at this length, which already gives the maximum height. */
 const MAX_MEASURED_UNITS = 8192;
 /** Matches a command, mention, room or emoji being typed. These show completions without Tab, which phones do not have. */
 const INVITING = /^\/\w*$|(?:^|\s)(?:[@#]\S*|:[a-z+-][\w+-]+)$/;
@@ -117,7 +117,7 @@ export class Composer extends Component<{ chat: Chat; place: ComposerKind }> {
     event.stopPropagation();
   };
 
-  /** Handles a key for the completion list, and returns whether it was consumed. Shift-Tab never is, nor Tab with nothing to complete. */
+  /** Handles a key for the completion list. @returns false if the key keeps its normal function, as Tab does with nothing to complete */
   private onKeyOfList({ key, shiftKey }: KeyboardEvent): boolean {
     const { menu, list, draft } = this;
     if (shiftKey) return false;

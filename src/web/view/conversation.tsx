@@ -22,7 +22,7 @@ import { MessagePane } from './message-pane';
 
 /** The minimum height of a row. */
 const ENTRY_PX = 24;
-/** How many screens of minimum-height rows are rendered: for the first paint, and afterwards while the list is at its end. */
+/** How many rows are rendered while the list is scrolled to the bottom, in screenfuls: for the first paint, and afterwards. */
 const [SCREENS_AT_FIRST, SCREENS_AT_END] = [0.4, 1.5];
 /** A scroll position within this distance of the bottom counts as the bottom. */
 const END_PX = 8;
@@ -30,7 +30,7 @@ const END_PX = 8;
 const keys = new WeakMap<RoomEntry, number>();
 let keysGiven = 0;
 
-/** The Preact key of a row. An event from the log keeps its key when its object is replaced, so its DOM node is reused. */
+/** The Preact key of a row. A message is keyed by its log position, so that it keeps its DOM node after an edit or a reaction. */
 function keyOf(entry: RoomEntry): number | string {
   if (isLoggedEntry(entry)) return `${entry.position} ${entry.session}`;
   if (!keys.has(entry)) keys.set(entry, ++keysGiven);
@@ -98,7 +98,7 @@ export class Conversation extends Component<{ chat: Chat }> {
     return [...Object.values(room), nick, preferences, destination, dateOf(time), about, this.lastEntries];
   }
 
-  /** How many rows are rendered while the list is at its end. */
+  /** How many rows are rendered while the list is scrolled to the bottom. */
   private get lastEntries(): number {
     return screenEntries() * (this.filling === 'done' ? SCREENS_AT_END : SCREENS_AT_FIRST);
   }
@@ -140,7 +140,7 @@ export class Conversation extends Component<{ chat: Chat }> {
       const last = this.rows[this.drawn.findLastIndex((at) => at < entries.length - scrolled.below)];
       top = last ? last.offsetTop + last.offsetHeight - element.clientHeight : 0;
     }
-    // Setting `scrollTop` interrupts a swipe, so skip small differences. A swipe that has just begun is still near the bottom.
+    // Setting `scrollTop` interrupts a swipe, so skip small corrections. Otherwise a slow swipe could never leave the bottom.
     if (Math.abs(element.scrollTop - top) >= (found || scrolled ? 1 : END_PX)) element.scrollTop = top;
     this.placedTop = element.scrollTop;
     if (found) this.report();
@@ -264,7 +264,7 @@ function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
   ));
 }
 
-/** The indexes of the rows to render around the viewport. The range stops at a gap of unloaded messages, so it cannot be scrolled past. */
+/** The indexes of the rows to render around the viewport. The range stops at a gap of unloaded messages, so that scrolling skips none. */
 function entriesToDraw({ current: room, preferences }: ChatModel, lastEntries = SCREENS_AT_END * screenEntries()) {
   const { entries, scrolled } = room;
   const isShown = (entry: RoomEntry) => !isHidden(entry, preferences);

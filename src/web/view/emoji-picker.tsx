@@ -57,7 +57,7 @@ export function EmojiPicker({ onChoose }: { onChoose: (emoji: string) => void })
           </button>
         ))}
       </div>
-      {/* biome-ignore lint/a11y/noStaticElementInteractions: the keys of its buttons come here */}
+      {/* biome-ignore lint/a11y/noStaticElementInteractions: handles key events that bubble up from the buttons inside */}
       <div key={group} class="grid" onKeyDown={(event) => onArrows(event, 'button', COLUMNS)}>
         {shown.length === 0 && <p class="empty">No emoji found.</p>}
         {shown.map((emoji, at) => (

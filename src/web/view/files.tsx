@@ -8,7 +8,7 @@ import { Icon, IconButton } from './icon';
 
 /** The maximum size of an inline image, in CSS pixels. */
 const [MAX_WIDTH, MAX_HEIGHT] = [480, 300];
-/** A larger image without a preview is shown as a download link instead of inline. */
+/** An image that exceeds this size and has no preview is shown as a download link instead of inline. */
 const MAX_SHOWN_BYTES = 4 * 1024 * 1024;
 
 export function isPicture(file: Attachment | undefined): boolean {
@@ -38,9 +38,9 @@ export function FileView({ chat, message, file }: { chat: Chat; message: Message
   }
   return (
     <figure>
-      {/* biome-ignore lint/a11y/useMediaCaption: nobody has written captions for it */}
+      {/* biome-ignore lint/a11y/useMediaCaption: uploaded files have no captions */}
       {type.startsWith('video/') && <video src={url} controls preload="metadata" class="any-size" />}
-      {/* biome-ignore lint/a11y/useMediaCaption: nobody has written captions for it */}
+      {/* biome-ignore lint/a11y/useMediaCaption: uploaded files have no captions */}
       {type.startsWith('audio/') && <audio src={url} controls preload="none" />}
       <a class="file" href={url} rel="noreferrer" download={name}>
         <Icon name="file" />

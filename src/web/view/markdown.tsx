@@ -10,7 +10,7 @@ const Highlighted = lazy(async () => (await import('./highlighter')).Highlighted
 /** Code longer than this is not highlighted, because some grammars take superlinear time. In UTF-16 units. */
 const MAX_HIGHLIGHTED = 5000;
 
-/** Matches a link label that looks like an address. Against spoofing, such a link, or one split across spans, also shows its real URL. */
+/** Matches a link label that looks like an address. Such a label could mislead, so the link's real URL is shown after it. */
 const LIKE_ADDRESS = /\S[.@。]\S|:\/\//;
 
 /** Matches `@nick`, but not the `@` inside an email address. */
@@ -60,6 +60,7 @@ function Code({ text, language }: { text: string; language: string }) {
 }
 
 function spanOf({ text, bold, italic, code, href }: Span, at: number, all: readonly Span[]): ComponentChildren {
+  // A label with mixed formatting could spell an address across several spans, so its real URL is shown too.
   const isInParts = all[at - 1]?.href === href || all[at + 1]?.href === href;
   const isMasked = href !== undefined && text !== href && (isInParts || LIKE_ADDRESS.test(text));
   let drawn = code ? sanitizeWithTabs(text) : withLinks(text);

@@ -30,7 +30,7 @@ export function Menu({ chat, title, near, choices, children }: Props) {
   };
   return (
     <Modal chat={chat} class="menu" title={title} near={near} isBare>
-      {/* biome-ignore lint/a11y/noStaticElementInteractions: the keys of its buttons come here */}
+      {/* biome-ignore lint/a11y/noStaticElementInteractions: handles key events that bubble up from the buttons inside */}
       <div onKeyDown={(event) => onArrows(event, 'button')}>
         {children}
         {choices.map(({ icon, label, act, isChosen, isDangerous }) => (

@@ -1,4 +1,4 @@
-/** The panel for a query that lists messages. A click on a message shows it in the room. */
+/** The panel that lists selected messages, such as the pinned ones. A click on a message shows it in the room. */
 
 import { messageListOf, type QueryKind } from '../../chat/queries';
 import { withoutIgnored } from '../../client/text/relevance';

@@ -137,7 +137,7 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   return choices;
 }
 
-/** The slash commands that ask for an entry in the menu. Each gets the icon of its name, if there is one. */
+/** Menu entries for the slash commands that define a `menuLabel`, such as /pin. Each uses the icon named like the command, if any. */
 function commandChoices(chat: Chat, message: MessageEvent): readonly Choice[] {
   return MESSAGE_COMMANDS.flatMap(({ name, start, menuLabel }) => {
     if (!start || !menuLabel) return [];

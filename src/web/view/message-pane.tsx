@@ -11,7 +11,7 @@ const STILL_PX = 10;
 
 export function MessagePane({ chat, ...section }: { chat: Chat } & ComponentProps<'section'>) {
   const listeners = useMemo(() => messageGestures(chat), []);
-  // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls what has the focus
+  // biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling area must be focusable to scroll with the keyboard
   return <section class="messages" tabIndex={0} {...listeners} {...section} />;
 }
 

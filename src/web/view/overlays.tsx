@@ -61,7 +61,7 @@ export function Overlays({ chat }: { chat: Chat }) {
     case 'text':
       return (
         <Modal key={overlay.text} chat={chat} class="answer" title="Result">
-          {/* biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls what has the focus */}
+          {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrolling area must be focusable to scroll with the keyboard */}
           <pre tabIndex={0}>{withLinks(overlay.text)}</pre>
         </Modal>
       );

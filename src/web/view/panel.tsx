@@ -57,7 +57,7 @@ export function Panel({ chat, title, note, children }: PanelProps) {
 
 export function Empty({ icon, title, children }: { icon: IconName; title: string; children: ComponentChildren }) {
   return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: with large text it has to be scrolled
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: with large text this box overflows, and keyboard users must be able to scroll it
     <div class="empty" tabIndex={0}>
       <Icon name={icon} />
       <strong>{title}</strong>

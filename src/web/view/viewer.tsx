@@ -43,7 +43,7 @@ export function Viewer({ chat, message }: { chat: Chat; message: MessageEvent })
   const nick = shownNick(message);
   return (
     <Modal chat={chat} class="viewer" title={name} isBare>
-      {/* biome-ignore lint/a11y/noStaticElementInteractions: the keys of its buttons come here */}
+      {/* biome-ignore lint/a11y/noStaticElementInteractions: handles key events that bubble up from the buttons inside */}
       <div onKeyDown={({ key }) => isZoomed || show({ ArrowLeft: previous, ArrowRight: next }[key])}>
         <div class="bar">
           <Avatar nick={nick} bot={message.bot} />

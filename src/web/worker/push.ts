@@ -7,10 +7,10 @@ import type { Note, WebAppPush } from '../../client/text/notes';
 
 declare const self: ServiceWorkerGlobalScope;
 
-/** How many tags are remembered for deduplication, and how many notifications per room are shown at once. */
+/** How many notification IDs (tags) are remembered for deduplication, and how many notifications per room are shown at once. */
 const REMEMBERED = 256;
 const SHOWN_OF_ROOM = 8;
-/** How long the placeholder stays. Browsers check for a notification when a push is handled, and Firefox 3 s after it arrived. */
+/** How long the "Nothing new" notification stays. Browsers require each push to show one, and Firefox checks 3 s after the push. */
 const MOMENT_MS = 4000;
 const NOTHING_NEW = 'nothing new';
 const icon = 'icon.png';
@@ -36,8 +36,8 @@ export function onPush(push: WebAppPush): Promise<void> {
     if (again) await show(again.data, true);
     else await self.registration.showNotification('Nothing new', { tag: NOTHING_NEW, silent: true, icon });
     for (const shown of over) shown.close();
-    // Not awaited: the push must finish while the placeholder shows. If the worker stops first, the next notification or tab
-    // closes it.
+    // Not awaited, because browsers check for a visible notification when this handler finishes. If the worker stops before the
+    // timer fires, "Nothing new" is closed by the next notification or by an open tab.
     setTimeout(() => void inTurn(closeNothingNew), MOMENT_MS);
   });
 }
