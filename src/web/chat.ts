@@ -32,18 +32,18 @@ import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import { linkParts } from '../lib/format';
 import { systemClock } from '../lib/machine';
 import type { Dialog } from './dialogs/catalog';
+import { Drafts } from './drafts';
 import { toSend } from './files';
-import { isAccessRevoked, LastSeenStore } from './last-seen-store';
 import { MessageLists } from './message-lists';
 import { Navigation } from './navigation';
+import { isAccessRevoked, OfflineCopyStore } from './offline-copy-store';
 import { sentence } from './sentence';
 import { GatewaySocket, type Greeting } from './socket';
 import { load, save } from './storage';
 import { Threads } from './threads';
 import { Toasts } from './toasts';
-import { Writing } from './writing';
 
-export interface ChatParts {
+export interface ChatOptions {
   readonly greeting: Greeting;
   readonly socket: GatewaySocket;
   readonly signer: DeviceKey;
@@ -76,31 +76,31 @@ export class Chat {
   /** How many messages of the room were visible at the last scroll. */
   visibleEntries = 1;
   /** Schedules a render. Call it after changing state that is outside the model. */
-  readonly redraw = () => this.parts.onChange();
+  readonly redraw = () => this.options.onChange();
   readonly toasts = new Toasts(this.redraw);
   readonly navigation = new Navigation((room) => this.showAgain(room), this.redraw);
   readonly threads = new Threads(this);
   readonly messageLists = new MessageLists(this);
-  readonly writing = new Writing(this);
+  readonly drafts = new Drafts(this);
   /** Sends the dialogs' queries and commands. Their results bypass the model, so they produce no notice or toast. */
   readonly requests: Requests = new Requests(() => this.client, 'dialog ');
   private readonly client: Client;
   /** Unconfirmed posts left by closed tabs. Each outbox gets a temporary client that sends its posts and then closes. */
-  private readonly others: readonly Outbox[];
-  private readonly lastSeen = new LastSeenStore(this);
+  private readonly orphanedOutboxes: readonly Outbox[];
+  private readonly offlineCopy = new OfflineCopyStore(this);
   private isCovered = false;
   private lastError = '';
   private savedDrafts = '';
   private uploads = 0;
   /** Serializes the preparation of uploads, so that images are decoded one at a time. */
-  private reading = Promise.resolve();
+  private uploadQueue = Promise.resolve();
 
-  constructor(private readonly parts: ChatParts) {
+  constructor(private readonly options: ChatOptions) {
     const link = linkParts(location.hash.slice(1));
     const code = link.get('join') ?? '';
     // The URL's `room` counts only with an invitation code. Otherwise any site could make its visitors join a room.
     const room = code === '' ? null : link.get('room');
-    const how = {
+    const initial = {
       nick: '',
       room: (code === '' ? load<string>('room') : room) ?? DEFAULT_ROOM,
       isDefaultRoom: room === null,
@@ -108,18 +108,18 @@ export class Chat {
       preferences: savedPreferences(),
       preferenceNames: ['joins', 'notify', 'highlights', 'ignored'] as const,
       drafts: load<[]>('drafts') ?? [],
-      textBytes: parts.greeting.limits.textBytes,
+      textBytes: options.greeting.limits.textBytes,
     };
-    const { model, effects } = opening(how, systemClock.wallMs());
+    const { model, effects } = opening(initial, systemClock.wallMs());
     this.model = { ...model, notices: [] };
     // Only a new session can redeem an invitation code. So with a code take the last outbox, which has no saved session.
-    const outbox = parts.outboxes.at(code === '' ? 0 : -1) as Outbox;
-    this.others = parts.outboxes.filter((other) => other !== outbox && other.saved);
-    this.client = this.connect(parts.socket, outbox, code, (event) => this.onEvent(event));
+    const outbox = options.outboxes.at(code === '' ? 0 : -1) as Outbox;
+    this.orphanedOutboxes = options.outboxes.filter((other) => other !== outbox && other.saved);
+    this.client = this.connect(options.socket, outbox, code, (event) => this.onEvent(event));
     for (const effect of effects) this.execute(effect);
     this.listen();
     // An invitation code may switch this browser to another person, who must not see the previous user's saved messages.
-    if (code === '') this.lastSeen.showUntilOnline();
+    if (code === '') this.offlineCopy.showUntilOnline();
   }
 
   /** Applies a change to the model, performs its effects and schedules a render. @param cause the event that led to the change */
@@ -131,11 +131,11 @@ export class Chat {
     );
     this.model = { ...model, notices: [] };
     const { name, entries, draft, draftId } = model.current;
-    if (name !== before.current.name && draftId !== before.current.draftId) this.onOtherRoom(before, cause);
-    if (draft !== before.current.draft || draftId !== before.current.draftId) this.writing.showAtOnce();
+    if (name !== before.current.name && draftId !== before.current.draftId) this.onRoomSwitch(before, cause);
+    if (draft !== before.current.draft || draftId !== before.current.draftId) this.drafts.syncInputs();
     const last = name === before.current.name && entries.at(-1) !== before.current.entries.at(-1) && entries.at(-1);
-    if (last && last.type === 'failed') this.speak(this.formatNotice(last.reason));
-    this.tell(model.notices ?? [], cause);
+    if (last && last.type === 'failed') this.announce(this.formatNotice(last.reason));
+    this.showNotices(model.notices ?? [], cause);
     for (const effect of effects) this.execute(effect, cause);
     this.redraw();
   }
@@ -149,7 +149,7 @@ export class Chat {
     this.run(post(command));
   }
 
-  private onOtherRoom({ current, connecting }: ChatModel, cause: ClientEvent | undefined): void {
+  private onRoomSwitch({ current, connecting }: ChatModel, cause: ClientEvent | undefined): void {
     this.threads.shown = undefined;
     this.messageLists.shown = undefined;
     const wasOnlyAssumed = connecting && cause;
@@ -159,7 +159,7 @@ export class Chat {
   }
 
   /** Shows the model's notices as a toast. A requested list or a secret gets a dialog instead, which stays until it is closed. */
-  private tell(notices: readonly NoticeEntry[], cause: ClientEvent | undefined): void {
+  private showNotices(notices: readonly NoticeEntry[], cause: ClientEvent | undefined): void {
     if (notices.length === 0) return;
     const lines = notices.flatMap((one) => one.text.replace(/^error: /, '').split('\n'));
     const isError = notices.some((one) => one.isError);
@@ -170,7 +170,7 @@ export class Chat {
 
   /** Formats a notice as a sentence. Hints about slash commands are kept only if the user has typed a command before. */
   formatNotice(notice: string): string {
-    return sentence(notice, this.writing.hasTypedCommand);
+    return sentence(notice, this.drafts.hasTypedCommand);
   }
 
   private readonly visibleMessages: VisibleMessages = ({ current: { entries } }, { below }) => {
@@ -204,7 +204,9 @@ export class Chat {
     for (const file of files) {
       this.uploads += 1;
       const id = `upload ${this.uploads}`;
-      this.reading = this.reading.then(async () => this.client.transfers.upload({ ...(await toSend(file)), room }, id));
+      this.uploadQueue = this.uploadQueue.then(async () =>
+        this.client.transfers.upload({ ...(await toSend(file)), room }, id),
+      );
     }
   }
 
@@ -246,7 +248,7 @@ export class Chat {
   }
 
   private connect(transport: GatewaySocket, outbox: Outbox, code: string, onEvent: Chat['onEvent']): Client {
-    const { greeting, signer } = this.parts;
+    const { greeting, signer } = this.options;
     return new Client({
       endpoints: [location.host],
       cluster: greeting.cluster,
@@ -304,7 +306,7 @@ export class Chat {
     if (link === '' || link.startsWith('join=')) return;
     this.navigation.forgetLink();
     if (!link.startsWith('synod://')) return;
-    this.navigation.lookAway(this.model.current.name);
+    this.navigation.beforeJump(this.model.current.name);
     this.act((model) => goToPlace(model, link));
   }
 
@@ -322,7 +324,7 @@ export class Chat {
   private onEvent(event: ClientEvent): void {
     const id = this.requests.idOf(event);
     if (id !== undefined) return this.requests.settle(id, event);
-    this.lastSeen.onEvent(event);
+    this.offlineCopy.onEvent(event);
     const { model: before } = this;
     // An outage that lost and duplicated no messages is not shown to the user.
     if (event.type === 'outage' && event.lost + event.doubled === 0) return;
@@ -336,15 +338,15 @@ export class Chat {
     }, event);
     this.threads.onEvent(event);
     this.messageLists.onEvent(event);
-    this.writing.onEvent(event);
+    this.drafts.onEvent(event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
     if (event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased')) this.forgetCopies(event);
     if (isAccessRevoked(event)) withPush((push) => push.closeNotifications());
     if (event.type === 'message' && !event.earlier && !event.deleted && isOfOthers(viewerOf(before), event)) {
-      const said = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
-      if (event.room === before.current.name) this.speak(said);
+      const announcement = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
+      if (event.room === before.current.name) this.announce(announcement);
       else if (notifies(event, viewerOf(before), findRoom(this.model, event.room)?.level ?? 'muted'))
-        this.speak(`in ${roomLabel(event.room)}, ${said}`);
+        this.announce(`in ${roomLabel(event.room)}, ${announcement}`);
     }
     if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = REFUSALS[event.code] ?? endingOf(event);
     if (event.type !== 'ended') return;
@@ -367,7 +369,7 @@ export class Chat {
     this.followLink();
     withPush((push) => push.start(this, (on) => this.client.active(on)));
     void navigator.serviceWorker?.register('service-worker.js').catch(() => {});
-    for (const outbox of this.others) {
+    for (const outbox of this.orphanedOutboxes) {
       const client = this.connect(new GatewaySocket(), outbox, '', (event) => {
         if (event.type === 'ended') client.dispose();
         if (event.type === 'error')
@@ -388,7 +390,7 @@ export class Chat {
     }
   }
 
-  private speak(text: string): void {
+  private announce(text: string): void {
     this.announcements = [
       ...this.announcements.slice(1 - MAX_ANNOUNCEMENTS),
       [(this.announcements.at(-1)?.[0] ?? 0) + 1, text],

@@ -27,7 +27,7 @@ async function start(): Promise<void> {
     // The gateway's greeting names the cluster and its limits. Use the last visit's, so that the user can write while offline.
     const greeting = load<Greeting>('greeting') ?? (await greeted.promise);
     const limits = withLegacyLimits(greeting.limits);
-    redraw = drawing(() => render(<App chat={chat} gateway={gateway} />, document.body));
+    redraw = throttled(() => render(<App chat={chat} gateway={gateway} />, document.body));
     const chat = new Chat({ greeting: { ...greeting, limits }, socket, signer, outboxes, onChange: redraw });
   } catch (error) {
     redraw = () => {};
@@ -37,8 +37,8 @@ async function start(): Promise<void> {
 }
 
 /** Returns a function that schedules `draw`. All calls before it runs are coalesced into one render. */
-function drawing(draw: () => void): () => void {
-  let [isDue, restedMs] = [false, 0];
+function throttled(draw: () => void): () => void {
+  let [isDue, nextRenderMs] = [false, 0];
   return () => {
     if (isDue) return;
     isDue = true;
@@ -46,8 +46,8 @@ function drawing(draw: () => void): () => void {
       isDue = false;
       const startMs = performance.now();
       draw();
-      restedMs = performance.now() + Math.min(100, PAUSE_FACTOR * (performance.now() - startMs));
-    }, restedMs - performance.now());
+      nextRenderMs = performance.now() + Math.min(100, PAUSE_FACTOR * (performance.now() - startMs));
+    }, nextRenderMs - performance.now());
   };
 }
 

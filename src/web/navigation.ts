@@ -96,7 +96,7 @@ export class Navigation {
   }
 
   /** Call before jumping to a message. If a panel such as the search results covers the room, hides it so that Back returns to it. */
-  lookAway(room: string): void {
+  beforeJump(room: string): void {
     this.closeAll((layer) => !isPanel(layer));
     if (this.coversRoom) this.change([], [...this.steps, { type: 'left', room }]);
   }
@@ -133,12 +133,12 @@ export class Navigation {
   private change(layers: readonly Layer[], earlier = this.earlier): void {
     this.steps = [...earlier, ...layers].slice(-MAX_STEPS);
     // Deferred, because often one layer closes and another opens at once, which needs no change to the history.
-    queueMicrotask(() => this.tellHistory());
+    queueMicrotask(() => this.syncHistory());
     this.onChange();
   }
 
   /** Syncs the browser's history with `steps`. Skipped while the URL's fragment holds a link, which Back would follow again. */
-  private tellHistory(): void {
+  private syncHistory(): void {
     if (this.isRewinding || location.hash !== '') return;
     const { length } = this.steps;
     while (this.depth < length) {

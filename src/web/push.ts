@@ -26,7 +26,7 @@ export let pushState: PushState = 'off';
 
 /** Call once, when the client is online. From then on the subscription follows the `notify` and `ignored` preferences. */
 export function start(chat: Chat, setActive: (on: boolean) => void): void {
-  let [wanted, read, renewedMs] = [wantedBy(chat), '', 0];
+  let [wanted, read, renewedMs] = [pushPreferences(chat), '', 0];
   // Only real input counts as activity. Scroll events do not, because the web app scrolls by itself too.
   const onInput = () => {
     read = '';
@@ -37,25 +37,25 @@ export function start(chat: Chat, setActive: (on: boolean) => void): void {
   addEventListener('visibilitychange', onInput);
   addEventListener('pagehide', () => setActive(false));
   if (!document.hidden) onInput();
-  const follow = (isRequested: boolean) => {
+  const sync = (isRequested: boolean) => {
     renewedMs = performance.now();
     const update = chat.model.preferences.notify === 'off' ? turnOffPush : turnOnPush;
     // All tabs share one subscription, so changing it takes a cross-tab lock.
     void navigator.locks.request('push', () => update(chat, isRequested));
   };
-  follow(false);
-  navigator.serviceWorker?.addEventListener('message', ({ data }) => data === 'renew' && follow(false));
+  sync(false);
+  navigator.serviceWorker?.addEventListener('message', ({ data }) => data === 'renew' && sync(false));
   setInterval(() => {
     const [before, now] = [wanted, String(roomsOf(chat.model).map(({ readThrough }) => readThrough))];
-    wanted = wantedBy(chat);
-    if (wanted !== before || performance.now() - renewedMs > RENEW_MS) follow(wanted !== before);
+    wanted = pushPreferences(chat);
+    if (wanted !== before || performance.now() - renewedMs > RENEW_MS) sync(wanted !== before);
     if (now !== read)
       void closeNotifications(({ room, index }) => index <= (findRoom(chat.model, room)?.readThrough ?? 0));
     read = now;
   }, POLL_MS);
 }
 
-function wantedBy({ model: { preferences } }: Chat): string {
+function pushPreferences({ model: { preferences } }: Chat): string {
   return String([preferences.notify, preferences.ignored]);
 }
 
@@ -90,19 +90,19 @@ async function subscribe(chat: Chat): Promise<string> {
   const [known] = answer.type === 'answer' && answer.what === 'push' ? answer.rows : [];
   if (!known) return 'push notifications are not set up for this chat';
   const { vapid, subscribed } = known;
-  const late = new Promise<undefined>((resolve) => setTimeout(resolve, SUBSCRIBE_MS));
-  const subscription = await Promise.race([subscriptionFor(vapid, subscribed), late]);
+  const timeout = new Promise<undefined>((resolve) => setTimeout(resolve, SUBSCRIBE_MS));
+  const subscription = await Promise.race([subscriptionFor(vapid, subscribed), timeout]);
   if (!subscription) return 'this browser cannot reach its push service';
   const { endpoint = '', keys: { p256dh = '', auth = '' } = {} } = subscription.toJSON();
   const nicks = chat.model.preferences.ignored
     .map(fold)
     .filter((nick) => nick.length <= MAX_IGNORED_UNITS && nick.isWellFormed());
   const ignored = nicks.slice(-MAX_IGNORED);
-  const told = [endpoint, auth, ...ignored];
-  if (subscribed && String(load('push')) === String(told)) return '';
+  const registered = [endpoint, auth, ...ignored];
+  if (subscribed && String(load('push')) === String(registered)) return '';
   const outcome = await chat.requests.post({ type: 'subscribe', endpoint, p256dh, auth, form: 'web', vapid, ignored });
   if (outcome.type === 'error') return outcome.message;
-  save('push', told);
+  save('push', registered);
   return '';
 }
 

@@ -13,7 +13,7 @@ export type Greeting = GatewayGreeting<ClientLimits>;
 const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 4000;
 /** Events that trigger a check of the connection, because the device may have slept or changed networks. */
-const RETURNS = ['focus', 'visibilitychange'];
+const WAKE_EVENTS = ['focus', 'visibilitychange'];
 
 export class GatewaySocket implements ClientTransport {
   readonly machine: Machine = {
@@ -43,7 +43,7 @@ export class GatewaySocket implements ClientTransport {
   ) {
     this.connect();
     addEventListener('online', this.connect);
-    for (const type of RETURNS) addEventListener(type, this.onActivity);
+    for (const type of WAKE_EVENTS) addEventListener(type, this.onActivity);
   }
 
   keyAt(): string {
@@ -66,7 +66,7 @@ export class GatewaySocket implements ClientTransport {
 
   close(): void {
     removeEventListener('online', this.connect);
-    for (const type of RETURNS) removeEventListener(type, this.onActivity);
+    for (const type of WAKE_EVENTS) removeEventListener(type, this.onActivity);
     this.onConnectionChange = () => {};
     this.disconnect();
   }

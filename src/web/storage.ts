@@ -11,7 +11,7 @@ const NOT_SAVED =
 export async function deviceKey(): Promise<DeviceKey> {
   if (!isSecureContext) throw new Error('Synod needs a secure connection. Open it with an https:// address.');
   // The lock keeps two tabs from each creating a key.
-  const pair = await navigator.locks.request('key', keptPair).catch(({ name }: Error) => {
+  const pair = await navigator.locks.request('key', loadOrCreateKeyPair).catch(({ name }: Error) => {
     throw new Error(
       name === 'NotSupportedError'
         ? 'This browser is too old: it does not support Ed25519 keys. Update it, or open the link in another one.'
@@ -24,19 +24,19 @@ export async function deviceKey(): Promise<DeviceKey> {
   };
 }
 
-async function keptPair(): Promise<CryptoKeyPair> {
+async function loadOrCreateKeyPair(): Promise<CryptoKeyPair> {
   const opening = indexedDB.open('synod');
   opening.onupgradeneeded = () => opening.result.createObjectStore('keys');
   const database = await resultOf(opening);
-  const kept = await resultOf(database.transaction('keys').objectStore('keys').get('device'));
-  if (kept) return kept;
+  const stored = await resultOf(database.transaction('keys').objectStore('keys').get('device'));
+  if (stored) return stored;
   const pair = await crypto.subtle.generateKey('Ed25519', false, ['sign']);
   // The key must be durable before it is used to redeem a single-use invitation.
-  const writing = database.transaction('keys', 'readwrite', { durability: 'strict' });
-  writing.objectStore('keys').put(pair, 'device');
+  const transaction = database.transaction('keys', 'readwrite', { durability: 'strict' });
+  transaction.objectStore('keys').put(pair, 'device');
   await new Promise((resolve, reject) => {
-    writing.oncomplete = resolve;
-    writing.onabort = () => reject(writing.error);
+    transaction.oncomplete = resolve;
+    transaction.onabort = () => reject(transaction.error);
   });
   return pair;
 }

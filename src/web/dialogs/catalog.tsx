@@ -14,7 +14,7 @@ export const DIALOGS = {
   room: { title: 'Room settings', icon: 'settings' },
   members: { title: 'Members', icon: 'people' },
   'add-people': { title: 'Add people', icon: 'invite' },
-  programs: { title: 'Bots and webhooks', icon: 'bot' },
+  bots: { title: 'Bots and webhooks', icon: 'bot' },
   locks: { title: 'Locks', icon: 'key' },
   servers: { title: 'Servers', icon: 'server' },
   audit: { title: 'Audit log', icon: 'clock' },

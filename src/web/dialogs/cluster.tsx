@@ -7,7 +7,7 @@ import { clockOf, dateOf } from '../../client/text/dates';
 import { counted, formatDuration } from '../../lib/format';
 import { Avatar } from '../view/avatar';
 import { facts, formatRefusalMessage } from './format';
-import { DialogHeader, Entry, Group, Missing, Tile } from './layout';
+import { DialogHeader, Entry, Group, Placeholder, Tile } from './layout';
 import { useAnswer, useDialogContext } from './queries';
 
 const AUDIT_MESSAGES = 50;
@@ -17,17 +17,17 @@ export function Servers() {
   const cluster = useAnswer(context, { type: 'cluster' }, true);
   // While disconnected, the last response is stale and is not shown.
   if (cluster?.type !== 'cluster' || context.chat.model.connection.server === 0)
-    return <Missing refusal={cluster?.type === 'error' ? formatRefusalMessage(cluster.message) : undefined} />;
-  const { servers, server: own, leader } = cluster;
+    return <Placeholder refusal={cluster?.type === 'error' ? formatRefusalMessage(cluster.message) : undefined} />;
+  const { servers, server: connectedTo, leader } = cluster;
   const up = servers.filter(votes).length;
-  const health = up <= servers.length / 2 ? 'ill' : up < servers.length || leader === 0 ? 'weak' : 'well';
+  const health = up <= servers.length / 2 ? 'down' : up < servers.length || leader === 0 ? 'degraded' : 'healthy';
   const [title = '', ...rest] = clusterHealth(cluster)
     .split('; ')
     .map((part) => part.charAt(0).toUpperCase() + part.slice(1));
   return (
     <>
       <DialogHeader
-        picture={<Tile icon={health === 'well' ? 'check' : 'alert'} health={health} />}
+        picture={<Tile icon={health === 'healthy' ? 'check' : 'alert'} health={health} />}
         title={title}
         detail={facts(...rest)}
       />
@@ -37,9 +37,11 @@ export function Servers() {
           return (
             <Entry
               key={id}
-              picture={<Tile icon="server" health={votes(server) ? 'well' : state === 'silent' ? 'ill' : 'weak'} />}
+              picture={
+                <Tile icon="server" health={votes(server) ? 'healthy' : state === 'silent' ? 'down' : 'degraded'} />
+              }
               title={`Server ${id}`}
-              tags={[state.replace('-', ' '), id === own && 'your server']}
+              tags={[state.replace('-', ' '), id === connectedTo && 'your server']}
               detail={
                 state === 'silent'
                   ? `No response for ${formatDuration(silentMs)}`
@@ -62,7 +64,7 @@ export function Audit() {
     before: pages.at(-1) ?? 0,
     limit: AUDIT_MESSAGES,
   });
-  if (page?.type !== 'history') return <Missing refusal={page && formatRefusalMessage(page.message)} />;
+  if (page?.type !== 'history') return <Placeholder refusal={page && formatRefusalMessage(page.message)} />;
   const [first] = page.messages;
   return (
     <>

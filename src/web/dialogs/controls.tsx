@@ -4,24 +4,24 @@ import type { ComponentChildren, ComponentProps, RenderableProps } from 'preact'
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { needsConfirmation } from '../../chat/commands';
 import type { AckEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
-import { useFirstFocus } from '../view/filter';
+import { useFocusOnMount } from '../view/filter';
 import { formatRefusalMessage } from './format';
 import { Summary } from './layout';
 import { useDialogContext } from './queries';
 
 export type Outcome = AckEvent | InvitedEvent | ErrorEvent | undefined;
-/** The action of a control. `confirmed`: the user has confirmed a prompt. `why`: the reason that they entered there. */
-type ControlAction = (how: { readonly confirmed: boolean; readonly why: string }) => Promise<Outcome>;
+/** The action of a control. `confirmed`: the user has confirmed a prompt. `reason`: the reason that they entered there. */
+type ControlAction = (how: { readonly confirmed: boolean; readonly reason: string }) => Promise<Outcome>;
 
 interface ConfirmationPrompt {
   /** The text of the confirmation prompt, which describes the consequences. */
   readonly text: string;
   /** Whether the prompt has a field for a reason. */
-  readonly hasWhy?: boolean | undefined;
+  readonly hasReason?: boolean | undefined;
 }
 
 /** A prompt that is shown. `onAnswer` gets the entered reason, or undefined if the user cancels. */
-type OpenPrompt = ConfirmationPrompt & { onAnswer(why?: string): void };
+type OpenPrompt = ConfirmationPrompt & { onAnswer(reason?: string): void };
 
 /** Runs a control's action, with confirmation and errors. Render `note` right after the control. `verb` labels the confirm button. */
 function useAction(verb: string, details?: ComponentChildren) {
@@ -33,10 +33,10 @@ function useAction(verb: string, details?: ComponentChildren) {
   /** Shows the confirmation prompt. @returns the reason entered, possibly ''; undefined if the user cancelled */
   async function confirm(confirmation: ConfirmationPrompt): Promise<string | undefined> {
     const opener = document.activeElement as HTMLElement | null;
-    const why = await new Promise<string | undefined>((onAnswer) => setConfirmation({ ...confirmation, onAnswer }));
+    const reason = await new Promise<string | undefined>((onAnswer) => setConfirmation({ ...confirmation, onAnswer }));
     setConfirmation(undefined);
     opener?.focus();
-    return why;
+    return reason;
   }
 
   /** Runs the action, after confirmation if `prompt` is set. A second call cancels an open prompt. @returns whether it succeeded */
@@ -46,10 +46,10 @@ function useAction(verb: string, details?: ComponentChildren) {
       confirmation.onAnswer(undefined);
       return false;
     }
-    const why = prompt ? await confirm(prompt) : '';
-    if (why === undefined) return false;
+    const reason = prompt ? await confirm(prompt) : '';
+    if (reason === undefined) return false;
     setBusy(true);
-    const outcome = await action({ confirmed: prompt !== undefined, why });
+    const outcome = await action({ confirmed: prompt !== undefined, reason });
     setBusy(false);
     if (outcome?.type !== 'error') onActionDone(outcome?.type === 'invited' ? outcome : undefined);
     else if (needsConfirmation(outcome.code)) return run(action, { text: formatRefusalMessage(outcome.message) });
@@ -79,7 +79,7 @@ function useAction(verb: string, details?: ComponentChildren) {
   return { run, isBusy, note };
 }
 
-function Confirmation({ text, hasWhy, verb, onAnswer, children }: RenderableProps<OpenPrompt & { verb: string }>) {
+function Confirmation({ text, hasReason, verb, onAnswer, children }: RenderableProps<OpenPrompt & { verb: string }>) {
   const [id, box] = [useId(), useRef<HTMLDivElement>(null)];
   useLayoutEffect(() => {
     box.current?.querySelector<HTMLElement>(':scope > label input, :scope > button')?.focus();
@@ -99,7 +99,7 @@ function Confirmation({ text, hasWhy, verb, onAnswer, children }: RenderableProp
     <div class="confirmation" role="alertdialog" aria-labelledby={id} ref={box} onKeyDown={onKeyDown}>
       <p id={id}>{text}</p>
       {children}
-      {hasWhy && <Field label="Reason (optional)" name="why" autocapitalize="sentences" />}
+      {hasReason && <Field label="Reason (optional)" name="reason" autocapitalize="sentences" />}
       <button type="button" onClick={() => onAnswer()}>
         Cancel
       </button>
@@ -117,13 +117,13 @@ interface ButtonProps {
   readonly action: ControlAction;
   /** The text of a confirmation prompt, for irreversible actions. */
   readonly confirmText?: string | false | undefined;
-  readonly hasWhy?: boolean;
+  readonly hasReason?: boolean;
   /** Extra content for the confirmation prompt. */
   readonly details?: ComponentChildren;
   readonly look?: 'primary' | 'danger' | 'plain' | undefined;
 }
 
-export function Button({ label, of, action, confirmText, hasWhy, details, look }: ButtonProps) {
+export function Button({ label, of, action, confirmText, hasReason, details, look }: ButtonProps) {
   const { run, isBusy, note } = useAction(label, details);
   return (
     <>
@@ -132,7 +132,7 @@ export function Button({ label, of, action, confirmText, hasWhy, details, look }
         class={look}
         aria-label={of && `${label}: ${of}`}
         aria-disabled={isBusy}
-        onClick={() => isBusy || run(action, confirmText ? { text: confirmText, hasWhy } : undefined)}
+        onClick={() => isBusy || run(action, confirmText ? { text: confirmText, hasReason } : undefined)}
       >
         {label}
       </button>
@@ -181,11 +181,15 @@ export function Form({ label, of, action, done, look, children }: FormProps) {
   );
 }
 
-export function Field({ label, isFirst, ...input }: { label: string; isFirst?: boolean } & ComponentProps<'input'>) {
+export function Field({
+  label,
+  focusOnMount,
+  ...input
+}: { label: string; focusOnMount?: boolean } & ComponentProps<'input'>) {
   return (
     <label class="field">
       <span>{label}</span>
-      <input autocapitalize="none" autocomplete="off" dir="auto" {...input} ref={useFirstFocus(isFirst)} />
+      <input autocapitalize="none" autocomplete="off" dir="auto" {...input} ref={useFocusOnMount(focusOnMount)} />
     </label>
   );
 }

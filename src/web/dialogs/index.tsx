@@ -4,6 +4,7 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/queries';
 import type { InvitedEvent } from '../../client/session/events';
 import type { Chat } from '../chat';
+import { Bots } from './bots';
 import type { Dialog } from './catalog';
 import { Audit, Servers } from './cluster';
 import { Devices } from './devices';
@@ -14,7 +15,6 @@ import { AddPeople, Members } from './members';
 import { People } from './people';
 import { Person } from './person';
 import { Notifications, Profile } from './profile';
-import { Programs } from './programs';
 import { DialogContext, rowsOf, useAnswer } from './queries';
 import { Room } from './room';
 import { NewRoom, Rooms } from './rooms';
@@ -31,7 +31,7 @@ const VIEWS = {
   room: Room,
   members: Members,
   'add-people': AddPeople,
-  programs: Programs,
+  bots: Bots,
   locks: Locks,
   servers: Servers,
   audit: Audit,

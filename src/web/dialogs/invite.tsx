@@ -6,14 +6,14 @@ import { sanitizeLine } from '../../client/text/sanitize';
 import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
-import { bare, Entry, Group, List, Missing } from './layout';
+import { Entry, Group, List, normalizeName, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';
 
 export function Invite() {
   const { chat, me } = useDialogContext();
   const { requests, model } = chat;
   const invitations = useRows('invitations', '', true);
-  if (!me) return <Missing />;
+  if (!me) return <Placeholder />;
   const rooms = roomsOf(model).filter(
     ({ name, isPrivate }) =>
       name !== NO_ROOM && !isConversation(name) && (!isPrivate || me.admin || me.moderatorOf.includes(name)),
@@ -32,8 +32,12 @@ export function Invite() {
   return (
     <>
       <Group hint="You get a link and a QR code. They only need a browser, and can change their username later.">
-        <Form label="Create link" look="primary" action={(value) => invite(bare(value('nick')), value('room'))}>
-          <Field label="Their username" name="nick" required placeholder="maria" isFirst />
+        <Form
+          label="Create link"
+          look="primary"
+          action={(value) => invite(normalizeName(value('nick')), value('room'))}
+        >
+          <Field label="Their username" name="nick" required placeholder="maria" focusOnMount />
           {rooms.length > 0 && (
             <label class="field">
               <span>Their first room</span>

@@ -56,7 +56,7 @@ export function Summary({ icon, picture, title, tags = [], detail }: SummaryProp
   );
 }
 
-export function Tile({ icon, health = '' }: { icon: IconName; health?: 'well' | 'weak' | 'ill' | '' }) {
+export function Tile({ icon, health = '' }: { icon: IconName; health?: 'healthy' | 'degraded' | 'down' | '' }) {
   return (
     <span class={`tile ${health}`}>
       <Icon name={icon} />
@@ -96,7 +96,7 @@ export function DialogHeader({ children, ...summary }: SummaryProps & { children
 }
 
 /** The placeholder for a missing query result: its error, or a loading or offline message. */
-export function Missing({ refusal }: { refusal?: string | undefined }) {
+export function Placeholder({ refusal }: { refusal?: string | undefined }) {
   const isOnline = useDialogContext().chat.model.connection.state === 'online';
   if (refusal) return <p class="nothing">{refusal}</p>;
   return (
@@ -107,7 +107,7 @@ export function Missing({ refusal }: { refusal?: string | undefined }) {
 }
 
 /** Normalizes a typed nick or room name: strips a leading `@` or `#`, and replaces spaces with hyphens. */
-export function bare(typed: string): string {
+export function normalizeName(typed: string): string {
   return typed.trim().replace(/^[@#]/, '').replace(/\s+/g, '-');
 }
 
@@ -131,7 +131,7 @@ export function List<Row extends { readonly name: string }>(props: ListProps<Row
   const { rows, refusal, title, empty, filter, cut, answered = rows?.length ?? 0, hint, first, children: draw } = props;
   const [typed, setTyped] = useState('');
   const [max, setMax] = useState(PAGE_ROWS);
-  const part = fold(bare(typed));
+  const part = fold(normalizeName(typed));
   const found = (part === '' ? rows : rows?.filter(({ name }) => fold(name).includes(part))) ?? [];
   const more = found.length - max;
   return (
@@ -142,7 +142,7 @@ export function List<Row extends { readonly name: string }>(props: ListProps<Row
       )}
       <div class="group">
         {first}
-        {!rows && <Missing refusal={refusal} />}
+        {!rows && <Placeholder refusal={refusal} />}
         {rows && found.length === 0 && (rows.length > 0 || empty) && (
           <p class="nothing">{rows.length > 0 ? 'No matches.' : empty}</p>
         )}

@@ -6,7 +6,7 @@ import { Avatar } from '../view/avatar';
 import { Filter } from '../view/filter';
 import { Button, Field, Form } from './controls';
 import { facts, relative } from './format';
-import { bare, Entry, FEW_ROWS, Group, List } from './layout';
+import { Entry, FEW_ROWS, Group, List, normalizeName } from './layout';
 import { useDialogContext, useRows } from './queries';
 import { useRoomName } from './room';
 
@@ -41,7 +41,7 @@ export function Locks() {
     <>
       {me && (
         <Group hint="A lock tells others that you are using a shared resource. You hold it until you release it. If it is taken, you wait in a queue.">
-          <Form label="Acquire" look="primary" action={(value) => take(bare(value('name')), value('why'))}>
+          <Form label="Acquire" look="primary" action={(value) => take(normalizeName(value('name')), value('why'))}>
             <Field label="Lock" name="name" required placeholder="staging" />
             <Field label="Reason (optional)" name="why" placeholder="A test run" autocapitalize="sentences" />
           </Form>

@@ -6,8 +6,8 @@ import { counted } from '../../lib/format';
 import { Avatar } from '../view/avatar';
 import { DialogButton } from './catalog';
 import { Button } from './controls';
-import { DialogLink, Entry, List, Missing } from './layout';
-import { about, Directory } from './people';
+import { DialogLink, Entry, List, Placeholder } from './layout';
+import { Directory, personSummary } from './people';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 
@@ -24,7 +24,7 @@ export function Members() {
       ),
     [members.rows],
   );
-  if (!settings) return <Missing refusal={refusal} />;
+  if (!settings) return <Placeholder refusal={refusal} />;
   const { name: room, mayModerate, muted, options } = settings;
   return (
     <>
@@ -36,7 +36,7 @@ export function Members() {
       </div>
       <List {...members} rows={sorted} empty="Nobody is here." filter="Find a member">
         {(row) => {
-          const shown = about(row);
+          const shown = personSummary(row);
           const tags = [...shown.tags, row.speaker && options.includes('moderated') && 'voice'];
           return <DialogLink to={{ nick: row.name }} {...shown} tags={tags} />;
         }}
@@ -44,7 +44,7 @@ export function Members() {
       {invited.length > 0 && (
         <List title="Invited, not in the room" rows={invited} filter="Find an invited person">
           {(row) => (
-            <Entry {...about(row)}>
+            <Entry {...personSummary(row)}>
               {mayModerate && (
                 <Button
                   label="Revoke"
@@ -81,14 +81,15 @@ export function AddPeople() {
   const { people } = chat.model.current;
   const { rows: [settings] = [], refusal } = useSettings();
   const inside = useMemo(() => new Set(people.map(({ nick }) => nick)), [people]);
-  if (!settings) return <Missing refusal={refusal} />;
-  if (!mayAddMembers(settings)) return <Missing refusal="This room is private. Only its moderators can add people." />;
+  if (!settings) return <Placeholder refusal={refusal} />;
+  if (!mayAddMembers(settings))
+    return <Placeholder refusal="This room is private. Only its moderators can add people." />;
   return (
     <Directory
       beside={<DialogButton chat={chat} to="invite" label="Invite someone new" class="primary" />}
       keeps={({ name, state, bot }) => state !== 'removed' && !bot && !inside.has(name)}
     >
-      {(row) => <InviteToRoom room={settings.name} nick={row.name} {...about(row)} />}
+      {(row) => <InviteToRoom room={settings.name} nick={row.name} {...personSummary(row)} />}
     </Directory>
   );
 }

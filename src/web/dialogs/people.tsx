@@ -9,7 +9,7 @@ import { Filter } from '../view/filter';
 import { goTo as showRoom } from '../view/sidebar';
 import { DialogButton } from './catalog';
 import { formatPresence, roleOf } from './format';
-import { bare, DialogLink, List } from './layout';
+import { DialogLink, List, normalizeName } from './layout';
 import { useDialogContext, useRows } from './queries';
 
 type Listed = RowOf<'directory'>;
@@ -17,7 +17,7 @@ type Listed = RowOf<'directory'>;
 const STATES = { active: '', invited: 'Invited, has not joined yet', removed: 'Removed' };
 
 /** The props of a person's list entry: avatar, nick, role and presence. */
-export function about(row: RowOf<'names' | 'people'> & Partial<Listed>) {
+export function personSummary(row: RowOf<'names' | 'people'> & Partial<Listed>) {
   const { name, online, away, state = 'active' } = row;
   const picture = <Avatar nick={name} bot={row.bot} presence={online ? (away ? 'away' : 'here') : undefined} />;
   return { picture, title: name, tags: [roleOf(row)], detail: STATES[state] || formatPresence(row) };
@@ -38,11 +38,11 @@ interface DirectoryProps {
 
 export function Directory({ beside, keeps = () => true, children }: DirectoryProps) {
   const [typed, setTyped] = useState('');
-  const { rows, refusal } = useRows('directory', bare(typed));
+  const { rows, refusal } = useRows('directory', normalizeName(typed));
   return (
     <>
       <div class="finder">
-        <Filter label="Find a person" value={typed} onInput={setTyped} isFirst />
+        <Filter label="Find a person" value={typed} onInput={setTyped} focusOnMount />
         {beside}
       </div>
       <List
@@ -62,7 +62,7 @@ export function People() {
   const { chat } = useDialogContext();
   return (
     <Directory beside={<DialogButton chat={chat} to="invite" label="Invite" class="primary" />}>
-      {(row) => <DialogLink to={{ nick: row.name }} {...about(row)} />}
+      {(row) => <DialogLink to={{ nick: row.name }} {...personSummary(row)} />}
     </Directory>
   );
 }

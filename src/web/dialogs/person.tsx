@@ -4,14 +4,14 @@ import { fold } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
 import { isIgnored } from '../../client/text/relevance';
 import { Avatar } from '../view/avatar';
+import { AffectedBots } from './bots';
 import { DialogButton } from './catalog';
 import { Button, Switch } from './controls';
 import { formatDevice, relative } from './format';
-import { DialogHeader, Entry, Group, Missing } from './layout';
+import { DialogHeader, Entry, Group, Placeholder } from './layout';
 import { InviteToRoom } from './members';
-import { about, goTo } from './people';
+import { goTo, personSummary } from './people';
 import { ignore } from './profile';
-import { AffectedPrograms } from './programs';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 
@@ -20,10 +20,10 @@ export function Person({ nick: requested }: { nick: string }) {
   const { rows: [person] = [], refusal } = useRows('whois', requested);
   const [account] = useRows('account', me?.admin ? requested : undefined).rows ?? [];
   const nick = person?.name ?? account?.name;
-  if (nick === undefined) return <Missing refusal={refusal} />;
+  if (nick === undefined) return <Placeholder refusal={refusal} />;
   const isSelf = nick === chat.model.nick;
   const shown = person
-    ? about({ ...person, ...(account && { state: account.state }) })
+    ? personSummary({ ...person, ...(account && { state: account.state }) })
     : { picture: <Avatar nick={nick} />, title: nick, detail: 'Removed' };
   return (
     <>
@@ -106,8 +106,8 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
               label="Kick"
               look="danger"
               confirmText={`${who} will be removed from #${room}, with their bots and webhooks. ${comesBack}`}
-              hasWhy
-              action={({ why }) => requests.post({ type: 'kick', room, who, text: why })}
+              hasReason
+              action={({ reason }) => requests.post({ type: 'kick', room, who, text: reason })}
             />
           </Entry>
         </>
@@ -128,7 +128,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
   const program = useRows('owned-bots', isProgram && inviter ? inviter : undefined).rows?.find(
     ({ name }) => name === who,
   );
-  const affected = isPerson && <AffectedPrograms owner={who} />;
+  const affected = isPerson && <AffectedBots owner={who} />;
   return (
     <>
       <Group title="Account" hint="Only admins see this.">
@@ -174,8 +174,8 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             <Button
               label={muted ? 'Unmute' : 'Mute'}
               confirmText={muted ? undefined : `This will be announced in every room that ${who} is in.`}
-              hasWhy
-              action={({ why }) => requests.post({ type: 'mute', who, on: !muted, text: why })}
+              hasReason
+              action={({ reason }) => requests.post({ type: 'mute', who, on: !muted, text: reason })}
             />
           </Entry>
         )}
@@ -206,9 +206,9 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
               label="Remove"
               look="danger"
               confirmText={`${who} will be signed out immediately and removed from all rooms.`}
-              hasWhy
+              hasReason
               details={affected}
-              action={({ why }) => requests.post({ type: 'remove-person', who, text: why })}
+              action={({ reason }) => requests.post({ type: 'remove-person', who, text: reason })}
             />
           </Entry>
         )}

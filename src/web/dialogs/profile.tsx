@@ -8,7 +8,7 @@ import { type PushState, pushState } from '../push';
 import { Avatar } from '../view/avatar';
 import { Button, Field, Form, type Outcome, Switch, useSetting } from './controls';
 import { formatPresence, roleOf } from './format';
-import { bare, DialogHeader, DialogLink, Entry, Group, List, Summary } from './layout';
+import { DialogHeader, DialogLink, Entry, Group, List, normalizeName, Summary } from './layout';
 import { useDialogContext } from './queries';
 
 export function Profile() {
@@ -28,7 +28,7 @@ export function Profile() {
           label="Save"
           of="Username"
           done="Saved."
-          action={(value) => requests.post({ type: 'nick', nick: bare(value('nick')) })}
+          action={(value) => requests.post({ type: 'nick', nick: normalizeName(value('nick')) })}
         >
           <Field label="Username" name="nick" required defaultValue={nick} />
         </Form>
@@ -59,8 +59,8 @@ async function prefer(chat: Chat, key: string, text: string): Promise<Outcome> {
 }
 
 export async function ignore(chat: Chat, nick: string, on: boolean): Promise<Outcome> {
-  const { preferences, nick: own } = chat.model;
-  const after = ignoredAfter(preferences.ignored, { type: on ? 'ignore' : 'unignore', nick }, own);
+  const { preferences, nick: ownNick } = chat.model;
+  const after = ignoredAfter(preferences.ignored, { type: on ? 'ignore' : 'unignore', nick }, ownNick);
   return 'say' in after
     ? { type: 'error', code: 'not-set', message: after.say }
     : prefer(chat, 'ignored', after.ignored.join(' '));
@@ -133,7 +133,7 @@ export function Notifications() {
             <Button label="Stop ignoring" of={nick} action={() => ignore(chat, nick, false)} />
           </Entry>
         ))}
-        <Form label="Ignore" action={(value) => ignore(chat, bare(value('nick')), true)}>
+        <Form label="Ignore" action={(value) => ignore(chat, normalizeName(value('nick')), true)}>
           <Field label="Username to ignore" name="nick" required />
         </Form>
       </Group>

@@ -10,9 +10,9 @@ import type { Chat } from '../chat';
 import { formatRefusalMessage } from './format';
 
 /** The polling interval of a live query. */
-const AGAIN_MS = 3000;
+const POLL_MS = 3000;
 /** Debounce delay for a query that changes as the user types. */
-const TYPING_MS = 150;
+const DEBOUNCE_MS = 150;
 
 export interface DialogContext {
   readonly chat: Chat;
@@ -47,9 +47,9 @@ export function useAnswer<Sent extends Query>(
       const next = document.hidden && answer ? undefined : await chat.requests.sendQuery(query);
       if (!isWanted) return;
       if (next) setAnswer(next);
-      if (isLive || !next) timer = setTimeout(sendQuery, AGAIN_MS);
+      if (isLive || !next) timer = setTimeout(sendQuery, POLL_MS);
     };
-    let timer = setTimeout(sendQuery, requested.current && requested.current !== text ? TYPING_MS : 0);
+    let timer = setTimeout(sendQuery, requested.current && requested.current !== text ? DEBOUNCE_MS : 0);
     requested.current = text;
     return () => {
       isWanted = false;
@@ -66,17 +66,15 @@ export interface Rows<Row> {
 }
 
 /** Runs a list query. @param name the query's argument; undefined to send no query */
-export function useRows<Summary extends QueryKind>(
-  what: Summary,
+export function useRows<Kind extends QueryKind>(
+  what: Kind,
   name: string | undefined,
   isLive = false,
-): Rows<RowOf<Summary>> {
-  return rowsOf<Summary>(
-    useAnswer(useDialogContext(), name === undefined ? name : { type: 'query', what, name }, isLive),
-  );
+): Rows<RowOf<Kind>> {
+  return rowsOf<Kind>(useAnswer(useDialogContext(), name === undefined ? name : { type: 'query', what, name }, isLive));
 }
 
-export function rowsOf<Summary extends QueryKind>(answer: AnswerEvent | ErrorEvent | undefined): Rows<RowOf<Summary>> {
+export function rowsOf<Kind extends QueryKind>(answer: AnswerEvent | ErrorEvent | undefined): Rows<RowOf<Kind>> {
   if (answer?.type === 'error') return { refusal: formatRefusalMessage(answer.message) };
-  return { rows: answer?.rows as readonly RowOf<Summary>[] | undefined };
+  return { rows: answer?.rows as readonly RowOf<Kind>[] | undefined };
 }

@@ -8,14 +8,14 @@ import { counted } from '../../lib/format';
 import { focusRoom } from '../view/focus';
 import { Button, Field, Form, type Outcome, Switch } from './controls';
 import { facts } from './format';
-import { bare, DialogHeader, DialogLink, Entry, Group, Missing } from './layout';
+import { DialogHeader, DialogLink, Entry, Group, normalizeName, Placeholder } from './layout';
 import { LevelChoice } from './profile';
 import { useDialogContext, useRows } from './queries';
 
 type Settings = RowOf<'settings'>;
 
 /** The fields of a room's retention policy. `size` converts the displayed unit to the stored one (milliseconds, messages, bytes). */
-const KEPT = [
+const RETENTION_FIELDS = [
   { name: 'ageMs', label: 'Days', unit: 'day', size: 86_400_000 },
   { name: 'count', label: 'Messages', unit: 'message', size: 1 },
   { name: 'bytes', label: 'Megabytes', unit: 'megabyte', size: 1_000_000 },
@@ -45,7 +45,7 @@ export function Room() {
   const { requests, model } = chat;
   const { name: room, topic, people, isPrivate } = model.current;
   const { rows: [settings] = [], refusal } = useSettings();
-  if (useRoomName() === undefined) return <Missing refusal={refusal} />;
+  if (useRoomName() === undefined) return <Placeholder refusal={refusal} />;
   const maySetTopic = settings && (settings.mayModerate || settings.options.includes('free-topic'));
   return (
     <>
@@ -70,10 +70,10 @@ export function Room() {
       </Group>
       <Group>
         <DialogLink to="members" detail={counted(people.length, 'member')} />
-        <DialogLink to="programs" detail="Let programs post here" />
+        <DialogLink to="bots" detail="Let programs post here" />
         <DialogLink to="locks" detail="Who is using what" />
       </Group>
-      {!settings && <Missing refusal={refusal} />}
+      {!settings && <Placeholder refusal={refusal} />}
       {settings && (settings.mayModerate ? <Options {...settings} /> : <OptionsSummary {...settings} />)}
       <LifecycleControls room={room} settings={settings} />
     </>
@@ -85,7 +85,7 @@ const inUnits = (amount: number, size: number) => Number((amount / size).toPreci
 /** A read-only summary of the room's rules, for users who cannot change them. */
 function OptionsSummary({ options, retention }: Settings) {
   const posters = options.includes('moderated') ? 'Moderators, and people with voice' : 'All members';
-  const limits = KEPT.map(
+  const limits = RETENTION_FIELDS.map(
     ({ name, unit, size }) => retention[name] > 0 && counted(Number((retention[name] / size).toFixed(3)), unit),
   );
   return (
@@ -105,7 +105,7 @@ function Options({ name: room, options, retention }: Settings) {
   });
   const retain = (value: (name: string) => string, confirmed: boolean) => {
     const limits = { ...retention };
-    for (const { name, size } of KEPT) limits[name] = Math.round(Number(value(name)) * size);
+    for (const { name, size } of RETENTION_FIELDS) limits[name] = Math.round(Number(value(name)) * size);
     return requests.post({ type: 'retain', room, ...limits, confirmed });
   };
   return (
@@ -123,7 +123,7 @@ function Options({ name: room, options, retention }: Settings) {
       </Group>
       <Group title="Keep at most" hint="Older messages are deleted for everybody. Leave a field empty for no limit.">
         <Form label="Save" of="Message retention" done="Saved." action={retain}>
-          {KEPT.map(({ name, label, size }) => (
+          {RETENTION_FIELDS.map(({ name, label, size }) => (
             <Field
               key={name}
               {...{ name, label, type: 'number', min: 0, max: 1_000_000_000 / (name === 'ageMs' ? 10_000 : 1) }}
@@ -158,7 +158,7 @@ function LifecycleControls({ room, settings }: { room: string; settings: Setting
           <Form
             label="Rename"
             done="Renamed. Links with the old name still work."
-            action={(value) => requests.post({ type: 'rename-room', room, name: bare(value('name')) })}
+            action={(value) => requests.post({ type: 'rename-room', room, name: normalizeName(value('name')) })}
           >
             <Field label="Name" name="name" required defaultValue={room} />
           </Form>

@@ -9,7 +9,7 @@ import { Filter } from '../view/filter';
 import { DialogButton } from './catalog';
 import { Button, Field, Form, type Outcome } from './controls';
 import { facts } from './format';
-import { bare, Entry, Group, List, Summary } from './layout';
+import { Entry, Group, List, normalizeName, Summary } from './layout';
 import { goTo } from './people';
 import { rowsOf, useDialogContext, useRows } from './queries';
 import { TOPIC_INPUT } from './room';
@@ -29,12 +29,12 @@ export function Rooms() {
     if (outcome?.type !== 'error') goTo(chat, room);
     return outcome;
   };
-  const name = bare(typed);
+  const name = normalizeName(typed);
   const rooms = useRows('room-directory', name);
   return (
     <>
       <div class="finder">
-        <Filter label="Find a room" value={typed} onInput={setTyped} isFirst />
+        <Filter label="Find a room" value={typed} onInput={setTyped} focusOnMount />
         <DialogButton chat={chat} to="new-room" class="primary" />
       </div>
       <List {...rooms} empty="No rooms found." cut="There are more rooms. Type part of a name to find them.">
@@ -90,9 +90,9 @@ export function NewRoom() {
       <Form
         label="Create the room"
         look="primary"
-        action={(value) => create(bare(value('name')), value('topic'), value('who') === 'private')}
+        action={(value) => create(normalizeName(value('name')), value('topic'), value('who') === 'private')}
       >
-        <Field label="Name" name="name" required placeholder="launch-plan" isFirst />
+        <Field label="Name" name="name" required placeholder="launch-plan" focusOnMount />
         <Field label="Topic (optional)" {...TOPIC_INPUT} />
         <div class="group" role="radiogroup" aria-label="Who can read it">
           <label class="entry setting">

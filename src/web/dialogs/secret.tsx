@@ -8,7 +8,7 @@ import { Button } from './controls';
 import { Tile } from './layout';
 import { useDialogContext, useRows } from './queries';
 
-const ONLY_NOW = 'Copy it now: it will not be shown again.';
+const SHOWN_ONCE = 'Copy it now: it will not be shown again.';
 
 /** @returns the heading, the label of the secret, and advice on using it */
 function textsFor({ what, nick }: InvitedEvent): readonly [string, string, string] {
@@ -25,13 +25,13 @@ function textsFor({ what, nick }: InvitedEvent): readonly [string, string, strin
     case 'recover':
       return [`New link for ${nick}`, 'Link', week];
     case 'add-password':
-      return ['Your IRC password', 'Password', `Log in with it as ${nick}. ${ONLY_NOW}`];
+      return ['Your IRC password', 'Password', `Log in with it as ${nick}. ${SHOWN_ONCE}`];
     case 'add-token':
-      return ['Your token', 'Token', `A program with this token acts as you. ${ONLY_NOW}`];
+      return ['Your token', 'Token', `A program with this token acts as you. ${SHOWN_ONCE}`];
     case 'add-bot':
-      return [`Token for ${nick}`, 'Token', `A program with this token acts as ${nick}. ${ONLY_NOW}`];
+      return [`Token for ${nick}`, 'Token', `A program with this token acts as ${nick}. ${SHOWN_ONCE}`];
     case 'add-webhook':
-      return [`Webhook URL for ${nick}`, 'URL', `Messages sent to this URL are posted as ${nick}. ${ONLY_NOW}`];
+      return [`Webhook URL for ${nick}`, 'URL', `Messages sent to this URL are posted as ${nick}. ${SHOWN_ONCE}`];
   }
 }
 
@@ -44,11 +44,11 @@ function exampleFor({ what, link, token }: InvitedEvent): string | undefined {
 function useArrival({ what, nick }: InvitedEvent): string {
   const devices = useRows('devices', what === 'invite' ? '' : undefined, true).rows;
   const [person] = useRows('whois', what === 'invite-person' || what === 'recover' ? nick : undefined, true).rows ?? [];
-  const [before, said] = [useRef(devices), useRef('')];
+  const [before, arrival] = [useRef(devices), useRef('')];
   before.current ??= devices;
   const added = devices?.find(({ key }) => !before.current?.some((one) => one.key === key));
-  said.current ||= added ? `${added.name} was added to your devices` : person?.online ? `${nick} has joined` : '';
-  return said.current;
+  arrival.current ||= added ? `${added.name} was added to your devices` : person?.online ? `${nick} has joined` : '';
+  return arrival.current;
 }
 
 export function Secret({ secret, onDone }: { secret: InvitedEvent; onDone(): void }) {
@@ -58,10 +58,10 @@ export function Secret({ secret, onDone }: { secret: InvitedEvent; onDone(): voi
   const example = exampleFor(secret);
   const url = name === 'Link' ? link : undefined;
   const arrival = useArrival(secret);
-  const takeBack = () => requests.post(what === 'invite' ? { type: 'invite', code: '' } : { type: 'uninvite', nick });
+  const revoke = () => requests.post(what === 'invite' ? { type: 'invite', code: '' } : { type: 'uninvite', nick });
   return (
     <section class="secret">
-      {arrival && <Tile icon="check" health="well" />}
+      {arrival && <Tile icon="check" health="healthy" />}
       <h3 aria-live="polite">{sanitizeLine(arrival || heading)}</h3>
       {!arrival && (
         <>
@@ -77,7 +77,7 @@ export function Secret({ secret, onDone }: { secret: InvitedEvent; onDone(): voi
         </>
       )}
       <div class="ends">
-        {url && !arrival && <Button label="Revoke" look="danger" action={takeBack} />}
+        {url && !arrival && <Button label="Revoke" look="danger" action={revoke} />}
         {url && !arrival && 'share' in navigator && (
           <button type="button" onClick={() => navigator.share({ url }).catch(() => {})}>
             Share

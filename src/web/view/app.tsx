@@ -16,7 +16,7 @@ import { Nicks } from './avatar';
 import { Composer } from './composer';
 import { Conversation } from './conversation';
 import { Uploads } from './files';
-import { afterDraw, focusRoom } from './focus';
+import { applyPendingFocus, focusRoom } from './focus';
 import { Header } from './header';
 import { Inbox } from './inbox';
 import { Members } from './members';
@@ -29,7 +29,7 @@ import { ThreadView } from './thread';
 import { Ending } from './welcome';
 
 /** A connection problem gets a banner only after it has lasted this long. */
-const MOMENT_MS = 3000;
+const BANNER_DELAY_MS = 3000;
 /** The `keyCode` of a key event that an input method (IME) has consumed. */
 const COMPOSING = 229;
 
@@ -42,7 +42,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
     focusRoom();
   }, []);
   useLayoutEffect(() => {
-    afterDraw();
+    applyPendingFocus();
     chat.setCovered(chat.navigation.coversRoom);
   });
 
@@ -74,10 +74,10 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
             <Kicked chat={chat} />
             <Banner chat={chat} gateway={gateway} />
             <Uploads chat={chat} />
-            <Composer chat={chat} place="room" />
+            <Composer chat={chat} kind="room" />
           </div>
           {panelOf(chat)}
-          <div class="spoken" role="log" aria-label="New messages">
+          <div class="sr-only" role="log" aria-label="New messages">
             {announcements.map(([key, text]) => (
               <p key={key}>{text}</p>
             ))}
@@ -159,7 +159,7 @@ function Banner({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
 function statusOf({ connection, troubleSince = 0, time, connecting, current }: ChatModel): string {
   if (connecting && current.entries.at(0)?.type === 'past')
     return 'Connecting. Showing saved messages. Your new messages will be sent.';
-  if (connection.state === 'online' || time - troubleSince < MOMENT_MS) return '';
+  if (connection.state === 'online' || time - troubleSince < BANNER_DELAY_MS) return '';
   // Only a rate limit or a server's refusal is about this user. Details of an outage are in the Servers dialog.
   const isAboutUser = connection.state === 'slowed' || (connection.state === 'waiting' && connection.server !== 0);
   return isAboutUser ? sentence(connection.reason) : 'Reconnecting. Your messages will be sent.';

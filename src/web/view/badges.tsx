@@ -8,7 +8,7 @@ import { badgesFor, isOwn } from '../../client/text/relevance';
 import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import { Icon } from './icon';
-import { placeOf } from './menu';
+import { boundsOf } from './menu';
 import { pickReaction, showThread } from './message-menu';
 
 interface Props {
@@ -68,7 +68,7 @@ export function Badges({ chat, message, isInThread }: Props & { isInThread: bool
           class="add"
           tabIndex={-1}
           title="Add a reaction"
-          onClick={(event) => pickReaction(chat, message, placeOf(event))}
+          onClick={(event) => pickReaction(chat, message, boundsOf(event))}
         >
           <Icon name="smile" />
         </button>

@@ -8,13 +8,13 @@ import { isInCodeBlock } from '../../client/text/code';
 import { quotation } from '../../client/text/events';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { type Chat, chooseFiles } from '../chat';
+import { type ComposerKind, type Draft, withDraft } from '../drafts';
 import { EMOJI_NAMES, loadEmojiNames } from '../emoji-names';
 import { isTouch } from '../screen';
-import { type ComposerKind, type Draft, withDraft } from '../writing';
 import { Avatar } from './avatar';
 import { focusInput } from './focus';
 import { Icon, IconButton } from './icon';
-import { placeOf } from './menu';
+import { boundsOf } from './menu';
 import { beginEdit, messageAt } from './message-menu';
 
 const MAX_SHOWN = 6;
@@ -22,11 +22,11 @@ const MAX_WORD_UNITS = 256;
 /** The input gets its height from a hidden copy of its text. The copy is cut at this length, which already gives the maximum height. */
 const MAX_MEASURED_UNITS = 8192;
 /** Matches a command, mention, room or emoji being typed. These show completions without Tab, which phones do not have. */
-const INVITING = /^\/\w*$|(?:^|\s)(?:[@#]\S*|:[a-z+-][\w+-]+)$/;
+const COMPLETABLE = /^\/\w*$|(?:^|\s)(?:[@#]\S*|:[a-z+-][\w+-]+)$/;
 const EMOJI_BEGUN = /(?:^|\W):[\w+-]/;
 const EMOJI_NAMED = /:[\w+-]+:/;
 
-export class Composer extends Component<{ chat: Chat; place: ComposerKind }> {
+export class Composer extends Component<{ chat: Chat; kind: ComposerKind }> {
   private readonly ref = createRef<HTMLTextAreaElement>();
   /** The completion list: `how` is `requested` after Tab, `closed` after Esc, and unset for automatic. `at` is the selected entry. */
   private list: { readonly how?: 'requested' | 'closed'; readonly at: number } = { at: 0 };
@@ -36,20 +36,20 @@ export class Composer extends Component<{ chat: Chat; place: ComposerKind }> {
   }
 
   private get draft(): Draft {
-    return this.props.chat.writing.read(this.props.place);
+    return this.props.chat.drafts.read(this.props.kind);
   }
 
   private get menu(): Menu | undefined {
     const { draft, list } = this;
     const isWanted = list.how
       ? list.how === 'requested'
-      : INVITING.test(draft.text.slice(0, draft.cursor).slice(-MAX_WORD_UNITS));
+      : COMPLETABLE.test(draft.text.slice(0, draft.cursor).slice(-MAX_WORD_UNITS));
     const menu = isWanted ? menuFor(withDraft(this.props.chat.model, draft)) : undefined;
     return menu && { ...menu, at: list.at % menu.candidates.length };
   }
 
   override componentDidMount(): void {
-    this.props.chat.writing.inputs.add(this.fill);
+    this.props.chat.drafts.inputs.add(this.fill);
     this.fill();
   }
 
@@ -58,7 +58,7 @@ export class Composer extends Component<{ chat: Chat; place: ComposerKind }> {
   }
 
   override componentWillUnmount(): void {
-    this.props.chat.writing.inputs.delete(this.fill);
+    this.props.chat.drafts.inputs.delete(this.fill);
   }
 
   private readonly fill = () => {
@@ -72,9 +72,9 @@ export class Composer extends Component<{ chat: Chat; place: ComposerKind }> {
   };
 
   private write(text: string, cursor: number): void {
-    const { chat, place } = this.props;
+    const { chat, kind } = this.props;
     this.list = { at: 0 };
-    chat.writing.write(place, { text, cursor });
+    chat.drafts.write(kind, { text, cursor });
     if (!EMOJI_NAMES && EMOJI_BEGUN.test(text)) void loadEmojiNames().then(() => chat.redraw());
   }
 
@@ -96,9 +96,9 @@ export class Composer extends Component<{ chat: Chat; place: ComposerKind }> {
     const choose = (emoji: string) => {
       const { text } = this.draft;
       this.write(text.slice(0, selectionStart) + emoji + text.slice(selectionEnd), selectionStart + emoji.length);
-      focusInput(this.props.place);
+      focusInput(this.props.kind);
     };
-    this.props.chat.navigation.open({ type: 'emoji', near: placeOf(event), choose });
+    this.props.chat.navigation.open({ type: 'emoji', near: boundsOf(event), choose });
   };
 
   private readonly onChosen = ({ target }: Event) => {
@@ -138,27 +138,27 @@ export class Composer extends Component<{ chat: Chat; place: ComposerKind }> {
 
   /** Handles the input's other shortcuts. @returns whether the key was consumed */
   private onKey({ key, shiftKey, ctrlKey }: KeyboardEvent): boolean {
-    const { chat, place } = this.props;
+    const { chat, kind } = this.props;
     const { current, person, orphanedDraft } = chat.model;
     const { text, about } = this.draft;
     const last =
       key === 'ArrowUp' && text === '' && !about && current.echoes.length === 0 && lastMessageOf(current, person);
     if (key === 'Enter' && !shiftKey && !isInCodeBlock(text) && !isTouch()) void this.submit();
-    else if (key === 'Escape' && about) chat.writing.cancel(place);
+    else if (key === 'Escape' && about) chat.drafts.cancel(kind);
     else if (key === 'y' && ctrlKey && text === '' && orphanedDraft)
       this.write(orphanedDraft.text, orphanedDraft.text.length);
     else if (last) beginEdit(chat, last);
-    else if (key === 'PageUp' || key === 'PageDown') turnPage(place, key === 'PageUp' ? -1 : 1);
+    else if (key === 'PageUp' || key === 'PageDown') turnPage(kind, key === 'PageUp' ? -1 : 1);
     else return false;
     return true;
   }
 
   private async submit(): Promise<void> {
-    const { chat, place } = this.props;
+    const { chat, kind } = this.props;
     const { draftId } = chat.model.current;
     this.input.focus();
     if (!EMOJI_NAMES && EMOJI_NAMED.test(this.draft.text)) await loadEmojiNames();
-    if (chat.model.current.draftId === draftId) chat.writing.submit(place);
+    if (chat.model.current.draftId === draftId) chat.drafts.submit(kind);
   }
 
   private readonly onSubmit = (event: Event) => {
@@ -166,16 +166,16 @@ export class Composer extends Component<{ chat: Chat; place: ComposerKind }> {
     void this.submit();
   };
 
-  render({ chat, place }: this['props']) {
+  render({ chat, kind }: this['props']) {
     const { name } = chat.model.current;
     const { draft, menu } = this;
     const { text, about, isEdit } = draft;
     const label =
-      place === 'thread' ? 'Reply in the thread' : name ? `Message ${roomLabel(name)}` : 'Join a room to send messages';
+      kind === 'thread' ? 'Reply in the thread' : name ? `Message ${roomLabel(name)}` : 'Join a room to send messages';
     return (
       <form class="composer" onSubmit={this.onSubmit}>
         {menu && <Completions menu={menu} onChoose={(at) => this.complete({ ...menu, at })} />}
-        <span class="spoken" role="status">
+        <span class="sr-only" role="status">
           {menu && Object.values(menu.candidates[menu.at] ?? {}).join(' ')}
         </span>
         {about && (
@@ -185,12 +185,12 @@ export class Composer extends Component<{ chat: Chat; place: ComposerKind }> {
               <b>{isEdit ? 'Editing your message' : 'Replying to'}</b>{' '}
               {!isEdit && <bdi>{sanitizeLine(quotation(about, messageAt(chat, about)))}</bdi>}
             </small>
-            <IconButton icon="close" label="Cancel" onClick={() => chat.writing.cancel(place)} />
+            <IconButton icon="close" label="Cancel" onClick={() => chat.drafts.cancel(kind)} />
           </div>
         )}
         <div class="field">
-          {place === 'room' && <input type="file" multiple hidden onChange={this.onChosen} />}
-          {place === 'room' && <IconButton icon="plus" label="Send a file" onClick={chooseFiles} />}
+          {kind === 'room' && <input type="file" multiple hidden onChange={this.onChosen} />}
+          {kind === 'room' && <IconButton icon="plus" label="Send a file" onClick={chooseFiles} />}
           <div class="growing">
             <textarea
               ref={this.ref}
@@ -245,8 +245,8 @@ function keepFocus(event: Event): void {
   event.preventDefault();
 }
 
-function turnPage(place: ComposerKind, by: number): void {
-  const list = document.querySelector(`.${place} .messages`) as HTMLElement;
+function turnPage(kind: ComposerKind, by: number): void {
+  const list = document.querySelector(`.${kind} .messages`) as HTMLElement;
   // PageUp at the very top cannot scroll, so it loads earlier messages instead.
   if (by < 0 && list.scrollTop === 0) list.querySelector<HTMLElement>('.earlier')?.click();
   list.scrollTop += 0.9 * by * list.clientHeight;

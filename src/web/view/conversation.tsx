@@ -15,10 +15,10 @@ import { isFirstUnread } from '../../client/model/unread';
 import { dateOf, isSameDay } from '../../client/text/dates';
 import { isMention } from '../../client/text/relevance';
 import type { Chat } from '../chat';
-import { Beginning } from './beginning';
 import { Icon } from './icon';
 import { continues, dayOf, EchoView, EntryView } from './message';
 import { MessagePane } from './message-pane';
+import { RoomIntro } from './room-intro';
 
 /** The minimum height of a row. */
 const ENTRY_PX = 24;
@@ -39,15 +39,15 @@ function keyOf(entry: RoomEntry): number | string {
 
 export class Conversation extends Component<{ chat: Chat }> {
   private readonly pane = createRef<HTMLElement>();
-  private readonly resizing = new ResizeObserver(() => this.place());
+  private readonly resizing = new ResizeObserver(() => this.restoreScroll());
   /** The room as last rendered, and for each rendered row its index in the room's list. */
   private room!: RoomModel;
   private drawn: number[] = [];
   private hasEnd = true;
   private anchor: readonly [row: HTMLElement, top: number] | undefined;
-  /** The last known `scrollTop`, as set by `place`. A scroll event that reports this value did not come from the user. */
+  /** The last known `scrollTop`, as set by `restoreScroll`. A scroll event that reports this value did not come from the user. */
   private placedTop = 0;
-  /** The pane's size at the last `place`. If it has changed, a scroll event comes from the resize and not from the user. */
+  /** The pane's size at the last `restoreScroll`. If it has changed, a scroll event comes from the resize and not from the user. */
   private placedSize = '';
   private shownPlace: readonly unknown[] = [];
   private shown: readonly unknown[] = [];
@@ -85,16 +85,16 @@ export class Conversation extends Component<{ chat: Chat }> {
   override componentDidUpdate(): void {
     // If the focused row was removed from the DOM, move the focus to the list.
     if (this.hadFocus && document.activeElement === document.body) this.element.focus();
-    this.place();
+    this.restoreScroll();
     if (this.filling === 'not yet' && this.drawn.length > 1) this.fillSoon();
   }
 
   /** Everything that the rendering depends on. It excludes the draft's text, so typing does not re-render the list. */
   private get inputs(): readonly unknown[] {
-    const { model, writing } = this.props.chat;
+    const { model, drafts } = this.props.chat;
     const { draft, cursor, people, ...room } = model.current;
     const { nick, preferences, destination, time } = model;
-    const { about } = writing.read('room');
+    const { about } = drafts.read('room');
     return [...Object.values(room), nick, preferences, destination, dateOf(time), about, this.lastEntries];
   }
 
@@ -122,7 +122,7 @@ export class Conversation extends Component<{ chat: Chat }> {
     );
   }
 
-  private place(): void {
+  private restoreScroll(): void {
     const { element, anchor } = this;
     const { scrolled, highlighted, entries } = this.room;
     const wanted = [highlighted, this.props.chat.model.destination];
@@ -202,7 +202,7 @@ export class Conversation extends Component<{ chat: Chat }> {
               Earlier messages
             </button>
           )}
-          {!model.connecting && start === 0 && !(isKnown && hasEarlier) && <Beginning chat={chat} />}
+          {!model.connecting && start === 0 && !(isKnown && hasEarlier) && <RoomIntro chat={chat} />}
           {daysOf(chat, drawn)}
           {this.hasEnd &&
             echoes.map((echo, at) => (
@@ -222,10 +222,10 @@ export class Conversation extends Component<{ chat: Chat }> {
 
 /** Renders the rows grouped by day, so that each date heading sticks while its rows scroll. @param drawn indexes in the room's list */
 function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
-  const { model, writing } = chat;
+  const { model, drafts } = chat;
   const room = model.current;
   const viewer = viewerOf(model);
-  const about = writing.read('room').about;
+  const about = drafts.read('room').about;
   const days = new Map<string, { time: number; rows: VNode[] }>();
   let rows: VNode[] = [];
   let before: RoomEntry | undefined;

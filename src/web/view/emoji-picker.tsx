@@ -42,7 +42,7 @@ export function EmojiPicker({ onChoose }: { onChoose: (emoji: string) => void })
 
   return (
     <>
-      <Filter label="Find an emoji" value={typed} onInput={onInput} onKeyDown={onKeyDown} isFirst />
+      <Filter label="Find an emoji" value={typed} onInput={onInput} onKeyDown={onKeyDown} focusOnMount />
       <div class="groups">
         {GROUPS.map(({ name, all }, at) => (
           <button

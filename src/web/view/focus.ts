@@ -1,7 +1,7 @@
 /** Focus management, including for elements that only become focusable with the next render, such as those under a closing dialog. */
 
+import type { ComposerKind } from '../drafts';
 import { isTouch } from '../screen';
-import type { ComposerKind } from '../writing';
 
 let wanted = '';
 
@@ -11,8 +11,8 @@ export function focusSoon(selector: string): void {
   document.querySelector<HTMLElement>(selector)?.focus();
 }
 
-export function focusInput(place: ComposerKind): void {
-  focusSoon(`.${place} textarea`);
+export function focusInput(kind: ComposerKind): void {
+  focusSoon(`.${kind} textarea`);
 }
 
 /** Focuses the room's input. On a touch screen it focuses the message list instead, to keep the keyboard closed. */
@@ -20,7 +20,7 @@ export function focusRoom(): void {
   focusSoon(isTouch() ? '.room .messages' : '.room textarea');
 }
 
-export function afterDraw(): void {
+export function applyPendingFocus(): void {
   const element = wanted ? document.querySelector<HTMLElement>(wanted) : null;
   // Force a layout. Until then WebKit treats a new element as still blocked by the modal dialog that has just closed.
   element?.getClientRects();

@@ -8,7 +8,7 @@ import type { Chat } from '../chat';
 import { screenSize } from '../screen';
 import { Icon, IconButton, type IconName } from './icon';
 import { withLinks } from './markdown';
-import { placeOf } from './menu';
+import { boundsOf } from './menu';
 import { showMessageList } from './message-list';
 import { showPanel } from './panel';
 import { findPerson, presenceOf } from './people';
@@ -69,7 +69,7 @@ export function Header({ chat }: { chat: Chat }) {
         <IconButton
           icon={level === 'muted' ? 'bell-off' : 'bell'}
           label="Notification level"
-          onClick={(event) => showLevelMenu(chat, placeOf(event))}
+          onClick={(event) => showLevelMenu(chat, boundsOf(event))}
         />
       )}
       {isRoom && screenSize() !== 'narrow' && (

@@ -11,7 +11,7 @@ import { Empty, MessageCard, Panel } from './panel';
 import { RoomName } from './room-name';
 
 /** The minimum interval between two inbox queries. */
-const AGAIN_MS = 3000;
+const QUERY_INTERVAL_MS = 3000;
 
 export function Inbox({ chat }: { chat: Chat }) {
   const { model } = chat;
@@ -19,14 +19,15 @@ export function Inbox({ chat }: { chat: Chat }) {
   // Query the inbox again whenever the number of unread mentions has changed.
   useLayoutEffect(() => {
     const mentions = roomsOf(model).reduce((sum, room) => sum + countsOf(room).mentions, 0);
-    if (mentions === lastQuery.current.mentions || Math.abs(model.time - lastQuery.current.time) < AGAIN_MS) return;
+    if (mentions === lastQuery.current.mentions || Math.abs(model.time - lastQuery.current.time) < QUERY_INTERVAL_MS)
+      return;
     lastQuery.current = { mentions, time: model.time };
     chat.run(sendQuery({ type: 'inbox' }));
   });
 
   const items = inboxItems(model);
   const open = (room: string) => {
-    chat.navigation.lookAway(model.current.name);
+    chat.navigation.beforeJump(model.current.name);
     chat.open(room);
     focusRoom();
   };

@@ -6,7 +6,7 @@ import type { Chat } from '../chat';
 import { DialogButton } from '../dialogs/catalog';
 import { Avatar, Nick } from './avatar';
 import { Panel } from './panel';
-import { hereFirst, presenceOf } from './people';
+import { onlineFirst, presenceOf } from './people';
 
 export function Members({ chat }: { chat: Chat }) {
   const { people } = chat.model.current;
@@ -20,7 +20,7 @@ export function Members({ chat }: { chat: Chat }) {
     </li>
   );
   // Memoized, because a room may have thousands of members.
-  const list = useMemo(() => <ul>{people.toSorted(hereFirst).map(rowOf)}</ul>, [people]);
+  const list = useMemo(() => <ul>{people.toSorted(onlineFirst).map(rowOf)}</ul>, [people]);
   return (
     <Panel chat={chat} title="Members" note={`${online} of ${people.length} are here`}>
       <div class="cards">

@@ -52,6 +52,6 @@ export function Menu({ chat, title, near, choices, children }: Props) {
 }
 
 /** The bounding rectangle of the clicked button, for positioning a pop-up next to it. */
-export function placeOf({ currentTarget }: Event): DOMRect {
+export function boundsOf({ currentTarget }: Event): DOMRect {
   return (currentTarget as Element).getBoundingClientRect();
 }

@@ -14,7 +14,7 @@ import type { Chat } from '../chat';
 import { isTouch } from '../screen';
 import { focusInput, focusSoon } from './focus';
 import { IconButton, type IconName, isIconName } from './icon';
-import { type Choice, Menu, placeOf } from './menu';
+import { boundsOf, type Choice, Menu } from './menu';
 import { Modal } from './modal';
 
 const QUICK = ['👍', '❤️', '🎉', '😄', '👀'];
@@ -37,14 +37,14 @@ export function showThread(chat: Chat, message: MessageEvent): void {
   focusSoon(isTouch() ? '.thread .messages' : '.thread textarea');
 }
 
-export function beginEdit({ writing }: Chat, message: MessageEvent): void {
-  writing.beginEdit(message);
-  focusInput(writing.placeOf(message.index));
+export function beginEdit({ drafts }: Chat, message: MessageEvent): void {
+  drafts.beginEdit(message);
+  focusInput(drafts.composerFor(message.index));
 }
 
-function beginReply({ writing }: Chat, message: MessageEvent): void {
-  writing.beginReply(message);
-  focusInput(writing.placeOf(message.index));
+function beginReply({ drafts }: Chat, message: MessageEvent): void {
+  drafts.beginReply(message);
+  focusInput(drafts.composerFor(message.index));
 }
 
 /** Toggles the user's reaction with this emoji. */
@@ -66,7 +66,7 @@ function Reactions({ chat, message, count, near }: Props & { count: number; near
   };
   const pick = (event: Event) => {
     closeMenu();
-    pickReaction(chat, message, near ?? placeOf(event));
+    pickReaction(chat, message, near ?? boundsOf(event));
   };
   return (
     <>
@@ -81,7 +81,7 @@ function Reactions({ chat, message, count, near }: Props & { count: number; near
 }
 
 export function Toolbar({ chat, message }: Props) {
-  const more = (event: Event) => chat.navigation.open({ type: 'message-menu', message, near: placeOf(event) });
+  const more = (event: Event) => chat.navigation.open({ type: 'message-menu', message, near: boundsOf(event) });
   if (message.deleted) return null;
   return (
     <div class="toolbar-track">
@@ -117,23 +117,23 @@ export function MessageMenu({ chat, message: opened, near }: Props & { near: DOM
 
 function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   const { current, nick, person } = chat.model;
-  const [isThere, isOwn] = [!message.deleted, message.author === person];
+  const [exists, isOwn] = [!message.deleted, message.author === person];
   // The room's moderators may also delete other people's messages.
   const mayDelete = isOwn || current.people.some((one) => one.moderator && one.nick === nick);
   const link = `${location.origin}${location.pathname}#${linkTo(current.name, message.position, nick)}`;
   const [copied, author] = [copiedOf(message.text), shownNick(message)];
   const choices: Choice[] = [];
   const add = (icon: IconName, label: string, act: () => void) => choices.push({ icon, label, act });
-  if (isThere) add('reply', 'Reply', () => beginReply(chat, message));
+  if (exists) add('reply', 'Reply', () => beginReply(chat, message));
   if (!chat.threads.has(message.index)) add('thread', 'Open the thread', () => showThread(chat, message));
-  if (isThere && isOwn) add('edit', 'Edit', () => beginEdit(chat, message));
-  if (isThere) choices.push(...commandChoices(chat, message));
-  if (isThere) add('copy', 'Copy text', () => chat.copy(message.text));
+  if (exists && isOwn) add('edit', 'Edit', () => beginEdit(chat, message));
+  if (exists) choices.push(...commandChoices(chat, message));
+  if (exists) add('copy', 'Copy text', () => chat.copy(message.text));
   if (copied !== message.text) add('code', 'Copy code', () => chat.copy(copied));
   add('link', 'Copy link', () => chat.copy(link));
   if (!isOwn) add('person', `About ${author}`, () => chat.show({ nick: author }));
   const confirmDelete = () => chat.navigation.open({ type: 'delete', message });
-  if (isThere && mayDelete) choices.push({ icon: 'trash', label: 'Delete', act: confirmDelete, isDangerous: true });
+  if (exists && mayDelete) choices.push({ icon: 'trash', label: 'Delete', act: confirmDelete, isDangerous: true });
   return choices;
 }
 

@@ -48,14 +48,14 @@ interface Props {
   readonly thread?: number;
 }
 
-/** One row. Its toolbar is rendered only while it is hovered (`isPointedAt`), because a toolbar for every row would be expensive. */
-export class EntryView extends Pure<Props, { isPointedAt: boolean }> {
+/** One row. Its toolbar is rendered only while it is hovered (`isHovered`), because a toolbar for every row would be expensive. */
+export class EntryView extends Pure<Props, { isHovered: boolean }> {
   private readonly onPointer = ({ type, pointerType }: PointerEvent) =>
-    this.setState({ isPointedAt: type === 'pointerenter' && pointerType !== 'touch' });
+    this.setState({ isHovered: type === 'pointerenter' && pointerType !== 'touch' });
 
   render({ chat, entry, isContinued, ownNick, answered, isUnfolded, thread }: Props) {
     if (entry.type === 'failed') return <Failed chat={chat} entry={entry} />;
-    if (entry.type !== 'message' && entry.type !== 'past') return <Happening entry={entry} />;
+    if (entry.type !== 'message' && entry.type !== 'past') return <EventRow entry={entry} />;
     const message = entry.type === 'message' ? entry : undefined;
     const when = `${thread && !isContinued ? `${dayOf(entry.time, chat.model.time, 'short')}, ` : ''}${clockOf(entry.time)}`;
     const link = message && `#${linkTo(message.room, message.position, ownNick)}`;
@@ -78,12 +78,12 @@ export class EntryView extends Pure<Props, { isPointedAt: boolean }> {
         {message?.target && message.target !== thread && !isContinued && (
           <Quote chat={chat} target={message.target} answered={answered} onClick={() => showThread(chat, message)} />
         )}
-        {isContinued ? time : <Heading chat={chat} said={entry} time={time} />}
-        <Text said={entry} isUnfolded={isUnfolded} />
+        {isContinued ? time : <Heading chat={chat} message={entry} time={time} />}
+        <Text message={entry} isUnfolded={isUnfolded} />
         {message?.file && <FileView chat={chat} message={message} file={message.file} />}
         {message && <MessageButton chat={chat} message={message} isUnfolded={isUnfolded} />}
         {message && <Badges chat={chat} message={message} isInThread={thread !== undefined} />}
-        {message && this.state.isPointedAt && <Toolbar chat={chat} message={message} />}
+        {message && this.state.isHovered && <Toolbar chat={chat} message={message} />}
       </article>
     );
   }
@@ -91,9 +91,9 @@ export class EntryView extends Pure<Props, { isPointedAt: boolean }> {
 
 /** Whether a message shares the heading of the previous one. @param time the message's time */
 export function continues(before: RoomEntry | Echo | undefined, entry: RoomEntry | Echo, time: number): boolean {
-  const isSaid = (one: RoomEntry | Echo): one is MessageEvent | PastEntry | Echo =>
+  const isMessage = (one: RoomEntry | Echo): one is MessageEvent | PastEntry | Echo =>
     !('type' in one) || one.type === 'message' || one.type === 'past';
-  if (!before || !isSaid(before) || !isSaid(entry)) return false;
+  if (!before || !isMessage(before) || !isMessage(entry)) return false;
   const isSoon = !('time' in before) || time - before.time < GROUP_MS;
   return isSoon && shownNick(before) === shownNick(entry) && before.bot === entry.bot && before.target === entry.target;
 }
@@ -119,8 +119,8 @@ export function EchoView(props: { chat: Chat; echo: Echo; before: RoomEntry | Ec
       {target && target !== thread && !isContinued && (
         <Quote chat={chat} target={target} answered={answeredBy(current, echo)} />
       )}
-      {!isContinued && <Heading chat={chat} said={echo} />}
-      <Text said={echo} />
+      {!isContinued && <Heading chat={chat} message={echo} />}
+      <Text message={echo} />
       {state !== 'committed' && (
         <span class="mark" title={state === 'sent' ? 'Sending…' : 'Waiting for a connection'}>
           <Icon name="clock" label={state} />
@@ -143,8 +143,8 @@ export function Failed({ chat, entry }: { chat: Chat; entry: FailedEntry }) {
   const discard = () => chat.act((model) => changeCurrent(model, (room) => withoutFailed(room, [entry])));
   return (
     <div class="room-entry failed first">
-      <Heading chat={chat} said={entry} />
-      <Text said={entry} />
+      <Heading chat={chat} message={entry} />
+      <Text message={entry} />
       <p class="reason">
         <Icon name="alert" label="failed" /> {sanitize(chat.formatNotice(entry.reason))}{' '}
         <button type="button" class="link" onClick={retry}>
@@ -158,12 +158,12 @@ export function Failed({ chat, entry }: { chat: Chat; entry: FailedEntry }) {
   );
 }
 
-function Happening({ entry }: { entry: Exclude<RoomEntry, { type: 'message' | 'past' | 'failed' }> }) {
+function EventRow({ entry }: { entry: Exclude<RoomEntry, { type: 'message' | 'past' | 'failed' }> }) {
   const text =
     entry.type === 'room-event' ? eventText(entry) : entry.type === 'notice' ? entry.text : outageText(entry.outage);
   const nick = entry.type === 'room-event' && text.startsWith(entry.nick) ? entry.nick : '';
   return (
-    <p class={`room-entry happening ${entry.type}`}>
+    <p class={`room-entry event-row ${entry.type}`}>
       <span class="time">{clockOf(entry.time)}</span>
       <bdi class="nick">{nick}</bdi>
       {withLinks(text.slice(nick.length))}
@@ -171,13 +171,13 @@ function Happening({ entry }: { entry: Exclude<RoomEntry, { type: 'message' | 'p
   );
 }
 
-function Heading({ chat, said, time }: { chat: Chat; said: DisplayedMessage; time?: VNode }) {
-  const nick = shownNick(said);
+function Heading({ chat, message, time }: { chat: Chat; message: DisplayedMessage; time?: VNode }) {
+  const nick = shownNick(message);
   return (
     <div class="head">
       <button type="button" class="author" tabIndex={-1} onClick={() => chat.show({ nick })}>
-        <Avatar nick={nick} bot={said.bot} />
-        <Nick nick={nick} bot={said.bot} />
+        <Avatar nick={nick} bot={message.bot} />
+        <Nick nick={nick} bot={message.bot} />
       </button>{' '}
       {time}
     </div>
@@ -200,16 +200,16 @@ function Quote(props: Pick<Props, 'chat' | 'answered'> & { target: number; onCli
   );
 }
 
-function Text({ said, isUnfolded }: { said: DisplayedMessage; isUnfolded?: boolean }) {
-  const { action, notice, edited, deleted, file } = said;
+function Text({ message, isUnfolded }: { message: DisplayedMessage; isUnfolded?: boolean }) {
+  const { action, notice, edited, deleted, file } = message;
   // Replace an invitation's text, which names the command to type. The web app shows a Join button instead.
-  const text = 'invitation' in said ? `invites you to #${said.invitation}` : said.text;
+  const text = 'invitation' in message ? `invites you to #${message.invitation}` : message.text;
   if (deleted) return <p class="text deleted">This message was deleted.</p>;
   if (text === file?.name) return null;
   const style = action ? ' action' : notice ? ' muted' : ONLY_EMOJI.test(text) ? ' emoji' : '';
   return (
     <div class={`text${style}`}>
-      {action && <bdi>{sanitize(shownNick(said))} </bdi>}
+      {action && <bdi>{sanitize(shownNick(message))} </bdi>}
       <Blocks blocks={blocksOf((isUnfolded ? undefined : folded(text)?.start) ?? text)} />
       {edited && <small> (edited)</small>}
     </div>

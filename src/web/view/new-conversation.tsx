@@ -28,7 +28,7 @@ export function NewConversation({ chat }: { chat: Chat }) {
   return (
     <Modal chat={chat} class="new-conversation" title="New direct message">
       <form onSubmit={onSubmit}>
-        <Filter label="Find a person" value={typed} onInput={setTyped} isFirst />
+        <Filter label="Find a person" value={typed} onInput={setTyped} focusOnMount />
         <div class="people">
           {found.length === 0 && (
             <p class="empty">

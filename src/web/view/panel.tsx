@@ -76,7 +76,7 @@ export function MessageCard({ chat, message }: { chat: Chat; message: ListedMess
   const parts = plainOf(foundParts(found).join(MATCH).replace(FENCE, '')).split(MATCH);
   const open = () => {
     if (navigation.coversRoom) focusRoom();
-    navigation.lookAway(model.current.name);
+    navigation.beforeJump(model.current.name);
     chat.act((now) => openFound(now, found));
   };
   return (

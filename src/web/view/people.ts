@@ -25,10 +25,10 @@ export function findPerson(model: ChatModel, nick: string): Person | undefined {
 export function knownPeople(model: ChatModel): readonly Person[] {
   const all = new Map(roomsOf(model).flatMap(({ people }) => [...indexOf(people)]));
   all.delete(fold(model.nick));
-  return [...all.values()].sort(hereFirst);
+  return [...all.values()].sort(onlineFirst);
 }
 
-export function hereFirst(one: Person, other: Person): number {
+export function onlineFirst(one: Person, other: Person): number {
   return Number(one.offline) - Number(other.offline) || (one.nick.toLowerCase() < other.nick.toLowerCase() ? -1 : 1);
 }
 

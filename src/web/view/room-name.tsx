@@ -20,7 +20,7 @@ export function RoomName({ name, isPrivate, presence }: Props) {
       ) : (
         <Icon name={nicks ? 'people' : isPrivate ? 'lock' : 'hash'} {...(isPrivate && { label: 'private' })} />
       )}
-      <span class="spoken">{nicks ? '@' : '#'}</span>
+      <span class="sr-only">{nicks ? '@' : '#'}</span>
       <bdi class="truncated">{sanitize(nicks?.join(', ') ?? name)}</bdi>
     </span>
   );

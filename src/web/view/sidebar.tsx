@@ -11,13 +11,13 @@ import { CONTROL } from '../screen';
 import { Avatar, Nick } from './avatar';
 import { focusRoom } from './focus';
 import { Icon, IconButton } from './icon';
-import { placeOf } from './menu';
+import { boundsOf } from './menu';
 import { showPanel } from './panel';
 import { findPerson, presenceOf } from './people';
 import { Pure } from './pure';
 import { RoomName } from './room-name';
 
-const SETTINGS = ['profile', 'notifications', 'devices', 'invite', 'people', 'programs', 'locks', 'help'] as const;
+const SETTINGS = ['profile', 'notifications', 'devices', 'invite', 'people', 'bots', 'locks', 'help'] as const;
 
 export function settingsOf(chat: Chat) {
   return SETTINGS.map((name) => dialogChoice(chat, name));
@@ -44,7 +44,7 @@ export function Sidebar({ chat }: { chat: Chat }) {
   const waiting = all.reduce((sum, room) => sum + countsOf(room).mentions, 0);
   const isUndecided = (window.Notification?.permission ?? 'default') === 'default';
   const showSettings = (event: Event) =>
-    navigation.open({ type: 'menu', title: 'Settings', near: placeOf(event), choices: settingsOf(chat) });
+    navigation.open({ type: 'menu', title: 'Settings', near: boundsOf(event), choices: settingsOf(chat) });
   const begin = () => navigation.open({ type: 'new-conversation' });
   return (
     <nav class="sidebar" aria-label="Rooms">
@@ -143,7 +143,7 @@ export function Count({ unread, mentions }: Pick<RoomModel, 'unread' | 'mentions
   return (
     <b class={mentions > 0 ? 'count notifying' : 'count'}>
       {unread > 99 ? '99+' : unread}
-      <span class="spoken"> unread</span>
+      <span class="sr-only"> unread</span>
     </b>
   );
 }

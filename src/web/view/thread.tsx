@@ -34,7 +34,7 @@ export function ThreadView({ chat, thread }: { chat: Chat; thread: Thread }) {
   const messages = withoutIgnored(preferences.ignored, thread.messages);
   const isHere = ({ target }: { target?: number }) => chat.threads.has(target);
   const echoes = current.echoes.filter(isHere);
-  const about = chat.writing.read('thread').about;
+  const about = chat.drafts.read('thread').about;
   const shared = { chat, ownNick: nick, ignored: preferences.ignored, thread: first.index };
   const replies = thread.messages.length - 1;
   return (
@@ -75,7 +75,7 @@ export function ThreadView({ chat, thread }: { chat: Chat; thread: Thread }) {
           ))}
         </div>
       </MessagePane>
-      <Composer chat={chat} place="thread" />
+      <Composer chat={chat} kind="thread" />
     </Panel>
   );
 }

@@ -10,7 +10,7 @@ const FOLDER = new URL('.', location.href).pathname;
 /** The IDs of the tabs that were loaded from the cache. Their scripts and styles come straight from it too, so the versions match. */
 const fromCache = new Set<string>();
 
-export async function keepVersion(): Promise<void> {
+export async function cacheVersion(): Promise<void> {
   await (await caches.open(WEB_APP.version)).addAll(WEB_APP.files.map((name) => name || '.'));
 }
 
@@ -25,24 +25,25 @@ export function answer(event: FetchEvent): Promise<Response> | undefined {
   const { request } = event;
   const name = new URL(request.url).pathname.slice(FOLDER.length);
   // Lazily loaded bundles have content-hashed names, so a cached copy is never stale.
-  if (name.startsWith('part-')) return caches.match(name, { ignoreVary: true }).then((kept) => kept ?? fetch(request));
+  if (name.startsWith('part-'))
+    return caches.match(name, { ignoreVary: true }).then((cached) => cached ?? fetch(request));
   if (request.method !== 'GET' || !WEB_APP.files.includes(name)) return undefined;
   return networkFirst(event, name);
 }
 
 async function networkFirst({ request, clientId, resultingClientId }: FetchEvent, name: string): Promise<Response> {
-  const isOpening = request.mode === 'navigate';
-  const kept = await caches.match(name || '.', { cacheName: WEB_APP.version, ignoreVary: true });
-  if (kept && !isOpening && fromCache.has(clientId)) return kept;
+  const isNavigation = request.mode === 'navigate';
+  const cached = await caches.match(name || '.', { cacheName: WEB_APP.version, ignoreVary: true });
+  if (cached && !isNavigation && fromCache.has(clientId)) return cached;
   const fetched = fetch(request).catch(() => Response.error());
-  const late = new Promise<Response>(
-    (resolve) => kept && isOpening && setTimeout(resolve, NETWORK_TIMEOUT_MS, Response.error()),
+  const timeout = new Promise<Response>(
+    (resolve) => cached && isNavigation && setTimeout(resolve, NETWORK_TIMEOUT_MS, Response.error()),
   );
-  const response = await Promise.race([fetched, late]);
+  const response = await Promise.race([fetched, timeout]);
   // Fall back to the cache on errors and 5xx (a proxy's 502 while the gateway is down), but pass on a proxy's login page or
   // redirect.
   const isDown = response.type === 'error' || response.status >= 500;
-  if (!kept || !isDown) return response;
-  if (isOpening) fromCache.add(resultingClientId);
-  return kept;
+  if (!cached || !isDown) return response;
+  if (isNavigation) fromCache.add(resultingClientId);
+  return cached;
 }

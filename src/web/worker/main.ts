@@ -1,10 +1,10 @@
 /** The service worker. It serves the web app offline, and shows notifications. */
-import { answer, dropOldVersions, keepVersion } from './cache';
+import { answer, cacheVersion, dropOldVersions } from './cache';
 import { onClick, onMessageOfWebApp, onPush, onSubscriptionChange } from './push';
 
 declare const self: ServiceWorkerGlobalScope;
 
-self.addEventListener('install', (event) => event.waitUntil(keepVersion().then(() => self.skipWaiting())));
+self.addEventListener('install', (event) => event.waitUntil(cacheVersion().then(() => self.skipWaiting())));
 self.addEventListener('activate', (event) => event.waitUntil(dropOldVersions().then(() => self.clients.claim())));
 self.addEventListener('fetch', (event) => {
   const response = answer(event);

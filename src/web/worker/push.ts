@@ -8,42 +8,42 @@ import type { Note, WebAppPush } from '../../client/text/notes';
 declare const self: ServiceWorkerGlobalScope;
 
 /** How many notification IDs (tags) are remembered for deduplication, and how many notifications per room are shown at once. */
-const REMEMBERED = 256;
-const SHOWN_OF_ROOM = 8;
+const MAX_TAGS = 256;
+const MAX_PER_ROOM = 8;
 /** How long the "Nothing new" notification stays. Browsers require each push to show one, and Firefox checks 3 s after the push. */
-const MOMENT_MS = 4000;
+const PLACEHOLDER_MS = 4000;
 const NOTHING_NEW = 'nothing new';
 const icon = 'icon.png';
 
 let last: Promise<unknown> = Promise.resolve();
 
 /** Serializes `work`, because a push and an open tab may deliver the same message at the same time. */
-function inTurn(work: () => Promise<void>): Promise<void> {
+function serialized(work: () => Promise<void>): Promise<void> {
   const done = last.then(work);
   last = done.catch(() => {});
   return done;
 }
 
 export function onPush(push: WebAppPush): Promise<void> {
-  return inTurn(async () => {
+  return serialized(async () => {
     const tags = 'close' in push ? push.close : [push.tag];
-    const isNew = await remember(tags);
+    const isNew = await recordTags(tags);
     if (isNew && 'tag' in push) return show(push);
     const all = await self.registration.getNotifications();
-    const over = 'close' in push ? all.filter(({ tag }) => tags.includes(tag)) : [];
-    const left = all.filter((one) => one.data && !over.includes(one));
+    const obsolete = 'close' in push ? all.filter(({ tag }) => tags.includes(tag)) : [];
+    const left = all.filter((one) => one.data && !obsolete.includes(one));
     const again = left.find(({ tag }) => tags.includes(tag)) ?? left.at(-1);
     if (again) await show(again.data, true);
     else await self.registration.showNotification('Nothing new', { tag: NOTHING_NEW, silent: true, icon });
-    for (const shown of over) shown.close();
+    for (const shown of obsolete) shown.close();
     // Not awaited, because browsers check for a visible notification when this handler finishes. If the worker stops before the
     // timer fires, "Nothing new" is closed by the next notification or by an open tab.
-    setTimeout(() => void inTurn(closeNothingNew), MOMENT_MS);
+    setTimeout(() => void serialized(closeNothingNew), PLACEHOLDER_MS);
   });
 }
 
 export function onMessageOfWebApp(note: Note): Promise<void> {
-  return inTurn(async () => ((await remember([note.tag])) ? show(note) : undefined));
+  return serialized(async () => ((await recordTags([note.tag])) ? show(note) : undefined));
 }
 
 async function show(note: Note, silent = false): Promise<void> {
@@ -53,7 +53,7 @@ async function show(note: Note, silent = false): Promise<void> {
   );
   const options = { body, tag, icon, data: note, timestamp, ...(silent && { silent }) };
   await self.registration.showNotification(title, options);
-  for (const shown of others.sort((a, b) => b.data.index - a.data.index).slice(SHOWN_OF_ROOM - 1)) shown.close();
+  for (const shown of others.sort((a, b) => b.data.index - a.data.index).slice(MAX_PER_ROOM - 1)) shown.close();
   await closeNothingNew();
 }
 
@@ -80,22 +80,22 @@ export async function onSubscriptionChange(): Promise<void> {
 }
 
 /** Stores tags in IndexedDB, so that they survive worker restarts. @returns true if any tag is new, or if the storage fails */
-function remember(tags: readonly string[]): Promise<boolean> {
+function recordTags(tags: readonly string[]): Promise<boolean> {
   return new Promise((resolve) => {
     const opening = indexedDB.open('notifications');
     opening.onupgradeneeded = () => opening.result.createObjectStore('shown');
     opening.onerror = () => resolve(true);
     opening.onsuccess = () => {
-      const writing = opening.result.transaction('shown', 'readwrite');
-      const store = writing.objectStore('shown');
+      const transaction = opening.result.transaction('shown', 'readwrite');
+      const store = transaction.objectStore('shown');
       const reading = store.get('tags');
       let added = tags;
       reading.onsuccess = () => {
         const known: string[] = reading.result ?? [];
         added = tags.filter((tag) => !known.includes(tag));
-        store.put([...known, ...added].slice(-REMEMBERED), 'tags');
+        store.put([...known, ...added].slice(-MAX_TAGS), 'tags');
       };
-      writing.oncomplete = writing.onabort = () => resolve(added.length > 0);
+      transaction.oncomplete = transaction.onabort = () => resolve(added.length > 0);
       opening.result.close();
     };
   });

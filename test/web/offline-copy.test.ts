@@ -6,7 +6,7 @@ import { roomsOf } from '../../src/client/model/rooms';
 import { run } from '../../src/client/model/run-command';
 import { opening } from '../../src/client/model/update';
 import type { ClientEvent } from '../../src/client/session/events';
-import { lastSeenOf, withLastSeen, withoutLastSeen } from '../../src/web/last-seen';
+import { offlineCopyOf, withOfflineCopy, withoutOfflineCopy } from '../../src/web/offline-copy';
 import { message, OWN, roomEvent, TIME } from '../client/terminal/window-model';
 
 const fresh = () => opening({ nick: '', room: 'dev', isDefaultRoom: true, greeting: [] }, TIME).model;
@@ -19,7 +19,7 @@ const shown = (model: ChatModel) =>
     name,
     ...[...entries].flatMap((entry) => (entry.type === 'past' ? entry.text : [])),
   ]);
-const kept = (model: ChatModel) => JSON.parse(JSON.stringify(lastSeenOf(model)));
+const kept = (model: ChatModel) => JSON.parse(JSON.stringify(offlineCopyOf(model)));
 
 test('rooms and messages come back in their order, and go when the servers answer', () => {
   const before = hear(fresh(), [
@@ -28,14 +28,14 @@ test('rooms and messages come back in their order, and go when the servers answe
     message({ room: 'lobby', index: 2, position: 2, text: '', deleted: true }),
     message({ room: '@bob', index: 1, position: 3, text: 'two' }),
   ]);
-  const offline = withLastSeen(fresh(), kept(before));
+  const offline = withOfflineCopy(fresh(), kept(before));
   expect([offline.nick, offline.current.name]).toEqual(['alice', 'dev']);
   expect(shown(offline)).toEqual([['lobby', 'one'], ['dev'], ['@bob', 'two']]);
-  expect(shown(hear(withoutLastSeen(offline), [welcome(['dev'])]))).toEqual([['dev'], ['@bob']]);
+  expect(shown(hear(withoutOfflineCopy(offline), [welcome(['dev'])]))).toEqual([['dev'], ['@bob']]);
 });
 
 test('the last room is not joined again, which would make it anew if it was deleted', () => {
-  const offline = withLastSeen(fresh(), kept(hear(fresh(), [welcome(['lobby', 'dev'])])));
+  const offline = withOfflineCopy(fresh(), kept(hear(fresh(), [welcome(['lobby', 'dev'])])));
   expect(run(offline, say('dev', 'late', 'message')).effects).toMatchObject([{ command: { text: 'late' } }]);
   expect(onEvent(offline, welcome([])).effects).toEqual([]);
   expect(shown(hear(offline, [welcome(['lobby'])]))).toEqual([['lobby']]);
@@ -58,7 +58,7 @@ test('the last messages are kept, and long ones do not fill the storage', () => 
     Array.from({ length: 40 }, (_, at) => message({ room, index: at + 1, position: at + 1, text: text(at + 1) }));
   const long = rooms.flatMap((room) => messages(room, () => 'x'.repeat(9000)));
   const seen = kept(hear(fresh(), [welcome(['dev', ...rooms]), ...messages('dev', String), ...long]));
-  expect(shown(withLastSeen(fresh(), seen))[0]).toEqual([
+  expect(shown(withOfflineCopy(fresh(), seen))[0]).toEqual([
     'dev',
     ...Array.from({ length: 30 }, (_, at) => `${at + 11}`),
   ]);

@@ -6,7 +6,7 @@ import { DialogButton } from '../dialogs/catalog';
 import { Icon } from './icon';
 
 /** The introduction above a room's first message, or the placeholder for a user who is in no room. */
-export function Beginning({ chat }: { chat: Chat }) {
+export function RoomIntro({ chat }: { chat: Chat }) {
   const { name, isPrivate } = chat.model.current;
   if (name === NO_ROOM)
     return (

@@ -19,15 +19,15 @@ interface SeenRoom extends Pick<RoomModel, 'name' | 'topic' | 'isPrivate' | 'lev
   readonly entries: readonly RoomEntry[];
 }
 
-export interface LastSeen {
+export interface OfflineCopy {
   readonly nick: string;
   readonly rooms: readonly SeenRoom[];
 }
 
-export function lastSeenOf(model: ChatModel): LastSeen {
-  const own = roomsOf(model).filter((room) => isJoined(room) || isConversation(room.name));
-  const rooms = own.map(({ name, topic, isPrivate, level, entries }) => {
-    return { name, topic, isPrivate, level, entries: lastMessages(entries, MAX_UNITS / own.length) };
+export function offlineCopyOf(model: ChatModel): OfflineCopy {
+  const joined = roomsOf(model).filter((room) => isJoined(room) || isConversation(room.name));
+  const rooms = joined.map(({ name, topic, isPrivate, level, entries }) => {
+    return { name, topic, isPrivate, level, entries: lastMessages(entries, MAX_UNITS / joined.length) };
   });
   return { nick: model.nick, rooms };
 }
@@ -45,7 +45,7 @@ function lastMessages(entries: List<RoomEntry>, units: number): readonly RoomEnt
 }
 
 /** Adds the offline copy to a model that has not received anything from the servers yet. */
-export function withLastSeen(model: ChatModel, { nick, rooms }: LastSeen): ChatModel {
+export function withOfflineCopy(model: ChatModel, { nick, rooms }: OfflineCopy): ChatModel {
   // If the default room is in the copy, the user has already joined it. Joining again would recreate it if it was deleted since.
   const isDefault = (name: string) => fold(name) === fold(model.defaultRoom ?? '');
   const names = rooms.map(({ name }) => name).filter((name) => !isConversation(name));
@@ -64,7 +64,7 @@ export function withLastSeen(model: ChatModel, { nick, rooms }: LastSeen): ChatM
   return inOrder(filled, [...new Set([...listed, ...roomsOf(filled)])]);
 }
 
-export function withoutLastSeen(model: ChatModel): ChatModel {
+export function withoutOfflineCopy(model: ChatModel): ChatModel {
   return changeRooms(model, (room) => ({
     ...room,
     entries: List.of([...room.entries].filter(({ type }) => type !== 'past')),

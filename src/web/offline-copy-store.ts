@@ -1,11 +1,11 @@
-/** Stores the offline copy of recent messages (last-seen.ts) in the browser, and shows it until the first connection is up. */
+/** Stores the offline copy of recent messages (offline-copy.ts) in the browser, and shows it until the first connection is up. */
 import type { ClientEvent } from '../client/session/events';
 import { LEGACY_LAST_SEEN } from '../lib/legacy-names';
 import type { Chat } from './chat';
-import { type LastSeen, lastSeenOf, withLastSeen, withoutLastSeen } from './last-seen';
+import { type OfflineCopy, offlineCopyOf, withOfflineCopy, withoutOfflineCopy } from './offline-copy';
 import { load, save } from './storage';
 
-/** The storage key. Increment its number when `LastSeen` changes, because a new version may find data saved by an old one. */
+/** The storage key. Increment its number when `OfflineCopy` changes, because a new version may find data saved by an old one. */
 const NAME = 'last seen 2';
 /** The offline copy is shown only if connecting takes longer than this. Milliseconds. */
 const SHOW_AFTER_MS = 1000;
@@ -20,7 +20,7 @@ export function isAccessRevoked(event: ClientEvent): boolean {
   return event.type === 'error' && event.id === undefined && REVOKED_CODES.includes(event.code);
 }
 
-export class LastSeenStore {
+export class OfflineCopyStore {
   private isShown = false;
   private showing: ReturnType<typeof setTimeout> | undefined;
   private saving: ReturnType<typeof setTimeout> | undefined;
@@ -51,22 +51,22 @@ export class LastSeenStore {
   }
 
   private show(): void {
-    const seen = load<LastSeen>(NAME);
+    const seen = load<OfflineCopy>(NAME);
     if (!seen) return;
     this.isShown = true;
-    this.chat.act((model) => withLastSeen(model, seen));
+    this.chat.act((model) => withOfflineCopy(model, seen));
   }
 
   private hide(): void {
     clearTimeout(this.showing);
-    if (this.isShown) this.chat.act(withoutLastSeen);
+    if (this.isShown) this.chat.act(withoutOfflineCopy);
     this.isShown = false;
   }
 
   private save(): void {
     this.stopSaving();
     // If saving fails, drop the older copy too: it may contain a message that has been deleted since.
-    if (save(NAME, lastSeenOf(this.chat.model)) !== '') this.forget();
+    if (save(NAME, offlineCopyOf(this.chat.model)) !== '') this.forget();
   }
 
   private forget(): void {

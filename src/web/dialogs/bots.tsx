@@ -4,7 +4,7 @@ import { formatRooms } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
 import { Button, Field, Form } from './controls';
 import { facts, formatLastUse } from './format';
-import { bare, Entry, List, Missing } from './layout';
+import { Entry, List, normalizeName, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 
@@ -23,15 +23,15 @@ const KINDS = {
   },
 } as const;
 
-export function Programs() {
+export function Bots() {
   const { me } = useDialogContext();
   const [settings] = useSettings().rows ?? [];
-  if (!me) return <Missing />;
+  if (!me) return <Placeholder />;
   const room = settings && mayAddMembers(settings) ? settings.name : undefined;
   return (
     <>
-      <OfKind kind="bot" room={room} />
-      <OfKind kind="webhook" room={room} />
+      <BotList kind="bot" room={room} />
+      <BotList kind="webhook" room={room} />
     </>
   );
 }
@@ -42,7 +42,7 @@ interface KindProps {
   readonly room: string | undefined;
 }
 
-function OfKind({ kind, room }: KindProps) {
+function BotList({ kind, room }: KindProps) {
   const { requests } = useDialogContext().chat;
   const { title, example, hint } = KINDS[kind];
   const add = (nick: string) =>
@@ -51,7 +51,7 @@ function OfKind({ kind, room }: KindProps) {
     room === undefined && kind === 'webhook' ? (
       <p class="nothing">To add one, open a public room, or a private one of which you are a moderator.</p>
     ) : (
-      <Form label="Add" of={kind} look="primary" action={(value) => add(bare(value('nick')))}>
+      <Form label="Add" of={kind} look="primary" action={(value) => add(normalizeName(value('nick')))}>
         <Field label={`New ${kind}${room ? ` in #${room}` : ''}`} name="nick" required placeholder={example} />
       </Form>
     );
@@ -63,13 +63,13 @@ function OfKind({ kind, room }: KindProps) {
       cut="Only the oldest are listed. You can find the others under People."
       first={form}
     >
-      {(row) => <Program {...{ kind, room, row }} />}
+      {(row) => <BotEntry {...{ kind, room, row }} />}
     </List>
   );
 }
 
 /** For an admin who is about to remove somebody or recover their account: the webhooks and bots that would stop working. */
-export function AffectedPrograms({ owner }: { owner: string }) {
+export function AffectedBots({ owner }: { owner: string }) {
   const rows = useRows('owned-bots', owner).rows?.filter(({ hasToken }) => hasToken) ?? [];
   if (rows.length === 0) return null;
   return (
@@ -79,13 +79,13 @@ export function AffectedPrograms({ owner }: { owner: string }) {
         it first.
       </p>
       {rows.map((row) => (
-        <Program key={row.name} kind={row.role} room={undefined} row={row} />
+        <BotEntry key={row.name} kind={row.role} room={undefined} row={row} />
       ))}
     </div>
   );
 }
 
-function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
+function BotEntry({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
   const { requests, model } = useDialogContext().chat;
   const { name: nick, owner, rooms, moreRooms, hasToken } = row;
   const { secret } = KINDS[kind];

@@ -29,7 +29,7 @@ const MAX_THREAD_DRAFTS = 32;
 /** An edit in progress. `draftId` identifies its room, even across a rename. */
 type Edit = Draft & { readonly about: number; readonly draftId: number };
 
-export class Writing {
+export class Drafts {
   /** One callback per mounted input, which copies the current draft into it. */
   readonly inputs = new Set<() => void>();
   hasTypedCommand = false;
@@ -42,75 +42,75 @@ export class Writing {
   constructor(private readonly chat: Chat) {}
 
   /** Updates the inputs synchronously, because the next keystroke may arrive before the next render. */
-  showAtOnce(): void {
+  syncInputs(): void {
     for (const fill of this.inputs) fill();
     this.chat.redraw();
   }
 
   /** The input in which the message with this index is replied to or edited. */
-  placeOf(index: number): ComposerKind {
+  composerFor(index: number): ComposerKind {
     return this.chat.threads.has(index) ? 'thread' : 'room';
   }
 
-  read(place: ComposerKind): Draft {
+  read(kind: ComposerKind): Draft {
     const { edit } = this;
     const { draft, cursor, draftId } = this.chat.model.current;
-    if (edit?.draftId === draftId && this.placeOf(edit.about) === place) return edit;
-    if (place === 'thread') return this.threadDrafts.get(this.first?.position ?? 0) ?? EMPTY;
+    if (edit?.draftId === draftId && this.composerFor(edit.about) === kind) return edit;
+    if (kind === 'thread') return this.threadDrafts.get(this.first?.position ?? 0) ?? EMPTY;
     const [command = '', index] = REPLY.exec(draft) ?? [];
     return { text: draft.slice(command.length), cursor: cursor - command.length, about: Number(index) || undefined };
   }
 
-  write(place: ComposerKind, change: Partial<Draft>): void {
-    const before = this.read(place);
+  write(kind: ComposerKind, change: Partial<Draft>): void {
+    const before = this.read(kind);
     const draft = { ...before, ...change };
     if (before.isEdit) this.edit = draft as Edit;
-    else if (place === 'thread') this.writeInThread(before, draft);
+    else if (kind === 'thread') this.writeInThread(before, draft);
     else {
       const command = draft.about ? `/reply #${draft.about} ` : '';
       this.chat.act((model) => setDraft(model, command + draft.text, command.length + draft.cursor));
     }
-    this.showAtOnce();
+    this.syncInputs();
   }
 
   beginReply({ index }: MessageEvent): void {
     this.edit = undefined;
-    this.write(this.placeOf(index), { about: index });
+    this.write(this.composerFor(index), { about: index });
   }
 
   /** Starts editing a message. The input's draft is kept, and reappears after the edit. */
   beginEdit({ index, text }: MessageEvent): void {
     this.edit = { text, cursor: text.length, about: index, isEdit: true, draftId: this.chat.model.current.draftId };
-    this.showAtOnce();
+    this.syncInputs();
   }
 
   /** Discards the edit in progress, or turns a reply into an ordinary draft. */
-  cancel(place: ComposerKind): void {
-    if (!this.read(place).isEdit) return this.write(place, { about: undefined });
+  cancel(kind: ComposerKind): void {
+    if (!this.read(kind).isEdit) return this.write(kind, { about: undefined });
     this.edit = undefined;
-    this.showAtOnce();
+    this.syncInputs();
   }
 
-  submit(place: ComposerKind): void {
-    const { text, about, isEdit } = this.read(place);
+  submit(kind: ComposerKind): void {
+    const { text, about, isEdit } = this.read(kind);
     const { name: room } = this.chat.model.current;
     if (text.trim() === '') return;
-    this.hasTypedCommand ||= place === 'room' && about === undefined && /^\/[a-z]/.test(text);
+    this.hasTypedCommand ||= kind === 'room' && about === undefined && /^\/[a-z]/.test(text);
     if (isEdit) {
       const edit = this.edit as Edit;
       if (!this.run(post({ type: 'edit', room, index: edit.about, text }))) return;
       this.sent = { id: String(this.chat.model.posts), edit };
-      this.cancel(place);
-    } else if (place === 'room') this.chat.act(enter);
+      this.cancel(kind);
+    } else if (kind === 'room') this.chat.act(enter);
     else if (this.run(say(room, text, 'message', about ?? this.first?.index)))
-      this.write(place, { ...EMPTY, about: undefined });
+      this.write(kind, { ...EMPTY, about: undefined });
   }
 
   onEvent(event: ClientEvent): void {
     if ((event.type !== 'error' && event.type !== 'ack') || !this.sent || event.id !== this.sent.id) return;
     if (event.type === 'error') this.edit ??= this.sent.edit;
     this.sent = undefined;
-    this.showAtOnce();
+    this.syncInputs();
   }
 
   private get first(): MessageEvent | undefined {
@@ -130,8 +130,8 @@ export class Writing {
     this.threadDrafts.delete(key);
     this.threadDrafts = new Map([...this.threadDrafts, [key, draft] as const].slice(-MAX_THREAD_DRAFTS));
     this.chat.act((model) => {
-      const told = tellTyping(withDraft(model, before), withDraft(model, draft));
-      return { model: { ...model, typed: told.model.typed }, effects: told.effects };
+      const typing = tellTyping(withDraft(model, before), withDraft(model, draft));
+      return { model: { ...model, typed: typing.model.typed }, effects: typing.effects };
     });
   }
 }
