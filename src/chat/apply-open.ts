@@ -4,7 +4,6 @@ import { ANONYMOUS_KEY_KIND, auditTerm } from '../lib/legacy-names';
 import type { AccessRules } from './access';
 import type { Application } from './application';
 import { isExempt, payerOf, refuseTreeShare, sessionsInPool } from './budgets';
-import { refuseNewPerson } from './checks';
 import type { Open } from './commands';
 import {
   cameAs,
@@ -21,11 +20,12 @@ import { isReader, type PersonKey, syntheticKey, withoutCommand } from './ids';
 import { nickName } from './names';
 import { refuseNick } from './nicks';
 import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } from './people';
+import { refuseNewPerson } from './preconditions';
 import type { Refusal } from './refusals';
 import { newSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
 
-/** This many leading characters of an assignment ID identify the server process. */
+/** The ID of a client's assignment to a server begins with this many characters that identify the server process. */
 const PROCESS_CHARS = 8;
 
 const ROLLED_BACK: Refusal = {
@@ -34,7 +34,7 @@ const ROLLED_BACK: Refusal = {
 };
 
 /** The refusal for commands from a read-only session, which has no person. */
-export const NOBODY: Refusal = {
+export const NO_ACCOUNT: Refusal = {
   code: 'not-invited',
   message: 'this device has no account in this chat yet; run synod chat on it first',
 };
@@ -42,7 +42,7 @@ export const NOBODY: Refusal = {
 export function applyOpen(application: Application, open: Open): void {
   const { state, opened, monotonicTime } = application;
   const { session: id, server, assignment, nick, resume } = open;
-  // The round's work budget is spent. The session's server proposes the entry again.
+  // This round has reached its work limit, so skip the entry. The client's server proposes it again in a later round.
   if (!application.work.admits(state.personOf(open.key))) return;
   state.beginEpoch(assignment.slice(0, PROCESS_CHARS));
   const before = state.position;
@@ -51,7 +51,7 @@ export function applyOpen(application: Application, open: Open): void {
   if (hasSeenMore(state, open)) {
     refuse(ROLLED_BACK);
     // The client cannot go on with this session, and will open another one.
-    if (isOwn(state.sessions.get(id), open)) application.end(state.edit(id), ROLLED_BACK);
+    if (isOpenedBySameDevice(state.sessions.get(id), open)) application.end(state.edit(id), ROLLED_BACK);
     return;
   }
   const identity = identify(state, open);
@@ -81,24 +81,24 @@ export function applyOpen(application: Application, open: Open): void {
 /** Whether the client has seen events, or outcomes of its own commands, that this log does not have. */
 function hasSeenMore({ sessions, epochs, position }: ChatState, open: Open): boolean {
   const session = sessions.get(open.session);
-  return !epochs.has(open, position) || (isOwn(session, open) && session.lastSeq < open.settled);
+  return !epochs.has(open, position) || (isOpenedBySameDevice(session, open) && session.lastSeq < open.settled);
 }
 
 /** Whether this device opened the session. Session IDs are derived from the device key, so a mismatch means a brute-forced collision. */
-function isOwn(session: Session | undefined, { key }: Open): session is Session {
+function isOpenedBySameDevice(session: Session | undefined, { key }: Open): session is Session {
   return session?.device === key;
 }
 
 function refuseAdmission(application: Application, open: Open, identity: Identity): Refusal | undefined {
   const { state } = application;
   const session = state.sessions.get(open.session);
-  if (session) return isOwn(session, open) ? undefined : SESSION_GONE;
+  if (session) return isOpenedBySameDevice(session, open) ? undefined : SESSION_GONE;
   if (open.resume || state.hasEnded(open.session)) return SESSION_GONE;
   const full = refuseSession(application, open, identity);
   if (full || identity.kind === 'reader') return full;
   if (identity.kind === 'new') {
-    const isSpared = state.isFirstAdmin(open.key) || state.isUnlimited(open.key);
-    const crowded = isSpared ? undefined : refuseNewPerson(state, identity.role === 'anonymous');
+    const isPrivileged = state.isFirstAdmin(open.key) || state.isUnlimited(open.key);
+    const crowded = isPrivileged ? undefined : refuseNewPerson(state, identity.role === 'anonymous');
     return crowded ?? refuseNick(state, open.nick, '');
   }
   const { person } = identity;
@@ -113,28 +113,22 @@ function refuseSession(application: Application, open: Open, identity: Identity)
   const person = identity.kind === 'known' ? identity.person : undefined;
   const key = person?.key ?? open.key;
   // One user can open any number of anonymous or read-only sessions, so these are refused once half of all sessions are in use.
-  const isPassing =
+  const isTemporary =
     identity.kind === 'reader' || (identity.kind === 'new' ? identity : identity.person).role === 'anonymous';
-  if (isPassing && !isGateway(state, open) && sessions.size >= limits.sessions / 2) {
+  if (isTemporary && !isGateway(state, open) && sessions.size >= limits.sessions / 2) {
     return {
       code: 'too-many-sessions',
       message: 'the cluster is too full for anonymous users; an admin can raise limits.clients',
     };
   }
   // Admins can always get in, even if somebody fills the cluster.
-  const isSpared = person?.role === 'admin' || state.isFirstAdmin(open.key) || isExempt(state, key);
-  if (sessions.size >= limits.sessions && !isSpared) {
+  const isPrivileged = person?.role === 'admin' || state.isFirstAdmin(open.key) || isExempt(state, key);
+  if (sessions.size >= limits.sessions && !isPrivileged) {
     return { code: 'too-many-sessions', message: `the cluster is full: it allows ${limits.sessions} sessions` };
   }
   if (!isFull(state, key)) {
     const usedBy = (account: PersonKey) => state.sessionsOf(account).length;
-    return refuseTreeShare(application, key, {
-      name: 'sessions',
-      code: 'too-many-sessions',
-      capacity: limits.sessions,
-      used: sessions.size,
-      usedBy,
-    });
+    return refuseTreeShare(application, key, 'sessions', { capacity: limits.sessions, used: sessions.size, usedBy });
   }
   if (longestOffline(state, key)) return undefined;
   const who =
@@ -143,7 +137,7 @@ function refuseSession(application: Application, open: Open, identity: Identity)
   return { code: 'too-many-sessions', message };
 }
 
-/** Whether the person, or a bot together with the other bots of its budget, has as many sessions as allowed. */
+/** Whether the account has reached its session limit. The bots of one owner share a single limit. */
 function isFull(state: ChatState, person: PersonKey): boolean {
   return !isExempt(state, person) && sessionsInPool(state, person).length >= state.limits.sessionsPerPerson;
 }
@@ -151,9 +145,7 @@ function isFull(state: ChatState, person: PersonKey): boolean {
 /** Among the sessions that share this person's session limit, the one offline for longest; undefined if all are online. */
 function longestOffline(state: ChatState, person: PersonKey): Session | undefined {
   const offline = sessionsInPool(state, person).filter(({ online }) => !online);
-  return offline.reduce<Session | undefined>((found, session) => {
-    return found && found.lastActive <= session.lastActive ? found : session;
-  }, undefined);
+  return offline.sort((a, b) => a.lastActive - b.lastActive)[0];
 }
 
 /** Returns the person key for a new session. Adds the person or the device if they are new. */
@@ -203,17 +195,15 @@ function addDevice(application: Application, person: EditablePerson, { key, code
   state.addDevice(person, { key, name: freeDeviceName(person, device), since: time, lastUse: time });
   if (!isNew || person.role === 'anonymous') return;
   if (person.inviter !== '') {
-    application.audit(
-      withoutCommand(person.nick, person.number),
-      `has joined, invited by ${state.nickOf(person.inviter)}`,
-    );
+    const author = withoutCommand(person.nick, person.number);
+    application.audit(author, `has joined, invited by ${state.nickOf(person.inviter)}`);
   }
   for (const room of state.autoJoinRooms.filter((one) => !person.rooms.has(one))) {
     if (person.rooms.size < state.limits.roomsPerPerson) application.enter(person, state.editRoom(room));
   }
 }
 
-/** Drops the person's past memberships that all of their sessions and consumers have already read to the end. */
+/** Drops the records of rooms that the person has left, once none of their clients needs to catch up on events there. */
 function forgetPast(state: ChatState, person: EditablePerson): void {
   const handled = Math.min(state.position, ...person.consumers.map(({ position }) => position));
   const read = state.sessionsOf(person.key).reduce((min, session) => Math.min(min, session.read), handled);

@@ -3,6 +3,7 @@
  * hands them all to the history, which hides the data from readers until the affected segments are rewritten.
  */
 
+import { addCount } from '../lib/multimap';
 import { count, flag, listOf, type Of, record, text } from '../lib/schema';
 import { keyOfFile } from './attachments';
 import { MAX_UNERASED } from './limits';
@@ -17,7 +18,7 @@ type DeletedMessage = Of<typeof DeletedMessage>;
 const MovedFloor = record({ room: text, from: Floor, to: Floor });
 export type MovedFloor = Of<typeof MovedFloor>;
 
-/** A deleted file. All its chunks have positions above `after`. */
+/** A deleted file. All its chunks are after the log position `after`, so earlier history need not be searched. */
 const DeletedFile = record({ number: count, after: count });
 type DeletedFile = Of<typeof DeletedFile>;
 
@@ -33,7 +34,7 @@ export const StoredErasure = record({
 });
 export type StoredErasure = Of<typeof StoredErasure>;
 
-/** The last `erase` entry in the log that had anything to erase. */
+/** When deleted data was last erased from disk. */
 export const LastErasure = record({
   /** The round after the `erase` entry; 0 if there was none. */
   round: count,
@@ -96,7 +97,7 @@ export class Erasure {
     );
   }
 
-  /** How many of the pending message deletions a person made. @param by the person's number */
+  /** How many of the pending message deletions a person made. @param by the person's numeric ID */
   countOf(by: number): number {
     return this.countsByDeleter.get(by) ?? 0;
   }
@@ -104,7 +105,7 @@ export class Erasure {
   addMessage(message: DeletedMessage): void {
     const { room, index, by } = message;
     this.messagesByRoom.set(room, (this.messagesByRoom.get(room) ?? new Map()).set(index, message));
-    this.countsByDeleter.set(by, (this.countsByDeleter.get(by) ?? 0) + 1);
+    addCount(this.countsByDeleter, by, 1);
     this.messageCount += 1;
   }
 

@@ -10,6 +10,10 @@ import { addCount } from '../../lib/multimap';
 import { count, type Of, record, SchemaError, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, isExempt, refuseTreeShare, totalOf } from '../budgets';
+import { aboutMessage, command, event, feature, query, type Result, since } from '../feature';
+import type { PersonKey } from '../ids';
+import { BUDGETS_VERSION } from '../limits';
+import { isConversation, roomLabel } from '../names';
 import {
   budgetName,
   checkedMessage,
@@ -19,11 +23,7 @@ import {
   readableRoom,
   refuseInRoom,
   roomOrConversation,
-} from '../checks';
-import { aboutMessage, command, event, feature, query, type Result, since } from '../feature';
-import type { PersonKey } from '../ids';
-import { BUDGETS_VERSION } from '../limits';
-import { isConversation, roomLabel } from '../names';
+} from '../preconditions';
 import type { Refusal } from '../refusals';
 import type { Mark } from '../retention';
 import { maxRoomKeyUnits, type Room } from '../rooms';
@@ -46,7 +46,8 @@ export class Pins implements Table<Pin> {
     since: BUDGETS_VERSION,
     check({ room, index }, snapshot) {
       snapshot.once('pin', `${index} ${room}`);
-      if (index === 0 || index > snapshot.messagesOf(room)) throw new SchemaError('a pin names no message');
+      if (index === 0 || index > snapshot.messagesOf(room))
+        throw new SchemaError('the snapshot has a pin of a message that does not exist');
     },
     bounds: (limits) => ({ 'pins.room': maxRoomKeyUnits(limits) }),
   };
@@ -74,7 +75,7 @@ export class Pins implements Table<Pin> {
     return this.of(room).some((pin) => pin.index === index);
   }
 
-  /** How many of the pins a person made. @param by the person's number */
+  /** How many of the pins a person made. @param by the person's numeric ID */
   countOf(by: number): number {
     return this.countsByPinner.get(by) ?? 0;
   }
@@ -98,7 +99,7 @@ export class Pins implements Table<Pin> {
       this.removeWhere(room, ({ author, by }) => author === person || by === person);
   }
 
-  /** This also covers a deleted room, whose floor moves to its end. */
+  /** Unpins the messages that retention has deleted. Deleting a room calls this too, for all of its messages. */
   onFloorMoved(room: string, floor: Mark): void {
     this.removeWhere(room, ({ index }) => index <= floor.index);
   }
@@ -165,7 +166,7 @@ const unpin = command('unpin', { room: text, index: count }, (request, { room: n
   return request.emit(room, { kind: 'unpin', target });
 });
 
-/** The room that a command names, if the sender may change its pins. Anonymous users may not: each new one would get a new budget. */
+/** The room that a command names, if the sender may change its pins. Anonymous users may not: they could evade the quota by reconnecting. */
 function roomToPinIn({ application, state, person }: Request, name: string): Room | Refusal {
   const room = roomOrConversation(state, person, name);
   if (!room) return notInRoom(name);
@@ -187,13 +188,7 @@ function refuseOneMore({ application, state, person }: Request, room: Room): Ref
   if (totalOf(accountsOf(state, person.key), usedBy) >= MAX_PINS_OF_ONE && !isExempt(state, person.key))
     return full(`${budgetName(state, person.key)} have`, MAX_PINS_OF_ONE);
   if (table.size >= MAX_PINS) return full('this chat has', MAX_PINS);
-  return refuseTreeShare(application, person.key, {
-    name: 'pins',
-    code: 'list-full',
-    capacity: MAX_PINS,
-    used: table.size,
-    usedBy,
-  });
+  return refuseTreeShare(application, person.key, 'pins', { capacity: MAX_PINS, used: table.size, usedBy });
 }
 
 /** The nick that the person had when they pinned the message. */
@@ -212,29 +207,23 @@ const unpinned = event('unpin', {
 });
 
 /** Lists the pinned messages of a room, the latest pin first. */
-const list = query(
-  'pins',
-  { index: count },
-  {
-    answer: (context) => {
-      const { state, name } = context;
-      const room = readableRoom(context);
-      // A conversation does not exist before its first message.
-      if (!room) return isConversation(name) ? [] : noSuchRoom(name);
-      return state
-        .table(Pins)
-        .of(room.key)
-        .map(({ index }) => ({ index }))
-        .reverse();
-    },
-    messageList: {
-      title: 'Pinned messages',
-      hint: 'To keep a message here, choose Pin in its menu.',
-      changedBy: ['pin', 'unpin'],
-    },
-    format: ({ length }, name) => [`${roomLabel(name)} has ${counted(length, 'pinned message')}`],
+const list = query('pins', {
+  row: { index: count },
+  answer: (context) => {
+    const { state, name } = context;
+    const room = readableRoom(context);
+    // A conversation does not exist before its first message.
+    if (!room) return isConversation(name) ? [] : noSuchRoom(name);
+    const pins = state.table(Pins).of(room.key);
+    return pins.map(({ index }) => ({ index })).reverse();
   },
-);
+  messageList: {
+    title: 'Pinned messages',
+    hint: 'To keep a message here, choose Pin in its menu.',
+    changedBy: ['pin', 'unpin'],
+  },
+  format: ({ length }, name) => [`${roomLabel(name)} has ${counted(length, 'pinned message')}`],
+});
 
 export const pins = feature({
   commands: [since(BUDGETS_VERSION, aboutMessage(pin)), since(BUDGETS_VERSION, unpin)],
