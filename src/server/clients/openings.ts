@@ -7,11 +7,11 @@
 import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
 import { encodeEntry } from '../../protocol/wire/batch';
-import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
+import type { ClientRequest } from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
 import { hashOfCode, isProof, NONCE_BYTES, sessionOf } from '../../protocol/wire/proof';
-import type { ServerParts } from '../parts';
-import { type AssignedClient, address } from './assigned';
+import type { ServerContext } from '../context';
+import type { AssignedClient } from './assigned';
 
 type OpenRequest = Extract<ClientRequest, { readonly type: 'open' }>;
 
@@ -25,25 +25,24 @@ const OPENS_AT_ONCE = 12;
 export class Openings {
   private opens = 0;
   /** How many signatures may be verified now. Refilled on each tick. */
-  private left = 0;
+  private budget = 0;
   private refilledMs = Number.NEGATIVE_INFINITY;
   /** Open requests that wait for verification: the latest one of each assignment. */
   private readonly waiting = new Map<Assignment, OpenRequest>();
 
-  constructor(private readonly parts: ServerParts) {}
+  constructor(private readonly context: ServerContext) {}
 
   onGreet(client: AssignedClient): void {
-    const nonce = client.nonce ?? this.parts.options.randomBytes(NONCE_BYTES);
-    client.nonce = nonce;
-    this.tell(client, { type: 'challenge', nonce });
+    client.nonce ??= this.context.options.randomBytes(NONCE_BYTES);
+    this.context.sendTo(client, { type: 'challenge', nonce: client.nonce });
   }
 
   onOpen(client: AssignedClient, request: OpenRequest): void {
-    const now = this.parts.options.clock.monotonicMs();
+    const now = this.context.nowMs();
     client.opens ??= new TokenBucket(OPENS_PER_SECOND, OPENS_AT_ONCE, now);
     // Over the rate limit: drop the request. The client retries.
     if (!client.opens.take(1, now)) return;
-    if (this.left >= 1) this.open(client, request);
+    if (this.budget >= 1) this.open(client, request);
     else this.waiting.set(client.assignment, request);
   }
 
@@ -53,52 +52,40 @@ export class Openings {
   }
 
   tick(): void {
-    const { options } = this.parts;
-    const now = options.clock.monotonicMs();
+    const { options } = this.context;
+    const now = this.context.nowMs();
     const perMs = options.limits.server.opensPerSecond / 1000;
-    this.left = Math.min(this.left + (now - this.refilledMs) * perMs, MAX_AT_ONCE_MS * perMs);
+    this.budget = Math.min(this.budget + (now - this.refilledMs) * perMs, MAX_AT_ONCE_MS * perMs);
     this.refilledMs = now;
     for (const [assignment, request] of this.waiting) {
-      if (this.left < 1) break;
+      if (this.budget < 1) break;
       this.waiting.delete(assignment);
-      const client = this.parts.clients.get(assignment);
+      const client = this.context.clients.get(assignment);
       if (client) this.open(client, request);
     }
   }
 
-  /** Proposes all uncommitted `open` entries again, because a leader change may have lost them. */
-  proposeAgain(): void {
-    this.proposeOlderThan(0);
-  }
-
-  /** Retries the `open` entries that are still not committed after `retryMs`. */
-  retry(): void {
-    this.proposeOlderThan(this.parts.options.limits.server.retryMs);
-  }
-
-  private proposeOlderThan(ms: number): void {
-    const now = this.parts.options.clock.monotonicMs();
+  /** Proposes again the `open` entries that are still uncommitted `ms` after their last proposal, which may have been lost. */
+  proposeOlderThan(ms: number): void {
+    const now = this.context.nowMs();
     const again: Uint8Array[] = [];
-    for (const { opening } of this.parts.clients.all()) {
+    for (const { opening } of this.context.clients.all()) {
       if (!opening || now - opening.proposedAtMs < ms) continue;
       opening.proposedAtMs = now;
       again.push(opening.bytes);
     }
-    this.parts.propose(again);
+    this.context.propose(again);
   }
 
   private open(client: AssignedClient, request: OpenRequest): void {
-    const { options, clients } = this.parts;
+    const { options, clients } = this.context;
     const session = sessionOf(request.key, request.salt);
     const refusal = this.refuse(client, request, session);
-    if (refusal) return this.tell(client, { type: 'refused', session, nick: request.nick, ...refusal });
+    if (refusal) return this.context.sendTo(client, { type: 'refused', session, nick: request.nick, ...refusal });
     // Ignore the request while the client's previous `open` is still uncommitted.
     if (client.opening) return;
     const previous = clients.bind(client, session);
-    if (previous) {
-      clients.unassign(previous.assignment);
-      this.parts.send({ type: 'toBalancer', frame: { type: 'unassign', assignment: previous.assignment } });
-    }
+    if (previous) this.context.unassign(previous.assignment);
     this.opens += 1;
     client.openId = `${options.instance}-${this.opens}`;
     const { device, nick, named, anonymous, resume, position, epoch, settled, visit } = request;
@@ -119,8 +106,8 @@ export class Openings {
       settled,
       visit,
     });
-    client.opening = { bytes, proposedAtMs: options.clock.monotonicMs() };
-    this.parts.propose([bytes]);
+    client.opening = { bytes, proposedAtMs: this.context.nowMs() };
+    this.context.propose([bytes]);
   }
 
   /** Why this session cannot be opened; undefined if it can. */
@@ -129,18 +116,17 @@ export class Openings {
     { key, signature, logId }: OpenRequest,
     session: string,
   ): { readonly code: string; readonly message: string } | undefined {
-    const { chat, options } = this.parts;
-    this.left -= 1;
+    const { chat, options } = this.context;
+    this.budget -= 1;
     const { cluster, balancerKey } = options;
     if (!nonce || !isProof(key, signature, { nonce, balancer: balancerKey(), cluster, session })) {
-      return { code: 'bad-proof', message: 'the signature does not match the key and this connection' };
+      return {
+        code: 'bad-proof',
+        message: 'authentication failed: the signature is not valid for this key and connection',
+      };
     }
     if (logId === '' || logId === chat.logId) return undefined;
     const message = `this cluster was restored or replaced since you last connected (log ID ${chat.logId}, not ${logId})`;
     return { code: 'other-log', message };
-  }
-
-  private tell(client: AssignedClient, message: ServerMessage): void {
-    this.parts.send({ type: 'toClients', to: [address(client)], message });
   }
 }

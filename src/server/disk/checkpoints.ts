@@ -21,16 +21,16 @@ import { checkSnapshot, type Snapshot, snapshotChunks } from '../../store/data-f
 import { rewrite } from '../../store/history/erasing';
 import type { History } from '../../store/history/history';
 import { type Events, type SegmentInfo, writeSegment } from '../../store/history/segment';
+import { call, type Work } from '../../store/journal/file-tasks';
 import { type KeptFile, numberOf } from '../../store/journal/storage';
-import { call, type Work } from '../../store/journal/work';
-import type { ServerParts } from '../parts';
+import type { ServerContext } from '../context';
 
-const KEPT = 2;
+const KEPT_SNAPSHOTS = 2;
 /** How many snapshots in a row may be skipped when checkpoints come due faster than they can be written. */
 const MAX_SKIPPED = 4;
 /** While a checkpoint is blocked on a damaged file, only this many later ones keep their snapshot state in memory. */
 const MAX_DUE = 8;
-/** The fraction of a round's work that counts toward its size. Work is measured in delivered bytes; the history is more compact. */
+/** The fraction of a round's work, measured in bytes delivered, that counts toward a checkpoint. Events are smaller on disk. */
 const WORK_SHARE = 1 / 2;
 
 /** Delay before trying again to remove files that may still have deleted text. */
@@ -48,7 +48,7 @@ interface Checkpoint {
   events: Events | undefined;
   /** Whether the checkpoint is due because of the log's size, rather than only for an erasure. */
   readonly isFull: boolean;
-  /** The position of the previous full checkpoint. */
+  /** The event position of the previous checkpoint that was due to the log's size. */
   readonly since: number;
   /** The erasure that this checkpoint must carry out, if any. */
   readonly erasure: Erasure | undefined;
@@ -73,7 +73,7 @@ export class Checkpoints {
   private skipped = 0;
   /** The total size of all rounds applied since the first one. */
   private size: number;
-  /** The position of the last full checkpoint. */
+  /** The event position of the last checkpoint that was due to the log's size. */
   private since: number;
   /** The round of the last checkpoint that rewrote segments. */
   private rewrittenAt = 0;
@@ -93,7 +93,7 @@ export class Checkpoints {
   keepsAll = false;
 
   constructor(
-    private readonly parts: ServerParts,
+    private readonly context: ServerContext,
     latest: Snapshot | undefined,
   ) {
     this.kept = latest ? [keptOf(latest)] : [];
@@ -108,17 +108,17 @@ export class Checkpoints {
 
   /** Whether checkpoints lag so far behind the log that this server must hold back its clients' posts (backpressure). */
   get isFarBehind(): boolean {
-    return this.due.length > KEPT && this.areTooMany(this.due.filter(({ isFull }) => isFull).length);
+    return this.due.length > KEPT_SNAPSHOTS && this.areTooMany(this.due.filter(({ isFull }) => isFull).length);
   }
 
-  /** Whether the segments lag twice as far, because other servers kept committing. This server then accepts no more rounds. */
+  /** Whether the unwritten history has reached twice the threshold of `isFarBehind`. This server then accepts no more rounds. */
   get isOverloaded(): boolean {
     return this.isFarBehind && this.areTooMany(this.due.filter(({ events, isFull }) => events && isFull).length / 2);
   }
 
   /** Whether an erasure is being written. False while a damaged file holds up the work, because that may take days. */
   get isErasing(): boolean {
-    return this.due.some(({ erasure }) => erasure) && !this.parts.files.isOwnWorkHeld;
+    return this.due.some(({ erasure }) => erasure) && !this.context.files.isBackgroundBlocked;
   }
 
   /** Looks up a snapshot or segment by file name; undefined if it is no longer in use. */
@@ -128,13 +128,13 @@ export class Checkpoints {
 
   /** Call after each applied round, with its value's size, its work (chat/work-budget.ts) and its erasure. Starts a checkpoint if one is due. */
   onApplied(round: number, bytes: number, work: number, erasure?: Erasure): void {
-    const { snapshotBytes, snapshotRounds } = this.parts.options.limits.server;
+    const { snapshotBytes, snapshotRounds } = this.context.options.limits.server;
     const before = this.size;
     // Each round has a minimum size, so that a snapshot is taken after `snapshotRounds` even if they are empty.
     this.size += Math.max(bytes, Math.ceil(WORK_SHARE * work)) + Math.ceil(snapshotBytes / snapshotRounds);
     const isFull = Math.floor(before / snapshotBytes) < Math.floor(this.size / snapshotBytes);
     if (!isFull && !erasure) return;
-    const { chat, history } = this.parts;
+    const { chat, history } = this.context;
     const { position } = chat;
     const walk = chat.beginSnapshot();
     this.round = round + 1;
@@ -154,8 +154,7 @@ export class Checkpoints {
     if (this.due.length === 1) this.write(checkpoint);
     if (this.due.length > MAX_DUE) this.saveMemory();
     if (!this.isOverloaded) return;
-    const text = 'the disk is too slow: pausing new rounds until more of the history is written';
-    this.parts.send({ type: 'log', level: 'warn', text });
+    this.context.log('warn', 'the disk is too slow: pausing new rounds until more of the history is written');
   }
 
   /** Discards all local checkpoints, because the server's state was replaced by a peer's snapshot. */
@@ -173,7 +172,7 @@ export class Checkpoints {
     const [first] = this.due;
     this.due = this.due.filter(({ round }) => round > snapshot.round);
     const owed = [...snapshot.owed.map((one) => new Erasure(one)), ...this.due.flatMap(({ erasure }) => erasure ?? [])];
-    this.parts.history.adopt(snapshot.segments, snapshot.position, owed);
+    this.context.history.adopt(snapshot.segments, snapshot.position, owed);
     this.kept = [keptOf(snapshot)];
     const [next] = this.due;
     if (next && next !== first) this.write(next);
@@ -186,7 +185,7 @@ export class Checkpoints {
     if (!isDue || this.writing > 0 || this.isCleaningUp || this.keepsAll) return;
     this.cleanupAtMs = nowMs + CLEANUP_RETRY_MS;
     this.isCleaningUp = true;
-    this.parts.files.run(
+    this.context.files.run(
       () => this.removeUnused(),
       () => {
         this.isCleaningUp = false;
@@ -195,21 +194,21 @@ export class Checkpoints {
     );
   }
 
-  /** Whether this many checkpoints amount to `waitingBytes`. False while a damaged file blocks the work, which may last days. */
+  /** Whether this many unwritten checkpoints reach `waitingBytes`. False while a damaged file blocks writing, maybe for days. */
   private areTooMany(checkpoints: number): boolean {
-    const { files, options } = this.parts;
+    const { files, options } = this.context;
     const { snapshotBytes, waitingBytes } = options.limits.server;
-    return checkpoints > KEPT && checkpoints * snapshotBytes >= waitingBytes && !files.isOwnWorkHeld;
+    return checkpoints > KEPT_SNAPSHOTS && checkpoints * snapshotBytes >= waitingBytes && !files.isBackgroundBlocked;
   }
 
   /** Drops the snapshots of older queued checkpoints, and restarts the blocked one so that it flushes the events of all of them. */
   private saveMemory(): void {
     for (const checkpoint of this.due.slice(1, -MAX_DUE)) checkpoint.walk = undefined;
-    this.parts.files.restartOwn();
+    this.context.files.restartBackground();
   }
 
   private write(checkpoint: Checkpoint): void {
-    const { history, files } = this.parts;
+    const { history, files } = this.context;
     // The cleanup in progress would remove the new files. `cleanUp` calls this again when it finishes.
     if (this.isCleaningUp) return;
     this.writing += 1;
@@ -245,7 +244,7 @@ export class Checkpoints {
     history.onRewritten(rewritten);
     if (owed.length + rewritten.replacements.length > 0) this.rewrittenAt = round;
     const { walk } = checkpoint;
-    if (!walk || (this.due.length > KEPT && this.skipped < MAX_SKIPPED)) this.skipped += 1;
+    if (!walk || (this.due.length > KEPT_SNAPSHOTS && this.skipped < MAX_SKIPPED)) this.skipped += 1;
     else {
       const segments = history.segments.filter(({ through }) => through <= position);
       const undone = owed.filter((erasure) => !rewritten.done.includes(erasure));
@@ -262,7 +261,7 @@ export class Checkpoints {
     const { round, position, size, isFull, lastErasure } = checkpoint;
     const since = isFull ? position : checkpoint.since;
     const head = { round, position, size, segments, since, owed: undone.map(({ stored }) => stored) };
-    // A walk can be consumed only once. If a damaged file restarts this work, the snapshot is skipped.
+    // The iterator over the state can be consumed only once. If a damaged file restarts this work, the snapshot is skipped.
     checkpoint.walk = undefined;
     const file = yield* call('keep', 'snapshots', round, snapshotChunks(head, walk));
     if (this.due[0] !== checkpoint) return;
@@ -270,16 +269,16 @@ export class Checkpoints {
     if (this.due[0] !== checkpoint) return;
     if (problem) {
       const text = `${file.name} cannot be read back (${problem.bad}): the log is not truncated, and will keep growing; please report this bug`;
-      this.parts.send({ type: 'log', level: 'error', text });
+      this.context.log('error', text);
       return yield* this.removeUnused();
     }
     this.skipped = 0;
     const kept = { round, file, segments, lastErasure, isErased: undone.length === 0 };
     const isAlike = (one: Kept) => one.round >= lastErasure.round && one.isErased === kept.isErased;
-    this.kept = [...this.kept.filter(isAlike), kept].slice(-KEPT);
+    this.kept = [...this.kept.filter(isAlike), kept].slice(-KEPT_SNAPSHOTS);
     yield* this.removeUnused();
     const [oldest] = this.kept;
-    if (this.kept.length === KEPT && oldest) this.parts.cut(oldest.round);
+    if (this.kept.length === KEPT_SNAPSHOTS && oldest) this.context.cut(oldest.round);
   }
 
   private *removeUnused(): Work<void> {
@@ -297,7 +296,7 @@ export class Checkpoints {
 
   /** The unused segments whose replacement is missing or damaged. Starts the repair of each such replacement. */
   private *unreplacedSegments(): Work<readonly string[]> {
-    const { history, files } = this.parts;
+    const { history, files } = this.context;
     const stored = yield* call('names', 'history');
     const used = new Set(this.usedSegments().map(({ name }) => name));
     const unused = stored.filter((name) => !used.has(name));
@@ -313,6 +312,6 @@ export class Checkpoints {
 
   /** The segments in use, including those that only the older snapshot lists: running reads and peers may still need them. */
   private usedSegments(): readonly SegmentInfo[] {
-    return [...this.kept.flatMap(({ segments }) => segments), ...this.parts.history.segments];
+    return [...this.kept.flatMap(({ segments }) => segments), ...this.context.history.segments];
   }
 }

@@ -1,16 +1,17 @@
 /** Reads pages of the history, from segments and from memory. Reading events in memory yields no file task. */
 
+import { keyOfFile } from '../../chat/attachments';
 import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, sliceRun } from '../../chat/events';
 import { ALL_MESSAGE_KINDS } from '../../chat/kinds';
+import { unlessDamaged, type Work } from '../journal/file-tasks';
 import { isDamagedFile } from '../journal/storage';
-import { unlessDamaged, type Work } from '../journal/work';
 import { type Block, runsOf } from './block';
 import type { History } from './history';
 import { hashOf, lowest, type RoomPart } from './segment';
-import { INDEXED_MESSAGES, indexKey, MAX_INDEXED, TargetIndex, withEdits } from './targets';
+import { INDEXED_MESSAGES, indexKey, MAX_INDEXED, TargetIndex, withEdits } from './target-index';
 
 /** Caps the non-message events (such as joins and leaves) in a page, per message requested. There can be very many. */
-const OTHERS_A_MESSAGE = 3;
+const OTHER_EVENTS_PER_MESSAGE = 3;
 /** The maximum number of later events (such as reactions to its messages) returned with a page. */
 export const MAX_LATER = 2048;
 /** The approximate number of blocks read for one page of a session's missed events, over all its rooms. */
@@ -91,11 +92,22 @@ export function* blocksTo(history: History, room: string, index: number): Work<r
   return undefined;
 }
 
+/** The block that holds a message, or undefined if the message is no longer retained or does not exist yet. */
+export function* blockWith(history: History, room: string, index: number): Work<Block | undefined> {
+  return (yield* blocksTo(history, room, index))?.at(-1);
+}
+
 /** One message as originally posted, as a run of length one. Undefined if it is not retained or does not exist. */
 export function* messageAt(history: History, room: string, index: number): Work<EventRun | undefined> {
-  const block = (yield* blocksTo(history, room, index))?.at(-1);
+  const block = yield* blockWith(history, room, index);
   const run = block && runsOf(block).findLast((one) => isMessage(one) && one.index <= index);
   return run && sliceRun(run, index - run.index, index - run.index + 1);
+}
+
+/** Reads a chunk of an uploaded file, by file number and 1-based index. Undefined if it was erased or lost to disk damage. */
+export function* readFileChunk(history: History, file: number, index: number): Work<Uint8Array | undefined> {
+  const run = yield* messageAt(history, keyOfFile(file), index);
+  return run?.kind === 'chunk' ? run.texts.bytes : undefined;
 }
 
 function eventsIn(block: Block, from: number, to: number): readonly ChatEvent[] {
@@ -138,16 +150,10 @@ export function lastMessages(runs: readonly EventRun[], { before, limit, floor, 
     if (from < to) found.push(sliceRun(run, from, to));
     more ||= kept < Math.min(from, texts.count);
   }
-  // Limit events with and without a target separately, so that many reactions cannot push out a topic change.
-  const max = OTHERS_A_MESSAGE * limit;
-  return {
-    runs: thinned(
-      thinned(found, max, ({ target }) => !target),
-      max,
-      ({ target }) => !!target,
-    ),
-    more,
-  };
+  // Limit events that refer to a message separately from the others, so that many reactions cannot push out a topic change.
+  const max = OTHER_EVENTS_PER_MESSAGE * limit;
+  const withFewUntargeted = thinned(found, max, ({ target }) => !target);
+  return { runs: thinned(withFewUntargeted, max, ({ target }) => !!target), more };
 }
 
 /** Keeps all messages and only the latest other events. @param counts selects the events to limit; the rest are kept */
@@ -197,9 +203,9 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
     const through = history.position;
     for (let index = to; index >= from; index -= 1 + (index % INDEXED_MESSAGES)) {
       const found = yield* readIndex(history, indexKey(query.room, index), after, through);
-      const own = found.filter(({ target = 0 }) => target >= from && target <= to);
-      later = later.concat(own.filter(({ kind }) => kind !== 'edit'));
-      edits = edits.concat(own.filter(({ kind }) => kind === 'edit'));
+      const inPage = found.filter(({ target = 0 }) => target >= from && target <= to);
+      later = later.concat(inPage.filter(({ kind }) => kind !== 'edit'));
+      edits = edits.concat(inPage.filter(({ kind }) => kind === 'edit'));
       if (later.length > MAX_LATER) from = Math.max(from, index - (index % INDEXED_MESSAGES));
     }
     after = through;
@@ -222,7 +228,7 @@ export function* editedMessage(history: History, room: string, index: number): W
   return run && withEdits([run], yield* readIndex(history, indexKey(room, index), run.position, history.position))[0];
 }
 
-/** Reads a target index's events in (after, through], only the latest if there are too many. Skips damaged data. */
+/** Reads the indexed edits, reactions and replies at positions in (after, through]; the latest, if too many. Skips damaged data. */
 function* readIndex(history: History, key: string, after: number, through: number): Work<readonly EventRun[]> {
   const hash = hashOf(key);
   const runs: EventRun[] = [];

@@ -10,15 +10,15 @@ import type { Ballot, Round } from '../paxos/ballot';
 import type { DurableWrite, Effect, RequestId } from '../paxos/effects';
 import type { BroadcastMessage, PaxosReply, PaxosRequest } from '../paxos/messages';
 import type { PaxosLimits } from '../paxos/options';
-import type { ReplicaView } from '../paxos/replica';
+import type { ReplicaView } from '../paxos/view';
 import type { ServerMessage } from '../protocol/wire/client';
-import type { Addressee, ServerFrame } from '../protocol/wire/frames';
+import type { Addressee, Assignment, ServerFrame } from '../protocol/wire/frames';
 import type { Declined, NoLogId, RestoreMessage, ServerStatus, StateDigest, Typing } from '../protocol/wire/peer';
 import type { Snapshot } from '../store/data-folder/snapshot-file';
 import type { History } from '../store/history/history';
-import type { FileTask } from '../store/journal/work';
+import type { FileTask } from '../store/journal/file-tasks';
 import type { IndexTask } from '../store/search/tasks';
-import type { AssignedClients } from './clients/assigned';
+import type { AssignedClient, AssignedClients } from './clients/assigned';
 import type { Pending } from './clients/pending';
 import type { QueryQueue } from './clients/query-queue';
 import type { RateLimiter } from './clients/rate-limiter';
@@ -34,7 +34,7 @@ export interface ServerCoreOptions {
   /** The membership generation that the cluster is known to have reached. See `ReplicaOptions`. */
   readonly generation?: number | undefined;
   /** The newest protocol version that this server supports. See `RunServerOptions`. */
-  readonly speaks?: number | undefined;
+  readonly maxVersion?: number | undefined;
   /** 16 random hexadecimal digits, new for each process. */
   readonly instance: string;
   readonly pid: number;
@@ -52,7 +52,7 @@ export interface ServerCoreOptions {
   readonly limits: { readonly paxos: PaxosLimits; readonly chat: ChatLimits; readonly server: ServerLimits };
 }
 
-export interface ServerParts {
+export interface ServerContext {
   readonly options: ServerCoreOptions;
   /** Replaced when the server continues from a peer's snapshot. */
   chat: ChatMachine;
@@ -64,10 +64,16 @@ export interface ServerParts {
   readonly rateLimiter: RateLimiter;
   readonly counters: Counters;
   readonly logClock: LogClock;
-  /** On the monotonic clock. */
+  /** Reads the monotonic clock. `startedAtMs` is its value when the server started. */
+  readonly nowMs: () => number;
   readonly startedAtMs: number;
   /** Adds an effect to those that the core returns next. */
   readonly send: (effect: ServerEffect) => void;
+  readonly sendTo: (client: AssignedClient, message: ServerMessage) => void;
+  readonly sendToAll: (clients: readonly AssignedClient[], message: ServerMessage) => void;
+  readonly log: (level: 'info' | 'warn' | 'error', text: string) => void;
+  /** Ends a client's assignment, both here and at its balancer. The client then reconnects. */
+  readonly unassign: (assignment: Assignment) => void;
   /** Truncates the Paxos log below this round, which must be covered by a stored snapshot. */
   readonly cut: (below: Round) => void;
   /** Installs a peer's snapshot. Call once the snapshot and all files that it lists are stored. */
@@ -91,13 +97,13 @@ export interface ServerParts {
 }
 
 export type ServerEffect =
-  /** Write this. Once it is durable, pass `then` to `ServerCore.onDurable`. */
+  /** Append `write` to the journal. Once it is durable, pass `then` to `ServerCore.onDurable`. */
   | { readonly type: 'persist'; readonly write: DurableWrite; readonly then: readonly Effect[] }
   /** Run this task on the store's files. Pass the result to `ServerCore.onFiles`. */
   | { readonly type: 'files'; readonly id: number; readonly task: FileTask }
   /** Run this task on the search index. Pass the result to `ServerCore.onIndex`. */
   | { readonly type: 'index'; readonly id: number; readonly task: IndexTask }
-  /** Call `Storage.raiseFormat`. */
+  /** Mark the data folder with the current format version (`Storage.raiseFormat`). */
   | { readonly type: 'raiseFormat' }
   | { readonly type: 'broadcast'; readonly message: BroadcastMessage | StateDigest | NoLogId | Typing }
   | { readonly type: 'request'; readonly to: number; readonly message: PaxosRequest | RestoreMessage }
