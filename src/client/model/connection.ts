@@ -2,7 +2,6 @@
 
 import { isConversation } from '../../chat/names';
 import type { DiscontinuityEvent, StatusEvent } from '../session/events';
-import { missingText } from '../text/events';
 import { QUERY_LEVELS } from './attention';
 import { andThen, noEffects, type Updated } from './effects';
 import { fetchLastMessages } from './fetch-messages';
@@ -10,20 +9,18 @@ import { queriesAbout } from './joining';
 import type { ChatModel } from './model';
 import { queryMarkers } from './read-markers';
 import { isJoined } from './room';
-import { errorNotice, roomsOf } from './rooms';
+import { roomsOf } from './rooms';
 
 export interface Connection {
   readonly connection: StatusEvent;
   /** When the status last stopped being `online`, in milliseconds since the epoch; undefined while it is online. */
   readonly troubleSince: number | undefined;
-  /** Set until the client is first online. Being disconnected is not shown as a problem before its deadline. */
+  /** Set until the client first comes online. Before `connecting.until`, being offline is not shown as an error. */
   readonly connecting: FirstConnection | undefined;
   /** When the client next tries to reconnect, in milliseconds since the epoch; undefined if no retry is scheduled. */
   readonly nextTry: number | undefined;
-  /** The latest report of messages that were skipped in delivery; undefined if there was none. */
+  /** The latest report of messages that were skipped in delivery; undefined if there was none, or the user dismissed it. */
   readonly alarm: DiscontinuityEvent | undefined;
-  /** Whether the person has dismissed the alarm. */
-  readonly alarmHidden: boolean;
 }
 
 interface FirstConnection {
@@ -35,7 +32,7 @@ interface FirstConnection {
 
 /** How long the first connection may take before an alarm is shown, milliseconds. */
 const CONNECT_MS = 5000;
-/** Replaces `CONNECT_MS` when the cluster starts together with the chat. It allows for a slow machine. */
+/** The longer time allowed for the first connection if this command also starts the cluster, as `synod demo` does. */
 const START_MS = 30_000;
 
 export function firstConnection(time: number, startsCluster = false): Connection {
@@ -47,7 +44,6 @@ export function firstConnection(time: number, startsCluster = false): Connection
       : { what: 'connecting', until: time + CONNECT_MS },
     nextTry: undefined,
     alarm: undefined,
-    alarmHidden: false,
   };
 }
 
@@ -61,17 +57,12 @@ export function onStatus(model: ChatModel, connection: StatusEvent): Updated {
     nextTry: undefined,
   };
   if (!isOnline || model.connection.state === 'online') return noEffects(next);
-  const updated = andThen(queryMarkers(next), queryOwnRooms);
+  const updated = andThen(queryMarkers(next), refreshJoinedRooms);
   return model.connecting ? andThen(updated, fetchLastMessages) : updated;
 }
 
 /** Refreshes members, topics and notification levels after a reconnect, as changes of presence and levels are not replayed. */
-function queryOwnRooms(model: ChatModel): Updated {
-  const own = roomsOf(model).filter((room) => isJoined(room) && !isConversation(room.name));
-  return { model, effects: [QUERY_LEVELS, ...own.flatMap(({ name }) => queriesAbout(name))] };
-}
-
-/** Shows an error about messages that were skipped in delivery. */
-export function onAlarm(model: ChatModel, alarm: DiscontinuityEvent): ChatModel {
-  return errorNotice({ ...model, alarm, alarmHidden: false }, `error: ${missingText(alarm)}`);
+function refreshJoinedRooms(model: ChatModel): Updated {
+  const joined = roomsOf(model).filter((room) => isJoined(room) && !isConversation(room.name));
+  return { model, effects: [QUERY_LEVELS, ...joined.flatMap(({ name }) => queriesAbout(name))] };
 }

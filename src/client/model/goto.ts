@@ -5,8 +5,9 @@
 
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import { JOIN_FIRST } from '../commands/actions';
-import { type HistoryLocation, linkedRoom, parsePlace, placeProblem } from '../commands/place';
+import { type HistoryLocation, linkedRoom, parsePlace, placeProblem } from '../commands/history-location';
 import type { HistoryEvent, PlaceEvent } from '../session/events';
+import type { Query } from '../session/queries';
 import { joinRoom, noEffects, sendQuery, type Updated } from './effects';
 import { findAfter, findMessage, lastLoggedEntry, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
@@ -31,7 +32,7 @@ export interface Destination {
   readonly index: number | undefined;
   /** The destination's room, while the jump waits for that room to be joined. */
   readonly joining?: string;
-  /** The key of the destination's room, from the arrival of its messages until the unread ones have been counted. */
+  /** The key of the room whose unread count is stale, because this jump has just loaded messages into it. */
   readonly uncounted?: string;
   /** The key of the room that was shown when the user started the jump. */
   readonly from: string;
@@ -54,7 +55,7 @@ export function goToFirstUnread(model: ChatModel): Updated {
   if (name === NO_ROOM) return noEffects(model);
   const after = unread > 0 ? readThrough : divider;
   if (after === undefined) return noEffects(changeCurrent(notice(model, 'you have read everything here'), scrollToEnd));
-  return goToIndex(setOut(model), name, firstUnreadAfter(room, after, viewerOf(model)));
+  return goToIndex(startJump(model), name, firstUnreadAfter(room, after, viewerOf(model)));
 }
 
 /** Jumps to a message. @param typed `unread`, a log position, an index, a time or a link */
@@ -65,13 +66,12 @@ export function goToPlace(model: ChatModel, typed: string): Updated {
   const room = roomOfPlace(model, place);
   if (room === undefined) return noEffects(notice(model, 'this link points to a direct message between other people'));
   if (room === NO_ROOM) return noEffects(errorNotice(model, JOIN_FIRST));
-  if (place.type === 'index') return goToIndex(setOut(model), room, place.index);
+  if (place.type === 'index') return goToIndex(startJump(model), room, place.index);
   const isTime = place.type === 'time';
   const id = gotoId(room, isTime ? `@${place.time}` : `${place.position}`);
-  const going = setOut(model, id, isTime ? undefined : place.position);
-  const effect = isTime
-    ? sendQuery({ type: 'place', room, time: place.time, position: 0 }, id)
-    : sendQuery({ type: 'place', room, time: 0, position: place.position }, id);
+  const going = startJump(model, id, isTime ? undefined : place.position);
+  const target = isTime ? { time: place.time, position: 0 } : { time: 0, position: place.position };
+  const effect = sendQuery({ type: 'place', room, ...target }, id);
   if (findRoom(model, room)) return { model: going, effects: [effect] };
   if (isConversation(room)) return { model: showRoom(openRoom(going, room), room), effects: [effect] };
   // Only members may query a room, so join it first.
@@ -87,7 +87,7 @@ function roomOfPlace({ search, current, nick }: ChatModel, place: HistoryLocatio
 }
 
 /** Starts a jump. @param position the log position that the user typed, if any */
-function setOut(model: ChatModel, id = '', position?: number): ChatModel {
+function startJump(model: ChatModel, id = '', position?: number): ChatModel {
   return { ...model, destination: { id, from: model.current.key, position, index: undefined, remark: '' } };
 }
 
@@ -95,28 +95,21 @@ function gotoId(room: string, place: string): string {
   return `${GOTO}${place} ${room}`;
 }
 
-/** Extracts the room name from the ID of a `/goto` query; undefined for other IDs. */
-function roomOfId(id: string): string | undefined {
-  return id.startsWith(GOTO) ? id.slice(id.indexOf(' ', GOTO.length) + 1) : undefined;
-}
-
-/** Continues a jump once the server has resolved a position or time. @returns undefined if the query was not for a jump */
-export function onPlace(model: ChatModel, event: PlaceEvent): Updated | undefined {
+/** Continues a jump once the server has resolved a position or time. */
+export function onPlace(model: ChatModel, event: PlaceEvent): Updated {
   const { room: name, index, id = '' } = event;
-  if (!id.startsWith(GOTO)) return undefined;
-  if (id !== model.destination?.id) return noEffects(model);
-  if (index > 0) return goToIndex(withRemark(model, remarkOn(model, event)), name, index);
+  if (id === '' || id !== model.destination?.id) return noEffects(model);
+  if (index > 0) return goToIndex(changeDestination(model, { remark: remarkOn(model, event) }), name, index);
   const room = findRoom(model, name);
   const isEmpty = !room || (lastLoggedEntry(room)?.index ?? 0) === 0;
-  const when =
-    model.destination.position === undefined ? 'since then' : 'up to there: /goto #1 shows its first message';
+  const when = model.destination.position === undefined ? 'since then' : 'that early: /goto #1 shows its first message';
   return noEffects(notice(model, `${roomLabel(name)} has no messages ${isEmpty ? 'yet' : when}`));
 }
 
 /** Handles a failed `/goto` query. @returns undefined if the error is about something else */
 export function onGotoError(model: ChatModel, id: string, message: string): ChatModel | undefined {
-  const room = roomOfId(id);
-  if (room === undefined) return undefined;
+  if (!id.startsWith(GOTO)) return undefined;
+  const room = id.slice(id.indexOf(' ', GOTO.length) + 1);
   // The join failed and its error has already been shown, so do not add a second one.
   if (!isConversation(room) && !findRoom(model, room)) return model;
   return errorNotice(model, `error: ${message}`);
@@ -124,36 +117,37 @@ export function onGotoError(model: ChatModel, id: string, message: string): Chat
 
 /** The notice to show if the server resolved the jump to a different message than the user requested; '' otherwise. */
 function remarkOn({ destination }: ChatModel, event: PlaceEvent): string {
-  // A remark is already set if the message was deleted. This answer completes it with the oldest remaining index.
+  // If the requested message was deleted, the notice saying so is prepared, and lacks only the oldest remaining index.
   if (destination && destination.remark !== '') return `${destination.remark} #${event.index}`;
   const position = destination?.position;
   if (event.position === undefined || position === undefined || event.position >= position) return '';
   return `position ${position} is not in ${roomLabel(event.room)}: showing the previous message, at position ${event.position}`;
 }
 
-function withRemark(model: ChatModel, remark: string): ChatModel {
-  return { ...model, destination: model.destination && { ...model.destination, remark } };
+function changeDestination(model: ChatModel, change: Partial<Destination>): ChatModel {
+  return { ...model, destination: model.destination && { ...model.destination, ...change } };
 }
 
-function sayRemark(model: ChatModel): ChatModel {
-  const { destination } = model;
-  return destination && destination.remark !== '' ? notice(withRemark(model, ''), destination.remark) : model;
+/** Sends the next query of the current jump. From then on, only the answer with this ID continues the jump. */
+function continueWith(model: ChatModel, query: Query, id: string): Updated {
+  return { model: changeDestination(model, { id }), effects: [sendQuery(query, id)] };
+}
+
+function showRemark(model: ChatModel): ChatModel {
+  const remark = model.destination?.remark;
+  return remark ? notice(changeDestination(model, { remark: '' }), remark) : model;
 }
 
 /** Shows a message, and fetches it first if it is not loaded. @param index the index of the message, from 1 */
 function goToIndex(model: ChatModel, name: string, index: number): Updated {
   const room = findRoom(model, name);
-  // The answer may arrive before the join event, which is held back until the room's history has loaded. Resume then.
-  if (!room)
-    return noEffects({ ...model, destination: model.destination && { ...model.destination, index, joining: name } });
+  // The room is still being joined. Remember the destination, so that `resumeAfterJoin` can continue the jump.
+  if (!room) return noEffects(changeDestination(model, { index, joining: name }));
   const at = findMessage(room.entries, index);
   if (at !== undefined) return reveal(model, room, at);
   const before = index + MESSAGES_AROUND - MESSAGES_BEFORE;
-  const id = gotoId(room.name, `#${index}`);
-  return {
-    model: { ...model, destination: model.destination && { ...model.destination, id, index } },
-    effects: [sendQuery({ type: 'history', room: room.name, before, limit: MESSAGES_AROUND }, id)],
-  };
+  const query = { type: 'history', room: room.name, before, limit: MESSAGES_AROUND } as const;
+  return continueWith(changeDestination(model, { index }), query, gotoId(room.name, `#${index}`));
 }
 
 /** Resumes a jump that was waiting for the user to join this room. */
@@ -166,18 +160,17 @@ export function resumeAfterJoin(model: ChatModel, name: string): Updated {
 }
 
 /** Whether this page of history was fetched for the current jump. */
-export function isArrival({ destination }: ChatModel, { id }: HistoryEvent): boolean {
+export function isPageForJump({ destination }: ChatModel, { id }: HistoryEvent): boolean {
   return id?.startsWith(GOTO) === true && id === destination?.id;
 }
 
 /** Completes a jump once the messages around the destination have arrived: shows the message, or says why it cannot. */
-export function arrive(model: ChatModel, event: HistoryEvent): Updated {
+export function finishJump(model: ChatModel, event: HistoryEvent): Updated {
   const room = findRoom(model, event.room) as RoomModel;
   const { name } = room;
-  const { destination } = model;
-  const index = destination?.index ?? 0;
+  const { id = '', index = 0 } = model.destination ?? {};
   // Clear the query ID, so that a duplicate answer does not scroll the view again.
-  const arrived: ChatModel = { ...model, destination: destination && { ...destination, id: '', uncounted: room.key } };
+  const arrived = changeDestination(model, { id: '', uncounted: room.key });
   const at = findAfter(room.entries, index - 1);
   const entry = at === undefined ? undefined : room.entries.at(at);
   if (at === undefined || entry?.type !== 'message') {
@@ -188,27 +181,19 @@ export function arrive(model: ChatModel, event: HistoryEvent): Updated {
   if (entry.index === index) return reveal(arrived, room, at);
   // The page may have been truncated before the destination, because its messages are long or have many reactions.
   const isCut = event.more && event.messages.some((one) => one.index > index);
-  if (isCut)
-    return {
-      model,
-      effects: [sendQuery({ type: 'history', room: name, before: index + 1, limit: MESSAGES_BEFORE }, event.id)],
-    };
+  if (isCut) return continueWith(model, { type: 'history', room: name, before: index + 1, limit: MESSAGES_BEFORE }, id);
   const remark = `message #${index} of ${roomLabel(name)} was deleted: the oldest one left is`;
-  if (event.messages.length > 0) return reveal(withRemark(arrived, `${remark} #${entry.index}`), room, at);
-  // Query the server for the oldest remaining message.
-  const id = gotoId(name, 'first');
-  const next = withRemark(model, remark);
-  return {
-    model: { ...next, destination: next.destination && { ...next.destination, id } },
-    effects: [sendQuery({ type: 'place', room: name, time: 0, position: 0 }, id)],
-  };
+  if (event.messages.length > 0)
+    return reveal(changeDestination(arrived, { remark: `${remark} #${entry.index}` }), room, at);
+  const oldestMessage = { type: 'place', room: name, time: 0, position: 0 } as const;
+  return continueWith(changeDestination(model, { remark }), oldestMessage, gotoId(name, 'first'));
 }
 
 /**
  * Counts the unread messages among those fetched for a jump. This runs after the visible ones have been marked as read.
  * @param seen the model after that marking
  */
-export function countAfterArrival(before: ChatModel, seen: ChatModel): ChatModel {
+export function recountAfterJump(before: ChatModel, seen: ChatModel): ChatModel {
   if (seen.destination?.uncounted === undefined) return seen;
   const { uncounted, ...destination } = seen.destination;
   const model = { ...seen, destination };
@@ -232,7 +217,7 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
   const isWanted = model.current.key === key || model.current.key === model.destination?.from;
   return {
     model: isWanted
-      ? sayRemark(showRoom(moved, key))
+      ? showRemark(showRoom(moved, key))
       : notice(moved, `${roomLabel(name)} has jumped to the message that you asked for`),
     effects: [{ type: 'reveal', room: key }],
   };

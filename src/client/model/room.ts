@@ -29,7 +29,7 @@ export interface RoomModel {
   /** The display name; `@nick` for a direct conversation. */
   readonly name: string;
   readonly entries: List<RoomEntry>;
-  /** Own posts that are not in the log yet, in the order in which they were posted. */
+  /** The user's posts that are shown as pending until they come back from the server, oldest first. */
   readonly echoes: readonly Echo[];
   /** Posts that failed. Kept even after they are evicted from the timeline, because their text is stored nowhere else. */
   readonly failed: readonly FailedEntry[];
@@ -59,10 +59,10 @@ export interface RoomModel {
   readonly highlighted: number | undefined;
   /** Cache of the parents of replies that are not in the timeline, by index. `requested`: being fetched. `gone`: unavailable. */
   readonly quoted: ReadonlyMap<number, MessageEvent | 'requested' | 'gone'>;
-  /** Whether the timeline has ever held a reply, and a list of messages. If not, scans for these are skipped. */
+  /** Whether the timeline has ever held a reply, or a notice that lists messages. If not, searching it for them is skipped. */
   readonly hasReplies: boolean;
   readonly hasListing: boolean;
-  /** undefined if the end of the room is shown. */
+  /** The scroll position; undefined if the room is scrolled to its latest message. */
   readonly scrolled: Scrolled | undefined;
   /** Whether older messages can be fetched. `unrequested`: nothing was fetched yet, so the latest page is fetched automatically. */
   readonly earlier: 'unrequested' | 'maybe' | 'requested' | 'none';
@@ -88,11 +88,11 @@ export interface Scrolled {
 
 export interface Person {
   readonly nick: string;
-  /** Whether they have marked themselves away. */
+  /** Whether this person has marked themselves as away. */
   readonly away: boolean;
-  /** Whether their client has no connection. */
+  /** Whether this person is currently disconnected. */
   readonly offline: boolean;
-  /** Whether they are a moderator of this room. */
+  /** Whether this person is a moderator of the room. */
   readonly moderator: boolean;
   /** Whether this is a bot or a webhook. */
   readonly bot: boolean;
@@ -107,8 +107,8 @@ export interface RoomViewer extends Viewer {
 /** The largest number of nick colours that any view has. */
 const MAX_COLOURS = 20;
 
-/** The initial values of a room's fields that depend on the log. */
-const NOTHING_HEARD = {
+/** The initial values of the room fields that must be reset if the cluster is recreated or restored from a backup. */
+const INITIAL_LOG_STATE = {
   isKicked: false,
   unread: 0,
   mentions: 0,
@@ -126,7 +126,7 @@ const NOTHING_HEARD = {
 
 export function newRoom(name: string, draftId: number): RoomModel {
   return {
-    ...NOTHING_HEARD,
+    ...INITIAL_LOG_STATE,
     key: fold(name),
     name,
     entries: List.of(),
@@ -144,17 +144,14 @@ export function newRoom(name: string, draftId: number): RoomModel {
   };
 }
 
-/** Adopts the log's spelling of the room name, as the user may have typed it in a different case. */
-function withLogName(room: RoomModel, name: string): RoomModel {
-  return room.name === name ? room : { ...room, name };
-}
-
 export function afterMessage(before: RoomModel, event: MessageEvent, viewer: RoomViewer): RoomModel {
-  const room = withLogName(event.target ? { ...before, hasReplies: true } : before, event.room);
+  // Adopt the log's spelling of the room name, as the user may have typed it in a different case.
+  const named = before.name === event.room ? before : { ...before, name: event.room };
+  const room = event.target ? { ...named, hasReplies: true } : named;
   const echoes = withoutEchoOf(room.echoes, event, event.session === viewer.session);
   const longer = event.earlier ? addEarlierEntry(room, event) : addNewEntry(room, event);
   if (longer === room) return { ...room, echoes };
-  // The message filled a gap, where it was already counted as an unread message that is not loaded. So count again.
+  // The message arrived out of order, and was already counted as unread while it was missing. Recount, to count it once.
   const isInserted = !event.earlier && lastLoggedEntry(longer) !== event;
   if (isInserted) return recountUnread({ ...longer, echoes }, viewer);
   // History from before the join does not count as seen, because the user was not in the room when it was posted.
@@ -163,11 +160,11 @@ export function afterMessage(before: RoomModel, event: MessageEvent, viewer: Roo
 }
 
 /** Applies an event other than a message, such as a join, a leave or a new topic. */
-export function afterRoomEvent(before: RoomModel, event: RoomEvent, viewer: RoomViewer): RoomModel {
-  const room = withLogName(before, event.room);
+export function afterRoomEvent(room: RoomModel, event: RoomEvent, viewer: RoomViewer): RoomModel {
   const isOwn = event.nick === viewer.nick;
   const next = {
     ...addNewEntry(room, event),
+    name: event.room,
     // A user who was kicked no longer sees the member list.
     people: isOwn && event.event === 'kick' ? [] : peopleAfter(room.people, event),
     isKicked: isOwn && (event.event === 'kick' || event.event === 'join') ? event.event === 'kick' : room.isKicked,
@@ -230,9 +227,11 @@ export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
   };
 }
 
-/** The nicks that should get distinct colours, in the order in which colours are assigned. @param own the user's nick */
-export function nicksOf({ name, people }: RoomModel, own: string): readonly string[] {
-  return isConversation(name) ? [own, ...nicksIn(name)].sort() : people.slice(0, MAX_COLOURS).map(({ nick }) => nick);
+/** The nicks that should get distinct colours, in the order in which colours are assigned. @param ownNick the user's nick */
+export function nicksOf({ name, people }: RoomModel, ownNick: string): readonly string[] {
+  return isConversation(name)
+    ? [ownNick, ...nicksIn(name)].sort()
+    : people.slice(0, MAX_COLOURS).map(({ nick }) => nick);
 }
 
 /** The ID of the query for a room's older messages. */
@@ -257,27 +256,16 @@ export function withoutOldDivider(room: RoomModel): RoomModel {
  * sorted together with new ones.
  */
 export function forgetLog(room: RoomModel): RoomModel {
-  return { ...room, ...NOTHING_HEARD, entries: List.of([...room.entries].map(asPast)) };
+  return { ...room, ...INITIAL_LOG_STATE, entries: List.of([...room.entries].map(asPast)) };
 }
 
 /** Converts a timeline entry to a read-only copy without a position or index, so that it is not tied to the current log. */
 export function asPast(entry: RoomEntry): RoomEntry {
   const { time } = entry;
-  switch (entry.type) {
-    case 'message':
-      return {
-        type: 'past',
-        nick: entry.nick,
-        ...(entry.bot && { bot: true }),
-        text: shownText(entry),
-        ...marksOf(kindOf(entry)),
-        time,
-      };
-    case 'room-event':
-      return { type: 'notice', text: eventText(entry), time };
-    default:
-      return entry;
-  }
+  if (entry.type === 'room-event') return { type: 'notice', text: eventText(entry), time };
+  if (entry.type !== 'message') return entry;
+  const { nick, bot } = entry;
+  return { type: 'past', nick, ...(bot && { bot }), text: shownText(entry), ...marksOf(kindOf(entry)), time };
 }
 
 /** Updates the member list when somebody comes online, goes offline or marks themselves away. */

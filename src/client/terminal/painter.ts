@@ -2,6 +2,7 @@
  * Paints a view on the terminal. Of neo-blessed, only the screen buffer and the drawing of changed cells are used. Its input,
  * layout, tags and wrapping count UTF-16 units instead of cells, so one message could misalign all rows after it.
  */
+// biome-ignore-all lint/suspicious/noControlCharactersInRegex: escape sequences consist of control characters
 import { PassThrough, type Writable } from 'node:stream';
 import blessed, { type Widgets } from 'neo-blessed';
 import type { Size, WindowEffect } from './state';
@@ -42,13 +43,9 @@ const MOUSE_OFF = '\u001b[?1006l\u001b[?1000l';
 const LINK = '\u001b]8;';
 const NO_LINK = `${LINK};\u001b\\`;
 const NO_CODES = '\u001b[m';
-/** Blessed has no dim attribute, so dim text is stored as blinking, which is otherwise unused. `replaceCodes` converts it back. */
-const BLINKING = '\u001b[5m';
-// biome-ignore lint/suspicious/noControlCharactersInRegex: blessed's own colours
+/** Blessed has no dim or italic attribute, so such text is stored as blinking or invisible. `replaceCodes` converts it back. */
+const SUBSTITUTES = { [SGR.dim]: '\u001b[5m', [SGR.italic]: '\u001b[8m' };
 const BLINKING_CODE = /(?<=\u001b\[(?:[14];)*)5(?=(?:;\d+)*m)/g;
-/** Blessed has no italic attribute, so italic text is stored as invisible. `replaceCodes` converts it back. */
-const INVISIBLE = '\u001b[8m';
-// biome-ignore lint/suspicious/noControlCharactersInRegex: blessed's own colours
 const INVISIBLE_CODE = /(?<=\u001b\[(?:[12457];)*)8(?=(?:;\d+)*m)/g;
 /** The attributes of plain text. */
 const PLAIN = (0x1ff << 9) | 0x1ff;
@@ -59,7 +56,6 @@ const CURSOR_MOVE_BYTES = 4;
  * link thus redraws the cell. `replaceCodes` turns the marks into OSC 8 sequences.
  */
 const [LINK_NUMBER, LINK_TEXT, LINK_STOP] = ['\u0001', '\u0002', '\u0004'];
-// biome-ignore lint/suspicious/noControlCharactersInRegex: the marks above
 const LINK_MARKS = /\u0004?\u0001(\d+)\u0002|\u0004/g;
 /** When the table of links grows past this size, it is cleared and the screen is redrawn. */
 const MAX_LINKS = 1000;
@@ -67,7 +63,7 @@ const MAX_LINKS = 1000;
 const COVERED = '\u0003';
 
 /** The fallback size if the terminal reports none or a single cell, as a serial line or a newly started container may. */
-const USUAL_SIZE: Size = { columns: 80, rows: 24 };
+const DEFAULT_SIZE: Size = { columns: 80, rows: 24 };
 /** The reported terminal size is capped at this, because each cell takes memory and a terminal may report any size. */
 const LARGEST_SIZE: Size = { columns: 1000, rows: 500 };
 
@@ -82,11 +78,11 @@ export class Painter {
   private readonly screen: Widgets.Screen & Internals;
   private view: View | undefined;
   /** True between `restore` and `take`, while another program uses the terminal. */
-  private isGiven = false;
+  private isReleased = false;
   /** The title that was set for the terminal's window; '' for none. */
   private title = '';
   private hasMouse = false;
-  /** The output last written for the F3 view, or `CLEAR` if it must be rewritten; undefined while the normal view is shown. */
+  /** The output last written for the copy view (F3), or `CLEAR` if it must be rewritten; undefined while the normal view is shown. */
   private bare: string | undefined;
   /** The OSC 8 sequence that opens each link on the screen, indexed by link number. */
   private links: string[] = [];
@@ -113,7 +109,7 @@ export class Painter {
     this.screen.tput.brokenACS = true;
     const canvas = blessed.box({ parent: this.screen, top: 0, left: 0, width: '100%', height: '100%' });
     canvas.render = () => this.fill() as never;
-    this.keepQuiet();
+    this.suppressRepaints();
     this.replaceCodes();
     this.write(MODES_ON);
   }
@@ -134,7 +130,7 @@ export class Painter {
     }
     this.setTitle(view.windowTitle);
     this.setMouse(view.mouse);
-    if (view.bare) return this.paintBare(view.bare);
+    if (view.bare) return this.paintCopyView(view.bare);
     if (this.bare !== undefined) this.forget();
     this.screen.render();
     const { row, column } = view.cursor;
@@ -143,8 +139,8 @@ export class Painter {
     this.screen.program.flush();
   }
 
-  /** Paints the F3 view. The terminal wraps the lines itself, so that a selected long line is copied without extra line breaks. */
-  private paintBare(lines: readonly string[]): void {
+  /** Paints the copy view (F3). The terminal wraps the lines itself, so that a selected long line is copied without extra line breaks. */
+  private paintCopyView(lines: readonly string[]): void {
     const { columns, rows } = this.size;
     const text = `${columns} ${rows}${CLEAR}${lines.join('\r\n')}`;
     if (text === this.bare) return;
@@ -161,21 +157,21 @@ export class Painter {
     this.screen.program.clear();
   }
 
-  /** Restores the terminal as it was before. */
+  /** Leaves the full-screen chat, and resets the terminal's modes, title and cursor. */
   restore(): void {
-    if (this.isGiven) return;
+    if (this.isReleased) return;
     this.setMouse(false);
     this.write(MODES_OFF);
     this.title = '';
     this.screen.program.showCursor();
     this.screen.leave();
     this.screen.program.flush();
-    this.isGiven = true;
+    this.isReleased = true;
   }
 
-  /** Takes the terminal again after `restore`. */
+  /** Switches the terminal back to the full-screen chat, after `restore` has released it to another program. */
   take(): void {
-    this.isGiven = false;
+    this.isReleased = false;
     this.screen.enter();
     this.forget();
     this.write(MODES_ON);
@@ -190,22 +186,22 @@ export class Painter {
   private readonly boundSize = (): void => {
     const { output } = this.options;
     const { columns = 0, rows = 0 } = output;
-    const size = columns * rows > 1 ? { columns, rows } : USUAL_SIZE;
+    const size = columns * rows > 1 ? { columns, rows } : DEFAULT_SIZE;
     output.columns = Math.min(size.columns, LARGEST_SIZE.columns);
     output.rows = Math.min(size.rows, LARGEST_SIZE.rows);
   };
 
-  /** Stops blessed from repainting after a resize while another program or the F3 view is on the screen. */
-  private keepQuiet(): void {
+  /** Stops blessed from repainting after a resize while another program or the copy view (F3) is on the screen. */
+  private suppressRepaints(): void {
     const { screen } = this;
     const [alloc, render] = [screen.alloc.bind(screen), screen.render.bind(screen)];
     screen.alloc = () => {
-      if (this.isGiven) return;
+      if (this.isReleased) return;
       alloc();
-      // `alloc` clears the terminal, so the F3 view must be rewritten even if the size has not changed.
+      // `alloc` clears the terminal, so the copy view (F3) must be rewritten even if the size has not changed.
       this.bare &&= CLEAR;
     };
-    screen.render = () => this.isGiven || this.bare !== undefined || render();
+    screen.render = () => this.isReleased || this.bare !== undefined || render();
   }
 
   /** Rewrites blessed's output to add the features that it lacks: dim text, italics and links. */
@@ -226,11 +222,6 @@ export class Painter {
     };
   }
 
-  /** Writes a sequence that draws nothing, such as a notification. */
-  signal(sequence: string): void {
-    this.write(sequence);
-  }
-
   /** Fills all cells of the screen buffer from the view. */
   private fill(): void {
     const { view } = this;
@@ -241,9 +232,7 @@ export class Painter {
     const right = left + layout.conversation;
     const bar = this.options.unicode ? '│' : '|';
     this.fillRow(0, 0, columns, view.title);
-    view.banner.forEach((row, index) => {
-      this.fillRow(1 + index, 0, columns, row);
-    });
+    for (const [row, text] of view.banner.entries()) this.fillRow(1 + row, 0, columns, text);
     for (let row = 0; row < layout.height; row += 1) {
       const y = 1 + layout.banner + row;
       this.fillRow(y, 0, layout.rooms, view.rooms[row]);
@@ -303,14 +292,10 @@ export class Painter {
     const wanted = this.view?.coloured ? sgr : withoutColours(sgr);
     // Blessed would take a sequence without codes for a reset.
     if (wanted === NO_CODES) return attributes;
-    return this.screen.attrCode(
-      wanted === SGR.dim ? BLINKING : wanted === SGR.italic ? INVISIBLE : wanted,
-      attributes,
-      PLAIN,
-    );
+    return this.screen.attrCode(SUBSTITUTES[wanted] ?? wanted, attributes, PLAIN);
   }
 
-  /** @returns the column for the next symbol */
+  /** Writes one character, which may be two cells wide, into the screen buffer. @returns the column after it */
   private fillCell(line: Cells, x: number, end: number, attributes: number, symbol: string, link = ''): number {
     // A character and its combining marks share the same cells.
     const cells = cellsOf(symbol);
@@ -327,18 +312,19 @@ export class Painter {
   }
 
   private setTitle(title: string): void {
-    if (this.isGiven || title === this.title) return;
+    if (this.isReleased || title === this.title) return;
     this.title = title;
     if (terminalName() !== 'linux') this.write(`\u001b]2;${title}\u0007`);
   }
 
   private setMouse(on: boolean): void {
-    if (this.isGiven || on === this.hasMouse) return;
+    if (this.isReleased || on === this.hasMouse) return;
     this.hasMouse = on;
     this.write(on ? MOUSE_ON : MOUSE_OFF);
   }
 
-  private write(text: string): void {
+  /** Writes to the terminal directly, bypassing blessed's screen buffer. */
+  write(text: string): void {
     this.options.output.write(text);
   }
 }

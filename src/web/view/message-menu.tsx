@@ -1,9 +1,9 @@
 /** The actions on a message: the common ones in a hover toolbar, and all of them in a menu. */
 
+import { linkTo } from '../../client/commands/history-location';
 import { parseInput } from '../../client/commands/input';
-import { linkTo } from '../../client/commands/place';
 import { MESSAGE_COMMANDS } from '../../client/commands/table';
-import { answeredBy } from '../../client/model/changes';
+import { answeredBy } from '../../client/model/message-changes';
 import { shownNick } from '../../client/model/messages';
 import type { MessageEvent } from '../../client/session/events';
 import { quotation } from '../../client/text/events';

@@ -14,7 +14,7 @@ import { inputView } from './input-view';
 import { type Layout, layoutOf, paneOf } from './layout';
 import { menuRows } from './menu';
 import { overlayRows } from './overlay';
-import { bareLines, visibleRows } from './room-view';
+import { copyViewLines, visibleRows } from './room-view';
 import { bannerRow, statusRow } from './status';
 import { colourOf, type Glyphs, SGR } from './style';
 
@@ -36,13 +36,13 @@ export interface View {
   readonly coloured: boolean;
   /** Whether mouse reporting is on. If it is off, the terminal handles the mouse itself. */
   readonly mouse: boolean;
-  /** The lines of the F3 view, which replace all panes and are wrapped by the terminal; undefined in the normal view. */
+  /** The lines of the copy view (F3), which replace all panes and are wrapped by the terminal; undefined in the normal view. */
   readonly bare: readonly string[] | undefined;
 }
 
-/** The most room numbers in the status line. */
+/** Max rooms with unread messages that the status line lists by number. */
 const MAX_ROOM_NUMBERS = 5;
-/** The most cells of a room's name in the title of the terminal's window. */
+/** Max width of the room name in the terminal's title bar. */
 const MAX_TITLE_CELLS = 64;
 
 export function view(state: WindowState, glyphs: Glyphs): View {
@@ -53,7 +53,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
   return {
     layout,
     banner: layout.banner > 0 ? [bannerRow(state)] : [],
-    status: statusRow(state, whereabouts(chat, layout), layout.banner > 0),
+    status: statusRow(state, locationText(chat, layout), layout.banner > 0),
     conversation: conversationRows(state, layout, glyphs),
     title: `${SGR.bold}${padTo(titleOf(chat, glyphs), size.columns)}${SGR.reset}`,
     rooms: roomRows(chat, layout, glyphs),
@@ -63,18 +63,15 @@ export function view(state: WindowState, glyphs: Glyphs): View {
     windowTitle: windowTitleOf(chat),
     coloured: theme !== 'none',
     mouse: mouse === 'on' && !bareRoom,
-    bare: bareRoom && bareLines(bareRoom, paneOf(state), size),
+    bare: bareRoom && copyViewLines(bareRoom, paneOf(state), size),
   };
 }
 
 /** The title row: the room and its topic. For a direct message, the other person, marked away or offline if a shared room shows that. */
 function titleOf(chat: ChatModel, glyphs: Glyphs): string {
   const { name, topic, isPrivate, level } = chat.current;
-  const partner =
-    isConversation(name) &&
-    roomsOf(chat)
-      .flatMap(({ people }) => people)
-      .find(({ nick }) => `@${nick}` === name);
+  const everybody = isConversation(name) ? roomsOf(chat).flatMap(({ people }) => people) : [];
+  const partner = everybody.find(({ nick }) => `@${nick}` === name);
   const about = partner && isAbsent(partner) ? absence(partner) : printableLine(topic);
   const remarks = [isPrivate && 'private', level === 'muted' && level, about].filter(Boolean);
   return ` ${[printableLine(roomLabel(name)) + (isPrivate ? ` ${glyphs.private}` : ''), ...remarks].join(' · ')}`;
@@ -84,13 +81,8 @@ function titleOf(chat: ChatModel, glyphs: Glyphs): string {
 function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): readonly string[] {
   const { overlay, chat } = state;
   const { menu, preferences, current } = chat;
-  const rows = overlay
-    ? overlayRows(overlay, state, layout)
-    : visibleRows(
-        current,
-        { glyphs, theme: preferences.theme, nicks: nicksOf(current, chat.nick) },
-        paneOf(state, layout),
-      );
+  const pane = { ...paneOf(state, layout), glyphs, theme: preferences.theme, nicks: nicksOf(current, chat.nick) };
+  const rows = overlay ? overlayRows(overlay, state, layout) : visibleRows(current, pane);
   if (!menu) return rows;
   const last = menuRows(menu, layout.conversation, layout.height, glyphs);
   const above = layout.height - last.length;
@@ -121,7 +113,7 @@ export function firstListedRoom(chat: ChatModel, height: number): number {
 }
 
 function roomRow(room: RoomModel, index: number, isCurrent: boolean, width: number, glyphs: Glyphs): string {
-  const { name, isPrivate, level } = room;
+  const { name, isPrivate } = room;
   const { unread, mentions } = countsOf(room);
   const draft = !isCurrent && room.draft !== '' ? ` ${glyphs.draft}` : '';
   const count = draft + (unread > 0 ? ` ${unread}` : '') + (mentions > 0 ? ` !${mentions}` : '');
@@ -129,16 +121,13 @@ function roomRow(room: RoomModel, index: number, isCurrent: boolean, width: numb
   const named =
     truncate(`${index + 1} ${printableLine(roomLabel(name))}`, Math.max(0, width - cellsOf(lock + count))) + lock;
   const label = padTo(named, Math.max(0, width - cellsOf(count))) + count;
-  const style = isCurrent
-    ? SGR.reverse
-    : mentions > 0
-      ? SGR.bold + SGR.red
-      : unread > 0
-        ? SGR.bold
-        : level === 'muted'
-          ? SGR.dim
-          : '';
-  return `${style}${truncate(label, width)}${SGR.reset}`;
+  return `${isCurrent ? SGR.reverse : roomStyle(room)}${truncate(label, width)}${SGR.reset}`;
+}
+
+function roomStyle({ level, mentions, unread }: RoomModel): string {
+  if (level === 'muted') return SGR.dim;
+  if (mentions > 0) return SGR.bold + SGR.red;
+  return unread > 0 ? SGR.bold : '';
 }
 
 /** The list of people: as many as fit, and how many more there are. */
@@ -170,7 +159,7 @@ function isAbsent({ away, offline }: Person): boolean {
 }
 
 /** For the status line: the user's nick, the current room, and the numbers of other rooms with unread messages. */
-function whereabouts(chat: ChatModel, layout: Layout): string {
+function locationText(chat: ChatModel, layout: Layout): string {
   const { current, nick } = chat;
   const isAway = roomsOf(chat).some(({ people }) => people.some((person) => person.nick === nick && person.away));
   const who = `${printableLine(nick)}${isAway ? ' (away)' : ''}`;

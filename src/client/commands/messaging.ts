@@ -11,9 +11,10 @@ import {
   bareRoom,
   inRoom,
   needs,
-  ofRoom,
   post,
   problem,
+  queryRows,
+  roomOnly,
   say,
   sendQuery,
   window,
@@ -22,7 +23,7 @@ import { type CommandEntry, jsonForm, onlyInWindow } from './entry';
 
 const MESSAGE_NUMBER = /^(#?[1-9]\d{0,14})?$/;
 
-export const TALK: readonly CommandEntry[] = [
+export const MESSAGING: readonly CommandEntry[] = [
   {
     name: 'join',
     usage: 'ROOM',
@@ -79,11 +80,8 @@ export const TALK: readonly CommandEntry[] = [
     onMessage: { title: 'Reply', key: 'q', start: ({ index }) => `/reply #${index} ` },
   },
   {
-    name: 'thread',
-    usage: '[#INDEX]',
+    ...takingIndex('thread', (room, index) => sendQuery({ type: 'thread', room, index })),
     help: 'show the thread of a message',
-    action: (reference, _, room) =>
-      ofMessage('thread', reference, room, (name, index) => sendQuery({ type: 'thread', room: name, index })),
     json: jsonForm('thread', { room: optional(text), index: count }, ({ index }, room) =>
       sendQuery({ type: 'thread', room, index }),
     ),
@@ -100,19 +98,13 @@ export const TALK: readonly CommandEntry[] = [
     onMessage: { title: 'Edit', key: 'e', of: 'own', start: ({ index, text }) => `/edit #${index} ${text}` },
   },
   {
-    name: 'delete',
-    usage: '[#INDEX]',
+    ...takingIndex('delete', (room, index) => post({ type: 'delete', room, index })),
     help: 'delete the selected message or your last one, permanently',
-    action: (reference, _, room) =>
-      ofMessage('delete', reference, room, (name, index) => post({ type: 'delete', room: name, index })),
     onMessage: { title: 'Delete', key: 'x', of: 'own', start: ({ index }) => `/delete #${index}` },
   },
   {
-    name: 'pin',
-    usage: '[#INDEX]',
-    help: 'pin the message that you picked, or the last one, for everybody here',
-    action: (reference, _, room) =>
-      ofMessage('pin', reference, room, (name, index) => post({ type: 'pin', room: name, index })),
+    ...takingIndex('pin', (room, index) => post({ type: 'pin', room, index })),
+    help: 'pin the selected or last message, for everybody here',
     onMessage: {
       title: 'Pin or unpin',
       key: 'p',
@@ -121,26 +113,20 @@ export const TALK: readonly CommandEntry[] = [
     },
   },
   {
-    name: 'unpin',
-    usage: '[#INDEX]',
-    help: 'unpin the message that you picked, or the last one',
-    action: (reference, _, room) =>
-      ofMessage('unpin', reference, room, (name, index) => post({ type: 'unpin', room: name, index })),
+    ...takingIndex('unpin', (room, index) => post({ type: 'unpin', room, index })),
+    help: 'unpin the selected or last message',
   },
   {
     name: 'pins',
     usage: '[ROOM]',
     help: 'list the pinned messages of this room, or of another one',
-    action: (other, _, room) => inRoom(other || room, (name) => sendQuery({ type: 'query', what: 'pins', name })),
-    json: jsonForm('pins', { room: optional(text) }, (_, name) => sendQuery({ type: 'query', what: 'pins', name })),
+    action: (other, _, room) => inRoom(other || room, (name) => queryRows('pins', name)),
+    json: jsonForm('pins', { room: optional(text) }, (_, name) => queryRows('pins', name)),
   },
   {
-    name: 'copy',
-    usage: '[#INDEX]',
+    ...takingIndex('copy', (_room, index) => window({ type: 'copy', index })),
     ...onlyInWindow('synod history --json has the exact text'),
     help: 'copy the code of the selected or last message, or its text if it has no code',
-    action: (reference, _, room) =>
-      ofMessage('copy', reference, room, (_room, index) => window({ type: 'copy', index })),
     onMessage: { title: 'Copy', key: 'w' },
   },
   {
@@ -161,12 +147,9 @@ export const TALK: readonly CommandEntry[] = [
     },
   },
   {
-    name: 'more',
-    usage: '[#INDEX]',
+    ...takingIndex('more', (_room, index) => window({ type: 'fold', index })),
     ...onlyInWindow('long messages are printed whole'),
     help: 'expand or collapse a long message',
-    action: (reference, _, room) =>
-      ofMessage('more', reference, room, (_room, index) => window({ type: 'fold', index })),
     onMessage: { title: 'More', key: 'm' },
   },
   {
@@ -174,7 +157,7 @@ export const TALK: readonly CommandEntry[] = [
     usage: '[all|mentions|muted]',
     help: 'choose which messages of this room notify you, on all your devices; without a level: list them',
     action: (typed, _, room) => {
-      if (typed === '') return sendQuery({ type: 'query', what: 'levels', name: '' });
+      if (typed === '') return queryRows('levels');
       const level = LEVELS.find((one) => one === typed);
       return level
         ? inRoom(room, (name) => post({ type: 'level', room: name, level }))
@@ -192,8 +175,8 @@ export const TALK: readonly CommandEntry[] = [
     usage: '[TEXT]',
     help: 'show or set the topic; - removes it',
     action: (text, _, room) => {
-      if (text !== '') return setTopic(room, text === '-' ? '' : text);
-      return ofRoom('topic', room, (name) => sendQuery({ type: 'query', what: 'rooms', name }));
+      if (text === '') return roomOnly('topic', room, (name) => queryRows('rooms', name));
+      return roomOnly('topic', room, (name) => post({ type: 'topic', room: name, text: text === '-' ? '' : text }));
     },
   },
   {
@@ -211,7 +194,7 @@ export const TALK: readonly CommandEntry[] = [
   },
 ];
 
-export const OWN_POSTS: readonly CommandEntry[] = [
+export const UNSENT_MESSAGES: readonly CommandEntry[] = [
   {
     name: 'retry',
     usage: '[all|NUMBER]',
@@ -234,16 +217,13 @@ function withMessage(name: string, typed: string, action: (index: number, text: 
   return text.trim() === '' ? needs(name, 'a TEXT') : action(Number(index), text);
 }
 
-/** Parses the arguments of a command that takes only `[#INDEX]`. @param action receives the index 0 if none was given */
-function ofMessage(
-  name: string,
-  reference: string,
-  room: string,
-  action: (room: string, index: number) => Action,
-): Action {
-  if (!MESSAGE_NUMBER.test(reference))
-    return problem(`/${name} takes the number of a message, such as #12, or nothing`);
-  return inRoom(room, (where) => action(where, Number(reference.replace('#', ''))));
+/** The name, usage and action of a command whose only argument is `[#INDEX]`. @param make receives 0 if no index was given */
+function takingIndex(name: string, make: (room: string, index: number) => Action): Omit<CommandEntry, 'help'> {
+  const action = (typed: string, _: string, room: string) =>
+    MESSAGE_NUMBER.test(typed)
+      ? inRoom(room, (bare) => make(bare, Number(typed.replace('#', ''))))
+      : problem(`/${name} takes the number of a message, such as #12, or nothing`);
+  return { name, usage: '[#INDEX]', action };
 }
 
 /** `/react`. The emoji may be given by name. An unknown name is accepted only if it is written with both colons. */
@@ -261,17 +241,12 @@ function react(words: string, room: string): Action {
   return inRoom(room, (where) => post({ type: 'react', room: where, index, emoji, on: !rest.includes('off') }));
 }
 
-/** @param text '' removes the topic */
-function setTopic(room: string, text: string): Action {
-  return ofRoom('topic', room, (name) => post({ type: 'topic', room: name, text }));
-}
-
 /** @param limits the limits as they are typed: `30d, 10MB` */
 function setRetention(room: string, limits: string): Action {
   const retention = parseRetention(limits);
   if (!retention)
     return needs('retain', '30d (or h, m), 1000 messages, 10MB (or kB, GB), each at most once, or forever');
-  return ofRoom('retention', room, (name) => post({ type: 'retain', room: name, ...retention, confirmed: true }));
+  return roomOnly('retention', room, (name) => post({ type: 'retain', room: name, ...retention, confirmed: true }));
 }
 
 type Retention = Pick<Extract<Command, { readonly type: 'retain' }>, 'ageMs' | 'count' | 'bytes'>;
@@ -288,14 +263,14 @@ const RETENTION_UNITS: Readonly<Record<string, readonly [keyof Retention, number
 };
 const FOREVER: Retention = { ageMs: 0, count: 0, bytes: 0 };
 
-/** Parses `30d`, `1000 lines`, `10MB`, a combination such as `30d, 10MB`, or `forever`; undefined for anything else. */
+/** Parses `30d`, `1000 messages`, `10MB`, a combination such as `30d, 10MB`, or `forever`; undefined for anything else. */
 function parseRetention(typed: string): Retention | undefined {
   const text = typed.trim().toLowerCase();
   if (text === 'forever') return FOREVER;
   if (!/^(\d+ *[a-z]+[, ]*)+$/.test(text)) return undefined;
   const retention = { ...FOREVER };
-  for (const [, number, unit] of text.matchAll(/(\d+) *([a-z]+)/g)) {
-    const [kind, size] = RETENTION_UNITS[unit as string] ?? [];
+  for (const [, number, unit = ''] of text.matchAll(/(\d+) *([a-z]+)/g)) {
+    const [kind, size] = (Object.hasOwn(RETENTION_UNITS, unit) && RETENTION_UNITS[unit]) || [];
     const limit = Number(number) * (size ?? 0);
     if (!kind || retention[kind] > 0 || limit === 0 || !Number.isSafeInteger(limit)) return undefined;
     retention[kind] = limit;

@@ -1,7 +1,7 @@
-/** Builds the browser notification for a message. Shared by the web app and the push gateway, so that their copies coalesce. */
+/** Builds a message's browser notification. The web app and Web Push share this code, so the browser shows it only once. */
 import { isConversation, isGroup, nicksIn } from '../../chat/names';
 import { clipped } from '../../chat/text';
-import { linkTo } from '../commands/place';
+import { linkTo } from '../commands/history-location';
 import type { MessageEvent } from '../session/events';
 import { plainOf } from './markdown';
 import { sanitizeLine } from './sanitize';
@@ -39,19 +39,19 @@ export function tagOf({ position, time }: Pick<MessageEvent, 'position' | 'time'
   return `${position}-${time}`;
 }
 
-/** @param reader the recipient's nick */
+/** Builds the notification for a message. @param reader the recipient's nick */
 export function noteOf(message: MessageEvent, reader: string): Note {
   const { room, index, position, time, nick, text, file, action, invitation } = message;
   const others = nicksIn(room).filter((one) => one !== nick);
   const place = isGroup(room) ? ` with ${others.join(', ')}` : isConversation(room) ? '' : ` in #${room}`;
   const description =
     invitation === undefined ? plainOf(clipped(text, 2 * BODY_UNITS)) : `invites you to #${invitation}`;
-  const said = clipped(`${action ? `${nick} ` : ''}${description || file?.name || ''}`, BODY_UNITS);
+  const excerpt = clipped(`${action ? `${nick} ` : ''}${description || file?.name || ''}`, BODY_UNITS);
   const link = linkTo(room, position, reader);
   return {
     tag: tagOf(message),
     title: clipped(nick + place, TITLE_UNITS),
-    body: sanitizeLine(said.replace(/\s+/g, ' ')),
+    body: sanitizeLine(excerpt.replace(/\s+/g, ' ')),
     time,
     room: clipped(room, TITLE_UNITS),
     index,
