@@ -1,7 +1,8 @@
 /** The web app's main loop: feeds events to the client's model, and performs the resulting effects. `view/` renders the model. */
 
+import type { Command } from '../chat/commands';
 import { DEFAULT_ROOM, isConversation, roomLabel } from '../chat/names';
-import { JOIN_FIRST } from '../client/commands/actions';
+import { type Action, JOIN_FIRST, post } from '../client/commands/actions';
 import { draftsOf } from '../client/model/drafts';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
 import { goToPlace } from '../client/model/goto';
@@ -30,31 +31,25 @@ import { isOfOthers, notifies } from '../client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import { linkParts } from '../lib/format';
 import { systemClock } from '../lib/machine';
-import type { Dialog } from './dialogs/dialog';
+import type { Dialog } from './dialogs/catalog';
+import { Drafts } from './drafts';
 import { toSend } from './files';
-import { isAccessRevoked, LastSeenStore } from './last-seen-store';
 import { MessageLists } from './message-lists';
 import { Navigation } from './navigation';
+import { isAccessRevoked, OfflineCopyStore } from './offline-copy-store';
 import { sentence } from './sentence';
-import type { Greeting } from './socket';
-import { GatewaySocket } from './socket';
+import { GatewaySocket, type Greeting } from './socket';
 import { load, save } from './storage';
 import { Threads } from './threads';
 import { Toasts } from './toasts';
-import { Writing } from './writing';
 
-export interface ChatParts {
+export interface ChatOptions {
   readonly greeting: Greeting;
   readonly socket: GatewaySocket;
   readonly signer: DeviceKey;
-  /** The outboxes left by closed tabs, followed by a new one for this tab. */
+  /** The stores of unconfirmed posts: those left by closed tabs, followed by a new one for this tab. */
   readonly outboxes: readonly Outbox[];
   readonly onChange: () => void;
-}
-
-export interface Banner {
-  readonly text: string;
-  readonly action?: { readonly label: string; readonly act: () => void };
 }
 
 const NO_INVITATION = 'You need an invitation. Ask a member of this chat for an invitation link.';
@@ -65,7 +60,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'bad-code': 'This link has expired, was revoked, or has already been used. Ask for a new one.',
   'other-person': 'This link is for a different account than the one signed in here. Open it in another browser.',
 };
-/** How many recent messages stay in the screen reader's live region, so that it can lag behind by that many. */
+/** How many recent messages stay in the screen reader's live region, so that a screen reader that lags behind misses none. */
 const MAX_ANNOUNCEMENTS = 20;
 const HISTORY_MESSAGES = 50;
 const DEFAULTS: Preferences = { ...DEFAULT_PREFERENCES, notify: 'off' };
@@ -78,37 +73,34 @@ export class Chat {
   announcements: readonly (readonly [number, string])[] = [];
   /** Set when the user tried to open a room that does not exist. Holds similar room names to offer. */
   missingRoom: AnswerEvent<'similar'> | undefined;
-  /** The banner about a connection problem or a new version, if any. */
-  banner: Banner | undefined;
   /** How many messages of the room were visible at the last scroll. */
   visibleEntries = 1;
-  readonly toasts = new Toasts(() => this.redraw());
-  readonly navigation = new Navigation(
-    (room) => this.showAgain(room),
-    () => this.redraw(),
-  );
+  /** Schedules a render. Call it after changing state that is outside the model. */
+  readonly redraw = () => this.options.onChange();
+  readonly toasts = new Toasts(this.redraw);
+  readonly navigation = new Navigation((room) => this.showAgain(room), this.redraw);
   readonly threads = new Threads(this);
   readonly messageLists = new MessageLists(this);
-  readonly writing = new Writing(this);
+  readonly drafts = new Drafts(this);
   /** Sends the dialogs' queries and commands. Their results bypass the model, so they produce no notice or toast. */
   readonly requests: Requests = new Requests(() => this.client, 'dialog ');
   private readonly client: Client;
-  /** Outboxes left by closed tabs. Each gets a temporary client that sends its posts and then closes. */
-  private readonly others: readonly Outbox[];
-  private readonly lastSeen = new LastSeenStore(this);
+  /** Unconfirmed posts left by closed tabs. Each outbox gets a temporary client that sends its posts and then closes. */
+  private readonly orphanedOutboxes: readonly Outbox[];
+  private readonly offlineCopy = new OfflineCopyStore(this);
   private isCovered = false;
   private lastError = '';
   private savedDrafts = '';
   private uploads = 0;
   /** Serializes the preparation of uploads, so that images are decoded one at a time. */
-  private reading = Promise.resolve();
+  private uploadQueue = Promise.resolve();
 
-  constructor(private readonly parts: ChatParts) {
+  constructor(private readonly options: ChatOptions) {
     const link = linkParts(location.hash.slice(1));
     const code = link.get('join') ?? '';
     // The URL's `room` counts only with an invitation code. Otherwise any site could make its visitors join a room.
     const room = code === '' ? null : link.get('room');
-    const how = {
+    const initial = {
       nick: '',
       room: (code === '' ? load<string>('room') : room) ?? DEFAULT_ROOM,
       isDefaultRoom: room === null,
@@ -116,24 +108,18 @@ export class Chat {
       preferences: savedPreferences(),
       preferenceNames: ['joins', 'notify', 'highlights', 'ignored'] as const,
       drafts: load<[]>('drafts') ?? [],
-      textBytes: parts.greeting.limits.textBytes,
+      textBytes: options.greeting.limits.textBytes,
     };
-    const { model, effects } = opening(how, systemClock.wallMs());
+    const { model, effects } = opening(initial, systemClock.wallMs());
     this.model = { ...model, notices: [] };
-    // An invitation code can only be used by a new session, so take the new outbox if there is a code.
-    const outbox = parts.outboxes.at(code === '' ? 0 : -1) as Outbox;
-    this.others = parts.outboxes.filter((other) => other !== outbox && other.saved);
-    this.client = this.connect(parts.socket, outbox, code, (event) => this.onEvent(event));
+    // Only a new session can redeem an invitation code. So with a code take the last outbox, which has no saved session.
+    const outbox = options.outboxes.at(code === '' ? 0 : -1) as Outbox;
+    this.orphanedOutboxes = options.outboxes.filter((other) => other !== outbox && other.saved);
+    this.client = this.connect(options.socket, outbox, code, (event) => this.onEvent(event));
     for (const effect of effects) this.execute(effect);
     this.listen();
-    // An invitation code may switch this browser to another person, so the offline copy is not shown then.
-    if (code === '') this.lastSeen.showUntilOnline();
-  }
-
-  setBanner(banner: Banner | undefined): void {
-    if (banner === this.banner) return;
-    this.banner = banner;
-    this.parts.onChange();
+    // An invitation code may switch this browser to another person, who must not see the previous user's saved messages.
+    if (code === '') this.offlineCopy.showUntilOnline();
   }
 
   /** Applies a change to the model, performs its effects and schedules a render. @param cause the event that led to the change */
@@ -145,21 +131,25 @@ export class Chat {
     );
     this.model = { ...model, notices: [] };
     const { name, entries, draft, draftId } = model.current;
-    if (name !== before.current.name && draftId !== before.current.draftId) this.onOtherRoom(before, cause);
-    if (draft !== before.current.draft || draftId !== before.current.draftId) this.writing.showAtOnce();
+    if (name !== before.current.name && draftId !== before.current.draftId) this.onRoomSwitch(before, cause);
+    if (draft !== before.current.draft || draftId !== before.current.draftId) this.drafts.syncInputs();
     const last = name === before.current.name && entries.at(-1) !== before.current.entries.at(-1) && entries.at(-1);
-    if (last && last.type === 'failed') this.speak(this.formatNotice(last.reason));
-    this.tell(model.notices ?? [], cause);
+    if (last && last.type === 'failed') this.announce(this.formatNotice(last.reason));
+    this.showNotices(model.notices ?? [], cause);
     for (const effect of effects) this.execute(effect, cause);
     this.redraw();
   }
 
-  /** Schedules a render. Call it after changing state that is outside the model. */
-  redraw(): void {
-    this.parts.onChange();
+  /** Runs an action as if the user had typed its slash command. */
+  run(action: Action): void {
+    this.act((model) => run(model, action));
   }
 
-  private onOtherRoom({ current, connecting }: ChatModel, cause: ClientEvent | undefined): void {
+  post(command: Command): void {
+    this.run(post(command));
+  }
+
+  private onRoomSwitch({ current, connecting }: ChatModel, cause: ClientEvent | undefined): void {
     this.threads.shown = undefined;
     this.messageLists.shown = undefined;
     const wasOnlyAssumed = connecting && cause;
@@ -169,7 +159,7 @@ export class Chat {
   }
 
   /** Shows the model's notices as a toast. A requested list or a secret gets a dialog instead, which stays until it is closed. */
-  private tell(notices: readonly NoticeEntry[], cause: ClientEvent | undefined): void {
+  private showNotices(notices: readonly NoticeEntry[], cause: ClientEvent | undefined): void {
     if (notices.length === 0) return;
     const lines = notices.flatMap((one) => one.text.replace(/^error: /, '').split('\n'));
     const isError = notices.some((one) => one.isError);
@@ -180,7 +170,7 @@ export class Chat {
 
   /** Formats a notice as a sentence. Hints about slash commands are kept only if the user has typed a command before. */
   formatNotice(notice: string): string {
-    return sentence(notice, this.writing.hasTypedCommand);
+    return sentence(notice, this.drafts.hasTypedCommand);
   }
 
   private readonly visibleMessages: VisibleMessages = ({ current: { entries } }, { below }) => {
@@ -192,10 +182,8 @@ export class Chat {
   open(room: string, create = false): void {
     this.missingRoom = undefined;
     this.navigation.uncover();
-    const isOpen = isConversation(room) || findRoom(this.model, room);
-    this.act((model) =>
-      run(model, isOpen ? { type: 'switch', room } : { type: 'command', command: { type: 'join', room, create } }),
-    );
+    if (isConversation(room) || findRoom(this.model, room)) this.run({ type: 'switch', room });
+    else this.post({ type: 'join', room, create });
   }
 
   private showAgain(room: string): boolean {
@@ -209,10 +197,6 @@ export class Chat {
     else this.navigation.closeAll(({ type }) => type === 'dialog');
   }
 
-  toast(text: string, kind?: 'error'): void {
-    this.toasts.add(text, kind === 'error');
-  }
-
   /** Uploads files to the current room, in the given order. */
   send(files: readonly File[]): void {
     const { name: room } = this.model.current;
@@ -220,7 +204,9 @@ export class Chat {
     for (const file of files) {
       this.uploads += 1;
       const id = `upload ${this.uploads}`;
-      this.reading = this.reading.then(async () => this.client.transfers.upload({ ...(await toSend(file)), room }, id));
+      this.uploadQueue = this.uploadQueue.then(async () =>
+        this.client.transfers.upload({ ...(await toSend(file)), room }, id),
+      );
     }
   }
 
@@ -261,30 +247,21 @@ export class Chat {
     return 'problem' in result ? result.problem : '';
   }
 
-  private connect(
-    transport: GatewaySocket,
-    outbox: Outbox,
-    code: string,
-    onEvent: (event: ClientEvent) => void,
-  ): Client {
-    const {
-      greeting: { cluster, limits },
-      signer,
-    } = this.parts;
-    const { machine } = transport;
+  private connect(transport: GatewaySocket, outbox: Outbox, code: string, onEvent: Chat['onEvent']): Client {
+    const { greeting, signer } = this.options;
     return new Client({
       endpoints: [location.host],
-      cluster,
+      cluster: greeting.cluster,
       nick: '',
       signer,
       device: deviceName(navigator.userAgent),
       code,
       baseLink: () => `${new URL('.', location.href)}${transport.baseLink}`,
       history: HISTORY_MESSAGES,
-      limits,
+      limits: greeting.limits,
       transport,
       transportHasHeartbeat: true,
-      machine,
+      machine: transport.machine,
       outbox,
       onEvent,
     });
@@ -329,11 +306,11 @@ export class Chat {
     if (link === '' || link.startsWith('join=')) return;
     this.navigation.forgetLink();
     if (!link.startsWith('synod://')) return;
-    this.navigation.lookAway(this.model.current.name);
+    this.navigation.beforeJump(this.model.current.name);
     this.act((model) => goToPlace(model, link));
   }
 
-  /** Saves the drafts and the current room, but only if they changed in this tab, so that a background tab overwrites nothing. */
+  /** Saves the drafts and the current room, but only if they changed in this tab, so that an idle tab does not overwrite another's. */
   private saveDrafts(): void {
     const { name } = this.model.current;
     const drafts = draftsOf(this.model);
@@ -347,7 +324,7 @@ export class Chat {
   private onEvent(event: ClientEvent): void {
     const id = this.requests.idOf(event);
     if (id !== undefined) return this.requests.settle(id, event);
-    this.lastSeen.onEvent(event);
+    this.offlineCopy.onEvent(event);
     const { model: before } = this;
     // An outage that lost and duplicated no messages is not shown to the user.
     if (event.type === 'outage' && event.lost + event.doubled === 0) return;
@@ -361,15 +338,15 @@ export class Chat {
     }, event);
     this.threads.onEvent(event);
     this.messageLists.onEvent(event);
-    this.writing.onEvent(event);
+    this.drafts.onEvent(event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
     if (event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased')) this.forgetCopies(event);
-    if (isAccessRevoked(event)) withPush((push) => push.closeAll());
+    if (isAccessRevoked(event)) withPush((push) => push.closeNotifications());
     if (event.type === 'message' && !event.earlier && !event.deleted && isOfOthers(viewerOf(before), event)) {
-      const said = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
-      if (event.room === before.current.name) this.speak(said);
+      const announcement = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
+      if (event.room === before.current.name) this.announce(announcement);
       else if (notifies(event, viewerOf(before), findRoom(this.model, event.room)?.level ?? 'muted'))
-        this.speak(`in ${roomLabel(event.room)}, ${said}`);
+        this.announce(`in ${roomLabel(event.room)}, ${announcement}`);
     }
     if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = REFUSALS[event.code] ?? endingOf(event);
     if (event.type !== 'ended') return;
@@ -392,7 +369,7 @@ export class Chat {
     this.followLink();
     withPush((push) => push.start(this, (on) => this.client.active(on)));
     void navigator.serviceWorker?.register('service-worker.js').catch(() => {});
-    for (const outbox of this.others) {
+    for (const outbox of this.orphanedOutboxes) {
       const client = this.connect(new GatewaySocket(), outbox, '', (event) => {
         if (event.type === 'ended') client.dispose();
         if (event.type === 'error')
@@ -407,20 +384,20 @@ export class Chat {
   async copy(text: string): Promise<void> {
     try {
       await navigator.clipboard.writeText(text);
-      this.toast('Copied.');
+      this.toasts.add('Copied.');
     } catch {
-      this.toast('Could not copy to the clipboard. Select the text and copy it yourself.', 'error');
+      this.toasts.add('Could not copy to the clipboard. Select the text and copy it yourself.', true);
     }
   }
 
-  private speak(text: string): void {
+  private announce(text: string): void {
     this.announcements = [
       ...this.announcements.slice(1 - MAX_ANNOUNCEMENTS),
       [(this.announcements.at(-1)?.[0] ?? 0) + 1, text],
     ];
   }
 
-  private execute(effect: Effect, cause?: ClientEvent): void {
+  execute(effect: Effect, cause?: ClientEvent): void {
     passToSession(this.client, effect);
     switch (effect.type) {
       case 'set-preference':
@@ -428,7 +405,7 @@ export class Chat {
       case 'notify':
         return withPush((push) => cause?.type === 'message' && push.showMessage(this, cause));
       case 'help':
-        return this.show({ type: 'help' });
+        return this.show('help');
       case 'copy':
         return void this.copy(effect.text);
       case 'found':
@@ -460,7 +437,7 @@ export function chooseFiles(): void {
   document.querySelector<HTMLElement>('[type=file]')?.click();
 }
 
-/** A name such as `Firefox on Android`. The order of the lists matters: a user agent string also names later entries. */
+/** A name such as `Firefox on Android`. The first match wins, because Edge's user agent also says Chrome, and Chrome's says Safari. */
 function deviceName(agent: string): string {
   const first = (names: readonly string[]) => names.find((name) => agent.includes(name));
   const browser = first(['Edg', 'Firefox', 'FxiOS', 'CriOS', 'Chrome', 'Safari']) ?? 'browser';

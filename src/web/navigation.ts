@@ -4,11 +4,13 @@
  */
 
 import type { MessageEvent } from '../client/session/events';
-import type { Dialog } from './dialogs/dialog';
+import type { Dialog } from './dialogs/catalog';
 import { screenSize } from './screen';
+import type { Choice } from './view/menu';
 
+const PANELS = ['thread', 'search', 'inbox', 'members', 'message-list'] as const;
 /** A panel appears beside the room on a wide screen, and replaces it on smaller ones. At most one is open. */
-export type Panel = { readonly type: 'thread' | 'search' | 'inbox' | 'members' | 'message-list' };
+export type Panel = { readonly type: (typeof PANELS)[number] };
 
 /** An overlay covers everything else, and only the topmost one is shown. `near` is the rectangle of the element that opened it. */
 export type Overlay =
@@ -16,7 +18,7 @@ export type Overlay =
   | { readonly type: 'dialog'; readonly dialog: Dialog }
   | { readonly type: 'picture' | 'delete'; readonly message: MessageEvent }
   | { readonly type: 'message-menu'; readonly message: MessageEvent; readonly near: DOMRect }
-  | { readonly type: 'levels' | 'settings'; readonly near: DOMRect }
+  | { readonly type: 'menu'; readonly title: string; readonly choices: readonly Choice[]; readonly near: DOMRect }
   | { readonly type: 'emoji'; readonly choose: (emoji: string) => void; readonly near: DOMRect }
   | { readonly type: 'text'; readonly text: string };
 
@@ -26,12 +28,11 @@ export type Layer = Panel | Overlay;
 type Left = { readonly type: 'left'; readonly room: string };
 type Step = Layer | Left;
 
-const PANELS = ['thread', 'search', 'inbox', 'members', 'message-list'];
-/** Stays below the 50 history entries that browsers keep. */
+/** How many steps Back can undo. Each needs a history entry, and browsers keep only 50. */
 const MAX_STEPS = 40;
 
 export function isPanel(layer: Layer): layer is Panel {
-  return PANELS.includes(layer.type);
+  return PANELS.some((type) => type === layer.type);
 }
 
 export class Navigation {
@@ -70,7 +71,7 @@ export class Navigation {
     return this.layers.some((layer) => layer.type === 'sidebar' || (isPanel(layer) && screenSize() !== 'wide'));
   }
 
-  /** Whether such a layer is open, or hidden until Back returns to it. */
+  /** Whether a panel or overlay of this type is open, or would reappear after pressing Back. */
   has(type: Layer['type']): boolean {
     return this.steps.some((step) => step.type === type);
   }
@@ -95,7 +96,7 @@ export class Navigation {
   }
 
   /** Call before jumping to a message. If a panel such as the search results covers the room, hides it so that Back returns to it. */
-  lookAway(room: string): void {
+  beforeJump(room: string): void {
     this.closeAll((layer) => !isPanel(layer));
     if (this.coversRoom) this.change([], [...this.steps, { type: 'left', room }]);
   }
@@ -132,12 +133,12 @@ export class Navigation {
   private change(layers: readonly Layer[], earlier = this.earlier): void {
     this.steps = [...earlier, ...layers].slice(-MAX_STEPS);
     // Deferred, because often one layer closes and another opens at once, which needs no change to the history.
-    queueMicrotask(() => this.tellHistory());
+    queueMicrotask(() => this.syncHistory());
     this.onChange();
   }
 
   /** Syncs the browser's history with `steps`. Skipped while the URL's fragment holds a link, which Back would follow again. */
-  private tellHistory(): void {
+  private syncHistory(): void {
     if (this.isRewinding || location.hash !== '') return;
     const { length } = this.steps;
     while (this.depth < length) {
@@ -151,7 +152,7 @@ export class Navigation {
   private onPopState(): void {
     const [wasRequested, state] = [this.isRewinding, history.state as Navigation['entry'] | null];
     this.isRewinding = false;
-    // An entry without a state was created by a click on a link, or by a typed URL.
+    // A history entry without a state was created by a click on a link, or by a typed URL.
     this.depth = !state ? this.depth + 1 : state.load === this.load ? state.depth : 0;
     history.replaceState(this.entry, '');
     if (state && state.load !== this.load) return history.back();

@@ -8,18 +8,20 @@ import { counted } from '../../lib/format';
 import { focusRoom } from '../view/focus';
 import { Button, Field, Form, type Outcome, Switch } from './controls';
 import { facts } from './format';
-import { bare, DialogHeader, DialogLink, Entry, Group, Missing, Tile } from './layout';
+import { DialogHeader, DialogLink, Entry, Group, normalizeName, Placeholder } from './layout';
 import { LevelChoice } from './profile';
 import { useDialogContext, useRows } from './queries';
 
 type Settings = RowOf<'settings'>;
 
 /** The fields of a room's retention policy. `size` converts the displayed unit to the stored one (milliseconds, messages, bytes). */
-const KEPT = [
+const RETENTION_FIELDS = [
   { name: 'ageMs', label: 'Days', unit: 'day', size: 86_400_000 },
   { name: 'count', label: 'Messages', unit: 'message', size: 1 },
   { name: 'bytes', label: 'Megabytes', unit: 'megabyte', size: 1_000_000 },
 ] as const;
+
+export const TOPIC_INPUT = { name: 'topic', placeholder: 'What is it about?', autocapitalize: 'sentences' } as const;
 
 /** The name of the current room; undefined if a direct conversation or no room is shown. */
 export function useRoomName(): string | undefined {
@@ -43,12 +45,12 @@ export function Room() {
   const { requests, model } = chat;
   const { name: room, topic, people, isPrivate } = model.current;
   const { rows: [settings] = [], refusal } = useSettings();
-  if (useRoomName() === undefined) return <Missing refusal={refusal} />;
+  if (useRoomName() === undefined) return <Placeholder refusal={refusal} />;
   const maySetTopic = settings && (settings.mayModerate || settings.options.includes('free-topic'));
   return (
     <>
       <DialogHeader
-        picture={<Tile icon={isPrivate ? 'lock' : 'hash'} />}
+        icon={isPrivate ? 'lock' : 'hash'}
         title={room}
         tags={[isPrivate ? 'private' : 'public', settings?.options.includes('archived') && 'archived']}
         detail={topic}
@@ -61,41 +63,18 @@ export function Room() {
             done="Saved."
             action={(value) => requests.post({ type: 'topic', room, text: value('topic') })}
           >
-            <Field
-              label="Topic"
-              name="topic"
-              defaultValue={topic}
-              placeholder="What is it about?"
-              autocapitalize="sentences"
-            />
+            <Field label="Topic" defaultValue={topic} {...TOPIC_INPUT} />
           </Form>
         )}
         <LevelChoice room={room} title="Notify me of" />
       </Group>
       <Group>
-        <DialogLink
-          to={{ type: 'members' }}
-          picture={<Tile icon="people" />}
-          title="Members"
-          detail={counted(people.length, 'member')}
-        />
-        <DialogLink
-          to={{ type: 'programs' }}
-          picture={<Tile icon="bot" />}
-          title="Bots and webhooks"
-          detail="Let programs post here"
-        />
-        <DialogLink to={{ type: 'locks' }} picture={<Tile icon="key" />} title="Locks" detail="Who is using what" />
+        <DialogLink to="members" detail={counted(people.length, 'member')} />
+        <DialogLink to="bots" detail="Let programs post here" />
+        <DialogLink to="locks" detail="Who is using what" />
       </Group>
-      {settings ? (
-        settings.mayModerate ? (
-          <Options {...settings} />
-        ) : (
-          <OptionsSummary {...settings} />
-        )
-      ) : (
-        <Missing refusal={refusal} />
-      )}
+      {!settings && <Placeholder refusal={refusal} />}
+      {settings && (settings.mayModerate ? <Options {...settings} /> : <OptionsSummary {...settings} />)}
       <LifecycleControls room={room} settings={settings} />
     </>
   );
@@ -105,21 +84,13 @@ const inUnits = (amount: number, size: number) => Number((amount / size).toPreci
 
 /** A read-only summary of the room's rules, for users who cannot change them. */
 function OptionsSummary({ options, retention }: Settings) {
-  const limits = KEPT.map(
+  const posters = options.includes('moderated') ? 'Moderators, and people with voice' : 'All members';
+  const limits = RETENTION_FIELDS.map(
     ({ name, unit, size }) => retention[name] > 0 && counted(Number((retention[name] / size).toFixed(3)), unit),
   );
   return (
     <Group title="Options" hint="Only the room’s moderators can change these.">
-      <Entry
-        title="Who can post"
-        detail={
-          options.includes('archived')
-            ? 'Nobody'
-            : options.includes('moderated')
-              ? 'Moderators, and people with voice'
-              : 'All members'
-        }
-      />
+      <Entry title="Who can post" detail={options.includes('archived') ? 'Nobody' : posters} />
       <Entry title="Message retention" detail={facts(...limits) || 'No limit'} />
     </Group>
   );
@@ -134,7 +105,7 @@ function Options({ name: room, options, retention }: Settings) {
   });
   const retain = (value: (name: string) => string, confirmed: boolean) => {
     const limits = { ...retention };
-    for (const { name, size } of KEPT) limits[name] = Math.round(Number(value(name)) * size);
+    for (const { name, size } of RETENTION_FIELDS) limits[name] = Math.round(Number(value(name)) * size);
     return requests.post({ type: 'retain', room, ...limits, confirmed });
   };
   return (
@@ -152,7 +123,7 @@ function Options({ name: room, options, retention }: Settings) {
       </Group>
       <Group title="Keep at most" hint="Older messages are deleted for everybody. Leave a field empty for no limit.">
         <Form label="Save" of="Message retention" done="Saved." action={retain}>
-          {KEPT.map(({ name, label, size }) => (
+          {RETENTION_FIELDS.map(({ name, label, size }) => (
             <Field
               key={name}
               {...{ name, label, type: 'number', min: 0, max: 1_000_000_000 / (name === 'ageMs' ? 10_000 : 1) }}
@@ -187,7 +158,7 @@ function LifecycleControls({ room, settings }: { room: string; settings: Setting
           <Form
             label="Rename"
             done="Renamed. Links with the old name still work."
-            action={(value) => requests.post({ type: 'rename-room', room, name: bare(value('name')) })}
+            action={(value) => requests.post({ type: 'rename-room', room, name: normalizeName(value('name')) })}
           >
             <Field label="Name" name="name" required defaultValue={room} />
           </Form>
@@ -203,9 +174,7 @@ function LifecycleControls({ room, settings }: { room: string; settings: Setting
         <Button
           label="Leave"
           look="danger"
-          confirmText={
-            model.current.isPrivate ? `#${room} is private. You may need a new invitation to come back.` : undefined
-          }
+          confirmText={model.current.isPrivate && `#${room} is private. You may need a new invitation to come back.`}
           action={() => requests.post({ type: 'leave', room, text: '' }).then(closing)}
         />
       </Entry>
