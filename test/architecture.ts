@@ -134,7 +134,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   'gateway/push': {
     lib: 'all',
-    gateway: ['remember'],
+    gateway: ['bounded-map'],
     client: ['session/', 'text/notifications'],
     chat: ['events'],
     'protocol/wire': ['pushes'],
@@ -191,7 +191,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'store/data-folder': 'all',
     server: ['reports/backup-requests', 'peers/peer-requests', 'round-error'],
   },
-  'gateway/webhooks': { chat: ['text'], client: ['text/emoji', 'text/sanitize'] },
+  'gateway/webhooks': { gateway: ['http-error'], chat: ['text'], client: ['text/emoji', 'text/sanitize'] },
   'backup/import': {
     lib: 'all',
     'gateway/webhooks': ['slack-message'],
@@ -252,7 +252,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'markdown-it': ['client/text/markdown.ts'],
   preact: ['web/'],
   'highlight.js/': ['web/view/highlighter.tsx'],
-  'preact/hooks': ['web/dialogs/'],
+  'preact/hooks': ['web/'],
   '@noble/hashes/sha2.js': ['web/'],
   'prom-client': ['monitor/endpoint.ts'],
   'web-push': ['gateway/push/deliver.ts'],

@@ -4,7 +4,7 @@ import type { Logger } from '../../lib/log';
 import { settledWithin } from '../../lib/machine';
 import type { ClusterConnection } from '../cluster-connection';
 import { Callers } from './api/callers';
-import { apiRoutes } from './api/service';
+import { apiRoutes } from './api/routes';
 import { type FileOptions, fileRoutes } from './files';
 import { RESTARTING, Requests, refusalOf } from './requests';
 import type { Bindings, HttpHandler } from './server';
@@ -26,12 +26,12 @@ export class HttpService {
     this.requests = new Requests(connection.machine.timers, log);
     this.callers = new Callers(connection);
     this.app = new Hono<{ Bindings: Bindings }>()
-      .route('/', apiRoutes(connection, this.requests, this.callers, options.url))
+      .route('/', apiRoutes(this.requests, this.callers, options.url))
       .route('/', fileRoutes(connection, this.requests, options))
       .route('/', webAppFiles)
       .notFound((context) => context.text('There is no such page.\n', 404))
       .onError((error, context) => {
-        log.error(`a request failed: ${error.stack}`);
+        log.error(`internal error in an HTTP request: ${error.stack}`);
         return context.text('Internal error in the gateway.\n', 500);
       });
   }

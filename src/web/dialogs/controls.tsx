@@ -1,38 +1,42 @@
 /** Buttons, forms and switches that run an action. Each asks for confirmation if it is irreversible, and shows errors inline. */
 
-import type { ComponentChildren, ComponentProps } from 'preact';
+import type { ComponentChildren, ComponentProps, RenderableProps } from 'preact';
 import { useEffect, useId, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { needsConfirmation } from '../../chat/commands';
 import type { AckEvent, ErrorEvent, InvitedEvent } from '../../client/session/events';
+import { useFocusOnMount } from '../view/filter';
 import { formatRefusalMessage } from './format';
-import { Summary, useFirstFocus } from './layout';
+import { Summary } from './layout';
 import { useDialogContext } from './queries';
 
 export type Outcome = AckEvent | InvitedEvent | ErrorEvent | undefined;
-/** The action of a control. `confirmed`: the user has confirmed a prompt. `why`: the reason that they entered there. */
-type ControlAction = (how: { readonly confirmed: boolean; readonly why: string }) => Promise<Outcome>;
+/** The action of a control. `confirmed`: the user has confirmed a prompt. `reason`: the reason that they entered there. */
+type ControlAction = (how: { readonly confirmed: boolean; readonly reason: string }) => Promise<Outcome>;
 
 interface ConfirmationPrompt {
   /** The text of the confirmation prompt, which describes the consequences. */
   readonly text: string;
   /** Whether the prompt has a field for a reason. */
-  readonly hasWhy?: boolean | undefined;
+  readonly hasReason?: boolean | undefined;
 }
+
+/** A prompt that is shown. `onAnswer` gets the entered reason, or undefined if the user cancels. */
+type OpenPrompt = ConfirmationPrompt & { onAnswer(reason?: string): void };
 
 /** Runs a control's action, with confirmation and errors. Render `note` right after the control. `verb` labels the confirm button. */
 function useAction(verb: string, details?: ComponentChildren) {
   const { chat, onActionDone } = useDialogContext();
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState('');
-  const [confirmation, setConfirmation] = useState<ConfirmationPrompt & { onAnswer(why: string | undefined): void }>();
+  const [confirmation, setConfirmation] = useState<OpenPrompt>();
 
   /** Shows the confirmation prompt. @returns the reason entered, possibly ''; undefined if the user cancelled */
   async function confirm(confirmation: ConfirmationPrompt): Promise<string | undefined> {
     const opener = document.activeElement as HTMLElement | null;
-    const why = await new Promise<string | undefined>((onAnswer) => setConfirmation({ ...confirmation, onAnswer }));
+    const reason = await new Promise<string | undefined>((onAnswer) => setConfirmation({ ...confirmation, onAnswer }));
     setConfirmation(undefined);
     opener?.focus();
-    return why;
+    return reason;
   }
 
   /** Runs the action, after confirmation if `prompt` is set. A second call cancels an open prompt. @returns whether it succeeded */
@@ -42,10 +46,10 @@ function useAction(verb: string, details?: ComponentChildren) {
       confirmation.onAnswer(undefined);
       return false;
     }
-    const why = prompt ? await confirm(prompt) : '';
-    if (why === undefined) return false;
+    const reason = prompt ? await confirm(prompt) : '';
+    if (reason === undefined) return false;
     setBusy(true);
-    const outcome = await action({ confirmed: prompt !== undefined, why });
+    const outcome = await action({ confirmed: prompt !== undefined, reason });
     setBusy(false);
     if (outcome?.type !== 'error') onActionDone(outcome?.type === 'invited' ? outcome : undefined);
     else if (needsConfirmation(outcome.code)) return run(action, { text: formatRefusalMessage(outcome.message) });
@@ -55,7 +59,11 @@ function useAction(verb: string, details?: ComponentChildren) {
 
   const note = (
     <>
-      {confirmation && <Confirmation {...{ verb, details }} {...confirmation} />}
+      {confirmation && (
+        <Confirmation verb={verb} {...confirmation}>
+          {details}
+        </Confirmation>
+      )}
       {refusal && (
         <p class="refusal" role="alert">
           {refusal}
@@ -71,13 +79,7 @@ function useAction(verb: string, details?: ComponentChildren) {
   return { run, isBusy, note };
 }
 
-function Confirmation({
-  text,
-  hasWhy,
-  details,
-  verb,
-  onAnswer,
-}: ConfirmationPrompt & { verb: string; details: ComponentChildren; onAnswer(why?: string): void }) {
+function Confirmation({ text, hasReason, verb, onAnswer, children }: RenderableProps<OpenPrompt & { verb: string }>) {
   const [id, box] = [useId(), useRef<HTMLDivElement>(null)];
   useLayoutEffect(() => {
     box.current?.querySelector<HTMLElement>(':scope > label input, :scope > button')?.focus();
@@ -87,7 +89,7 @@ function Confirmation({
   const onKeyDown = (event: KeyboardEvent) => {
     const isAgreed = event.key === 'Enter' && event.target instanceof HTMLInputElement;
     if (!isAgreed && event.key !== 'Escape') return;
-    // The key applies to this prompt only, and must not close the surrounding dialog.
+    // Enter and Esc apply to this prompt only, and must not submit the form or close the dialog around it.
     event.preventDefault();
     event.stopPropagation();
     if (isAgreed) agree();
@@ -96,8 +98,8 @@ function Confirmation({
   return (
     <div class="confirmation" role="alertdialog" aria-labelledby={id} ref={box} onKeyDown={onKeyDown}>
       <p id={id}>{text}</p>
-      {details}
-      {hasWhy && <Field label="Reason (optional)" name="why" autocapitalize="sentences" />}
+      {children}
+      {hasReason && <Field label="Reason (optional)" name="reason" autocapitalize="sentences" />}
       <button type="button" onClick={() => onAnswer()}>
         Cancel
       </button>
@@ -114,14 +116,14 @@ interface ButtonProps {
   readonly of?: string;
   readonly action: ControlAction;
   /** The text of a confirmation prompt, for irreversible actions. */
-  readonly confirmText?: string | undefined;
-  readonly hasWhy?: boolean;
+  readonly confirmText?: string | false | undefined;
+  readonly hasReason?: boolean;
   /** Extra content for the confirmation prompt. */
   readonly details?: ComponentChildren;
   readonly look?: 'primary' | 'danger' | 'plain' | undefined;
 }
 
-export function Button({ label, of, action, confirmText, hasWhy, details, look }: ButtonProps) {
+export function Button({ label, of, action, confirmText, hasReason, details, look }: ButtonProps) {
   const { run, isBusy, note } = useAction(label, details);
   return (
     <>
@@ -130,7 +132,7 @@ export function Button({ label, of, action, confirmText, hasWhy, details, look }
         class={look}
         aria-label={of && `${label}: ${of}`}
         aria-disabled={isBusy}
-        onClick={() => isBusy || run(action, confirmText ? { text: confirmText, hasWhy } : undefined)}
+        onClick={() => isBusy || run(action, confirmText ? { text: confirmText, hasReason } : undefined)}
       >
         {label}
       </button>
@@ -179,24 +181,21 @@ export function Form({ label, of, action, done, look, children }: FormProps) {
   );
 }
 
-export function Field({ label, isFirst, ...input }: { label: string; isFirst?: boolean } & ComponentProps<'input'>) {
+export function Field({
+  label,
+  focusOnMount,
+  ...input
+}: { label: string; focusOnMount?: boolean } & ComponentProps<'input'>) {
   return (
     <label class="field">
       <span>{label}</span>
-      <input autocapitalize="none" autocomplete="off" dir="auto" {...input} ref={useFirstFocus(isFirst)} />
+      <input autocapitalize="none" autocomplete="off" dir="auto" {...input} ref={useFocusOnMount(focusOnMount)} />
     </label>
   );
 }
 
-interface SettingProps<Value> {
-  readonly title: string;
-  readonly detail?: string | undefined;
-  readonly value: Value;
-  set(value: Value): Promise<Outcome>;
-}
-
 /** Optimistic update of a setting: shows the chosen value at once, and rolls it back if the change is refused. */
-function useSetting<Value>({ value, set }: SettingProps<Value>, verb = '') {
+export function useSetting<Value>(value: Value, set: (value: Value) => Promise<Outcome>, verb = '') {
   const { run, note } = useAction(verb);
   const [wanted, setWanted] = useState<Value>();
   useEffect(() => setWanted(undefined), [value]);
@@ -207,43 +206,24 @@ function useSetting<Value>({ value, set }: SettingProps<Value>, verb = '') {
   return { shown: wanted ?? value, choose, note };
 }
 
-/** A toggle. `confirmOn` and `confirmOff` are optional confirmation prompts for turning it on and off. */
-export function Switch(props: SettingProps<boolean> & { confirmOn?: string; confirmOff?: string | undefined }) {
-  const { shown, choose, note } = useSetting(props, props.value ? 'Turn off' : 'Turn on');
-  return (
-    <div class="entry">
-      <label class="setting">
-        <Summary title={props.title} detail={props.detail} />
-        <input
-          type="checkbox"
-          role="switch"
-          checked={shown}
-          aria-checked={shown}
-          onChange={() => choose(!shown, shown ? props.confirmOff : props.confirmOn)}
-        />
-      </label>
-      {note}
-    </div>
-  );
+interface SwitchProps {
+  readonly title: string;
+  readonly detail?: string;
+  readonly value: boolean;
+  /** The confirmation prompts for turning the switch on and off. */
+  readonly confirmOn?: string;
+  readonly confirmOff?: string | undefined;
+  set(value: boolean): Promise<Outcome>;
 }
 
-/** A drop-down setting. `options` maps each value to its label. */
-export function Choice<Value extends string | number>(
-  props: SettingProps<Value> & { options: ReadonlyMap<Value, string> },
-) {
-  const { shown, choose, note } = useSetting(props);
-  const values = [...props.options.keys()];
+export function Switch({ title, detail, value, confirmOn, confirmOff, set }: SwitchProps) {
+  const { shown, choose, note } = useSetting(value, set, value ? 'Turn off' : 'Turn on');
+  const toggle = () => choose(!shown, shown ? confirmOff : confirmOn);
   return (
     <div class="entry">
       <label class="setting">
-        <Summary title={props.title} detail={props.detail} />
-        <select value={shown} onChange={({ currentTarget }) => choose(values[currentTarget.selectedIndex] as Value)}>
-          {values.map((value) => (
-            <option key={value} value={value}>
-              {props.options.get(value)}
-            </option>
-          ))}
-        </select>
+        <Summary title={title} detail={detail} />
+        <input type="checkbox" role="switch" checked={shown} aria-checked={shown} onChange={toggle} />
       </label>
       {note}
     </div>

@@ -4,9 +4,10 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/queries';
 import type { InvitedEvent } from '../../client/session/events';
 import type { Chat } from '../chat';
+import { Bots } from './bots';
+import type { Dialog } from './catalog';
 import { Audit, Servers } from './cluster';
 import { Devices } from './devices';
-import type { Dialog } from './dialog';
 import { Help } from './help';
 import { Invite } from './invite';
 import { Locks } from './locks';
@@ -14,7 +15,6 @@ import { AddPeople, Members } from './members';
 import { People } from './people';
 import { Person } from './person';
 import { Notifications, Profile } from './profile';
-import { Programs } from './programs';
 import { DialogContext, rowsOf, useAnswer } from './queries';
 import { Room } from './room';
 import { NewRoom, Rooms } from './rooms';
@@ -31,7 +31,7 @@ const VIEWS = {
   room: Room,
   members: Members,
   'add-people': AddPeople,
-  programs: Programs,
+  bots: Bots,
   locks: Locks,
   servers: Servers,
   audit: Audit,
@@ -57,15 +57,15 @@ export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {
     setActionsDone((count) => count + 1);
     setSecret(made);
   };
-  const View = dialog.type !== 'person' && VIEWS[dialog.type];
+  const View = typeof dialog === 'string' && VIEWS[dialog];
   // Remount the view when the current room changes (say, it is deleted), so that input and prompts do not apply to the next room.
-  const key = dialog.type === 'rooms' || dialog.type === 'new-room' ? 0 : chat.model.current.draftId;
+  const key = dialog === 'rooms' || dialog === 'new-room' ? 0 : chat.model.current.draftId;
   return (
     <DialogContext.Provider value={{ chat, me: me.current, actionsDone, onActionDone }}>
       <div class="manage" tabIndex={-1} ref={root}>
         {secret && <Secret secret={secret} onDone={() => setSecret(undefined)} />}
         {!secret && View && <View key={key} />}
-        {!secret && dialog.type === 'person' && <Person key={key} nick={dialog.nick} />}
+        {!secret && typeof dialog === 'object' && <Person key={key} nick={dialog.nick} />}
       </div>
     </DialogContext.Provider>
   );

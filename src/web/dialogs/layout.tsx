@@ -1,30 +1,23 @@
 /** The building blocks of dialogs: groups of entries, and paged lists. */
 
-import type { ComponentChildren } from 'preact';
-import { useEffect, useRef, useState } from 'preact/hooks';
+import type { ComponentChildren, RenderableProps } from 'preact';
+import { useState } from 'preact/hooks';
 import { fold } from '../../chat/names';
 import { sanitizeLine } from '../../client/text/sanitize';
-import { isTouch } from '../screen';
+import { Filter } from '../view/filter';
 import { Icon, type IconName } from '../view/icon';
-import type { Dialog } from './dialog';
+import type { Dialog } from './catalog';
+import { DIALOGS } from './catalog';
 import { type Rows, useDialogContext } from './queries';
 
 /** How many rows of a list are rendered at first, and added by each click on "Show more". */
 const PAGE_ROWS = 50;
 /** A list with at most this many rows gets no filter field. */
-const FEW_ROWS = 8;
+export const FEW_ROWS = 8;
 /** The servers truncate most query results at this many rows. */
 const ANSWER_ROWS = 500;
 
-export function Group({
-  title,
-  hint,
-  children,
-}: {
-  title?: string;
-  hint?: string | false;
-  children: ComponentChildren;
-}) {
+export function Group({ title, hint, children }: RenderableProps<{ title?: string; hint?: string | false }>) {
   return (
     <section>
       {title && <h3>{sanitizeLine(title)}</h3>}
@@ -35,29 +28,27 @@ export function Group({
 }
 
 interface SummaryProps {
-  /** An icon or an avatar. */
+  readonly icon?: IconName;
+  /** Shown if there is no `icon`. Usually an avatar. */
   readonly picture?: ComponentChildren;
   readonly title: string;
   readonly tags?: readonly (string | false | undefined)[];
   readonly detail?: string | false | undefined;
 }
 
-export function Summary({ picture, title, tags = [], detail }: SummaryProps) {
+export function Summary({ icon, picture, title, tags = [], detail }: SummaryProps) {
   return (
     <span class="what">
-      {picture}
+      {icon ? <Tile icon={icon} /> : picture}
       <span>
         <span class="what-title">
           <bdi>{sanitizeLine(title)}</bdi>
-          {tags.map(
-            (tag) =>
-              tag && [
-                ' ',
-                <small key={tag} class="tag">
-                  {tag}
-                </small>,
-              ],
-          )}
+          {tags.filter(Boolean).map((tag) => [
+            ' ',
+            <small key={tag} class="tag">
+              {tag}
+            </small>,
+          ])}
         </span>{' '}
         {detail && <bdi class="what-detail">{sanitizeLine(detail)}</bdi>}
       </span>
@@ -65,7 +56,7 @@ export function Summary({ picture, title, tags = [], detail }: SummaryProps) {
   );
 }
 
-export function Tile({ icon, health = '' }: { icon: IconName; health?: 'well' | 'weak' | 'ill' | '' }) {
+export function Tile({ icon, health = '' }: { icon: IconName; health?: 'healthy' | 'degraded' | 'down' | '' }) {
   return (
     <span class={`tile ${health}`}>
       <Icon name={icon} />
@@ -83,12 +74,12 @@ export function Entry({ children, ...summary }: SummaryProps & { children?: Comp
   );
 }
 
-/** An entry that opens another dialog. */
-export function DialogLink({ to, ...summary }: SummaryProps & { to: Dialog }) {
+/** An entry that opens another dialog. It shows that dialog's title and icon by default. */
+export function DialogLink({ to, ...summary }: Partial<SummaryProps> & { to: Dialog }) {
   const { chat } = useDialogContext();
   return (
     <button type="button" class="entry way" onClick={() => chat.show(to)}>
-      <Summary {...summary} />
+      <Summary {...(typeof to === 'string' ? DIALOGS[to] : { title: to.nick })} {...summary} />
       <Icon name="next" />
     </button>
   );
@@ -105,7 +96,7 @@ export function DialogHeader({ children, ...summary }: SummaryProps & { children
 }
 
 /** The placeholder for a missing query result: its error, or a loading or offline message. */
-export function Missing({ refusal }: { refusal?: string | undefined }) {
+export function Placeholder({ refusal }: { refusal?: string | undefined }) {
   const isOnline = useDialogContext().chat.model.connection.state === 'online';
   if (refusal) return <p class="nothing">{refusal}</p>;
   return (
@@ -115,38 +106,8 @@ export function Missing({ refusal }: { refusal?: string | undefined }) {
   );
 }
 
-/** Returns a ref that focuses the input on mount if `isFirst`, except on touch screens, where that would open the keyboard. */
-export function useFirstFocus(isFirst = false) {
-  const input = useRef<HTMLInputElement>(null);
-  useEffect(() => {
-    if (isFirst && !isTouch()) input.current?.focus();
-  }, []);
-  return input;
-}
-
-interface FilterProps {
-  readonly label: string;
-  readonly value: string;
-  readonly isFirst?: boolean;
-  onInput(text: string): void;
-}
-
-export function Filter({ label, value, isFirst, onInput }: FilterProps) {
-  return (
-    <input
-      ref={useFirstFocus(isFirst)}
-      type="search"
-      aria-label={label}
-      placeholder={label}
-      autocapitalize="none"
-      value={value}
-      onInput={({ currentTarget }) => onInput(currentTarget.value)}
-    />
-  );
-}
-
 /** Normalizes a typed nick or room name: strips a leading `@` or `#`, and replaces spaces with hyphens. */
-export function bare(typed: string): string {
+export function normalizeName(typed: string): string {
   return typed.trim().replace(/^[@#]/, '').replace(/\s+/g, '-');
 }
 
@@ -170,7 +131,7 @@ export function List<Row extends { readonly name: string }>(props: ListProps<Row
   const { rows, refusal, title, empty, filter, cut, answered = rows?.length ?? 0, hint, first, children: draw } = props;
   const [typed, setTyped] = useState('');
   const [max, setMax] = useState(PAGE_ROWS);
-  const part = fold(bare(typed));
+  const part = fold(normalizeName(typed));
   const found = (part === '' ? rows : rows?.filter(({ name }) => fold(name).includes(part))) ?? [];
   const more = found.length - max;
   return (
@@ -181,7 +142,7 @@ export function List<Row extends { readonly name: string }>(props: ListProps<Row
       )}
       <div class="group">
         {first}
-        {!rows && <Missing refusal={refusal} />}
+        {!rows && <Placeholder refusal={refusal} />}
         {rows && found.length === 0 && (rows.length > 0 || empty) && (
           <p class="nothing">{rows.length > 0 ? 'No matches.' : empty}</p>
         )}

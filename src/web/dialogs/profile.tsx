@@ -6,9 +6,9 @@ import { ignoredAfter } from '../../client/text/relevance';
 import type { Chat } from '../chat';
 import { type PushState, pushState } from '../push';
 import { Avatar } from '../view/avatar';
-import { Button, Choice, Field, Form, type Outcome, Switch } from './controls';
+import { Button, Field, Form, type Outcome, Switch, useSetting } from './controls';
 import { formatPresence, roleOf } from './format';
-import { bare, DialogHeader, DialogLink, Entry, Group, List, Tile } from './layout';
+import { DialogHeader, DialogLink, Entry, Group, List, normalizeName, Summary } from './layout';
 import { useDialogContext } from './queries';
 
 export function Profile() {
@@ -28,7 +28,7 @@ export function Profile() {
           label="Save"
           of="Username"
           done="Saved."
-          action={(value) => requests.post({ type: 'nick', nick: bare(value('nick')) })}
+          action={(value) => requests.post({ type: 'nick', nick: normalizeName(value('nick')) })}
         >
           <Field label="Username" name="nick" required defaultValue={nick} />
         </Form>
@@ -43,38 +43,11 @@ export function Profile() {
         )}
       </Group>
       <Group>
-        <DialogLink
-          to={{ type: 'notifications' }}
-          picture={<Tile icon="bell" />}
-          title="Notifications"
-          detail="Mentions, keywords and ignored people"
-        />
-        <DialogLink
-          to={{ type: 'devices' }}
-          picture={<Tile icon="device" />}
-          title="Devices"
-          detail="Add a phone, an IRC client or a program"
-        />
-        <DialogLink
-          to={{ type: 'invite' }}
-          picture={<Tile icon="invite" />}
-          title="Invite people"
-          detail="With a link or a QR code"
-        />
-        <DialogLink
-          to={{ type: 'servers' }}
-          picture={<Tile icon="server" />}
-          title="Servers"
-          detail="Status of the servers that run this chat"
-        />
-        {me?.admin && (
-          <DialogLink
-            to={{ type: 'audit' }}
-            picture={<Tile icon="clock" />}
-            title="Audit log"
-            detail="What admins did, and who invited whom"
-          />
-        )}
+        <DialogLink to="notifications" detail="Mentions, keywords and ignored people" />
+        <DialogLink to="devices" detail="Add a phone, an IRC client or a program" />
+        <DialogLink to="invite" detail="With a link or a QR code" />
+        <DialogLink to="servers" detail="Status of the servers that run this chat" />
+        {me?.admin && <DialogLink to="audit" detail="What admins did, and who invited whom" />}
       </Group>
     </>
   );
@@ -86,29 +59,30 @@ async function prefer(chat: Chat, key: string, text: string): Promise<Outcome> {
 }
 
 export async function ignore(chat: Chat, nick: string, on: boolean): Promise<Outcome> {
-  const { preferences, nick: own } = chat.model;
-  const after = ignoredAfter(preferences.ignored, { type: on ? 'ignore' : 'unignore', nick }, own);
+  const { preferences, nick: ownNick } = chat.model;
+  const after = ignoredAfter(preferences.ignored, { type: on ? 'ignore' : 'unignore', nick }, ownNick);
   return 'say' in after
     ? { type: 'error', code: 'not-set', message: after.say }
     : prefer(chat, 'ignored', after.ignored.join(' '));
 }
 
-const LEVEL_NAMES = new Map([
-  ['all', 'All messages'],
-  ['mentions', 'Mentions'],
-  ['muted', 'Nothing'],
-] as const);
-
 /** The drop-down for a room's notification level. */
-export function LevelChoice({ room, title, detail }: { room: string; title: string; detail?: string }) {
+export function LevelChoice({ room, title }: { room: string; title: string }) {
   const { model, requests } = useDialogContext().chat;
   const value = model.rooms.get(fold(room))?.level ?? 'mentions';
+  const { shown, choose, note } = useSetting(value, (level) => requests.post({ type: 'level', room, level }));
   return (
-    <Choice
-      {...{ title, detail, value }}
-      options={LEVEL_NAMES}
-      set={(level) => requests.post({ type: 'level', room, level })}
-    />
+    <div class="entry">
+      <label class="setting">
+        <Summary title={title} />
+        <select value={shown} onChange={({ currentTarget }) => choose(currentTarget.value as typeof value)}>
+          <option value="all">All messages</option>
+          <option value="mentions">Mentions</option>
+          <option value="muted">Nothing</option>
+        </select>
+      </label>
+      {note}
+    </div>
   );
 }
 
@@ -127,7 +101,7 @@ export function Notifications() {
       <Group title="In this browser">
         <Switch
           title="Notify me"
-          detail={`About mentions, direct messages, and the rooms that you choose below${REACH[pushState()]}`}
+          detail={`About mentions, direct messages, and the rooms that you choose below${REACH[pushState]}`}
           value={notify !== 'off'}
           set={(on) => prefer(chat, 'notify', on ? 'desktop' : 'off')}
         />
@@ -159,7 +133,7 @@ export function Notifications() {
             <Button label="Stop ignoring" of={nick} action={() => ignore(chat, nick, false)} />
           </Entry>
         ))}
-        <Form label="Ignore" action={(value) => ignore(chat, bare(value('nick')), true)}>
+        <Form label="Ignore" action={(value) => ignore(chat, normalizeName(value('nick')), true)}>
           <Field label="Username to ignore" name="nick" required />
         </Form>
       </Group>

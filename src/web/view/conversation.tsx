@@ -15,14 +15,14 @@ import { isFirstUnread } from '../../client/model/unread';
 import { dateOf, isSameDay } from '../../client/text/dates';
 import { isMention } from '../../client/text/relevance';
 import type { Chat } from '../chat';
-import { Beginning } from './beginning';
 import { Icon } from './icon';
 import { continues, dayOf, EchoView, EntryView } from './message';
-import { messageGestures } from './message-gestures';
+import { MessagePane } from './message-pane';
+import { RoomIntro } from './room-intro';
 
 /** The minimum height of a row. */
 const ENTRY_PX = 24;
-/** How many screens of minimum-height rows are rendered: for the first paint, and afterwards while the list is at its end. */
+/** How many rows are rendered while the list is scrolled to the bottom, in screenfuls: for the first paint, and afterwards. */
 const [SCREENS_AT_FIRST, SCREENS_AT_END] = [0.4, 1.5];
 /** A scroll position within this distance of the bottom counts as the bottom. */
 const END_PX = 8;
@@ -30,7 +30,7 @@ const END_PX = 8;
 const keys = new WeakMap<RoomEntry, number>();
 let keysGiven = 0;
 
-/** The Preact key of a row. An event from the log keeps its key when its object is replaced, so its DOM node is reused. */
+/** The Preact key of a row. A message is keyed by its log position, so that it keeps its DOM node after an edit or a reaction. */
 function keyOf(entry: RoomEntry): number | string {
   if (isLoggedEntry(entry)) return `${entry.position} ${entry.session}`;
   if (!keys.has(entry)) keys.set(entry, ++keysGiven);
@@ -39,16 +39,15 @@ function keyOf(entry: RoomEntry): number | string {
 
 export class Conversation extends Component<{ chat: Chat }> {
   private readonly pane = createRef<HTMLElement>();
-  private readonly resizing = new ResizeObserver(() => this.place());
-  private readonly gestures = messageGestures(this.props.chat);
+  private readonly resizing = new ResizeObserver(() => this.restoreScroll());
   /** The room as last rendered, and for each rendered row its index in the room's list. */
   private room!: RoomModel;
   private drawn: number[] = [];
   private hasEnd = true;
   private anchor: readonly [row: HTMLElement, top: number] | undefined;
-  /** The last known `scrollTop`, as set by `place`. A scroll event that reports this value did not come from the user. */
+  /** The last known `scrollTop`, as set by `restoreScroll`. A scroll event that reports this value did not come from the user. */
   private placedTop = 0;
-  /** The pane's size at the last `place`. If it has changed, a scroll event comes from the resize and not from the user. */
+  /** The pane's size at the last `restoreScroll`. If it has changed, a scroll event comes from the resize and not from the user. */
   private placedSize = '';
   private shownPlace: readonly unknown[] = [];
   private shown: readonly unknown[] = [];
@@ -86,27 +85,20 @@ export class Conversation extends Component<{ chat: Chat }> {
   override componentDidUpdate(): void {
     // If the focused row was removed from the DOM, move the focus to the list.
     if (this.hadFocus && document.activeElement === document.body) this.element.focus();
-    this.place();
+    this.restoreScroll();
     if (this.filling === 'not yet' && this.drawn.length > 1) this.fillSoon();
   }
 
   /** Everything that the rendering depends on. It excludes the draft's text, so typing does not re-render the list. */
   private get inputs(): readonly unknown[] {
-    const { model, writing } = this.props.chat;
+    const { model, drafts } = this.props.chat;
     const { draft, cursor, people, ...room } = model.current;
     const { nick, preferences, destination, time } = model;
-    return [
-      ...Object.values(room),
-      nick,
-      preferences,
-      destination,
-      dateOf(time),
-      writing.about('room'),
-      this.lastEntries,
-    ];
+    const { about } = drafts.read('room');
+    return [...Object.values(room), nick, preferences, destination, dateOf(time), about, this.lastEntries];
   }
 
-  /** How many rows are rendered while the list is at its end. */
+  /** How many rows are rendered while the list is scrolled to the bottom. */
   private get lastEntries(): number {
     return screenEntries() * (this.filling === 'done' ? SCREENS_AT_END : SCREENS_AT_FIRST);
   }
@@ -130,7 +122,7 @@ export class Conversation extends Component<{ chat: Chat }> {
     );
   }
 
-  private place(): void {
+  private restoreScroll(): void {
     const { element, anchor } = this;
     const { scrolled, highlighted, entries } = this.room;
     const wanted = [highlighted, this.props.chat.model.destination];
@@ -148,7 +140,7 @@ export class Conversation extends Component<{ chat: Chat }> {
       const last = this.rows[this.drawn.findLastIndex((at) => at < entries.length - scrolled.below)];
       top = last ? last.offsetTop + last.offsetHeight - element.clientHeight : 0;
     }
-    // Setting `scrollTop` interrupts a swipe, so skip small differences. A swipe that has just begun is still near the bottom.
+    // Setting `scrollTop` interrupts a swipe, so skip small corrections. Otherwise a slow swipe could never leave the bottom.
     if (Math.abs(element.scrollTop - top) >= (found || scrolled ? 1 : END_PX)) element.scrollTop = top;
     this.placedTop = element.scrollTop;
     if (found) this.report();
@@ -204,27 +196,19 @@ export class Conversation extends Component<{ chat: Chat }> {
     const last = entries.at(drawn.at(-1) ?? entries.length);
     return (
       <div class="conversation">
-        <section
-          class="messages"
-          aria-label="Conversation"
-          // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls what has the focus
-          tabIndex={0}
-          ref={this.pane}
-          onScroll={this.onScroll}
-          {...this.gestures}
-        >
+        <MessagePane chat={chat} aria-label="Conversation" ref={this.pane} onScroll={this.onScroll}>
           {isKnown && hasEarlier && (
             <button type="button" class="earlier" onClick={fetchEarlier}>
               Earlier messages
             </button>
           )}
-          {!model.connecting && start === 0 && !(isKnown && hasEarlier) && <Beginning chat={chat} />}
+          {!model.connecting && start === 0 && !(isKnown && hasEarlier) && <RoomIntro chat={chat} />}
           {daysOf(chat, drawn)}
           {this.hasEnd &&
             echoes.map((echo, at) => (
               <EchoView key={`echo ${echo.id}`} chat={chat} echo={echo} before={at === 0 ? last : echoes[at - 1]} />
             ))}
-        </section>
+        </MessagePane>
         {scrolled && (
           <button type="button" class={unread > 0 ? 'to-end primary' : 'to-end'} onClick={this.toEnd}>
             <Icon name="down" />
@@ -238,10 +222,10 @@ export class Conversation extends Component<{ chat: Chat }> {
 
 /** Renders the rows grouped by day, so that each date heading sticks while its rows scroll. @param drawn indexes in the room's list */
 function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
-  const { model, writing } = chat;
+  const { model, drafts } = chat;
   const room = model.current;
   const viewer = viewerOf(model);
-  const about = writing.about('room');
+  const about = drafts.read('room').about;
   const days = new Map<string, { time: number; rows: VNode[] }>();
   let rows: VNode[] = [];
   let before: RoomEntry | undefined;
@@ -280,7 +264,7 @@ function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
   ));
 }
 
-/** The indexes of the rows to render around the viewport. The range stops at a gap of unloaded messages, so it cannot be scrolled past. */
+/** The indexes of the rows to render around the viewport. The range stops at a gap of unloaded messages, so that scrolling skips none. */
 function entriesToDraw({ current: room, preferences }: ChatModel, lastEntries = SCREENS_AT_END * screenEntries()) {
   const { entries, scrolled } = room;
   const isShown = (entry: RoomEntry) => !isHidden(entry, preferences);

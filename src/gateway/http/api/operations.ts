@@ -3,13 +3,13 @@
  * become operations without any code here, and so do the queries of the `--json` client.
  */
 import { type AnswerCommand, type PlainCommand, PUBLIC_COMMANDS } from '../../../chat/commands';
-import { MAX_ANSWERS, MAX_KEEP_MS } from '../../../chat/limits';
+import { MAX_ANSWERS } from '../../../chat/limits';
 import { ConsumerName } from '../../../chat/people';
 import { QUERIES } from '../../../chat/queries';
 import { type Action, invite, post } from '../../../client/commands/actions';
 import type { JsonForm } from '../../../client/commands/entry';
 import { JSON_FORMS } from '../../../client/commands/input';
-import type { AckEvent, ErrorEvent } from '../../../client/session/events';
+import { refusalOf } from '../../../client/session/posts';
 import {
   count,
   type Fields,
@@ -25,20 +25,14 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../../lib/schema';
-import { remember } from '../../remember';
+import { setBounded } from '../../bounded-map';
+import { HttpError } from '../../http-error';
 import type { Caller } from './callers';
 import { type JsonSchema, objectOf } from './json-schema';
-import { detailsOf, type Problem } from './responses';
+import { detailsOf, orThrow } from './responses';
 import { MESSAGES, PROBLEM, RESULTS } from './results';
 
 type Values = Readonly<Record<string, unknown>>;
-type Outcome = AckEvent | ErrorEvent;
-
-export interface Call {
-  readonly caller: Caller;
-  /** Posts a command, with the Idempotency-Key of the request. */
-  post(command: PlainCommand): Promise<Outcome>;
-}
 
 export interface Operation {
   readonly method: 'GET' | 'POST';
@@ -51,14 +45,14 @@ export interface Operation {
   readonly more?: Readonly<Record<string, JsonSchema>>;
   readonly takesKey?: true;
   readonly result: JsonSchema;
-  /** @throws SchemaError */
-  run(call: Call, values: Values): Promise<{ readonly result: object } | Problem>;
+  /** @param key the request's idempotency key, from `keyOf` @returns the response body @throws HttpError, SchemaError */
+  run(caller: Caller, values: Values, key?: string): Promise<object>;
 }
 
 /** Validates a JSON object against `fields`. @throws SchemaError also for an unknown field */
 export function valuesOf(fields: Fields, given: unknown, more: Values = {}): Values {
   if (typeof given !== 'object' || given === null || Array.isArray(given))
-    throw new SchemaError('a JSON object is needed');
+    throw new SchemaError('the request needs a JSON object, not an array or a single value');
   const other = Object.keys(given).find((name) => !Object.hasOwn(fields, name) && !Object.hasOwn(more, name));
   if (other === undefined) return { ...given, ...fromJson(fields, given) };
   const allowed = Object.keys({ ...fields, ...more }).join(', ') || 'none';
@@ -68,11 +62,11 @@ export function valuesOf(fields: Fields, given: unknown, more: Values = {}): Val
 export const KEY_PATTERN = /^[!-~](?:[ -~]{0,253}[!-~])?$/;
 
 /** Turns the Idempotency-Key header into the key of a `once` command; undefined without that header. @throws SchemaError */
-export function keyOf(headers: Values, caller: Caller): { key: string; keepMs: number } | undefined {
+export function keyOf(headers: Values, caller: Caller): string | undefined {
   const given = headers['idempotency-key']?.toString();
   if (given === undefined) return undefined;
   if (!KEY_PATTERN.test(given)) throw new SchemaError('Idempotency-Key has to be 1 to 255 characters of ASCII');
-  return { key: caller.hashOf('key', given), keepMs: MAX_KEEP_MS };
+  return caller.hashOf('key', given);
 }
 
 function formOf(type: string): JsonForm {
@@ -116,30 +110,26 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   unlock: 'release a lock, or stop waiting for it',
 };
 
-/** @param then returns more fields for the result, which always has the command's log `position` */
+/** @param extraResult returns more fields for the result, which always has the command's log `position` */
 function command(
   form: JsonForm,
-  added: Fields = {},
-  then?: (caller: Caller, values: Values, position: number) => Promise<object | Problem>,
+  extraFields: Fields = {},
+  extraResult?: (caller: Caller, values: Values, position: number) => Promise<object>,
 ): Operation {
-  const run: Operation['run'] = async (call, values) => {
-    const action = actionOf(form, values);
-    if (action.type === 'problem') return { code: 'bad-input', message: action.message };
-    const outcome = await call.post(commandOf(action));
-    if (outcome.type === 'error') return outcome;
-    const { position } = outcome;
-    const more = (await then?.(call.caller, values, position)) ?? {};
-    return 'code' in more ? (more as Problem) : { result: { position, ...more } };
-  };
-  const { type: name, fields } = form;
   return {
     method: 'POST',
-    name,
-    summary: SUMMARIES[name] ?? `the command ${name} of the chat`,
-    fields,
+    name: form.type,
+    summary: SUMMARIES[form.type] ?? `the command ${form.type} of the chat`,
+    fields: form.fields,
     takesKey: true,
-    result: objectOf({ position: count, ...added }),
-    run,
+    result: objectOf({ position: count, ...extraFields }),
+    async run(caller, values, key) {
+      const action = actionOf(form, values);
+      if (action.type === 'problem') throw new HttpError({ code: 'bad-input', message: action.message });
+      const command = commandOf(action);
+      const { position } = orThrow(await caller.post(command, key, () => caller.hashOf(JSON.stringify(command))));
+      return { position, ...(await extraResult?.(caller, values, position)) };
+    },
   };
 }
 
@@ -161,23 +151,23 @@ async function forgetClaim({ isLostByClaim }: Caller, values: Values): Promise<o
   return {};
 }
 
-/** The state of a lock claim. Claims from before a rollback are refused: the restored log may have one that had since ended. */
-async function claimOf({ session, isLostByClaim }: Caller, values: Values): Promise<object | Problem> {
+/** Reports whether the caller holds a lock. Refuses a claim made before a rollback, which may have revived a released lock. */
+async function claimOf({ session, isLostByClaim }: Caller, values: Values): Promise<object> {
   const key = claimKey(values);
   if (isLostByClaim.get(key))
-    return {
+    throw new HttpError({
       code: 'no-claim',
       message: 'the cluster was rolled back, so you have lost the lock; stop the work that it protects, and unlock it',
-    };
-  remember(isLostByClaim, key, false, REMEMBERED_CLAIMS);
+    });
+  setBounded(isLostByClaim, key, false, REMEMBERED_CLAIMS);
   const rows = await session.query('locks', values.name as string);
   if (!rows)
-    return {
+    throw new HttpError({
       code: 'unconfirmed',
       message: 'the lock was requested, but it is unknown whether you hold it; send the request again',
-    };
-  const own = rows.find(({ nick, claim }) => nick === session.nick && claim === values.claim);
-  return { holds: own?.holds ?? false, fence: own?.fence ?? 0 };
+    });
+  const claimed = rows.find(({ nick, claim }) => nick === session.nick && claim === values.claim);
+  return { holds: claimed?.holds ?? false, fence: claimed?.fence ?? 0 };
 }
 
 const CLAIM = { holds: flag, fence: count };
@@ -202,7 +192,7 @@ const COMMANDS = [
 
 const ANSWER_FORMS = [POST, ...['react', 'edit', 'delete', 'topic'].map(formOf)];
 const STEP = { consumer: ConsumerName, from: count, to: count };
-/** The error codes after which the consumer has not advanced, or its position is unknown. */
+/** Errors that mean the consumer's position did not advance, or may not have. Any other error refuses only one of its answers. */
 const NOT_MOVED = [
   'consumer-moved',
   'no-such-consumer',
@@ -216,7 +206,9 @@ const NOT_MOVED = [
 function answerOf(given: unknown): AnswerCommand {
   const form = ANSWER_FORMS.find(({ type }) => type === (given as Values | null)?.type);
   if (!form)
-    throw new SchemaError(`the type of an answer has to be one of ${ANSWER_FORMS.map(({ type }) => type).join(', ')}`);
+    throw new SchemaError(
+      `each item in answers needs one of these types: ${ANSWER_FORMS.map(({ type }) => type).join(', ')}`,
+    );
   return commandOf(actionOf(form, valuesOf(form.fields, given, { type: true }))) as AnswerCommand;
 }
 
@@ -238,15 +230,16 @@ const ADVANCE: Operation = {
     },
   },
   result: objectOf({ refused: optional(PROBLEM) }),
-  async run({ caller }, { answers, ...step }) {
+  async run(caller, { answers, ...step }) {
     if (!Array.isArray(answers) || answers.length > MAX_ANSWERS)
-      throw new SchemaError(`answers has to be a list of at most ${MAX_ANSWERS}`);
+      throw new SchemaError(`the field answers has to be a list of at most ${MAX_ANSWERS} commands`);
     const advance = { type: 'advance', ...(step as ValuesOf<typeof STEP>), answers: answers.map(answerOf) } as const;
-    const unsendable = caller.refusalOf(advance);
-    if (unsendable) return unsendable;
+    const unsendable = refusalOf(advance, caller.connection.limits.textBytes);
+    if (unsendable) throw new HttpError(unsendable);
     const outcome = await caller.session.post(advance);
-    if (outcome.type === 'ack') return { result: {} };
-    return NOT_MOVED.includes(outcome.code) ? outcome : { result: { refused: detailsOf(outcome) } };
+    if (outcome.type === 'ack') return {};
+    if (NOT_MOVED.includes(outcome.code)) throw new HttpError(outcome);
+    return { refused: detailsOf(outcome) };
   },
 };
 
@@ -254,18 +247,16 @@ const ADVANCE: Operation = {
 
 /** An operation that creates a link, password or token. Every call makes a new secret, so it takes no Idempotency-Key. */
 function invitation(form: JsonForm, summary: string): Operation {
-  const run: Operation['run'] = async ({ caller }, values) => {
+  const run: Operation['run'] = async (caller, values) => {
     const action = actionOf(form, values) as Extract<Action, { readonly type: 'invite' }>;
-    const outcome = await caller.session.invite(action.invitation);
-    if (outcome.type === 'error') return outcome;
-    const { nick, code, link, token } = outcome;
-    return { result: { nick, code, link, token } };
+    const { nick, code, link, token } = orThrow(await caller.session.invite(action.invitation));
+    return { nick, code, link, token };
   };
   const result = objectOf({ nick: text, code: text, link: optional(text), token: optional(text) });
   return { method: 'POST', name: form.type, summary, fields: form.fields, result, run };
 }
 
-function ownSecret(type: 'add-password' | 'add-token'): JsonForm {
+function secretForm(type: 'add-password' | 'add-token'): JsonForm {
   return {
     type,
     fields: { name: withDefault(text, '') },
@@ -282,29 +273,26 @@ const INVITATIONS = [
     { type: 'add-device', fields: {}, action: () => invite({ type: 'invite' }) },
     'make a link for a new device of yours',
   ),
-  invitation(ownSecret('add-password'), 'make a password for IRC'),
-  invitation(ownSecret('add-token'), 'make one more token of your own'),
+  invitation(secretForm('add-password'), 'make a password for IRC'),
+  invitation(secretForm('add-token'), 'make one more token of your own'),
 ];
 
 // ---- Queries ------------------------------------------------------------------------------------------------------
 
 function queryOperation(type: keyof typeof RESULTS, summary: string, needed: Fields = {}): Operation {
   const form = formOf(type);
-  const run: Operation['run'] = async ({ caller }, values) => {
-    const action = actionOf(form, values);
-    if (action.type !== 'query') throw new SchemaError('the field room has to be the name of a room');
-    const answer = await caller.session.sendQuery(action.query);
-    if (answer.type === 'error') return answer;
-    const { type: _, id, ...rest } = answer;
-    return { result: rest };
-  };
   return {
     method: 'GET',
     name: type,
     summary,
     fields: { ...form.fields, ...needed },
     result: objectOf(RESULTS[type]),
-    run,
+    async run({ session }, values) {
+      const action = actionOf(form, values);
+      if (action.type !== 'query') throw new SchemaError('the field room has to be the name of a room');
+      const { type: _, id, ...result } = orThrow(await session.sendQuery(action.query));
+      return result;
+    },
   };
 }
 
@@ -328,16 +316,12 @@ const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row, messageList 
     summary: `the query ${what} of the chat; ${names} says what is asked about`,
     fields: { [subject]: optional(text), name: optional(text) },
     result: objectOf({ rows: listOf(record(row)), ...(messageList && { messages: MESSAGES }) }),
-    async run({ caller }, values) {
-      const answer = await caller.session.sendQuery({
-        type: 'query',
-        what,
-        name: String(values[subject] ?? values.name ?? ''),
-      });
-      if (answer.type === 'error') return answer;
+    async run(caller, values) {
+      const name = String(values[subject] ?? values.name ?? '');
+      const answer = orThrow(await caller.session.sendQuery({ type: 'query', what, name }));
       // Read markers arrive in a separate event type, which has `markers` instead of `rows`.
       const { rows = (answer as { markers?: unknown }).markers, messages } = answer;
-      return { result: { rows, messages } };
+      return { rows, messages };
     },
   };
 });
@@ -348,7 +332,7 @@ const ME: Operation = {
   summary: 'whose token this is; person is the author of what you do',
   fields: {},
   result: objectOf({ nick: text, person: count }),
-  run: async ({ caller: { session } }) => ({ result: { nick: session.nick, person: session.person } }),
+  run: async ({ session }) => ({ nick: session.nick, person: session.person }),
 };
 
 const TYPING: Operation = {
@@ -357,9 +341,9 @@ const TYPING: Operation = {
   summary: 'show the others for some seconds that you are writing',
   fields: { room: text, on: withDefault(flag, true) },
   result: objectOf({}),
-  async run({ caller }, { room, on }) {
+  async run(caller, { room, on }) {
     caller.session.typing(room as string, on as boolean);
-    return { result: {} };
+    return {};
   },
 };
 

@@ -15,8 +15,7 @@ type Describes<Event, Omitted extends string = 'type' | 'id'> = Record<
   Properties[string]
 >;
 
-const KIND_LIST = [...KINDS.values()];
-const ROOM_EVENT_KINDS = KIND_LIST.filter(({ asMessage }) => !asMessage);
+const ROOM_EVENT_KINDS = [...KINDS.values()].filter(({ asMessage }) => !asMessage);
 
 const COMMON = {
   position: count,
@@ -89,7 +88,7 @@ export const PROBLEM = record({ title: text, status: count, detail: text, code: 
 
 export const MESSAGES = arrayOf(ref('Message'));
 
-/** The result schemas of the queries that the session answers with an event. */
+/** The response schemas of the built-in GET operations, by operation name. */
 export const RESULTS = {
   history: { room: text, messages: arrayOf(ref('Event')), more: flag } satisfies Describes<events.HistoryEvent>,
   thread: { room: text, messages: MESSAGES, more: flag } satisfies Describes<events.ThreadEvent>,
