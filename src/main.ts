@@ -15,7 +15,7 @@ async function main(): Promise<void> {
   process.once('unhandledRejection', (error) => process.exit(report(error)));
   process.once('exit', closeLostTerminals);
   process.stdout.on('error', endWithoutOutput);
-  const status = await run(process.argv);
+  const status = await run().catch(report);
   // A write error on standard output is reported asynchronously, so give it one turn of the event loop before exiting.
   await new Promise((resolve) => setImmediate(resolve));
   process.exit(status);
@@ -31,24 +31,16 @@ function closeLostTerminals(): void {
 }
 
 /** Runs the command. @returns its exit status */
-async function run(argv: readonly string[]): Promise<number> {
-  let status: number = EXIT.ok;
-  try {
-    checkLogLevel();
-    const program = commandLine((ended) => {
-      status = ended;
-    });
-    await program.parseAsync([...argv]);
-    return status;
-  } catch (error) {
-    return report(error);
-  }
-}
-
-function checkLogLevel(): void {
+async function run(): Promise<number> {
   const { SYNOD_LOG: level } = process.env;
-  if (!level || parseLogLevel(level)) return;
-  throw new ExitError(EXIT.config, `SYNOD_LOG: found ${JSON.stringify(level)}, allowed: debug, info, warn, error`);
+  if (level && !parseLogLevel(level))
+    throw new ExitError(EXIT.config, `SYNOD_LOG: found ${JSON.stringify(level)}, allowed: debug, info, warn, error`);
+  let status: number = EXIT.ok;
+  const program = commandLine((ended) => {
+    status = ended;
+  });
+  await program.parseAsync(process.argv);
+  return status;
 }
 
 /** Prints one line for each thing that went wrong, and the stack only with SYNOD_LOG=debug. @returns the exit status */

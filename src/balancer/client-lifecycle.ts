@@ -20,8 +20,10 @@ type Hello = Extract<ClientFrame, { readonly type: 'hello' }>;
 type Ping = Extract<ClientFrame, { readonly type: 'ping' }>;
 
 export class ClientLifecycle {
-  private readonly probes: PeerProbes;
-  private readonly slowClients = new SlowClients();
+  /** How many peers remain to be probed. Each tick probes a limited number, least recently probed first. */
+  private probesDue = 0;
+  /** When to retry each stalled client (one that stopped reading), in the order in which they stalled. */
+  private readonly retryAtMs = new Map<Client, number>();
 
   constructor(
     private readonly cluster: string,
@@ -31,9 +33,7 @@ export class ClientLifecycle {
     private readonly placement: Placement,
     private readonly flow: FlowControl,
     private readonly out: EffectQueue,
-  ) {
-    this.probes = new PeerProbes(flow);
-  }
+  ) {}
 
   onHello(peer: PeerKey, hello: Hello, nowMs: number): void {
     const known = this.clients.ofPeer(peer);
@@ -46,7 +46,7 @@ export class ClientLifecycle {
     if (client.stalled ? !this.flow.hasCaughtUp(client.account) : this.flow.isFull(client.account)) {
       return this.stall(client, nowMs);
     }
-    this.slowClients.remove(client);
+    this.unstall(client);
     this.placement.assign(client);
   }
 
@@ -70,7 +70,7 @@ export class ClientLifecycle {
   /** Removes a client and notifies its server. */
   forget(client: Client): void {
     this.placement.void(client);
-    this.slowClients.remove(client);
+    this.unstall(client);
     this.clients.remove(client);
     if (isChannel(client.peer)) this.flow.onChannel(client.account, -1);
   }
@@ -86,26 +86,43 @@ export class ClientLifecycle {
 
   /** Schedules a probe of all peers after a client connection closed, because ZeroMQ does not report which one it was. */
   onClosed(): void {
-    this.probes.onClosed();
+    this.probesDue = this.flow.size;
   }
 
   /** Whether probes or retries of stalled clients are pending, which need frequent ticks. */
   get isBusy(): boolean {
-    return this.probes.due > 0 || this.slowClients.size > 0;
+    return this.probesDue > 0 || this.retryAtMs.size > 0;
   }
 
   tick(nowMs: number): void {
     for (const client of this.clients.silentSince(nowMs - this.limits.clientDeadAfterMs)) this.forget(client);
-    // Probe with a `pong`: the send fails if the peer is gone, and a live client treats it as an ordinary keepalive.
-    for (const peer of this.probes.take()) this.out.token(peer, 'pong');
-    for (const client of this.slowClients.take(nowMs)) this.tryAgain(client, nowMs);
+    this.probePeers();
+    for (const client of this.dueRetries(nowMs)) this.tryAgain(client, nowMs);
+  }
+
+  /** Probes with a `pong`: the send fails if the peer is gone, and a live client treats it as an ordinary keepalive. */
+  private probePeers(): void {
+    const due = Math.min(this.probesDue, this.flow.size);
+    const count = Math.min(due, PROBES_PER_TICK);
+    this.probesDue = due - count;
+    for (const { peer } of this.flow.oldest(count)) this.out.token(peer, 'pong');
+  }
+
+  /** The stalled clients whose retry is due, at most RETRIES_PER_TICK. */
+  private dueRetries(nowMs: number): readonly Client[] {
+    const due: Client[] = [];
+    for (const [client, atMs] of this.retryAtMs) {
+      if (due.length === RETRIES_PER_TICK) break;
+      if (atMs <= nowMs) due.push(client);
+    }
+    return due;
   }
 
   /** Called when a client acknowledges data. Resets its backoff, and reassigns it if it was stalled and has caught up. */
   private onRead(client: Client): void {
-    this.slowClients.onRead(client);
+    client.pauseMs = FIRST_RETRY_MS;
     if (!client.stalled || !this.flow.hasCaughtUp(client.account)) return;
-    this.slowClients.remove(client);
+    this.unstall(client);
     this.placement.assign(client);
   }
 
@@ -114,21 +131,29 @@ export class ClientLifecycle {
    * fails and `onFull` is called.
    */
   private tryAgain(client: Client, nowMs: number): void {
+    this.unstall(client);
     if (this.flow.hasCaughtUp(client.account)) this.placement.assign(client);
     else this.stall(client, nowMs);
   }
 
   /**
-   * Stops sending payloads to a client until its next retry. If it has much unread, sends a `check`, whose token it returns when
-   * it has caught up. Every retry sends a new `check`, because the last one may have been lost.
+   * Stops sending payloads to a client until its next retry, with exponential backoff. A client with much unread data is sent a
+   * `check`, which it acknowledges once it has caught up. Every retry sends a new one, because the last may have been lost.
    */
   private stall(client: Client, nowMs: number): void {
     if (client.stalled) return;
-    this.slowClients.add(client, nowMs);
+    client.stalled = true;
+    this.retryAtMs.set(client, nowMs + client.pauseMs);
+    client.pauseMs = Math.min(2 * client.pauseMs, LAST_RETRY_MS);
     const { peer, account } = client;
     // The clients behind a gateway share one connection, so one outstanding `check` covers them all.
     const isRequested = isChannel(peer) && account.checked === account.sent;
     if (!isRequested && !this.flow.hasCaughtUp(account)) this.out.token(peer, 'check');
+  }
+
+  private unstall(client: Client): void {
+    client.stalled = false;
+    this.retryAtMs.delete(client);
   }
 
   private refusalOf(hello: Hello, known: Client | undefined): string | undefined {
@@ -150,71 +175,5 @@ export class ClientLifecycle {
     client.home = keepsPlace ? previous : 0;
     client.reason = keepsPlace ? 'balancer-restarted' : 'moved';
     return client;
-  }
-}
-
-/**
- * Finds the peers that have disconnected. ZeroMQ does not report whose connection closed, so each known peer is sent one message,
- * which fails for those that are gone. Each tick probes a limited number, least recently probed first.
- */
-class PeerProbes {
-  /** How many peers remain to be probed. */
-  due = 0;
-
-  constructor(private readonly flow: FlowControl) {}
-
-  /** Schedules all peers for probing, since the closed connection may belong to any of them. */
-  onClosed(): void {
-    this.due = this.flow.size;
-  }
-
-  /** The peers to probe in this tick. */
-  take(): readonly PeerKey[] {
-    const count = Math.min(this.due, this.flow.size, PROBES_PER_TICK);
-    this.due = Math.min(this.due, this.flow.size) - count;
-    if (count === 0) return [];
-    return this.flow.oldest(count).map(({ peer }) => peer);
-  }
-}
-
-/**
- * The stalled clients: those that stopped reading. Nothing is queued for them. Each is retried with exponential backoff, which is
- * reset when the client acknowledges data. Each tick retries a limited number.
- */
-class SlowClients {
-  /** When each client's next retry is due, in the order in which they stalled. */
-  private readonly dueMs = new Map<Client, number>();
-
-  get size(): number {
-    return this.dueMs.size;
-  }
-
-  /** Marks a client as stalled, schedules its retry, and doubles its backoff. */
-  add(client: Client, nowMs: number): void {
-    client.stalled = true;
-    this.dueMs.set(client, nowMs + client.pauseMs);
-    client.pauseMs = Math.min(2 * client.pauseMs, LAST_RETRY_MS);
-  }
-
-  /** Clears a client's stalled state, because it is being retried or has left. */
-  remove(client: Client): void {
-    client.stalled = false;
-    this.dueMs.delete(client);
-  }
-
-  /** Resets the backoff of a client that has acknowledged data. */
-  onRead(client: Client): void {
-    client.pauseMs = FIRST_RETRY_MS;
-  }
-
-  /** Removes and returns the clients whose retry is due, at most RETRIES_PER_TICK. */
-  take(nowMs: number): readonly Client[] {
-    const due: Client[] = [];
-    for (const [client, dueMs] of this.dueMs) {
-      if (due.length === RETRIES_PER_TICK) break;
-      if (dueMs <= nowMs) due.push(client);
-    }
-    for (const client of due) this.remove(client);
-    return due;
   }
 }

@@ -90,7 +90,7 @@ export class Clients {
     for (const client of this.connected) client.lastHeardMs = Math.min(nowMs, client.lastHeardMs + ms);
   }
 
-  add(account: Account, nowMs: number, peer = account.peer): Client {
+  add(account: Account, nowMs: number, peer: PeerKey): Client {
     const client: Client = {
       peer,
       account,
@@ -116,9 +116,7 @@ export class Clients {
     client.assignment = this.lastAssignment;
     client.server = server;
     this.byAssignment.set(client.assignment, client);
-    const others = this.byServer.get(server);
-    if (others) others.add(client);
-    else this.byServer.set(server, new Set([client]));
+    addTo(this.byServer, server, client);
   }
 
   /** Ends the client's assignment. @returns the assignment's number; 0 if there was none */

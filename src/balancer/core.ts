@@ -19,22 +19,18 @@ import {
 } from '../config/balancer-limits';
 import { Throttle } from '../lib/rate';
 import type { PeerKey } from '../protocol/transport/transport';
-import type { Bundle, Parcel } from '../protocol/wire/bundles';
-import { bytesOf } from '../protocol/wire/bundles';
+import { type Bundle, bytesOf, type Parcel } from '../protocol/wire/bundles';
 import type { Addressee, Assignment, BalancerInfo, ClientFrame, ServerFrame, Token } from '../protocol/wire/frames';
 import { decodeClient } from '../protocol/wire/frames';
 import { ClientLifecycle } from './client-lifecycle';
 import { type Client, Clients } from './clients';
-import type { BalancerEffect } from './effects';
-import { EffectQueue } from './effects';
+import { type BalancerEffect, EffectQueue } from './effects';
 import { FlowControl, FrameLimiter } from './flow-control';
 import { channelKey, GatewayConnections } from './gateway-connections';
 import { Placement } from './placement';
 import { ServerLifecycle } from './server-lifecycle';
 import { type Beat, type ConnectedServer, Servers } from './servers';
 import { Startup } from './startup';
-
-const NO_PAYLOAD = new Uint8Array(0);
 
 export interface BalancerOptions {
   readonly cluster: string;
@@ -124,12 +120,9 @@ export class Balancer {
       return this.out.take();
     }
     if (!isNext) this.endConnection(connection);
-    const pace = this.frameLimiter.onFrame(
-      connection,
-      parcels.reduce((bytes, parcel) => bytes + bytesOf(parcel), 0),
-      nowMs,
-    );
-    if (pace !== 'ok') this.onTooFast(connection, NO_PAYLOAD, 'drop', nowMs);
+    const bytes = parcels.reduce((sum, parcel) => sum + bytesOf(parcel), 0);
+    const pace = this.frameLimiter.onFrame(connection, bytes, nowMs);
+    if (pace !== 'ok') this.onTooFast(connection, 0, 'drop', nowMs);
     // An empty bundle is a heartbeat. If it has number 1, it starts a new bundle stream.
     else if (isNext || (number === 1 && parcels.length === 0)) {
       if (!isNext) this.connections.begin(connection, connectionId, nowMs);
@@ -172,7 +165,7 @@ export class Balancer {
     const client = this.clients.ofPeer(peer);
     if (client) client.lastHeardMs = nowMs;
     const pace = this.frameLimiter.onFrame(peer, payload.length, nowMs);
-    if (pace !== 'ok') return this.onTooFast(peer, payload, pace, nowMs);
+    if (pace !== 'ok') return this.onTooFast(peer, payload.length, pace, nowMs);
     switch (frame?.type) {
       case 'hello':
         this.clientLifecycle.onHello(peer, frame, nowMs);
@@ -194,7 +187,7 @@ export class Balancer {
         if (this.flow.isCheckDue(this.flow.of(peer))) this.out.token(peer, 'check');
         break;
       default:
-        this.onBadFrame('a client', nowMs);
+        this.out.warnThrottled(this.badFrames, 'dropped an undecodable frame from a client', nowMs);
     }
   }
 
@@ -207,7 +200,7 @@ export class Balancer {
   ): readonly BalancerEffect[] {
     this.ignoreOwnPause(nowMs);
     const server = this.servers.ofPeer(peer);
-    if (!frame) this.onBadFrame('a server', nowMs);
+    if (!frame) this.out.warnThrottled(this.badFrames, 'dropped an undecodable frame from a server', nowMs);
     else if (frame.type === 'beat') this.onBeat(peer, frame, nowMs);
     // All other frames are ignored until the server has registered, which it does with its next heartbeat.
     else if (server && frame.type === 'data') this.passToClients(server, frame.to, payload, nowMs);
@@ -269,11 +262,6 @@ export class Balancer {
     // Cap the sleep: `ignoreOwnPause` would mistake a longer one for a pause of this process.
     this.sleepMs = Math.max(TICK_MS, Math.min(dueInMs, 0.4 * deadAfterMs, LONGEST_SLEEP_MS));
     return this.out.take();
-  }
-
-  /** The number of clients, including those that wait for a server. */
-  get clientCount(): number {
-    return this.clients.size;
   }
 
   figures(nowMs: number): BalancerFigures {
@@ -367,10 +355,10 @@ export class Balancer {
   }
 
   /** Drops a frame that exceeds the rate limit, and pauses reading after many drops. With `tell`, also notifies the sender. */
-  private onTooFast(peer: PeerKey, payload: Uint8Array, pace: 'tell' | 'drop', nowMs: number): void {
+  private onTooFast(peer: PeerKey, payloadBytes: number, pace: 'tell' | 'drop', nowMs: number): void {
     const { framesPerSec } = this.options.limits;
     this.throttled += 1;
-    this.dropped += 1 + Math.floor(payload.length / DROPPED_BYTES);
+    this.dropped += 1 + Math.floor(payloadBytes / DROPPED_BYTES);
     const pauses = Math.floor(this.dropped / DROPS_BEFORE_PAUSE);
     this.dropped %= DROPS_BEFORE_PAUSE;
     if (pauses > 0) this.out.push({ type: 'pause', ms: Math.min(pauses * PAUSE_MS, MAX_PAUSE_MS) });
@@ -378,12 +366,5 @@ export class Balancer {
     const heldBack = this.tooFast.pass(nowMs);
     if (heldBack === undefined) return;
     this.out.log('warn', `dropped ${heldBack + 1} frames from clients that send more than ${framesPerSec} a second`);
-  }
-
-  private onBadFrame(source: string, nowMs: number): void {
-    const heldBack = this.badFrames.pass(nowMs);
-    if (heldBack === undefined) return;
-    const more = heldBack > 0 ? ` (and ${heldBack} more before)` : '';
-    this.out.log('warn', `dropped an undecodable frame from ${source}${more}`);
   }
 }

@@ -1,6 +1,7 @@
 /** The I/O that the balancer's core requests. `process.ts` carries the effects out in order. */
 
 import { pushTo } from '../lib/multimap';
+import type { Throttle } from '../lib/rate';
 import type { PeerKey } from '../protocol/transport/transport';
 import { type Bundle, bytesOf, type Parcel } from '../protocol/wire/bundles';
 import type { Addressee, Assignment, ToClientFrame, ToServerFrame } from '../protocol/wire/frames';
@@ -33,7 +34,7 @@ export interface Recipient {
   readonly addressee: Addressee;
 }
 
-const NO_PAYLOAD = new Uint8Array(0);
+export const NO_PAYLOAD = new Uint8Array(0);
 
 export class EffectQueue {
   private effects: BalancerEffect[] = [];
@@ -116,6 +117,12 @@ export class EffectQueue {
 
   log(level: 'info' | 'warn', text: string): void {
     this.effects.push({ type: 'log', level, text });
+  }
+
+  /** Logs a warning if `throttle` lets it pass, with the number of warnings suppressed before it. */
+  warnThrottled(throttle: Throttle, text: string, nowMs: number): void {
+    const heldBack = throttle.pass(nowMs);
+    if (heldBack !== undefined) this.log('warn', heldBack > 0 ? `${text} (and ${heldBack} more before)` : text);
   }
 
   take(): readonly BalancerEffect[] {

@@ -65,15 +65,11 @@ export class Placement {
   private assignTo(client: Client, server: ConnectedServer): void {
     this.clients.assign(client, server.id);
     const { assignment, unservedMs } = client;
-    const reason = this.reasonOf(client, server);
+    const reason = client.reason === 'balancer-restarted' && server.id !== client.home ? 'moved' : client.reason;
     Object.assign(client, { home: 0, reason: 'new', unservedMs: 0 });
     this.out.toServer(server.peer, { type: 'assign', assignment });
     const { cluster } = this;
     this.out.toClient(client.peer, { type: 'assigned', assignment, server: server.id, reason, unservedMs, cluster });
-  }
-
-  private reasonOf({ reason, home }: Client, { id }: ConnectedServer): AssignReason {
-    return reason === 'balancer-restarted' && id !== home ? 'moved' : reason;
   }
 
   private homeOf({ home }: Client): ConnectedServer | undefined {

@@ -9,12 +9,11 @@ import type { Frames, PeerKey, Router, RouterHandlers, Transport } from '../prot
 import { bundled, decodeBundle, encodeBundle, type Message, unbundled } from '../protocol/wire/bundles';
 import { decodeClient, decodeServer, encodeToClient, encodeToServer, type Token } from '../protocol/wire/frames';
 import { Balancer, type BalancerFigures } from './core';
-import type { BalancerEffect } from './effects';
+import { type BalancerEffect, NO_PAYLOAD } from './effects';
 
 const LINGER_MS = 100;
 /** The size of a flow-control token. Six bytes fit exactly in a JavaScript number. */
 const TOKEN_BYTES = 6;
-const NO_PAYLOAD = new Uint8Array(0);
 
 export interface RunBalancerOptions {
   readonly config: ClusterConfig;
@@ -30,10 +29,8 @@ export interface RunBalancerOptions {
 export interface RunningBalancer {
   /** Never resolves, because nothing ends a balancer except `close`. */
   readonly failed: Promise<ExitError>;
-  /** The number of registered clients. */
-  readonly clients: () => number;
   /** The number of registered clients, plus other balancers' clients that poll this one in search of a better balancer. */
-  readonly peers: () => number;
+  readonly clients: () => number;
   figures(): BalancerFigures;
   /** Sets the servers that may register. */
   setServers(ids: readonly number[]): void;
@@ -41,14 +38,8 @@ export interface RunningBalancer {
 }
 
 /** Runs the balancer until it is closed. @throws TransportError if an address cannot be bound */
-export async function runBalancer({
-  config,
-  self = config.balancers[0],
-  transport,
-  machine,
-  log,
-  onOpened,
-}: RunBalancerOptions): Promise<RunningBalancer> {
+export async function runBalancer(options: RunBalancerOptions): Promise<RunningBalancer> {
+  const { config, self = config.balancers[0], transport, machine, log, onOpened } = options;
   const now = () => machine.clock.monotonicMs();
   const core = new Balancer(
     {
@@ -122,9 +113,8 @@ export async function runBalancer({
   log.info(`started; clients at ${self.clients}, servers at ${self.servers}`);
   return {
     failed: new Promise(() => {}),
-    clients: () => core.clientCount,
+    clients: () => core.peerCount,
     figures: () => core.figures(now()),
-    peers: () => core.peerCount,
     setServers: (ids) => perform(core.setServers(ids, now())),
     async close() {
       alarm?.clear();

@@ -129,10 +129,8 @@ export class ServerLifecycle {
 
   private refuse(peer: PeerKey, id: number, reason: RefuseReason, nowMs: number): void {
     this.out.toServer(peer, { type: 'refused', reason });
-    const heldBack = this.refusals.pass(nowMs);
-    if (heldBack === undefined) return;
-    const more = heldBack > 0 ? ` (and ${heldBack} more before)` : '';
-    this.out.log('warn', `refused a server that claims to be server ${id}: ${REFUSAL_TEXTS[reason]}${more}`);
+    const text = `refused a server that claims to be server ${id}: ${REFUSAL_TEXTS[reason]}`;
+    this.out.warnThrottled(this.refusals, text, nowMs);
   }
 
   private probe(): void {

@@ -80,7 +80,9 @@ export class Servers {
     const holder = this.connected.get(beat.server);
     if (!holder) return { type: 'joined', server: this.admit(peer, beat, nowMs) };
     if (holder.instance !== beat.instance) {
-      this.claim(peer, beat, nowMs);
+      const before = this.claims.get(beat.server);
+      const sinceMs = before?.beat.instance === beat.instance ? before.sinceMs : nowMs;
+      this.claims.set(beat.server, { peer, beat, sinceMs });
       return { type: 'claimed', holder };
     }
     if (peer === holder.formerPeer) return { type: 'known' };
@@ -140,12 +142,6 @@ export class Servers {
       server.lastHeardMs = Math.min(nowMs, server.lastHeardMs + ms);
       if (server.idleSinceMs !== undefined) server.idleSinceMs = Math.min(nowMs, server.idleSinceMs + ms);
     }
-  }
-
-  private claim(peer: PeerKey, beat: Beat, nowMs: number): void {
-    const before = this.claims.get(beat.server);
-    const sinceMs = before?.beat.instance === beat.instance ? before.sinceMs : nowMs;
-    this.claims.set(beat.server, { peer, beat, sinceMs });
   }
 
   private admit(peer: PeerKey, beat: Beat, nowMs: number): ConnectedServer {

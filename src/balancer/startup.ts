@@ -17,7 +17,8 @@ export interface WaitStatus {
 }
 
 export class Startup {
-  private opened = false;
+  /** Whether clients are being assigned to servers. Only `maybeOpen` sets it. */
+  isOpen = false;
   private keepsPlacesUntilMs = Number.POSITIVE_INFINITY;
 
   constructor(
@@ -26,19 +27,15 @@ export class Startup {
     private readonly startedAtMs: number,
   ) {}
 
-  get isOpen(): boolean {
-    return this.opened;
-  }
-
   /** Starts to assign clients if enough servers are ready. @returns the condition that was met, only on the call that starts it */
   maybeOpen(nowMs: number): 'all' | 'majority' | undefined {
-    if (this.opened) return undefined;
+    if (this.isOpen) return undefined;
     const settled = nowMs - this.startedAtMs >= this.limits.deadAfterMs;
     const established = this.servers.all().filter((server) => server.established);
     const hasMajority = established.some((server) => server.serving) || established.length >= this.majority();
     const all = this.servers.serving().length === this.servers.ids.length;
     if (!all && !(settled && hasMajority)) return undefined;
-    this.opened = true;
+    this.isOpen = true;
     this.onAway(nowMs);
     return all ? 'all' : 'majority';
   }
@@ -53,18 +50,18 @@ export class Startup {
 
   /** Starts the period in which clients return to their previous servers. Called when serving begins and after a pause. */
   onAway(nowMs: number): void {
-    if (this.opened) this.keepsPlacesUntilMs = nowMs + this.limits.clientDeadAfterMs;
+    if (this.isOpen) this.keepsPlacesUntilMs = nowMs + this.limits.clientDeadAfterMs;
   }
 
   /** How many servers have to be connected before clients are served. */
   needed(): number {
-    return this.opened ? this.majority() : this.servers.ids.length;
+    return this.isOpen ? this.majority() : this.servers.ids.length;
   }
 
   waitStatus(): WaitStatus {
     const servers = this.servers.all();
     const [connected, needed] = [servers.length, this.needed()];
-    if (!this.opened) return { reason: 'starting', connected, needed };
+    if (!this.isOpen) return { reason: 'starting', connected, needed };
     const majority = connected >= needed && servers.some((server) => server.majority);
     return { reason: majority ? 'no-server' : 'no-majority', connected, needed };
   }

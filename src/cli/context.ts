@@ -4,12 +4,10 @@ import path from 'node:path';
 import { formatRefusal } from '../client/text/refusal';
 import { loadConfig } from '../config/load';
 import { ConfigError } from '../config/problems';
-import type { ClusterConfig } from '../config/schema';
-import { listeningAddresses } from '../config/schema';
+import { type ClusterConfig, listeningAddresses, type ServerConfig } from '../config/schema';
 import { shellWord } from '../lib/format';
 import { announce, type Logger, logOf } from '../lib/log';
-import { systemClock } from '../lib/machine';
-import type { Random } from '../lib/prng';
+import { freshRandom, systemClock } from '../lib/machine';
 import { ownName } from '../lib/processes';
 import { Throttle } from '../lib/rate';
 import { ROOT } from '../lib/version';
@@ -27,6 +25,11 @@ export const DEFAULT_CONFIG = path.join(ROOT, 'config/cluster-3.json');
 export interface ConfigFlags {
   readonly config?: string;
   readonly storage?: ClusterConfig['storage'];
+  readonly insecure?: boolean;
+}
+
+export interface ReportFlags extends ConfigFlags {
+  readonly json?: boolean;
 }
 
 /**
@@ -55,12 +58,30 @@ function isFolder(file: string): boolean {
 }
 
 /** The shell command that opens a chat on this cluster when run in the current working directory. */
-export function chatCommand(
-  { file }: Pick<ClusterConfig, 'file'>,
-  { insecure }: { readonly insecure?: boolean },
-): string {
+export function chatCommand({ file }: Pick<ClusterConfig, 'file'>, { insecure }: ConfigFlags): string {
   if (path.resolve(file) === DEFAULT_CONFIG) return insecure ? 'npm run chat -- --insecure' : 'npm run chat';
   return `${ownName()} chat --config ${shellWord(file)}${insecure ? ' --insecure' : ''}`;
+}
+
+export function idsOf({ servers }: ClusterConfig): string {
+  return servers.map(({ id }) => id).join(', ');
+}
+
+/** Finds the server that --id names. @throws ConfigError */
+export function serverOf(config: ClusterConfig, id: number): ServerConfig {
+  const server = config.servers.find((one) => one.id === id);
+  if (server) return server;
+  throw new ConfigError([`${config.file}: servers: no server has the id ${id}, allowed: ${idsOf(config)}`]);
+}
+
+/** Writes lines to standard output. */
+export function print(...lines: readonly string[]): void {
+  process.stdout.write(lines.map((line) => `${line}\n`).join(''));
+}
+
+/** Prints the result of a command: `json` with --json, otherwise `text`. */
+export function printResult(flags: ReportFlags, json: object, text: string): void {
+  print(flags.json ? JSON.stringify(json) : text);
 }
 
 /** Prints an informational message on standard error. */
@@ -69,13 +90,13 @@ export function tell(text: string): void {
 }
 
 /** Creates the ZeroMQ transport with the configured limits. Warnings about dropped messages and refused connections are rate-limited. */
-export function transportOf(config: ClusterConfig, random: Random, security: SocketSecurity): Transport {
+export function transportOf(config: ClusterConfig, security: SocketSecurity): Transport {
   const log = logOf('sockets');
   const onDrop = warnEvery(1000, log);
   const onRefusal = warnEvery(10_000, log);
   return createZeroMqTransport({
     limits: config.limits.transport,
-    random,
+    random: freshRandom(),
     security,
     listening: listeningAddresses(config),
     onDrop: ({ address, direction, reason, bytes }) =>

@@ -23,6 +23,11 @@ const TRANSPORT_TEXTS: Readonly<Record<TransportError['code'], string>> = {
     'not an address of this host; start this process on the right host, or set "listen" in the configuration',
 };
 
+/** The error for a wrong command line. */
+export function usageError(message: string): ExitError {
+  return new ExitError(EXIT.usage, message);
+}
+
 /** @returns undefined if the error is not an expected one */
 export function toExitError(error: unknown): ExitError | undefined {
   if (error instanceof ExitError) return error;
@@ -38,7 +43,6 @@ function ofSystem(cause: unknown): ExitError | undefined {
   const { syscall, path, dest = path } = (cause ?? {}) as NodeJS.ErrnoException & { dest?: string };
   if (syscall === undefined || formatSystemError(cause, '.') === undefined) return undefined;
   const place = dest ?? (syscall === 'uv_cwd' ? 'the current folder' : 'a file');
-  return new ExitError(isDiskError(cause) ? EXIT.disk : EXIT.system, fileProblem(place, 'cannot be used', cause), {
-    cause,
-  });
+  const status = isDiskError(cause) ? EXIT.disk : EXIT.system;
+  return new ExitError(status, fileProblem(place, 'cannot be used', cause), { cause });
 }

@@ -61,10 +61,7 @@ export function isMissing(folder: string): boolean {
 export async function openFolderOf(config: ClusterConfig, server: ServerConfig): Promise<Storage> {
   const { id, dataDir } = server;
   if (isMissing(dataDir)) {
-    throw new ExitError(
-      EXIT.data,
-      `${dataDir}: server ${id} has no data there; has it ever been started with this configuration?`,
-    );
+    throw new ExitError(EXIT.data, `${dataDir}: server ${id} has no data there; start it first, or correct "dataDir"`);
   }
   // Imported lazily, so that `synod status`, which also uses this file, does not load the storage code.
   const { openStorage } = await import('../store/journal/server-storage');

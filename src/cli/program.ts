@@ -1,5 +1,5 @@
 /** The command line: all commands with their options and help. */
-import { Argument, Command, InvalidArgumentError, Option } from 'commander';
+import { Argument, Command, type CommandOptions, InvalidArgumentError, Option } from 'commander';
 import { LOG_FORMATS, setLogFormat, writeError } from '../lib/log';
 import { VERSION } from '../lib/version';
 
@@ -38,6 +38,7 @@ A cluster has 3, 5 or 7 members. A server uses its port and the next one.
 From one host to three:
   synod members add 2=node2:7402 3=node3:7402 --this-host node1
 `;
+const CONFIG = 'the configuration file or its folder (default: SYNOD_CONFIG, else config/cluster-3.json in a checkout)';
 const CONNECT =
   'the addresses of the balancers: tcp://host:port, separated by commas (default: from the configuration)';
 const IDENTITY = 'the file with your own key, created on first use (default: SYNOD_IDENTITY, else in your data folder)';
@@ -52,12 +53,6 @@ const MAX_INDEX = 2 ** 52;
 /** The long-running commands, which get the options for metrics and log format. */
 const SERVICES = ['run', 'server', 'balancer', 'gateway'];
 
-// SYNOD_CONFIG is not read with Option.env, because commander would treat an empty variable as a file name.
-const config = () =>
-  new Option(
-    '-c, --config <file>',
-    'the configuration file or its folder (default: SYNOD_CONFIG, else config/cluster-3.json in a checkout)',
-  );
 const insecure = () =>
   new Option('--insecure', 'use no keys and no encryption; only allowed for addresses of this host');
 const storage = () =>
@@ -79,11 +74,11 @@ export function commandLine(onEnd: OnEnd): Command {
     .exitOverride()
     // Options after `supervise` must be passed through to the supervised command.
     .enablePositionalOptions()
-    .configureOutput({ writeErr: writeError, outputError: (text, write) => write(usageError(text)) });
+    .configureOutput({ writeErr: writeError, outputError: (text, write) => write(formatUsageError(text)) });
   chatCommands(program.commandsGroup('Chat:'), onEnd);
   runCommands(program.commandsGroup('Set up and run a cluster:'), onEnd);
   maintainCommands(program.commandsGroup('Maintain a cluster:'), onEnd);
-  dataCommands(program.commandsGroup('Back up, export and import data:'), onEnd);
+  dataCommands(program.commandsGroup('Back up, export and import data:'));
   partCommands(program.commandsGroup('Started by synod run (you rarely need these):'), onEnd);
   for (const command of program.commands) if (SERVICES.includes(command.name())) serviceOptions(command);
   return program;
@@ -93,21 +88,20 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
   chatOptions(program.command('demo').description('try it: start a private cluster of three and chat on it')).action(
     async (flags) => onEnd(await (await import('./chat/demo')).demo(flags)),
   );
-  chatOptions(program.command('chat').description('open the chat in this terminal'))
+  chatOptions(clusterCommand(program, 'chat', 'open the chat in this terminal'))
     .argument('[link]', 'an invitation, or a synod:// link to the message at which the window opens')
-    .addOption(config())
     .option('--connect <endpoint>', CONNECT)
     .option('--key <file>', KEY)
     .addOption(insecure())
     .action(async (link, flags) => onEnd(await (await import('./chat/chat')).chat({ ...flags, link })));
-  ownOptions(program.command('post').description('post a message from arguments, standard input or a file'))
+  userCommand(program, 'post', 'post a message from arguments, standard input or a file')
     .argument('[text...]', 'the message (default: standard input; if that is too long, only its end is posted)')
     .option('-r, --room <room>', 'the room, or people: @bob,carol', 'lobby')
     .option('-n, --nick <name>', NICK)
     .option('--file <path>', 'attach this file; standard input is then not read')
     .option('--code', 'show it as code, with its tabs and spaces')
-    .action(async (words, flags) => onEnd(await (await import('./chat/post')).post(words, flags)));
-  ownOptions(program.command('history').description('print the messages of a room, or search them'))
+    .action(async (words, flags) => (await import('./chat/post')).post(words, flags));
+  userCommand(program, 'history', 'print the messages of a room, or search them')
     .option('-r, --room <room>', 'the room (default: lobby; for a search, all that you may read)')
     .option('--from <index>', 'the number of the first message', wholeNumber(1, MAX_INDEX))
     .option('--to <index>', 'the number of the last message', wholeNumber(1, MAX_INDEX))
@@ -115,8 +109,8 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
       '--search <text>',
       'words, "a phrase", from:NICK, in:ROOM, before:DAY, after:DAY, has:file, has:link; newest first',
     )
-    .action(async (flags) => onEnd(await (await import('./chat/history')).history(flags)));
-  sessionOptions(program.command('lock').description('run a command while you hold a lock that the room can see'))
+    .action(async (flags) => (await import('./chat/history')).history(flags));
+  sessionCommand(program, 'lock', 'run a command while you hold a lock that the room can see')
     .usage('[options] <name> -- <command...>')
     .argument('<name>', 'the name of the lock, such as staging')
     .argument('<command...>', 'the program and its arguments')
@@ -134,12 +128,12 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .command('lock-guard', { hidden: true })
     .argument('<mark>')
     .action(async (mark) => onEnd(await (await import('./chat/lock-guard')).guard(mark)));
-  ownOptions(program.command('invite').description('print an invitation link, for a browser or a terminal'))
+  userCommand(program, 'invite', 'print an invitation link, for a browser or a terminal')
     .argument('<nick>', 'their username, or your own to add a device')
     .option('--url <address>', URL)
     .option('-r, --room <room>', 'a room that they join at once')
     .option('--revoke', 'revoke the invitation')
-    .action(async (nick, flags) => onEnd(await (await import('./chat/invite')).invite(nick, flags)));
+    .action(async (nick, flags) => (await import('./chat/invite')).invite(nick, flags));
   botCommands(program);
   program
     .command('identity')
@@ -154,16 +148,15 @@ function botCommands(program: Command): void {
     webhook: program.command('webhook').description('manage webhooks: URLs to which monitoring, CI or curl can post'),
     bot: program.command('bot').description('manage bots and their tokens'),
   };
-  ownOptions(groups.webhook.command('add <room>').description('join the room, and print an address that posts into it'))
+  userCommand(groups.webhook, 'add <room>', 'join the room, and print an address that posts into it')
     .option('--name <nick>', 'the name shown on its messages (default: ROOM-webhook)')
     .option('--url <address>', URL)
     .action(async (room, flags) => (await load()).addWebhook(room, flags));
-  ownOptions(groups.bot.command('add <nick>').description('print the token of a new bot'))
+  userCommand(groups.bot, 'add <nick>', 'print the token of a new bot')
     .option('-r, --room <room>', 'a room that you and the bot join')
     .action(async (nick, flags) => (await load()).addBot(nick, flags));
   for (const kind of ['webhook', 'bot'] as const) {
-    const add = (usage: string, description: string) =>
-      ownOptions(groups[kind].command(usage).description(description));
+    const add = (usage: string, description: string) => userCommand(groups[kind], usage, description);
     const secret = kind === 'bot' ? 'token' : 'address';
     add('list', `list your ${kind}s; for admins, all`).action(async (flags) => (await load()).list(kind, flags));
     const renew = add('renew <nick>', `print a new ${secret}; the old one stops working`);
@@ -202,10 +195,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     )
     .option('--identity <file>', IDENTITY)
     .action(async (flags) => say(await (await import('./run/init')).init(flags)));
-  program
-    .command('run')
-    .description('run the servers, balancer and gateway of this host')
-    .addOption(config())
+  clusterCommand(program, 'run', 'run the servers, balancer and gateway of this host')
     // Internal option, with which `synod run` starts the child process that runs all parts.
     .addOption(new Option('--in-one-process <server>').argParser(wholeNumber(1, 65_535)).hideHelp())
     .addHelpText('after', RUN_NOTES)
@@ -217,27 +207,18 @@ function runCommands(program: Command, onEnd: OnEnd): void {
 
 /** The processes that `synod run` starts. They can also be started one by one, as the Procfile does. */
 function partCommands(program: Command, onEnd: OnEnd): void {
-  program
-    .command('server')
-    .description('run one server of the cluster')
-    .addOption(config())
+  clusterCommand(program, 'server', 'run one server of the cluster')
     .addOption(storage())
     .requiredOption('--id <n>', 'its id in the configuration', wholeNumber(1, 65_535))
     .option('--keygen', KEYGEN)
     .addOption(insecure())
     .action(async (flags) => onEnd(await (await import('./run/server')).server(flags)));
-  program
-    .command('balancer')
-    .description('run one balancer of the cluster')
-    .addOption(config())
+  clusterCommand(program, 'balancer', 'run one balancer of the cluster')
     .option('--id <n>', 'its id in the configuration (default: the first one there)', wholeNumber(1, 65_535))
     .option('--keygen', KEYGEN)
     .addOption(insecure())
     .action(async (flags) => onEnd(await (await import('./run/balancer')).balancer(flags)));
-  program
-    .command('gateway')
-    .description('run the gateway for browsers, IRC clients and the HTTP API')
-    .addOption(config())
+  clusterCommand(program, 'gateway', 'run the gateway for browsers, IRC clients and the HTTP API')
     .option('--connect <endpoint>', CONNECT)
     .option('--key <file>', KEY)
     .option('--keygen', KEYGEN)
@@ -271,7 +252,7 @@ function partCommands(program: Command, onEnd: OnEnd): void {
 function peopleCommands(people: Command): void {
   const load = () => import('./maintain/people');
   const add = (usage: string, description: string) =>
-    ownOptions(people.command(usage, { isDefault: usage === 'list' }).description(description));
+    userCommand(people, usage, description, { isDefault: usage === 'list' });
   const bots = (conflicts: string[] = []) =>
     new Option('--bots <choice>', 'what happens to their webhooks and bots (default: asks)')
       .choices(['take-over', 'rotate', 'remove'])
@@ -307,28 +288,19 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
   peopleCommands(
     program.command('people').description('list people, set roles, and recover, remove or erase accounts'),
   );
-  program
-    .command('status')
-    .description('show the state of all servers and everything that is wrong')
-    .addOption(config())
+  clusterCommand(program, 'status', 'show the state of all servers and everything that is wrong')
     .option('--json', 'print one JSON object per line')
     .option('-w, --watch', 'update every second, with plots of posts, time to agree and lag')
     .option('--check', 'for monitoring: print one line, and exit with 0 only if everything is well')
     .addOption(insecure())
     .action(async (flags) => onEnd(await (await import('./maintain/status')).status(flags)));
-  program
-    .command('doctor')
-    .description('check ports, keys, clocks, disks and certificates; suggest fixes')
-    .addOption(config())
+  clusterCommand(program, 'doctor', 'check ports, keys, clocks, disks and certificates; suggest fixes')
     .option('--json', 'print one JSON object per line')
     .addOption(insecure())
     .action(async (flags) => onEnd(await (await import('./maintain/doctor')).doctor(flags)));
-  program
-    .command('members')
-    .description('list, add, remove or replace the servers of a running cluster')
+  clusterCommand(program, 'members', 'list, add, remove or replace the servers of a running cluster')
     .addArgument(new Argument('[action]').choices(['add', 'remove', 'replace']))
     .argument('[servers...]', 'the id of each server to remove, and ID=HOST:PORT of each server to add')
-    .addOption(config())
     .option('--this-host <name>', 'for a cluster at 127.0.0.1: the name by which the new servers reach this host')
     .option('--json', 'without an action: print one JSON object')
     .option(
@@ -339,43 +311,32 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
     .addOption(insecure())
     .addHelpText('after', MEMBERS_EXAMPLES)
     .action(async (action, servers, flags) => (await import('./maintain/members')).members(action, servers, flags));
-  program
-    .command('keygen')
-    .description('create the keys of a cluster, or replace one of them')
-    .addOption(config())
+  clusterCommand(program, 'keygen', 'create the keys of a cluster, or replace one of them')
     .option('--for <holder>', 'who gets a new key: balancer, server-N or client; replaces an old one')
-    .option('--remove <server-N>', 'remove the key of a server that has left')
     .addOption(
-      new Option('--addresses', "write the balancers' addresses and the url into the clients' key file").conflicts([
+      new Option('--remove <server-N>', 'remove the key of a server that has left').conflicts(['for', 'addresses']),
+    )
+    .addOption(
+      new Option('--addresses', "write the balancers' addresses and the url into the clients' key file").conflicts(
         'for',
-        'remove',
-      ]),
+      ),
     )
     .action(async (flags) => say(await (await import('./maintain/keygen')).keygen(flags)));
-  program
-    .command('verify')
-    .description('check and compare the data folders of stopped servers')
-    .addOption(config())
+  clusterCommand(program, 'verify', 'check and compare the data folders of stopped servers')
     .option('--repair', 'with a single server: drop the damaged data, and report what is lost')
     .option('--json', 'print one JSON object')
     .action(async (flags) => onEnd(await (await import('./maintain/verify')).verify(flags)));
-  program
-    .command('log')
-    .description('print the rounds in the log of a stopped server')
-    .addOption(config())
+  clusterCommand(program, 'log', 'print the rounds in the log of a stopped server')
     .requiredOption('--id <n>', 'its id in the configuration', wholeNumber(1, 65_535))
     .option('--from <round>', 'the first round to print', wholeNumber(0, Number.MAX_SAFE_INTEGER))
     .option('--to <round>', 'the last round to print', wholeNumber(0, Number.MAX_SAFE_INTEGER))
     .option('--json', 'print one JSON object per line')
-    .action(async (flags) => onEnd(await (await import('./maintain/log')).log(flags)));
+    .action(async (flags) => (await import('./maintain/log')).log(flags));
 }
 
-function dataCommands(program: Command, onEnd: OnEnd): void {
-  program
-    .command('backup')
-    .description('back up the running cluster into a folder, incrementally')
+function dataCommands(program: Command): void {
+  clusterCommand(program, 'backup', 'back up the running cluster into a folder, incrementally')
     .argument('<folder>', 'an empty folder, or an earlier backup')
-    .addOption(config())
     .option('--without-majority', 'if a majority is gone for good: copy what the servers that are left know')
     .addOption(
       new Option('--id <n>', 'copy from the data folder of this stopped server')
@@ -385,11 +346,8 @@ function dataCommands(program: Command, onEnd: OnEnd): void {
     .option('--before <round>', 'with --id: leave out this round and all later ones', wholeNumber(1, MAX_INDEX))
     .addOption(insecure())
     .action(async (folder, flags) => say(await (await import('./data/backup')).backup(folder, flags)));
-  program
-    .command('restore')
-    .description('fill the empty data folders on this host from a backup')
+  clusterCommand(program, 'restore', 'fill the empty data folders on this host from a backup')
     .argument('<folder>', 'a folder written by synod backup or synod import')
-    .addOption(config())
     .option('--id <n>', 'only the data folder of this server', wholeNumber(1, 65_535))
     .option(
       '--fence-above <n>',
@@ -401,26 +359,29 @@ function dataCommands(program: Command, onEnd: OnEnd): void {
     .command('export')
     .description('print the people, rooms and messages of a backup as JSON Lines')
     .argument('<folder>', 'a folder written by synod backup')
-    .action(async (folder) => onEnd(await (await import('./data/export-import')).exportChat(folder)));
-  program
-    .command('import')
-    .description('convert a Slack export or JSON Lines into a backup to restore')
+    .action(async (folder) => (await import('./data/export-import')).exportChat(folder));
+  clusterCommand(program, 'import', 'convert a Slack export or JSON Lines into a backup to restore')
     .argument('<path>', 'a file of JSON Lines, or the folder of an unpacked Slack export')
-    .addOption(config())
     .requiredOption('--out <folder>', 'an empty folder for the backup')
     .option('--me <nick>', 'your username in the imported chat')
     .option('--identity <file>', IDENTITY)
     .action(async (place, flags) => say(await (await import('./data/export-import')).importChat(place, flags)));
 }
 
-/** Adds the options of a command that opens a chat session as the user, and --json. */
-function ownOptions(command: Command): Command {
-  return sessionOptions(command).option('--json', 'print one JSON object per line');
+/** Adds a subcommand that reads a cluster's configuration. */
+function clusterCommand(parent: Command, usage: string, description: string, options?: CommandOptions): Command {
+  // SYNOD_CONFIG is not read with Option.env, because commander would treat an empty variable as a file name.
+  return parent.command(usage, options).description(description).option('-c, --config <file>', CONFIG);
 }
 
-function sessionOptions(command: Command): Command {
-  return command
-    .addOption(config())
+/** Like `sessionCommand`, with --json. */
+function userCommand(...definition: Parameters<typeof clusterCommand>): Command {
+  return sessionCommand(...definition).option('--json', 'print one JSON object per line');
+}
+
+/** Adds a subcommand that opens a chat session as the user. */
+function sessionCommand(...definition: Parameters<typeof clusterCommand>): Command {
+  return clusterCommand(...definition)
     .option('--connect <endpoint>', CONNECT)
     .option('--key <file>', KEY)
     .option('--identity <file>', IDENTITY)
@@ -436,7 +397,7 @@ function serviceOptions(command: Command): void {
 }
 
 function say(text: string): void {
-  if (text !== '') process.stdout.write(`${text}\n`);
+  process.stdout.write(`${text}\n`);
 }
 
 function chatOptions(command: Command): Command {
@@ -473,7 +434,7 @@ function chatOptions(command: Command): Command {
 }
 
 /** Puts commander's error into one line. */
-function usageError(text: string): string {
+function formatUsageError(text: string): string {
   const message = text
     .replace(/^error: /, '')
     .trim()

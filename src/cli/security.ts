@@ -1,19 +1,16 @@
 /** Which keys a command uses for its connections. */
 import { existsSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { CLIENT, keyFileOf, neededBy, serverHolder } from '../config/keys/holders';
 import { pairOf, readClientKey, readKeyFile } from '../config/keys/key-file';
 import { Keyring } from '../config/keys/keyring';
 import { keysAreChanging, type PublicKeys, readPublicKeys } from '../config/keys/public-keys';
 import { ConfigError } from '../config/problems';
-import type { ClusterConfig } from '../config/schema';
-import { endpointsOf, listeningAddresses } from '../config/schema';
-import { EXIT, ExitError } from '../lib/exit';
+import { type ClusterConfig, endpointsOf, listeningAddresses } from '../config/schema';
 import type { Logger } from '../lib/log';
 import { INSECURE, type KeyPair, type SocketSecurity } from '../protocol/transport/security';
-
-export interface SecurityFlags {
-  readonly insecure?: boolean;
-}
+import { type ConfigFlags, tell } from './context';
+import { usageError } from './errors';
 
 /** Matches loopback IP addresses only, not names, because a name may resolve to any host. */
 const LOOPBACK = /^tcp:\/\/(?:127(?:\.(?:\d|[1-9]\d|1\d\d|2[0-4]\d|25[0-5])){3}|\[::1\]):\d+$/;
@@ -33,7 +30,7 @@ export const INSECURE_WARNING = 'INSECURE: nothing is encrypted, and nobody has 
 export async function securityOf(
   config: ClusterConfig,
   holder: string,
-  { insecure }: SecurityFlags,
+  { insecure }: ConfigFlags,
   log: Logger,
 ): Promise<SocketSecurity> {
   if (insecure) return insecureOn(config, log.warn);
@@ -59,7 +56,7 @@ async function settledKeys(config: ClusterConfig, holder: string): Promise<{ kno
     const own = ownPair(config, holder);
     if (known.get(holder) === own.publicKey) return { known, own };
     if (tries > 0 && (!changing || tries * RETRY_MS >= CHANGE_MS)) throw new ConfigError([wrongKey(config, holder)]);
-    await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+    await sleep(RETRY_MS);
   }
 }
 
@@ -71,8 +68,8 @@ async function settledKeys(config: ClusterConfig, holder: string): Promise<{ kno
 export function clientSecurity(
   config: ClusterConfig,
   file: string | undefined,
-  { insecure }: SecurityFlags,
-  warn: (text: string) => void,
+  { insecure }: ConfigFlags,
+  warn = tell,
 ): SocketSecurity {
   if (insecure) return insecureOn(config, warn);
   const needed = neededBy(config, CLIENT);
@@ -99,11 +96,7 @@ export interface StatusKeys {
  * Loads the keys on this host. A server key permits requests to the servers, and the client key to the balancers.
  * @throws ConfigError if there are none
  */
-export function statusKeys(
-  config: ClusterConfig,
-  { insecure }: SecurityFlags,
-  warn: (text: string) => void,
-): StatusKeys {
+export function statusKeys(config: ClusterConfig, { insecure }: ConfigFlags, warn = tell): StatusKeys {
   if (insecure) return { security: insecureOn(config, warn), servers: true, balancer: true };
   const holders = [...config.servers.map(({ id }) => serverHolder(id)), CLIENT];
   const first = holders.find((holder) => existsSync(keyFileOf(config, holder)));
@@ -120,6 +113,13 @@ export function statusKeys(
   const keyring = new Keyring(config, known, own, needed);
   keyring.follow(SILENT);
   return { security: keyring, servers: server !== undefined, balancer: client !== undefined };
+}
+
+/** Like `statusKeys`, for a command that must reach the servers. @throws ConfigError if this host has no server key */
+export function serverKeys(config: ClusterConfig, flags: ConfigFlags): StatusKeys {
+  const keys = statusKeys(config, flags);
+  if (keys.servers) return keys;
+  throw new ConfigError([`${config.keys}: found no key of a server; run this command on a server's host`]);
 }
 
 export function hasServerKey(config: ClusterConfig): boolean {
@@ -150,7 +150,7 @@ export function addressesForServers({ balancers, servers }: ClusterConfig): read
 export function insecureAt(addresses: readonly string[], warn: (text: string) => void): typeof INSECURE {
   const open = addresses.find((address) => !LOOPBACK.test(address));
   if (open !== undefined) {
-    throw new ExitError(EXIT.usage, `--insecure: only allowed if all addresses are 127.0.0.1 or [::1], found ${open}`);
+    throw usageError(`--insecure: only allowed if all addresses are 127.0.0.1 or [::1], found ${open}`);
   }
   warn(INSECURE_WARNING);
   return INSECURE;

@@ -35,7 +35,6 @@ export class Certificates {
 
   /** Starts to check the reverse proxy's certificate periodically. @param url the web app's public URL; ignored unless HTTPS */
   watchProxy(url: string): void {
-    if (url !== this.url) this.known.delete('proxy');
     this.url = url.startsWith('https:') ? url : undefined;
     void this.look();
   }

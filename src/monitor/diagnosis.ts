@@ -191,12 +191,8 @@ function ofCluster(problems: readonly string[], hosts: readonly Host[]): readonl
   const silent = hosts.filter(({ checkup }) => checkup === 'silent');
   const texts = [...problems, ...(silent.length > 0 ? [`${names(silent)} could not be checked`] : [])];
   if (texts.length === 0) return [ok('all servers are up and in step')];
-  return [
-    problem(
-      texts.join('; '),
-      'fix the problems listed above, and try again. If none are listed, read the logs of the servers',
-    ),
-  ];
+  const advice = 'fix the problems listed above, and try again. If none are listed, read the logs of the servers';
+  return [problem(texts.join('; '), advice)];
 }
 
 function ofWebApp({ url, status }: NonNullable<GatewayCheck['webApp']>): Verdict {

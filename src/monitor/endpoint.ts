@@ -27,9 +27,8 @@ interface HttpReply {
 export async function openEndpoint(address: string, token: string | undefined, watched: Watched): Promise<Server> {
   const place = placeOf(address, token);
   const ofNode = nodeMetrics();
-  const scrape = async () => exposition(ofNode, await watched.metrics());
   const server = createServer(async (request, response) => {
-    const { status, text, headers } = await answerTo(request, token, watched, scrape).catch((error: Error) =>
+    const { status, text, headers } = await answerTo(request, token, watched, ofNode).catch((error: Error) =>
       line(500, error.message),
     );
     response.writeHead(status, { 'content-type': 'text/plain', 'cache-control': 'no-store', ...headers }).end(text);
@@ -65,28 +64,21 @@ function limitConnections(server: Server): void {
   });
 }
 
-async function answerTo(
-  request: IncomingMessage,
-  token: string | undefined,
-  watched: Watched,
-  scrape: () => Promise<HttpReply>,
-): Promise<HttpReply> {
+async function answerTo(request: IncomingMessage, token: string | undefined, watched: Watched, ofNode: Registry) {
   if (request.method !== 'GET' && request.method !== 'HEAD') return line(405, 'use GET', { allow: 'GET, HEAD' });
   const path = request.url?.split('?')[0];
-  if (path === '/metrics') return refusalOf(request, token) ?? scrape();
+  if (path === '/metrics') return refusalOf(request, token) ?? exposition(ofNode, await watched.metrics());
   if (path !== '/healthz' && path !== '/readyz')
     return line(404, 'not found; the paths are /metrics, /healthz and /readyz');
-  const { isAlive, isReady, state } = watched.health();
-  return line((path === '/healthz' ? isAlive : isReady) ? 200 : 503, state);
+  const { isReady, state } = watched.health();
+  return line(path === '/healthz' || isReady ? 200 : 503, state);
 }
 
 function refusalOf({ headers }: IncomingMessage, token: string | undefined): HttpReply | undefined {
   if (token === undefined) {
     // Check the Host header against DNS rebinding: a website can point its own name at 127.0.0.1.
-    const isLocal = isLoopback(headers.host?.replace(/:\d+$/, '') ?? 'localhost');
-    return isLocal
-      ? undefined
-      : line(403, 'use localhost as the host name, or start this process with --metrics-token-file');
+    if (isLoopback(headers.host?.replace(/:\d+$/, '') ?? 'localhost')) return undefined;
+    return line(403, 'use localhost as the host name, or start this process with --metrics-token-file');
   }
   const hash = (text = '') => createHash('sha256').update(text).digest();
   const given = /^bearer +(\S+)$/i.exec(headers.authorization ?? '')?.[1];
@@ -99,16 +91,16 @@ function line(status: number, text: string, headers: OutgoingHttpHeaders = {}): 
 }
 
 /** Processor time, memory, open files, garbage collections, and how long the event loop was held up. */
-function nodeMetrics(): Registry<OpenMetricsContentType> {
+function nodeMetrics(): Registry {
   const register = new Registry<OpenMetricsContentType>();
   register.setContentType(Registry.OPENMETRICS_CONTENT_TYPE);
   collectDefaultMetrics({ register });
   for (const name of MISNAMED) register.removeSingleMetric(name);
-  return register;
+  return register as unknown as Registry;
 }
 
-async function exposition(ofNode: Registry<OpenMetricsContentType>, metrics: readonly Metric[]): Promise<HttpReply> {
-  const all = Registry.merge([ofNode as unknown as Registry]);
+async function exposition(ofNode: Registry, metrics: readonly Metric[]): Promise<HttpReply> {
+  const all = Registry.merge([ofNode]);
   // Register plain objects, since the registry needs only `get`. prom-client's own histograms would need every observation.
   for (const metric of metrics) all.registerMetric({ name: metric.name, get: () => metric } as unknown as Collector);
   return { status: 200, text: await all.metrics(), headers: { 'content-type': all.contentType } };

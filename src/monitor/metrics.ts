@@ -21,9 +21,7 @@ export interface Metric {
 }
 
 export interface Health {
-  /** Liveness: false only if a restart would help. It stays true when the cluster has lost its majority. */
-  readonly isAlive: boolean;
-  /** Readiness: whether the process can serve clients now. */
+  /** Whether the process can serve clients now. */
   readonly isReady: boolean;
   /** The process's state in a word or two, such as `starting` or `no leader`. */
   readonly state: string;
@@ -36,7 +34,7 @@ export interface Watched {
 }
 
 export const STARTING: Watched = {
-  health: () => ({ isAlive: true, isReady: false, state: 'starting' }),
+  health: () => ({ isReady: false, state: 'starting' }),
   metrics: async () => [],
 };
 
@@ -59,7 +57,7 @@ export interface DiskSpace {
 
 export function serverHealth({ status, isServing }: ServerFigures): Health {
   const state = status.leader === 0 && votes(status) ? 'no leader' : status.state;
-  return { isAlive: true, isReady: isServing && votes(status), state };
+  return { isReady: isServing && votes(status), state };
 }
 
 export function serverMetrics(figures: ServerFigures, disk: DiskSpace | undefined): readonly Metric[] {
@@ -107,7 +105,7 @@ export function serverMetrics(figures: ServerFigures, disk: DiskSpace | undefine
 // ---- A balancer ---------------------------------------------------------------------------------------------------
 
 export function balancerHealth({ phase }: BalancerFigures): Health {
-  return { isAlive: true, isReady: phase === 'serving', state: phase };
+  return { isReady: phase === 'serving', state: phase };
 }
 
 export function balancerMetrics(figures: BalancerFigures): readonly Metric[] {
@@ -127,7 +125,7 @@ export interface GatewayFigures {
 }
 
 export function gatewayHealth(hasBalancer: boolean): Health {
-  return { isAlive: true, isReady: hasBalancer, state: hasBalancer ? 'serving' : 'no balancer' };
+  return { isReady: hasBalancer, state: hasBalancer ? 'serving' : 'no balancer' };
 }
 
 export function gatewayMetrics({ connections, certificates }: GatewayFigures): readonly Metric[] {

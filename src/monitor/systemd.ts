@@ -26,10 +26,8 @@ export type Notify = (sign: 'READY=1' | 'WATCHDOG=1', state: string) => void;
  */
 export function keepNotifying(notify: Notify, health: () => Health, timers: Timers, watchdogUs = ''): void {
   notify('READY=1', health().state);
-  timers.every(Math.min(Number(watchdogUs) / 1000 / SIGNS || STATUS_MS, STATUS_MS), () => {
-    const { isAlive, state } = health();
-    if (isAlive) notify('WATCHDOG=1', state);
-  });
+  const intervalMs = Math.min(Number(watchdogUs) / 1000 / SIGNS || STATUS_MS, STATUS_MS);
+  timers.every(intervalMs, () => notify('WATCHDOG=1', health().state));
 }
 
 /** Sends to NOTIFY_SOCKET. The unit needs `NotifyAccess=all`. */

@@ -28,7 +28,7 @@ describe('a balancer beside others', () => {
     world.fromClient(client, { type: 'bye', assignment: 0 });
     for (let time = 0; time < 1000; time += 1) world.fromClient(client, { type: 'info-request' });
     expect(client.told.filter(({ type }) => type === 'info')).toHaveLength(1000);
-    expect([world.balancer.clientCount, world.balancer.peerCount]).toEqual([0, 1]);
+    expect([world.balancer.figures(0).clients, world.balancer.peerCount]).toEqual([0, 1]);
   });
 });
 

@@ -61,21 +61,19 @@ test('the time to agree includes the wait for the disk, in seconds', () => {
   });
 });
 
-test('a server that cannot serve, or does not vote, is alive but not ready', () => {
+test('a server that cannot serve, or does not vote, is not ready', () => {
   const figures = new ServerHarness().core.figures();
   const recovering = { ...figures.status, state: 'recovering' } as const;
-  expect(serverHealth(figures)).toEqual({ isAlive: true, isReady: true, state: 'leader' });
-  expect(serverHealth({ ...figures, isServing: false })).toMatchObject({ isAlive: true, isReady: false });
-  expect(serverHealth({ ...figures, status: recovering })).toMatchObject({ isAlive: true, isReady: false });
+  expect(serverHealth(figures)).toEqual({ isReady: true, state: 'leader' });
+  expect(serverHealth({ ...figures, isServing: false })).toMatchObject({ isReady: false });
+  expect(serverHealth({ ...figures, status: recovering })).toMatchObject({ isReady: false });
 });
 
-test('the watchdog is fed while a gateway waits for a balancer, but not while a process is stuck', () => {
-  let health = gatewayHealth(false);
+test('the watchdog is fed while a gateway waits for a balancer', () => {
+  const health = gatewayHealth(false);
   const [notify, every] = [jest.fn(), jest.fn()];
   keepNotifying(notify, () => health, { every } as unknown as Timers, '20000000');
   const [everyMs, tick] = every.mock.calls[0];
-  tick();
-  health = { ...health, isAlive: false };
   tick();
   expect(everyMs).toBe(5000);
   expect(notify.mock.calls.map((call) => call.join(' '))).toEqual(['READY=1 no balancer', 'WATCHDOG=1 no balancer']);

@@ -8,30 +8,40 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
 import { tell } from '../context';
 import { rescue } from '../maintain/rescue';
-import type { IdentityFlags } from './identity';
-import { type OwnSession, withOwnSession } from './own-session';
-import type { Target } from './target';
+import { type OwnSession, type SessionFlags, withOwnSession } from './own-session';
+import { type Target, targetOf } from './target';
 
 /** Sorts after every nick. Querying the accounts after it returns no rows, so the query only tests for admin permission. */
 const AFTER_ALL_NICKS = '\uffff';
+
+type Work = (own: OwnSession) => Promise<void>;
+
+export function asAdmin(flags: SessionFlags, visit: 'reading' | 'command', work: Work): Promise<void> {
+  return withRole('admin', targetOf(flags), flags, visit, work);
+}
+
+export function asMember(target: Target, flags: SessionFlags, visit: 'reading' | 'command', work: Work): Promise<void> {
+  return withRole('member', target, flags, visit, work);
+}
 
 /**
  * Runs `work` in the user's own session if their account has the required role. Otherwise falls back to an admin session
  * authorized by a server key, if this host has one and --identity is not given.
  * @throws ConfigError, ExitError
  */
-export async function withAdminSession(
+async function withRole(
+  role: 'admin' | 'member',
   target: Target,
-  flags: IdentityFlags,
-  { visit, needs }: { readonly visit: 'reading' | 'command'; readonly needs: 'admin' | 'member' },
-  work: (own: OwnSession) => Promise<void>,
+  flags: SessionFlags,
+  visit: 'reading' | 'command',
+  work: Work,
 ): Promise<void> {
   const { hostConfig } = target;
   if (!hostConfig || flags.identity !== undefined) return withOwnSession(target, flags, visit, work);
   let hasRole = false;
   const asUser = async (own: OwnSession) => {
     const { session, inTime } = own;
-    hasRole = needs === 'member' && session.person !== 0;
+    hasRole = role === 'member' && session.person !== 0;
     hasRole ||= (await inTime(session.query('accounts', AFTER_ALL_NICKS))) !== undefined;
     if (hasRole) await work(own);
   };
@@ -43,8 +53,7 @@ export async function withAdminSession(
     });
   if (hasRole) return;
   const code = newCode('add-bot', thisMachine);
-  const refusal = await rescue(hostConfig, {}, { nick: HOST_ADMIN_NICK, code });
-  if (refusal !== undefined) throw new ExitError(EXIT.failure, refusal);
+  await rescue(hostConfig, {}, { nick: HOST_ADMIN_NICK, code });
   tell('using the key of the server on this host');
   await withOwnSession({ ...target, byToken: identityOfToken(code) }, flags, 'command', work);
 }

@@ -1,29 +1,23 @@
 /** Commands that add, list, renew and remove bots and webhooks. A new token or URL goes to standard output without other text. */
-import type { ChatLimits } from '../../chat/limits';
-import { badRoom, HOST_ADMIN_NICK, nickName, roomName } from '../../chat/names';
+import { HOST_ADMIN_NICK, nickName } from '../../chat/names';
 import type { AnswerEvent, InvitedEvent } from '../../client/session/events';
 import { table } from '../../client/text/cluster';
 import { dateOf } from '../../client/text/dates';
 import { invitationLines } from '../../client/text/events';
 import { EXIT, ExitError } from '../../lib/exit';
-import { tell } from '../context';
-import { withAdminSession } from './admin-session';
-import type { IdentityFlags } from './identity';
-import { type OwnSession, withOwnSession } from './own-session';
-import { type Target, type TargetFlags, targetOf } from './target';
+import { print, printResult, tell } from '../context';
+import { asAdmin, asMember } from './admin-session';
+import { type OwnSession, type SessionFlags, withOwnSession } from './own-session';
+import { roomOf, type Target, targetOf } from './target';
 
 type Kind = 'bot' | 'webhook';
-
-export interface BotFlags extends TargetFlags, IdentityFlags {
-  readonly json?: boolean;
-}
 
 /** For a webhook added without --name, nicks with a numeric suffix are tried up to this number. */
 const MAX_NUMBER = 99;
 
-export function addBot(nick: string, flags: BotFlags & { readonly room?: string }): Promise<void> {
+export function addBot(nick: string, flags: SessionFlags & { readonly room?: string }): Promise<void> {
   const target = targetOf(flags);
-  const room = flags.room === undefined ? '' : roomOf(flags.room, target.limits.chat);
+  const room = flags.room === undefined ? '' : roomOf(flags.room, target.limits);
   return asOwner(target, flags, room, async ({ session, done }) => {
     const invited = await done(session.invite({ type: 'add-bot', nick, room, renew: false }));
     if (room === '') tell(`${invited.nick} is in no room yet; /invite ${invited.nick} in a room lets it in`);
@@ -31,9 +25,9 @@ export function addBot(nick: string, flags: BotFlags & { readonly room?: string 
   });
 }
 
-export function addWebhook(requested: string, flags: BotFlags & { readonly name?: string }): Promise<void> {
+export function addWebhook(requested: string, flags: SessionFlags & { readonly name?: string }): Promise<void> {
   const target = targetOf(flags);
-  const room = roomOf(requested, target.limits.chat);
+  const room = roomOf(requested, target.limits, requested);
   const stem = nickName(`${room}-webhook-${MAX_NUMBER}`, target.limits.chat) ? `${room}-webhook` : 'webhook';
   return asOwner(target, flags, room, async ({ session, inTime }) => {
     for (let number = 1; ; number += 1) {
@@ -46,7 +40,7 @@ export function addWebhook(requested: string, flags: BotFlags & { readonly name?
   });
 }
 
-export function list(kind: Kind, flags: BotFlags): Promise<void> {
+export function list(kind: Kind, flags: SessionFlags): Promise<void> {
   return asMember(targetOf(flags), flags, 'reading', async ({ session, done }) => {
     const { rows } = (await done(
       session.sendQuery({ type: 'query', what: `${kind}s`, name: '' }),
@@ -61,7 +55,7 @@ export function list(kind: Kind, flags: BotFlags): Promise<void> {
   });
 }
 
-export function renew(kind: Kind, nick: string, flags: BotFlags): Promise<void> {
+export function renew(kind: Kind, nick: string, flags: SessionFlags): Promise<void> {
   return asMember(targetOf(flags), flags, 'command', async ({ session, done }) => {
     const invited = await done(session.invite({ type: `add-${kind}`, nick, room: '', renew: true }));
     tell(`the old ${kind === 'bot' ? 'token' : 'address'} of ${invited.nick} no longer works`);
@@ -69,39 +63,27 @@ export function renew(kind: Kind, nick: string, flags: BotFlags): Promise<void> 
   });
 }
 
-export function remove(nick: string, flags: BotFlags): Promise<void> {
+export function remove(nick: string, flags: SessionFlags): Promise<void> {
   return asMember(targetOf(flags), flags, 'command', async ({ session, done }) => {
     await done(session.post({ type: 'remove-bot', nick }));
-    print(flags.json ? JSON.stringify({ nick, state: 'removed' }) : `${nick} is removed; its messages stay`);
+    printResult(flags, { nick, state: 'removed' }, `${nick} is removed; its messages stay`);
   });
 }
 
-export function takeOver(nick: string, flags: BotFlags): Promise<void> {
-  return withAdminSession(targetOf(flags), flags, { visit: 'command', needs: 'admin' }, async ({ session, done }) => {
+export function takeOver(nick: string, flags: SessionFlags): Promise<void> {
+  return asAdmin(flags, 'command', async ({ session, done }) => {
     await done(session.post({ type: 'take-over-bot', nick }));
-    print(
-      flags.json
-        ? JSON.stringify({ nick, owner: session.nick })
-        : `${nick} is yours now, with the same URL or token. Whoever knows that can still use it; renew replaces it`,
-    );
+    const text = `${nick} is yours now, with the same URL or token. Whoever knows that can still use it; renew replaces it`;
+    printResult(flags, { nick, owner: session.nick }, text);
   });
 }
 
-export function setBudget(nick: string, budget: 'own' | 'owner', flags: BotFlags): Promise<void> {
-  return withAdminSession(targetOf(flags), flags, { visit: 'command', needs: 'admin' }, async ({ session, done }) => {
+export function setBudget(nick: string, budget: 'own' | 'owner', flags: SessionFlags): Promise<void> {
+  return asAdmin(flags, 'command', async ({ session, done }) => {
     await done(session.post({ type: 'set-bot-budget', nick, own: budget === 'own' }));
     const text = budget === 'own' ? 'has rates and quotas of its own' : 'shares the rates and quotas of its owner';
-    print(flags.json ? JSON.stringify({ nick, budget }) : `${nick} ${text}`);
+    printResult(flags, { nick, budget }, `${nick} ${text}`);
   });
-}
-
-function asMember(
-  target: Target,
-  flags: BotFlags,
-  visit: 'reading' | 'command',
-  work: (own: OwnSession) => Promise<void>,
-) {
-  return withAdminSession(target, flags, { visit, needs: 'member' }, work);
 }
 
 /**
@@ -109,7 +91,7 @@ function asMember(
  * creates the first admin's account, whose nick can still be chosen later.
  * @param room the room to join first, because only its members can add others; '' for none
  */
-async function asOwner(target: Target, flags: BotFlags, room: string, work: (own: OwnSession) => Promise<void>) {
+async function asOwner(target: Target, flags: SessionFlags, room: string, work: (own: OwnSession) => Promise<void>) {
   let isNobody = false;
   const inRoom = async (own: OwnSession) => {
     isNobody = own.session.person === 0;
@@ -122,21 +104,10 @@ async function asOwner(target: Target, flags: BotFlags, room: string, work: (own
   if (isNobody) await withOwnSession(target, flags, 'chat', inRoom);
 }
 
-/** @throws ExitError */
-function roomOf(requested: string, limits: ChatLimits): string {
-  const room = roomName(requested, limits);
-  if (room === undefined) throw new ExitError(EXIT.usage, badRoom(requested, limits).message);
-  return room;
-}
-
-function printSecret(invited: InvitedEvent, { json }: BotFlags): void {
+function printSecret(invited: InvitedEvent, { json }: SessionFlags): void {
   const { nick, token, link } = invited;
   if (json) return print(JSON.stringify({ nick, token, link }));
   const [text = '', secret = ''] = invitationLines(invited);
   tell(link ? `${text}. Try: curl -d 'hello' ADDRESS` : text);
   print(secret);
-}
-
-function print(...lines: readonly string[]): void {
-  process.stdout.write(lines.map((line) => `${line}\n`).join(''));
 }

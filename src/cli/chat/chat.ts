@@ -2,7 +2,7 @@
 
 import { hostname } from 'node:os';
 import path from 'node:path';
-import { badNick, badRoom, DEFAULT_ROOM, fold, nickName, roomName } from '../../chat/names';
+import { DEFAULT_ROOM, fold, roomName } from '../../chat/names';
 import { parseLink } from '../../client/commands/place';
 import { jsonFormat, plainFormat } from '../../client/headless/formats';
 import { type HeadlessOptions, runHeadless } from '../../client/headless/headless';
@@ -20,14 +20,8 @@ import { type Invitation, joinedKeyFile, parseInvitation } from '../../config/ke
 import { type KeyFile, writeKeyFile } from '../../config/keys/key-file';
 import type { Limits } from '../../config/limits';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences';
-import {
-  changePreference,
-  preferencesFile,
-  type ReadPreferences,
-  readPreferences,
-} from '../../config/preferences-file';
+import { changePreference, preferencesFile, readPreferences } from '../../config/preferences-file';
 import { makeFolder } from '../../lib/directories';
-import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
 import { writeError } from '../../lib/log';
 import { freshRandom, thisMachine } from '../../lib/machine';
@@ -36,12 +30,13 @@ import { fileProblem } from '../../lib/system-errors';
 import { INSECURE } from '../../protocol/transport/security';
 import { createZeroMqTransport } from '../../protocol/transport/zeromq';
 import { tell } from '../context';
+import { usageError } from '../errors';
 import { INSECURE_WARNING } from '../security';
-import { defaultNicks, type IdentityFlags, keyForFiles, signersFor } from './identity';
-import { chatTargetOf, joinedKey, type TargetFlags } from './target';
+import { defaultNicks, keyForFiles, nickOf, signersFor } from './identity';
+import type { SessionFlags } from './own-session';
+import { chatTargetOf, joinedKey, roomOf } from './target';
 
-export interface ChatFlags extends TargetFlags, IdentityFlags {
-  readonly nick?: string;
+export interface ChatFlags extends SessionFlags {
   /** The rooms to join. The first is shown at the start and receives typed messages. */
   readonly room?: readonly string[];
   /** An invitation link, or a link to the room or message at which the window opens, as with /goto. */
@@ -51,7 +46,6 @@ export interface ChatFlags extends TargetFlags, IdentityFlags {
   /** Chat as an anonymous user, with a throwaway key. */
   readonly anonymous?: boolean;
   readonly plain?: boolean;
-  readonly json?: boolean;
   /** Lines that begin with a slash are commands, even if they do not come from a terminal. */
   readonly commands?: boolean;
   readonly stay?: boolean;
@@ -60,58 +54,35 @@ export interface ChatFlags extends TargetFlags, IdentityFlags {
   readonly connectTimeout?: number;
 }
 
-/** The settings that result from the validated flags. */
-interface ChatSettings {
-  readonly mode: 'window' | 'plain' | 'json';
-  readonly room: string;
-  readonly otherRooms: readonly string[];
-  /** True if neither --room nor a link named the room. */
-  readonly isDefaultRoom: boolean;
-  readonly link: string | undefined;
-  readonly nick: string;
-  /** Nicks to try if somebody else has the nick: alice-2, alice-3, … */
-  readonly spareNicks: readonly string[];
-}
+type Mode = 'window' | 'plain' | 'json';
 
 const DEFAULT_TIMEOUT_S = 30;
 const DEFAULT_CONNECT_TIMEOUT_S = 10;
 /** How many earlier messages to show on joining. None for --json: a bot would mistake them for new ones, and can query them. */
 const DEFAULT_HISTORY = { window: 100, plain: 20, json: 0 };
-const NO_PREFERENCES: ReadPreferences = { preferences: DEFAULT_PREFERENCES, problems: [] };
 const NICK_ADVICE =
   '; choose another with --nick. If it is your account, run /devices add on your other device to add this one';
 const HELP = 'F1 or /help: commands and keys';
 
-/** Extra settings for a command that embeds a chat, such as `synod demo`. */
-export interface ChatContext {
-  /** The first lines of the window. */
-  readonly greeting: readonly string[];
-  /** True if the cluster lives only as long as this chat. Drafts and the outbox are then not saved. */
-  readonly isTemporary: boolean;
-}
-
-/** @returns the exit status */
-export async function chat(
-  given: ChatFlags,
-  context: ChatContext = { greeting: [], isTemporary: false },
-): Promise<number> {
-  const { greeting } = context;
+/**
+ * @param demoGreeting the first lines to show in `synod demo`. Its cluster ends with the chat, so drafts and outbox are not saved
+ * @returns the exit status
+ */
+export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): Promise<number> {
+  const isDemo = demoGreeting !== undefined;
+  const greeting = demoGreeting ?? [];
   const invitation = invitationIn(given);
   const flags = invitation ? withInvitation(given, invitation) : given;
   const { endpoints, cluster, limits, security, baseLink, byToken } = chatTargetOf(flags, invitation?.key);
-  const isTemporary = context.isTemporary || flags.anonymous === true || byToken !== undefined;
+  const isTemporary = isDemo || flags.anonymous === true || byToken !== undefined;
   // Local state files are named after the first endpoint only, so that adding balancers does not change their names.
   const [endpoint = ''] = endpoints;
   const signers = byToken ?? signersFor(flags, flags.nick ?? '');
-  const { signer } = signers;
   const file = preferencesFile();
-  const { preferences, problems } = isForPeople(flags) ? readPreferences(file) : NO_PREFERENCES;
-  const { mode, nick, spareNicks, room, otherRooms, isDefaultRoom, link } = settingsOf(
-    flags,
-    limits,
-    keyText(signer.key),
-    preferences,
-  );
+  // --json ignores the user's preferences, so that a script behaves the same for every user.
+  const { preferences = DEFAULT_PREFERENCES, problems = [] } = flags.json ? {} : readPreferences(file);
+  const ignored = problems.map((problem) => `${problem}; this setting is ignored`);
+  const { mode, nick, spareNicks, ...rooms } = settingsOf(flags, limits, keyText(signers.signer.key), preferences);
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const keeping: Promise<string>[] = [];
   const connect: Omit<ConnectOptions, 'onEvent'> = {
@@ -143,7 +114,7 @@ export async function chat(
       const outbox = isTemporary ? undefined : openWindowFile(stateFolder(), owner, OUTBOX_FILE, isOwn);
       const drafts = isTemporary ? undefined : openWindowFile(stateFolder(), owner, DRAFTS_FILE);
       const kept = [...(outbox?.warnings ?? []), ...(drafts?.warnings ?? [])];
-      const warned = [...warnings, ...kept, ...problems.map(asIgnored)];
+      const warned = [...warnings, ...kept, ...ignored];
       const stopTouching = thisMachine.timers.every(TOUCH_MS, () => {
         outbox?.touch();
         drafts?.touch();
@@ -154,11 +125,9 @@ export async function chat(
         textBytes: limits.client.textBytes,
         drafts: drafts?.found ?? [],
         keepDrafts: (now) => drafts?.save(now.length === 0 ? undefined : now) ?? '',
-        room,
-        otherRooms,
-        isDefaultRoom,
-        link,
-        startsCluster: context.isTemporary,
+        ...rooms,
+        link: flags.link,
+        startsCluster: isDemo,
         greeting: [...greeting, ...warned, HELP],
         preferences,
         prefer: (now, key, text) => changePreference(file, now, key, text),
@@ -166,12 +135,11 @@ export async function chat(
       stopTouching();
       return status;
     }
-    for (const line of [...greeting, ...problems.map(asIgnored)]) tell(line);
+    for (const line of [...greeting, ...ignored]) tell(line);
     return await runHeadless({
       ...connect,
-      room,
-      otherRooms,
-      readsAllRooms: byToken !== undefined && isDefaultRoom,
+      ...rooms,
+      readsAllRooms: byToken !== undefined && rooms.isDefaultRoom,
       ...(mode === 'json' ? { format: jsonFormat } : plainOptions(preferences, file)),
       input: process.stdin,
       commands: flags.commands === true || process.stdin.isTTY,
@@ -193,7 +161,7 @@ function invitationIn({ link, join }: ChatFlags): Invitation | undefined {
   if (given === undefined) return undefined;
   const invitation = parseInvitation(given);
   if (invitation) return invitation;
-  throw new ExitError(EXIT.usage, 'the invitation link is incomplete; copy all of it');
+  throw usageError('the invitation link is incomplete; copy all of it');
 }
 
 function withInvitation(flags: ChatFlags, { code, nick, room }: Invitation): ChatFlags {
@@ -232,65 +200,35 @@ function plainOptions(
   return { format, highlights, notify: canNotify ? () => writeError('\u0007') : undefined };
 }
 
-/** Whether the user's preferences apply. --json ignores them, so that a script behaves the same for every user. */
-function isForPeople({ json }: ChatFlags): boolean {
-  return json !== true;
-}
-
-function asIgnored(problem: string): string {
-  return `${problem}; this setting is ignored`;
-}
-
-/** Checks the flags. @param key the person's public key @throws ExitError with EXIT.usage */
-export function settingsOf(
-  flags: ChatFlags,
-  limits: Limits,
-  key = '',
-  preferences = DEFAULT_PREFERENCES,
-): ChatSettings {
+/** Validates the flags, and derives the mode, rooms and nicks from them. @param key the user's public key @throws ExitError */
+export function settingsOf(flags: ChatFlags, limits: Limits, key = '', preferences = DEFAULT_PREFERENCES) {
   const mode = modeOf(flags);
   const preferred = preferences.room === undefined ? undefined : roomName(preferences.room, limits.chat);
   const { link } = flags;
   const requested = link === undefined ? (flags.room ?? []) : [roomOfLink(link, flags.room, mode)];
-  const [room = preferred ?? DEFAULT_ROOM, ...otherRooms] = requested.map((name) => {
-    const valid = roomName(name, limits.chat);
-    if (valid !== undefined) return valid;
-    throw new ExitError(EXIT.usage, `${link ?? `--room ${name}`}: ${badRoom(name, limits.chat).message}`);
-  });
+  const [room = preferred ?? DEFAULT_ROOM, ...otherRooms] = requested.map((name) => roomOf(name, limits, link));
   const isDefaultRoom = requested.length === 0;
-  return { mode, room, otherRooms, isDefaultRoom, link, ...nicksOf(flags, limits, key, preferences.nick) };
+  const settings = { mode, room, otherRooms, isDefaultRoom };
+  if (flags.nick === undefined) return { ...settings, ...defaultNicks(limits.chat, key, preferences.nick) };
+  return { ...settings, nick: nickOf(flags.nick, limits.chat), spareNicks: [] };
 }
 
-function roomOfLink(link: string, room: readonly string[] | undefined, mode: ChatSettings['mode']): string {
+function roomOfLink(link: string, room: readonly string[] | undefined, mode: Mode): string {
   const linked = parseLink(link)?.room;
-  if (linked === undefined) throw new ExitError(EXIT.usage, `${link}: not a link; write it like synod://lobby/1042`);
-  if (linked.includes('+'))
-    throw new ExitError(EXIT.usage, `${link}: a link to a direct message; use it with /goto in the window`);
-  if (room !== undefined) throw new ExitError(EXIT.usage, `${link}: the link already names a room; leave out --room`);
+  if (linked === undefined) throw usageError(`${link}: not a link; write it like synod://lobby/1042`);
+  if (linked.includes('+')) throw usageError(`${link}: a link to a direct message; use it with /goto in the window`);
+  if (room !== undefined) throw usageError(`${link}: the link already names a room; leave out --room`);
   if (mode === 'window') return linked;
-  throw new ExitError(EXIT.usage, `${link}: a link only opens in a window; to print what was said, use synod history`);
+  throw usageError(`${link}: a link only opens in a window; to print what was said, use synod history`);
 }
 
 /** A window needs a terminal for input and output that can move its cursor (not TERM=dumb). */
-function modeOf(flags: ChatFlags): ChatSettings['mode'] {
+function modeOf(flags: ChatFlags): Mode {
   if (flags.anonymous && flags.join !== undefined) {
-    throw new ExitError(EXIT.usage, '--anonymous and --join: use only one of them; an anonymous user has no devices');
+    throw usageError('--anonymous and --join: use only one of them; an anonymous user has no devices');
   }
-  if (flags.json && flags.plain) throw new ExitError(EXIT.usage, '--json and --plain: use only one of them');
+  if (flags.json && flags.plain) throw usageError('--json and --plain: use only one of them');
   if (flags.json) return 'json';
   const terminal = process.stdin.isTTY && process.stdout.isTTY && process.env.TERM !== 'dumb';
   return flags.plain || !terminal ? 'plain' : 'window';
-}
-
-/** Returns the nick to request, plus fallback nicks if --nick was not given. */
-function nicksOf(
-  flags: ChatFlags,
-  { chat }: Limits,
-  key: string,
-  preferred?: string,
-): Pick<ChatSettings, 'nick' | 'spareNicks'> {
-  if (flags.nick === undefined) return defaultNicks(chat, key, preferred);
-  const nick = nickName(flags.nick, chat);
-  if (nick === undefined) throw new ExitError(EXIT.usage, `--nick ${flags.nick}: ${badNick(flags.nick, chat).message}`);
-  return { nick, spareNicks: [] };
 }

@@ -1,6 +1,7 @@
 /** `synod demo`: starts a temporary three-server cluster, the web app and a chat window. Closing the window stops them all. */
 
 import type { ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
 import { mkdtemp, open, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -60,7 +61,7 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
     if (mode === 'window') run('gateway', '--port', '0', '--web-port', String(webPort));
     await log.close();
     const link = mode === 'window' ? inviteBrowser(config, webPort, nick) : undefined;
-    return await chat({ ...flags, config }, { greeting: greetingOf(folder, link), isTemporary: true });
+    return await chat({ ...flags, config }, greetingOf(folder, link));
   } finally {
     await Promise.all(children.map(stop));
     await rm(folder, { recursive: true, force: true });
@@ -90,12 +91,10 @@ export function greetingOf(folder: string, link?: string): readonly string[] {
 }
 
 /** Stops a child and waits until it has ended. */
-function stop(child: ChildProcess): Promise<void> {
-  return new Promise((resolve) => {
-    if (child.exitCode !== null || child.signalCode !== null) return resolve();
-    child.once('exit', () => resolve());
-    child.kill('SIGTERM');
-  });
+async function stop(child: ChildProcess): Promise<void> {
+  if (child.exitCode !== null || child.signalCode !== null) return;
+  child.kill('SIGTERM');
+  await once(child, 'exit');
 }
 
 /** Finds `PORTS` consecutive free ports. @returns the first of them @throws ExitError */

@@ -1,25 +1,22 @@
 /** `synod history`: prints the messages of a room, or searches all rooms, by paging through a running cluster. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { AUDIT_ROOM, badRoom, DEFAULT_ROOM, roomName } from '../../chat/names';
+import { AUDIT_ROOM, DEFAULT_ROOM } from '../../chat/names';
 import { ANYTHING, parseQuery } from '../../chat/search-query';
 import { MAX_HISTORY } from '../../client/commands/queries';
 import type { FoundMessage, MessageEvent } from '../../client/session/events';
-import type { Query } from '../../client/session/queries';
-import type { AnswerTo } from '../../client/session/requests';
 import { datedLine, foundLine } from '../../client/text/events';
 import { EXIT, ExitError } from '../../lib/exit';
 import { tell } from '../context';
-import type { IdentityFlags } from './identity';
-import { type OwnSession, withOwnSession } from './own-session';
-import { chatTargetOf, type TargetFlags } from './target';
+import { usageError } from '../errors';
+import { type OwnSession, type SessionFlags, withOwnSession } from './own-session';
+import { chatTargetOf, roomOf } from './target';
 
-export interface HistoryFlags extends TargetFlags, IdentityFlags {
+export interface HistoryFlags extends SessionFlags {
   readonly room?: string;
   readonly from?: number;
   readonly to?: number;
   readonly search?: string;
-  readonly json?: boolean;
 }
 
 /** Delay before retrying a search while the server is building its search index. */
@@ -29,44 +26,35 @@ const MAX_TRIES = 60;
 /** The timeout of a search, in seconds. A busy server waits 20 s for its index, whose thread has a low priority. */
 const SEARCH_S = 90;
 
-/** @returns the exit status */
-export async function history(flags: HistoryFlags): Promise<number> {
+export async function history(flags: HistoryFlags): Promise<void> {
   const target = chatTargetOf(flags);
   const { room: named = DEFAULT_ROOM, from = 1, to = Number.MAX_SAFE_INTEGER, search, json } = flags;
-  const room = named === AUDIT_ROOM ? AUDIT_ROOM : roomName(named, target.limits.chat);
-  if (room === undefined)
-    throw new ExitError(EXIT.usage, `--room ${named}: ${badRoom(named, target.limits.chat).message}`);
-  if (from > to) throw new ExitError(EXIT.usage, `--from ${from}: must not be above --to ${to}`);
+  const room = named === AUDIT_ROOM ? AUDIT_ROOM : roomOf(named, target.limits);
+  if (from > to) throw usageError(`--from ${from}: must not be above --to ${to}`);
   if (search !== undefined && (flags.from ?? flags.to) !== undefined)
-    throw new ExitError(
-      EXIT.usage,
-      '--search with --from or --to: write after:DAY or before:DAY in the search instead',
-    );
+    throw usageError('--search with --from or --to: write after:DAY or before:DAY in the search instead');
   const problem = search !== undefined && parseQuery(search, ANYTHING);
-  if (typeof problem === 'string') throw new ExitError(EXIT.usage, `--search: ${problem}`);
+  if (typeof problem === 'string') throw usageError(`--search: ${problem}`);
   await withOwnSession(target, flags, 'reading', async (own) => {
     if (search !== undefined) return printFound(own, search, flags.room === undefined ? '' : room, json);
     for await (const messages of new RoomReader(own, room).messages(from, to)) {
-      await print(messages.map((message) => (json ? JSON.stringify(message) : datedLine(message))));
+      await printPage(messages.map((message) => (json ? JSON.stringify(message) : datedLine(message))));
     }
   });
-  return EXIT.ok;
 }
 
 /** Prints all matching messages, newest first. Waits if the server is still building its search index. */
 async function printFound({ session, done }: OwnSession, text: string, room: string, json = false): Promise<void> {
   const isStyled = process.stdout.isTTY && !process.env.NO_COLOR;
-  const shown = (message: FoundMessage) =>
-    json
-      ? JSON.stringify(message)
-      : isStyled
-        ? foundLine(message, (match) => `\u001b[7m${match}\u001b[0m`)
-        : datedLine(message);
+  const shown = (message: FoundMessage) => {
+    if (json) return JSON.stringify(message);
+    return isStyled ? foundLine(message, (match) => `\u001b[7m${match}\u001b[0m`) : datedLine(message);
+  };
   let [before, tries, built] = [0, 0, -1];
   for (;;) {
     const found = await done(session.sendQuery({ type: 'search', room, text, before, limit: MAX_HISTORY }), SEARCH_S);
     if (found.indexed === undefined) {
-      await print(found.messages.map(shown));
+      await printPage(found.messages.map(shown));
       before = found.before;
       if (before === 0) return;
       continue;
@@ -80,7 +68,7 @@ async function printFound({ session, done }: OwnSession, text: string, room: str
 }
 
 /** Writes lines to standard output. @returns a promise if its buffer is full; await it before printing more */
-function print(lines: readonly string[]): Promise<void> | undefined {
+function printPage(lines: readonly string[]): Promise<void> | undefined {
   if (lines.length === 0 || process.stdout.write(`${lines.join('\n')}\n`)) return undefined;
   return new Promise((resolve) => process.stdout.once('drain', () => resolve()));
 }
@@ -125,15 +113,10 @@ class RoomReader {
 
   /** Fetches up to `limit` messages just before `index`. With index 0, fetches the room's latest messages. */
   private async before(index: number, limit: number): Promise<readonly MessageEvent[]> {
-    const answer = await this.sendQuery({ type: 'history', room: this.room, before: index, limit });
+    const { session, done } = this.own;
+    const answer = await done(session.sendQuery({ type: 'history', room: this.room, before: index, limit }));
     return answer.messages
       .filter((message) => message.type === 'message')
       .filter((message) => index === 0 || message.index < index);
-  }
-
-  private async sendQuery<Sent extends Exclude<Query, { readonly type: 'query' }>>(
-    query: Sent,
-  ): Promise<AnswerTo<Sent>> {
-    return (await this.own.done(this.own.session.sendQuery(query))) as AnswerTo<Sent>;
   }
 }

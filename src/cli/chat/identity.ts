@@ -1,12 +1,13 @@
 /** The user's identity: this device's signing keys and the default nicks. `synod identity` prints the public key. */
 import { existsSync } from 'node:fs';
 import type { ChatLimits } from '../../chat/limits';
-import { fold, nickName } from '../../chat/names';
+import { badNick, fold, nickName } from '../../chat/names';
 import type { IdentityOptions } from '../../client/session/identity';
 import { identityFile, makeSigner, readOrMakeIdentity, shareIdentity } from '../../config/keys/identity';
 import { keyText, type Signer } from '../../lib/signer';
 import { userName } from '../../lib/system-errors';
 import { tell } from '../context';
+import { usageError } from '../errors';
 
 export interface IdentityFlags {
   /** The path of the user's key file, if not the default one. */
@@ -64,11 +65,15 @@ export function defaultNicks(
 ): { readonly nick: string; readonly spareNicks: readonly string[] } {
   const nick = nickName(preferred, chat) ?? DEFAULT_NICK;
   const numbers = Array.from({ length: SPARE_NICKS }, (_, index) => `${nick}-${index + 2}`);
-  const spares = [...numbers, `${nick}-${lettersOf(key)}`].map((spare) => nickName(spare, chat));
+  // The last fallback ends with six hex digits of the key, so it is almost certainly free.
+  const suffix = Buffer.from(key, 'base64url').toString('hex').slice(0, 6);
+  const spares = [...numbers, `${nick}-${suffix}`].map((spare) => nickName(spare, chat));
   return { nick, spareNicks: spares.filter((spare) => spare !== undefined) };
 }
 
-/** Six characters from a key that are easy to read aloud. Two keys rarely have the same ones. */
-function lettersOf(key: string): string {
-  return Buffer.from(key, 'base64url').toString('hex').slice(0, 6);
+/** Validates and normalizes the value of --nick. @throws ExitError */
+export function nickOf(given: string, chat: ChatLimits): string {
+  const nick = nickName(given, chat);
+  if (nick === undefined) throw usageError(`--nick ${given}: ${badNick(given, chat).message}`);
+  return nick;
 }

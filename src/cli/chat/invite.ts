@@ -1,29 +1,21 @@
 /** `synod invite`: prints an invitation link that works in a browser or a terminal, or revokes one. */
 import { encode } from 'uqr';
-import { badRoom, fold, roomName } from '../../chat/names';
+import { fold } from '../../chat/names';
 import { formatInvitation } from '../../client/text/events';
-import { EXIT, ExitError } from '../../lib/exit';
-import { tell } from '../context';
-import { withAdminSession } from './admin-session';
-import type { IdentityFlags } from './identity';
-import type { OwnSession } from './own-session';
-import { type TargetFlags, targetOf } from './target';
+import { print, tell } from '../context';
+import { asMember } from './admin-session';
+import type { OwnSession, SessionFlags } from './own-session';
+import { roomOf, targetOf } from './target';
 
-export interface InviteFlags extends TargetFlags, IdentityFlags {
+export interface InviteFlags extends SessionFlags {
   readonly room?: string;
   readonly revoke?: boolean;
-  readonly json?: boolean;
 }
 
-/** @returns the exit status */
-export async function invite(nick: string, flags: InviteFlags): Promise<number> {
+export async function invite(nick: string, flags: InviteFlags): Promise<void> {
   const target = targetOf(flags);
-  const { chat } = target.limits;
-  const room = flags.room === undefined ? undefined : roomName(flags.room, chat);
-  if (flags.room !== undefined && room === undefined) {
-    throw new ExitError(EXIT.usage, `--room ${flags.room}: ${badRoom(flags.room, chat).message}`);
-  }
-  await withAdminSession(target, flags, { visit: 'command', needs: 'member' }, async (own) => {
+  const room = flags.room === undefined ? undefined : roomOf(flags.room, target.limits);
+  await asMember(target, flags, 'command', async (own) => {
     const { session, done } = own;
     const isSelf = fold(nick) === fold(session.nick);
     if (flags.revoke) {
@@ -34,19 +26,18 @@ export async function invite(nick: string, flags: InviteFlags): Promise<number> 
     if (!isSelf && room !== undefined) await letIn(own, nick, room);
     printLink(nick, invited.link ?? '', formatInvitation(invited), flags);
   });
-  return EXIT.ok;
 }
 
 /** Prints the link on standard output and its explanation on standard error. A terminal also gets a QR code. */
 export function printLink(nick: string, link: string, text: string, { json }: { readonly json?: boolean }): void {
-  if (json) return void process.stdout.write(`${JSON.stringify({ nick, link })}\n`);
+  if (json) return print(JSON.stringify({ nick, link }));
   if (process.stdout.isTTY) process.stdout.write(qrCode(link, process.stdout.columns));
   tell(text);
-  process.stdout.write(`${link}\n`);
+  print(link);
 }
 
 /** Renders a QR code with two rows per text line, black on white in any theme. @returns '' if it is wider than `columns` */
-export function qrCode(text: string, columns: number): string {
+function qrCode(text: string, columns: number): string {
   const { data, size } = encode(text, { border: 2 });
   const lines: string[] = [];
   for (let row = 0; row < size && size <= columns; row += 2) {

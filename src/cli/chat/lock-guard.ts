@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { EXIT, ExitError } from '../../lib/exit';
 import { systemClock } from '../../lib/machine';
 import { allProcesses, hasVariable } from '../../lib/processes';
+import { usageError } from '../errors';
 import { synod } from '../run/supervise';
 
 /** The longest time between SIGTERM and SIGKILL. */
@@ -88,7 +89,7 @@ export class Guard {
 
 /** The main function of the guard process. @returns `EXIT.unconfirmed` if it stopped the command at a deadline */
 export async function guard(mark: string): Promise<number> {
-  if (!process.send) throw new ExitError(EXIT.usage, 'lock-guard: this is an internal command; use synod lock');
+  if (!process.send) throw usageError('lock-guard: this is an internal command; use synod lock');
   // Ignore these signals: a service manager sends them to all processes, and the guard must outlive a command that exits slowly.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
   let processTree = new ProcessTree(mark, undefined);

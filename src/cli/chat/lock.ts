@@ -1,27 +1,25 @@
 /** `synod lock`: runs a command while it holds a lock. `lock-guard.ts` stops the command if the lock may be lost. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { closeSync, openSync } from 'node:fs';
-import { constants } from 'node:os';
 import { DEFAULT_ROOM, isConversation } from '../../chat/names';
 import { withReason } from '../../chat/text';
 import { bareRoom } from '../../client/commands/actions';
 import type { ErrorEvent } from '../../client/session/events';
 import { DEFAULT_LEASE_MS, LEASE_OVER, Lease } from '../../client/session/lease';
 import { sanitizeLine } from '../../client/text/sanitize';
+import { deferred } from '../../lib/deferred';
 import { EXIT, ExitError } from '../../lib/exit';
 import { settledWithin, thisMachine } from '../../lib/machine';
 import { groupOf } from '../../lib/processes';
 import { tell } from '../context';
-import { onEndingSignal } from '../run/lifetime';
-import type { IdentityFlags } from './identity';
+import { usageError } from '../errors';
+import { hasTerminal, onEndingSignal, signalStatus } from '../run/lifetime';
 import { Guard } from './lock-guard';
-import { type OwnSession, withOwnSession } from './own-session';
-import { chatTargetOf, type TargetFlags } from './target';
+import { type OwnSession, type SessionFlags, withOwnSession } from './own-session';
+import { chatTargetOf } from './target';
 
-export interface LockFlags extends TargetFlags, IdentityFlags {
+export interface LockFlags extends SessionFlags {
   readonly room?: string;
-  readonly nick?: string;
   readonly why?: string;
   /** Seconds. */
   readonly lease?: number;
@@ -41,19 +39,17 @@ const OTHER_SIGNALS = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
 /** @returns the exit status */
 export async function lock(name: string, command: readonly string[], flags: LockFlags): Promise<number> {
   const target = chatTargetOf(flags);
-  if (command[0] === '') throw new ExitError(EXIT.usage, 'the command is empty; give it after --');
+  if (command[0] === '') throw usageError('the command is empty; give it after --');
   const guard = new Guard(`SYNOD_LOCK_${randomBytes(8).toString('hex')}`);
-  let status: number = EXIT.failure;
   try {
-    await withOwnSession(target, flags, 'chat', async (own) => {
+    return await withOwnSession(target, flags, 'chat', async (own) => {
       const room = await roomFor(own, flags);
       await guard.ready;
-      status = await new LockedRun(own, guard, name, { ...flags, room }).run(command);
+      return new LockedRun(own, guard, name, { ...flags, room }).run(command);
     });
   } finally {
     guard.stopCommand();
   }
-  return status;
 }
 
 /** Picks the room that shows the lock, and joins it. A user in no room joins the default room. @returns '' to let the servers pick */
@@ -69,7 +65,7 @@ class LockedRun {
   private readonly lease: Lease;
   private readonly leaseMs: number;
   /** Resolves when the servers report that somebody else holds the lock and this request is queued. */
-  private readonly waiting: Promise<void>;
+  private readonly waiting = deferred();
   private child: ChildProcess | undefined;
   private lost: ErrorEvent | undefined;
   /** The last signal that has asked this process to end. */
@@ -81,16 +77,12 @@ class LockedRun {
     private readonly name: string,
     { room, why = '', lease: seconds, wait }: LockFlags & { readonly room: string },
   ) {
-    let onWaiting = () => {};
-    this.waiting = new Promise((resolve) => {
-      onWaiting = resolve;
-    });
     this.leaseMs = seconds === undefined ? DEFAULT_LEASE_MS : 1000 * seconds;
     this.lease = new Lease(own.session, thisMachine, {
       ...{ name, room, why, wait, leaseMs: this.leaseMs },
       onWait: (holder) => {
         tell(sanitizeLine(withReason(`waiting for the lock ${name}, which ${holder.nick} holds`, holder.why)));
-        onWaiting();
+        this.waiting.resolve();
       },
       onRenewed: () => this.watch(),
       onLost: (error) => {
@@ -107,9 +99,9 @@ class LockedRun {
     onEndingSignal((signal) => this.onSignal(signal));
     for (const signal of OTHER_SIGNALS) process.on(signal, () => this.onSignal(signal));
     try {
-      await this.own.inTime(Promise.race([this.waiting, this.lease.granted]));
+      await this.own.inTime(Promise.race([this.waiting.promise, this.lease.granted]));
       const fence = await this.lease.granted;
-      if (this.ending) return statusOf(this.ending);
+      if (this.ending) return signalStatus(this.ending);
       if (typeof fence !== 'number') throw new ExitError(EXIT.failure, sanitizeLine(fence.message));
       return await this.runCommand(command, fence);
     } finally {
@@ -140,7 +132,7 @@ class LockedRun {
       throw stopped(EXIT.unconfirmed, `the lease of ${name} was not renewed in time`);
     if (lost) throw stopped(EXIT.failure, sanitizeLine(lost.message));
     if (guarded === 'killed') throw stopped(EXIT.failure, 'the watchdog process of synod lock was killed');
-    if (typeof end !== 'object') return typeof end === 'number' ? end : statusOf(end);
+    if (typeof end !== 'object') return typeof end === 'number' ? end : signalStatus(end);
     if (end.code === 'ENOENT')
       throw new ExitError(NOT_FOUND, `${program}: there is no such command; check its spelling and PATH`);
     throw new ExitError(CANNOT_RUN, `${program}: cannot be run (${end.code})`);
@@ -159,20 +151,8 @@ class LockedRun {
       return;
     }
     // Do not forward Ctrl-C: the terminal has sent it to the command too, and many programs treat a second one as a forced exit.
-    const isFromKeys = (signal === 'SIGINT' || signal === 'SIGQUIT') && isInForeground();
+    const isFromKeys =
+      (signal === 'SIGINT' || signal === 'SIGQUIT') && hasTerminal() && !groupOf(process.pid).isInBackground;
     if (!isFromKeys) this.child.kill(signal);
-  }
-}
-
-function statusOf(signal: NodeJS.Signals): number {
-  return 128 + constants.signals[signal];
-}
-
-function isInForeground(): boolean {
-  try {
-    closeSync(openSync('/dev/tty', 'r'));
-    return !groupOf(process.pid).isInBackground;
-  } catch {
-    return false;
   }
 }

@@ -4,13 +4,14 @@ import { hostname } from 'node:os';
 import type { Visit } from '../../chat/commands';
 import { ChatSession } from '../../client/session/chat-session';
 import { Client } from '../../client/session/client';
-import type { ClientEvent, ErasedEvent, ErrorEvent } from '../../client/session/events';
+import type { ClientEvent, ErrorEvent } from '../../client/session/events';
 import { EXIT, ExitError } from '../../lib/exit';
 import { freshRandom, settledWithin, thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
 import { createZeroMqTransport } from '../../protocol/transport/zeromq';
+import type { ReportFlags } from '../context';
 import { defaultNicks, type IdentityFlags, signerFor, signersFor } from './identity';
-import type { Target } from './target';
+import type { Target, TargetFlags } from './target';
 
 /** How long to wait for an answer, including the time to connect. Seconds. */
 const ANSWER_S = 10;
@@ -20,10 +21,12 @@ const CLOSE_MS = 2000;
 const NO_ACCOUNT =
   'this device has no account; get a link with synod invite NICK on this host, and run synod chat LINK';
 
+export interface SessionFlags extends TargetFlags, IdentityFlags, ReportFlags {
+  readonly nick?: string;
+}
+
 export interface OwnSession {
   readonly session: ChatSession;
-  /** Resolves when the servers have erased what the session has deleted. */
-  readonly erased: Promise<ErasedEvent>;
   /** Adds a listener for all further events, except the outcomes of this session's own commands and queries. */
   listen(listener: (event: ClientEvent) => void): void;
   /** Awaits `answer` with a timeout, by default `ANSWER_S`. @throws ExitError on timeout */
@@ -37,12 +40,12 @@ export interface OwnSession {
  * @param visit whether the session only reads, sends commands, or is a full chat session, which creates an account for a new user
  * @throws ConfigError, ExitError
  */
-export async function withOwnSession(
+export async function withOwnSession<Result>(
   { endpoints, cluster, limits, security, baseLink, byToken, hostConfig }: Target,
-  flags: IdentityFlags & { readonly nick?: string },
+  flags: SessionFlags,
   visit: Exclude<Visit, 'passer-by'> | 'chat',
-  work: (own: OwnSession) => Promise<void>,
-): Promise<void> {
+  work: (own: OwnSession) => Promise<Result>,
+): Promise<Result> {
   const who = {
     ...(byToken ?? personOf(flags, limits)),
     device: hostname(),
@@ -51,11 +54,7 @@ export async function withOwnSession(
   };
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const options = { ...who, endpoints, cluster, history: 0, limits: limits.client, transport, machine: thisMachine };
-  let onErased = (_: ErasedEvent) => {};
-  const erased = new Promise<ErasedEvent>((resolve) => {
-    onErased = resolve;
-  });
-  const listeners: ((event: ClientEvent) => void)[] = [(event) => event.type === 'erased' && onErased(event)];
+  const listeners: ((event: ClientEvent) => void)[] = [];
   const listen: OwnSession['listen'] = (listener) => void listeners.push(listener);
   const onEvent = (event: ClientEvent) => {
     for (const listener of listeners) listener(event);
@@ -81,7 +80,7 @@ export async function withOwnSession(
     if (hostConfig && opened.type === 'error' && opened.code === 'not-invited')
       throw new ExitError(EXIT.failure, NO_ACCOUNT);
     await done(session.opened);
-    await work({ session, erased, listen, inTime, done });
+    return await work({ session, listen, inTime, done });
   } finally {
     await settledWithin(CLOSE_MS, session.close());
     session.drop();
@@ -89,7 +88,7 @@ export async function withOwnSession(
   }
 }
 
-function personOf(flags: IdentityFlags & { readonly nick?: string }, { chat }: Target['limits']) {
+function personOf(flags: SessionFlags, { chat }: Target['limits']) {
   const { nick } = flags;
   if (nick !== undefined) return { nick, named: true, ...signersFor(flags, nick) };
   const signer = signerFor(flags);

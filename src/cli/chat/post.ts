@@ -11,19 +11,18 @@ import type { FileToSend } from '../../client/session/transfers';
 import { fileAt } from '../../client/terminal/own-files';
 import { asCodeBlock } from '../../client/text/code';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
+import { deferred } from '../../lib/deferred';
 import { EXIT, ExitError } from '../../lib/exit';
 import { writeError } from '../../lib/log';
-import { tell } from '../context';
-import type { IdentityFlags } from './identity';
-import { type OwnSession, withOwnSession } from './own-session';
-import { chatTargetOf, type TargetFlags } from './target';
+import { print, tell } from '../context';
+import { usageError } from '../errors';
+import { type OwnSession, type SessionFlags, withOwnSession } from './own-session';
+import { chatTargetOf } from './target';
 
-export interface PostFlags extends TargetFlags, IdentityFlags {
+export interface PostFlags extends SessionFlags {
   readonly room: string;
-  readonly nick?: string;
   readonly file?: string;
   readonly code?: boolean;
-  readonly json?: boolean;
 }
 
 /** While a long input is read, only this many UTF-16 units at its end are kept. That is more than any message can hold. */
@@ -34,21 +33,18 @@ const STALLED_S = 60;
 const CUT = '[the start was left out]';
 
 /** @param words the text; without any, it is read from standard input */
-export async function post(words: readonly string[], flags: PostFlags): Promise<number> {
+export async function post(words: readonly string[], flags: PostFlags): Promise<void> {
   const target = chatTargetOf(flags);
   const file =
     flags.file !== undefined &&
     (await fileAt(flags.file).catch(({ message }: Error) => {
-      throw new ExitError(EXIT.usage, `--file ${message}`);
+      throw usageError(`--file ${message}`);
     }));
   if (words.length === 0 && !file && process.stdin.isTTY)
-    throw new ExitError(EXIT.usage, 'there is no text; give it as an argument, or pipe it in');
+    throw usageError('there is no text; give it as an argument, or pipe it in');
   const input = words.length > 0 || file ? words.join(' ') : await readInput();
   const text = input.trim() === '' ? '' : messageOf(input, flags.code === true, target.limits.client.textBytes);
-  if (text === '' && !file) {
-    tell('the input is empty, so nothing was posted');
-    return EXIT.ok;
-  }
+  if (text === '' && !file) return tell('the input is empty, so nothing was posted');
   const room = bareRoom(flags.room);
   await withOwnSession(target, flags, 'chat', async (own) => {
     const { session, done } = own;
@@ -59,9 +55,8 @@ export async function post(words: readonly string[], flags: PostFlags): Promise<
     if (!isConversation(room)) await done(session.post({ type: 'join', room }));
     const { position, ...sent } = file ? await send(own, { ...file, room, text }) : await done(session.post(command));
     const url = file && 'id' in sent && { url: urlOfFile(target.baseLink, { id: sent.id, name: file.name }) };
-    if (flags.json) process.stdout.write(`${JSON.stringify({ room, position, ...url })}\n`);
+    if (flags.json) print(JSON.stringify({ room, position, ...url }));
   });
-  return EXIT.ok;
 }
 
 /** Uploads a file, showing progress on a terminal. Ctrl-C cancels. @returns the position of its message, and the file's ID */
@@ -70,12 +65,9 @@ async function send({ session }: OwnSession, file: FileToSend): Promise<{ positi
   const show = (text: string) => process.stderr.isTTY && writeError(`\r\u001b[K${text}`);
   const onSignal = () => stop.abort();
   let id = '';
-  let giveUp = (_: unknown) => {};
-  const stalled = new Promise<never>((_, reject) => {
-    giveUp = reject;
-  });
+  const stalled = deferred();
   const why = `${file.name}: not confirmed, as the upload made no progress for ${STALLED_S} s; see synod status, and try again`;
-  const timeoutTimer = setTimeout(() => giveUp(new ExitError(EXIT.unconfirmed, why)), 1000 * STALLED_S);
+  const timeoutTimer = setTimeout(stalled.resolve, 1000 * STALLED_S);
   const onStep = (step: UploadEvent) => {
     id = step.file;
     timeoutTimer.refresh();
@@ -83,7 +75,8 @@ async function send({ session }: OwnSession, file: FileToSend): Promise<{ positi
   };
   process.once('SIGINT', onSignal);
   try {
-    const outcome = await Promise.race([session.upload(file, onStep, stop.signal), stalled]);
+    const outcome = await Promise.race([session.upload(file, onStep, stop.signal), stalled.promise]);
+    if (!outcome) throw new ExitError(EXIT.unconfirmed, why);
     if (outcome.type === 'error') throw new ExitError(EXIT.failure, outcome.message);
     return { position: outcome.position, id };
   } finally {

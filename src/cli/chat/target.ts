@@ -1,5 +1,6 @@
 /** Finds the cluster that a client command connects to: by a configuration, a key file, a link or an address. */
 import { existsSync } from 'node:fs';
+import { badRoom, roomName } from '../../chat/names';
 import { CLIENT, keyFileOf } from '../../config/keys/holders';
 import { baseLinkOf, DEFAULT_URL, joinedKeyFile } from '../../config/keys/invitation-link';
 import { type KeyFile, readClientKey, targetOfKey } from '../../config/keys/key-file';
@@ -18,11 +19,12 @@ import {
 import { EXIT, ExitError } from '../../lib/exit';
 import type { SocketSecurity } from '../../protocol/transport/security';
 import { type ConfigFlags, configOf, DEFAULT_CONFIG, tell } from '../context';
-import { addressesForServers, clientSecurity, hasServerKey, insecureAt, type SecurityFlags } from '../security';
+import { usageError } from '../errors';
+import { addressesForServers, clientSecurity, hasServerKey, insecureAt } from '../security';
 
 const NEEDS_KEY = 'add the key of a client of that cluster with --key FILE, or --insecure if the cluster runs that way';
 
-export interface TargetFlags extends ConfigFlags, SecurityFlags {
+export interface TargetFlags extends ConfigFlags {
   /** Addresses of balancers, separated by commas. */
   readonly connect?: string;
   /** A client's key file, instead of the one that belongs to the configuration. */
@@ -61,7 +63,7 @@ export function chatTargetOf(
   const text = process.env.SYNOD_TOKEN?.trim();
   if (!text) return targetOf(flags, linked);
   const other = OF_PERSON.find((name) => flags[name] !== undefined);
-  if (other) throw new ExitError(EXIT.usage, `--${other} and SYNOD_TOKEN: use only one of them`);
+  if (other) throw usageError(`--${other} and SYNOD_TOKEN: use only one of them`);
   const token = parseToken(text);
   if (!token) throw new ExitError(EXIT.config, 'SYNOD_TOKEN: not a token; copy all that synod bot add has printed');
   return { ...targetOf(flags, token.way), byToken: identityOfToken(token.secret) };
@@ -70,16 +72,16 @@ export function chatTargetOf(
 /** @param linked the client key from a link or token; ignored with --config, --key or --insecure @throws ConfigError, ExitError */
 export function targetOf(flags: TargetFlags, linked?: KeyFile): Target {
   const { config, connect, url } = flags;
-  if (url !== undefined && !isWebAppUrl(url)) throw new ExitError(EXIT.usage, `--url ${url}: allowed: ${A_URL.error}`);
+  if (url !== undefined && !isWebAppUrl(url)) throw usageError(`--url ${url}: allowed: ${A_URL.error}`);
   const named = connect === undefined ? undefined : [...new Set(connect.split(','))];
   if (named && named.length > MAX_BALANCERS) {
-    throw new ExitError(EXIT.usage, `--connect ${connect}: name at most ${MAX_BALANCERS} addresses`);
+    throw usageError(`--connect ${connect}: name at most ${MAX_BALANCERS} addresses`);
   }
   if (named && !named.every(isAddress)) {
-    throw new ExitError(EXIT.usage, `--connect ${connect}: not an address; write it like tcp://127.0.0.1:7300`);
+    throw usageError(`--connect ${connect}: not an address; write it like tcp://127.0.0.1:7300`);
   }
   if (flags.insecure && flags.key !== undefined) {
-    throw new ExitError(EXIT.usage, '--insecure and --key: use only one of them');
+    throw usageError('--insecure and --key: use only one of them');
   }
   if (linked && config === undefined && flags.key === undefined && !flags.insecure)
     return byKeyFile('the link', linked, flags, named);
@@ -87,7 +89,7 @@ export function targetOf(flags: TargetFlags, linked?: KeyFile): Target {
   const key = flags.key ?? (process.env.SYNOD_KEY || (hasConfig || flags.insecure ? undefined : joinedKey()));
   if (hasConfig || (connect === undefined && key === undefined)) return byConfiguration(flags, key, named);
   if (key !== undefined && !flags.insecure) return byKeyFile(key, readClientKey(key), flags, named);
-  if (!flags.insecure) throw new ExitError(EXIT.usage, `--connect ${connect}: ${NEEDS_KEY}`);
+  if (!flags.insecure) throw usageError(`--connect ${connect}: ${NEEDS_KEY}`);
   const endpoints = named ?? [''];
   const baseLink = baseLinkOf(url ?? DEFAULT_URL, endpoints, undefined);
   return { endpoints, cluster: '', security: insecureAt(endpoints, tell), limits: limitsWithoutConfig(), baseLink };
@@ -107,12 +109,9 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
   const config = { ...written, balancers: [...written.balancers, ...elsewhere] as const };
   if (addressesForServers(written).some((address) => endpoints.includes(address))) {
     const where = endpointsOf(written).join(' or ');
-    throw new ExitError(
-      EXIT.usage,
-      `--connect ${flags.connect}: only servers connect there; clients connect to ${where}`,
-    );
+    throw usageError(`--connect ${flags.connect}: only servers connect there; clients connect to ${where}`);
   }
-  const security = clientSecurity(config, key, flags, tell);
+  const security = clientSecurity(config, key, flags);
   const own = flags.insecure ? undefined : readClientKey(key ?? keyFileOf(config, CLIENT));
   const baseLink = baseLinkOf(flags.url ?? config.url ?? DEFAULT_URL, named ?? linkedEndpointsOf(written), own);
   const hostConfig = !flags.insecure && flags.key === undefined && hasServerKey(written) ? written : undefined;
@@ -129,4 +128,11 @@ function byKeyFile(from: string, key: KeyFile, { url }: TargetFlags, named?: rea
     limits: limitsWithoutConfig(),
     baseLink: baseLinkOf(url ?? key.url ?? DEFAULT_URL, endpoints, key),
   };
+}
+
+/** Validates and normalizes a room's name. @param source the argument that the error names @throws ExitError */
+export function roomOf(name: string, { chat }: Limits, source = `--room ${name}`): string {
+  const room = roomName(name, chat);
+  if (room === undefined) throw usageError(`${source}: ${badRoom(name, chat).message}`);
+  return room;
 }

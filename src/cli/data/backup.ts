@@ -10,20 +10,21 @@ import { AUDIT_ROOM, isConversation } from '../../chat/names';
 import { keyFileOf, serverHolder } from '../../config/keys/holders';
 import { ConfigError } from '../../config/problems';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
-import { EXIT, ExitError } from '../../lib/exit';
+import type { ExitError } from '../../lib/exit';
 import { counted } from '../../lib/format';
-import { freshRandom, thisMachine } from '../../lib/machine';
+import { thisMachine } from '../../lib/machine';
 import { loadLog } from '../../store/data-folder/examine';
 import type { Snapshot } from '../../store/data-folder/snapshot-file';
-import { type ConfigFlags, configOf, tell, transportOf } from '../context';
+import { type ConfigFlags, configOf, idsOf, tell, transportOf } from '../context';
+import { usageError } from '../errors';
 import { identityOf, openFolderOf } from '../folders';
 import { isOnThisHost } from '../maintain/verify';
-import { type SecurityFlags, statusKeys } from '../security';
+import { serverKeys } from '../security';
 
 /** Tolerance for fencing numbers that are ahead of the clock, as they are when several are issued within one millisecond. */
 const CLOCK_SLACK_MS = 60_000;
 
-export interface BackupFlags extends ConfigFlags, SecurityFlags {
+export interface BackupFlags extends ConfigFlags {
   readonly withoutMajority?: boolean;
   readonly id?: number;
   readonly before?: number;
@@ -34,11 +35,9 @@ export async function backup(folder: string, flags: BackupFlags): Promise<string
   const config = configOf(flags);
   if (flags.id !== undefined) return backupStopped(folder, config, flags.id, flags.before);
   if (flags.before !== undefined) {
-    throw new ExitError(EXIT.usage, '--before needs the data folder of a stopped server; name that server with --id');
+    throw usageError('--before needs the data folder of a stopped server; name that server with --id');
   }
-  const keys = statusKeys(config, flags, tell);
-  if (!keys.servers) throw new ConfigError([`${config.keys}: found no key of a server; run this on a server's host`]);
-  const transport = transportOf(config, freshRandom(), keys.security);
+  const transport = transportOf(config, serverKeys(config, flags).security);
   try {
     const { withoutMajority = false } = flags;
     const servers = new Map(config.servers.map(({ id, rep }) => [id, transport.connectRequester(rep)]));
@@ -46,8 +45,7 @@ export async function backup(folder: string, flags: BackupFlags): Promise<string
     const { snapshot, server, fetchedBytes } = await withBackup(folder, 'write', (into) => copyCluster(into, options));
     if (withoutMajority)
       tell(`the backup has only what server ${server} knows; later messages may have been acknowledged`);
-    const checked = `checked all: round ${snapshot.round}, digest ${snapshot.chat.digest()}`;
-    return `${folder}: ${contentOf(snapshot)}\ncopied ${megabytes(fetchedBytes)} from server ${server}, and ${checked}`;
+    return summaryOf(folder, snapshot, `${megabytes(fetchedBytes)} from server ${server}`);
   } finally {
     await transport.close();
   }
@@ -67,16 +65,19 @@ async function backupStopped(folder: string, config: ClusterConfig, id: number, 
     if (config.servers.length > 1 && snapshot.round !== before) {
       tell(`the backup has only what server ${id} knows; another server may have later rounds`);
     }
-    const checked = `checked all: round ${snapshot.round}, digest ${snapshot.chat.digest()}`;
-    return `${folder}: ${contentOf(snapshot)}\ncopied from ${dataDir}, and ${checked}`;
+    return summaryOf(folder, snapshot, `from ${dataDir}`);
   } finally {
     await storage.close();
   }
 }
 
-function noServer({ file, servers }: ClusterConfig, what: string): ExitError {
-  const ids = servers.map(({ id }) => id).join(', ');
-  return new ExitError(EXIT.usage, `${file}: no server ${what}; name one of ${ids} with --id`);
+function summaryOf(folder: string, snapshot: Snapshot, copied: string): string {
+  const checked = `checked all: round ${snapshot.round}, digest ${snapshot.chat.digest()}`;
+  return `${folder}: ${contentOf(snapshot)}\ncopied ${copied}, and ${checked}`;
+}
+
+function noServer(config: ClusterConfig, what: string): ExitError {
+  return usageError(`${config.file}: no server ${what}; name one of ${idsOf(config)} with --id`);
 }
 
 interface RestoreFlags extends ConfigFlags {

@@ -3,7 +3,6 @@
 import { exportBackup } from '../../backup/export/export';
 import { withBackup } from '../../backup/folder';
 import { importFiles } from '../../backup/import/import';
-import { EXIT } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
 import { type IdentityFlags, signerFor } from '../chat/identity';
@@ -18,8 +17,7 @@ export interface ImportFlags extends ConfigFlags, IdentityFlags {
   readonly me?: string;
 }
 
-/** @returns the exit status */
-export function exportChat(folder: string): Promise<number> {
+export function exportChat(folder: string): Promise<void> {
   const print = (text: string) => new Promise((resolve) => process.stdout.write(text, resolve));
   return withBackup(folder, 'read', async (backup) => {
     let text = '';
@@ -30,7 +28,6 @@ export function exportChat(folder: string): Promise<number> {
       text = '';
     }
     await print(text);
-    return EXIT.ok;
   });
 }
 

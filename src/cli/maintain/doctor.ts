@@ -3,7 +3,6 @@ import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { webAppAddress } from '../../config/keys/invitation-link';
-import { ConfigError } from '../../config/problems';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import { EXIT } from '../../lib/exit';
 import { freshRandom, systemClock } from '../../lib/machine';
@@ -13,8 +12,8 @@ import { validityOf } from '../../monitor/validity';
 import { visit } from '../../monitor/visit';
 import type { Transport } from '../../protocol/transport/transport';
 import { createZeroMqTransport } from '../../protocol/transport/zeromq';
-import { type ConfigFlags, configOf, tell } from '../context';
-import { type SecurityFlags, statusKeys } from '../security';
+import { configOf, print, type ReportFlags } from '../context';
+import { serverKeys } from '../security';
 import { type SendRequest, withServer } from './server-requests';
 import { look, problemsOf } from './status';
 
@@ -24,17 +23,10 @@ const CLOCK_READINGS = 5;
 const POLL_MS = 200;
 const POLLS = 60;
 
-export interface DoctorFlags extends ConfigFlags, SecurityFlags {
-  readonly json?: boolean;
-}
-
 /** @returns the exit status: 0 if there are no findings, or only warnings */
-export async function doctor(flags: DoctorFlags): Promise<number> {
+export async function doctor(flags: ReportFlags): Promise<number> {
   const config = configOf(flags);
-  const keys = statusKeys(config, flags, tell);
-  if (!keys.servers) {
-    throw new ConfigError([`${config.keys}: found no key of a server; run synod doctor on the host of one`]);
-  }
+  const keys = serverKeys(config, flags);
   const { limits } = config;
   // This transport does not log refused connections, because they are reported as findings.
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security: keys.security });
@@ -54,7 +46,7 @@ export async function doctor(flags: DoctorFlags): Promise<number> {
     gateway,
   });
   const lines = flags.json ? findings.map((finding) => JSON.stringify(finding)) : showFindings(findings);
-  process.stdout.write(`${lines.join('\n')}\n`);
+  print(...lines);
   if (!servers.some(({ clock }) => clock)) return EXIT.unreachable;
   return findings.some(({ level }) => level === 'problem') ? EXIT.failure : EXIT.ok;
 }
@@ -88,7 +80,7 @@ async function clockOf(sendRequest: SendRequest): Promise<Host['clock']> {
   for (let reading = 0; reading < CLOCK_READINGS; reading += 1) {
     const sentMs = systemClock.monotonicMs();
     const answer = await sendRequest({ type: 'StatusRequest' });
-    if (typeof answer === 'string') break;
+    if (!answer) break;
     const errorMs = (systemClock.monotonicMs() - sentMs) / 2;
     if (!best || errorMs < best.errorMs) best = { aheadMs: answer.wallMs + errorMs - systemClock.wallMs(), errorMs };
   }
@@ -98,7 +90,7 @@ async function clockOf(sendRequest: SendRequest): Promise<Host['clock']> {
 async function checkupOf(sendRequest: SendRequest): Promise<Host['checkup']> {
   for (let poll = 0; poll < POLLS; poll += 1) {
     const answer = await sendRequest({ type: 'CheckupRequest', begin: poll === 0 });
-    if (answer === 'silent') return answer;
+    if (!answer) break;
     if (answer.message.type === 'CheckupReply' && answer.message.checkup) return answer.message.checkup;
     await sleep(POLL_MS);
   }

@@ -1,10 +1,8 @@
 /** `synod keygen`: creates the keys of a cluster, all at once or one by one, or removes one. */
-import path from 'node:path';
 import { CLIENT, keyFileOf, partsOf, roleOf } from '../../config/keys/holders';
 import { makeKeyFor, makeKeys, removeKeyOf, updateAddresses } from '../../config/keys/make';
-import { keygenCommand, publicKeysFile, readPublicKeys } from '../../config/keys/public-keys';
+import { keygenCommand, readPublicKeys } from '../../config/keys/public-keys';
 import type { ClusterConfig } from '../../config/schema';
-import { EXIT, ExitError } from '../../lib/exit';
 import { type ConfigFlags, configOf } from '../context';
 import { otherMembers } from '../folders';
 import { updateHostFolders } from '../run/host-folders';
@@ -24,9 +22,6 @@ export interface KeygenFlags extends ConfigFlags {
  */
 export async function keygen(flags: KeygenFlags): Promise<string> {
   const config = configOf(flags);
-  if (flags.for !== undefined && flags.remove !== undefined) {
-    throw new ExitError(EXIT.usage, '--for and --remove: use only one of them');
-  }
   const told = await change(config, flags);
   if (flags.for || flags.remove || flags.addresses) await updateHostFolders(config);
   return told;
@@ -39,7 +34,7 @@ async function change(config: ClusterConfig, { for: holder, remove, addresses }:
   }
   if (remove !== undefined) {
     await removeKeyOf(config, remove);
-    return `removed the key of ${remove}; the other servers reconnect within a second\n${copyList(config)}`;
+    return `removed the key of ${remove}; the other servers reconnect within a second\n${COPY_PUBLIC_KEYS}`;
   }
   if (holder === undefined) {
     if (await makeKeys(config)) return `created the keys of ${config.cluster} in ${config.keys}`;
@@ -57,20 +52,17 @@ async function change(config: ClusterConfig, { for: holder, remove, addresses }:
   ].join('\n');
 }
 
+const COPY_PUBLIC_KEYS =
+  'Copy public.json to the other hosts of the cluster, if there are any. Running processes read it by themselves.';
 const NEW_KEY_FILE = 'Gateways and terminals need the new client.key, or a new link. Then restart the gateways.';
 
 function nextSteps(config: ClusterConfig, holder: string): readonly string[] {
-  if (holder === CLIENT) return [copyList(config), NEW_KEY_FILE];
+  if (holder === CLIENT) return [COPY_PUBLIC_KEYS, NEW_KEY_FILE];
   const shared =
     roleOf(holder) === 'balancer' && config.balancers.length > 1 ? ' with this file on each host that has one' : '';
   return [
-    copyList(config),
+    COPY_PUBLIC_KEYS,
     `Then restart ${holder}${shared}, because the others refuse its old key.`,
     ...(roleOf(holder) === 'balancer' ? [NEW_KEY_FILE] : []),
   ];
-}
-
-function copyList(config: ClusterConfig): string {
-  const list = path.basename(publicKeysFile(config));
-  return `Copy ${list} to the other hosts of the cluster, if there are any. Running processes read it by themselves.`;
 }

@@ -1,18 +1,16 @@
 /** `synod log`: prints the rounds in the log of a stopped server, one on each line. */
 import type { Entry } from '../../chat/commands';
-import { EXIT, ExitError } from '../../lib/exit';
 import { showBallot } from '../../paxos/ballot';
 import type { AcceptedValue } from '../../paxos/messages';
 import { decodeBatch } from '../../protocol/wire/batch';
-import { type ConfigFlags, configOf, tell } from '../context';
+import { configOf, print, type ReportFlags, serverOf, tell } from '../context';
+import { usageError } from '../errors';
 import { openFolderOf, refuseOtherMembers } from '../folders';
-import { idsOf } from '../run/follow-servers';
 
-export interface LogFlags extends ConfigFlags {
+export interface LogFlags extends ReportFlags {
   readonly id: number;
   readonly from?: number;
   readonly to?: number;
-  readonly json?: boolean;
 }
 
 /** A round as `--json` prints it. */
@@ -27,34 +25,25 @@ interface Line {
   readonly entries: readonly string[];
 }
 
-/** @returns the exit status */
-export async function log(flags: LogFlags): Promise<number> {
+export async function log(flags: LogFlags): Promise<void> {
   const config = configOf(flags);
   await refuseOtherMembers(config);
-  const server = config.servers.find(({ id }) => id === flags.id);
-  if (!server) {
-    throw new ExitError(
-      EXIT.config,
-      `${config.file}: servers: no server has id ${flags.id}, allowed: ${idsOf(config)}`,
-    );
-  }
-  if ((flags.from ?? 0) > (flags.to ?? Number.MAX_SAFE_INTEGER)) {
-    throw new ExitError(EXIT.usage, `--from ${flags.from}: must not be above --to ${flags.to}`);
-  }
+  const server = serverOf(config, flags.id);
+  const { from = 0, to = Number.MAX_SAFE_INTEGER } = flags;
+  if (from > to) throw usageError(`--from ${from}: must not be above --to ${to}`);
   const storage = await openFolderOf(config, server);
   try {
     const stored = await storage.load();
-    if (!stored) return EXIT.ok;
+    if (!stored) return;
     const { first, accepted, state } = stored;
     if ((flags.from ?? first) < first && !flags.json) {
       tell(`the log begins at round ${first}; the snapshot has the effect of all earlier rounds`);
     }
     for (const value of accepted) {
-      if (value.round < (flags.from ?? 0) || value.round > (flags.to ?? Number.MAX_SAFE_INTEGER)) continue;
+      if (value.round < from || value.round > to) continue;
       const line = lineOf(value, state.committed);
-      process.stdout.write(`${flags.json ? JSON.stringify(line) : textOf(line)}\n`);
+      print(flags.json ? JSON.stringify(line) : textOf(line));
     }
-    return EXIT.ok;
   } finally {
     await storage.close();
   }

@@ -21,22 +21,21 @@ import { ConfigError } from '../../config/problems';
 import { type ClusterConfig, hostOf, isAddress, isLoopbackHost, type ServerConfig } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
-import { freshRandom } from '../../lib/machine';
 import type { Transport } from '../../protocol/transport/transport';
 import type { MemberReport } from '../../protocol/wire/peer';
 import { ChangeOfMembers, latestOf } from '../../server/peers/member-change';
-import { type ConfigFlags, configOf, tell, transportOf } from '../context';
+import { configOf, print, type ReportFlags, transportOf } from '../context';
+import { usageError } from '../errors';
 import { fillHostFolder, folderOf, nameHost, updateHostFolders } from '../run/host-folders';
-import { type SecurityFlags, statusKeys } from '../security';
-import { requestMembers } from './server-requests';
+import { serverKeys } from '../security';
+import { requestFrom, requestMembers } from './server-requests';
 
 /** The interval at which the servers are polled during a membership change. */
 const POLL_MS = 100;
 /** A busy server may miss a request, so it counts as down only after this many unanswered ones. */
 const FIRST_POLLS = 3;
 
-export interface MembersFlags extends ConfigFlags, SecurityFlags {
-  readonly json?: boolean;
+export interface MembersFlags extends ReportFlags {
   /** Seconds. */
   readonly timeout?: number;
   /** For a cluster that has only loopback addresses: the host name by which new servers will reach this host. */
@@ -70,17 +69,14 @@ export async function members(
     ? `there is no server ${stranger}; synod members lists the ids`
     : change.objection(reports);
   if (objection !== undefined) throw new ExitError(EXIT.failure, `${config.cluster}: ${objection}`);
-  if (moved) config = await move(config, moved, flags);
+  if (moved) config = await move(config, moved.host, moved.content, flags);
   config = await admit(config, newcomers, flags, moved !== undefined);
-  const done = await connected(config, flags, (transport) => execute(change, config, transport, flags));
+  const transport = transportOf(config, serverKeys(config, flags).security);
+  const done = await execute(change, config, transport, flags).finally(() => transport.close());
   await rewrite(config, (all) => all.filter(({ id }) => !leavers.includes(id)), done);
-  say(`The members are ${done.members.join(', ')}.`);
-  if (!isOnOneHost(config)) say(`Copy ${config.file} to all hosts once more.`);
-  if (leavers.length > 0) say('A removed server stops once it has this configuration. Then delete its data folder.');
-}
-
-function say(line: string): void {
-  process.stdout.write(`${line}\n`);
+  print(`The members are ${done.members.join(', ')}.`);
+  if (!isOnOneHost(config)) print(`Copy ${config.file} to all hosts once more.`);
+  if (leavers.length > 0) print('A removed server stops once it has this configuration. Then delete its data folder.');
 }
 
 function parse(action: string, words: readonly string[], config: ClusterConfig) {
@@ -92,17 +88,14 @@ function parse(action: string, words: readonly string[], config: ClusterConfig) 
   const areIds = ids.every((id, at) => Number.isInteger(id) && id > 0 && id < 2 ** 16 && ids.indexOf(id) === at);
   const addresses = newcomers.flatMap(({ server }) => [server.pub, server.rep]);
   if (fits && areIds && new Set(addresses).size < addresses.length)
-    throw new ExitError(
-      EXIT.usage,
-      `members ${action}: two servers would share a port; give each its port and the next one`,
-    );
+    throw usageError(`members ${action}: two servers would share a port; give each its port and the next one`);
   if (fits && areIds && ids.length > 0) return { newcomers, leavers };
   const example = { add: '4=node4:7420 5=node5:7422', remove: '4 5', replace: '3 4=node4:7420' }[action];
-  throw new ExitError(EXIT.usage, `members ${action}: name each server once, like: synod members ${action} ${example}`);
+  throw usageError(`members ${action}: name each server once, like: synod members ${action} ${example}`);
 }
 
 function newcomerOf(word: string, config: ClusterConfig): Newcomer {
-  const refuse = (why: string) => new ExitError(EXIT.usage, `${word}: ${why}`);
+  const refuse = (why: string) => usageError(`${word}: ${why}`);
   const [, digits, host = '', port] = /^(\d+)=([[A-Za-z0-9].*):(\d+)$/.exec(word) ?? [];
   const [id, pub, rep] = [Number(digits), `tcp://${host}:${port}`, `tcp://${host}:${Number(port) + 1}`];
   if (!isAddress(pub) || !isAddress(rep))
@@ -139,17 +132,6 @@ function isOnOneHost({ servers }: ClusterConfig): boolean {
 
 // ---- the servers ----------------------------------------------------------------------------------------------------
 
-async function connected<Result>(
-  config: ClusterConfig,
-  flags: MembersFlags,
-  act: (transport: Transport) => Promise<Result>,
-): Promise<Result> {
-  const keys = statusKeys(config, flags, tell);
-  if (!keys.servers) throw new ConfigError([`${config.keys}: has no key of a server; run this on a host that has one`]);
-  const transport = transportOf(config, freshRandom(), keys.security);
-  return act(transport).finally(() => transport.close());
-}
-
 /** Fetches the servers' membership reports. `leavers` are not retried, as they are often down. @throws ExitError if none answers */
 async function firstPoll(
   config: ClusterConfig,
@@ -157,13 +139,16 @@ async function firstPoll(
   leavers: readonly number[] = [],
 ): Promise<readonly MemberReport[]> {
   const reports: MemberReport[] = [];
-  await connected(config, flags, async (transport) => {
+  const transport = transportOf(config, serverKeys(config, flags).security);
+  try {
     for (let look = 0; look < FIRST_POLLS; look += 1) {
       const silent = config.servers.map(({ id }) => id).filter((id) => !reports.some((report) => report.id === id));
       const requested = silent.filter((id) => look === 0 || !leavers.includes(id));
       reports.push(...(await requestMembers(config, requested, transport)));
     }
-  });
+  } finally {
+    await transport.close();
+  }
   if (reports.length > 0) return reports;
   throw new ExitError(
     EXIT.unreachable,
@@ -179,12 +164,12 @@ function show(config: ClusterConfig, reports: readonly MemberReport[], { json }:
     const address = config.servers.find((server) => server.id === id)?.pub;
     return { id, role, address, votes: report?.votes ?? false, speaks: report?.speaks };
   });
-  if (json) return say(JSON.stringify({ members, generation, version, servers }));
-  say(`cluster ${config.cluster}   protocol version ${version}   changes of members ${generation}\n`);
+  if (json) return print(JSON.stringify({ members, generation, version, servers }));
+  print(`cluster ${config.cluster}   protocol version ${version}   changes of members ${generation}\n`);
   const rows = servers.map(({ id, role, address = 'not in the configuration', votes, speaks }) => {
     return [id, role, address, ...(speaks ? [votes ? 'yes' : 'no', speaks] : ['-', 'down'])];
   });
-  for (const line of table(['server', 'role', 'address', 'votes', 'speaks'], rows)) say(line);
+  print(...table(['server', 'role', 'address', 'votes', 'speaks'], rows));
 }
 
 /** Polls the servers and drives the membership change to completion, printing each new reason for waiting. */
@@ -200,9 +185,10 @@ async function execute(change: ChangeOfMembers, config: ClusterConfig, transport
     const step = change.next(reports);
     if (step.type === 'done') return step;
     if (step.type === 'refuse') throw new ExitError(EXIT.failure, `${config.cluster}: ${step.reason}`);
-    if (step.type === 'propose') await requestMembers(config, [step.to], transport, step.change);
+    if (step.type === 'propose')
+      await requestFrom(config, transport, [step.to], { type: 'MembersRequest', change: step.change }, 'MembersReply');
     const progress = step.type === 'wait' ? step.reasons.join('; ') : 'the change is proposed';
-    if (progress !== shown) say(`waiting: ${progress}`);
+    if (progress !== shown) print(`waiting: ${progress}`);
     shown = progress;
     if (performance.now() < endMs) continue;
     const newcomers = change.add.filter((id) => !latestOf(reports)?.members.includes(id));
@@ -230,7 +216,7 @@ function refuseOlderFile({ file, servers, generation = 0 }: ClusterConfig, repor
 /** Returns the configuration with `host` in place of its loopback addresses; undefined if it has other addresses. @throws ExitError */
 async function movedTo(host: string, config: ClusterConfig) {
   if (!isAddress(`tcp://${host}:1`) || isLoopbackHost(host))
-    throw new ExitError(EXIT.usage, `--this-host ${host}: allowed: a name or an IP address that the other hosts know`);
+    throw usageError(`--this-host ${host}: allowed: a name or an IP address that the other hosts know`);
   if (!isOnOneHost(config)) return undefined;
   await requireOwn(host);
   const content: unknown = JSON.parse(readFileSync(config.file, 'utf8'), (_, value) =>
@@ -243,7 +229,7 @@ async function movedTo(host: string, config: ClusterConfig) {
 
 /** Checks that `host` can be this host's name. With a mistyped name, the cluster would fail to restart. @throws ExitError */
 async function requireOwn(host: string): Promise<void> {
-  const refuse = (why: string) => new ExitError(EXIT.usage, `--this-host ${host}: ${why}`);
+  const refuse = (why: string) => usageError(`--this-host ${host}: ${why}`);
   const bare = host.replaceAll(/[[\]]/g, '');
   if (!(await lookup(bare).catch(() => undefined)))
     throw refuse('this host does not know that name; check its spelling, or add it to DNS or /etc/hosts');
@@ -252,16 +238,12 @@ async function requireOwn(host: string): Promise<void> {
 }
 
 /** Writes the configuration with addresses that other hosts can reach. Running processes use them only after a restart. */
-async function move(
-  { file }: ClusterConfig,
-  { host, content }: NonNullable<Awaited<ReturnType<typeof movedTo>>>,
-  flags: MembersFlags,
-) {
+async function move({ file }: ClusterConfig, host: string, content: unknown, flags: MembersFlags) {
   await nameHost(path.dirname(file), host);
   await writeAtomically(realpathSync(file), content, statSync(file).mode);
   const config = checkConfig(file, content);
   if (!flags.insecure) await updateAddresses(config);
-  say(`This host is ${host} now. Reload what runs here: systemctl reload synod, or kill -HUP for synod run.`);
+  print(`This host is ${host} now. Reload what runs here: systemctl reload synod, or kill -HUP for synod run.`);
   return config;
 }
 
@@ -279,12 +261,12 @@ async function admit(before: ClusterConfig, newcomers: readonly Newcomer[], flag
   const config = await rewrite(before, edit);
   if (newcomers.length === 0) return config;
   if (!isOnOneHost(config) && !wasAlone)
-    say(`Copy ${config.file} and ${publicKeysFile(config)} to all hosts. Restart nothing.`);
+    print(`Copy ${config.file} and ${publicKeysFile(config)} to all hosts. Restart nothing.`);
   for (const { host, server } of newcomers) {
-    if (isLoopbackHost(host)) say(`Start: synod server --config ${shellWord(config.file)} --id ${server.id}`);
+    if (isLoopbackHost(host)) print(`Start: synod server --config ${shellWord(config.file)} --id ${server.id}`);
     else {
       const folder = await fillHostFolder(config, host, [serverHolder(server.id)]);
-      say(`Copy ${folder} to ${host}, and start there: synod run --config ${shellWord(folderOf(host))}`);
+      print(`Copy ${folder} to ${host}, and start there: synod run --config ${shellWord(folderOf(host))}`);
     }
   }
   return config;

@@ -4,6 +4,7 @@ import { fold, formatRooms, kindOfBot } from '../../chat/names';
 import { EXIT, ExitError } from '../../lib/exit';
 import type { OwnSession } from '../chat/own-session';
 import { tell } from '../context';
+import { usageError } from '../errors';
 import { prompt } from './prompt';
 
 export type BotsChoice = 'take-over' | 'rotate' | 'remove';
@@ -45,8 +46,7 @@ export async function handleBotsOf(
   const labels = rows.map((row) => `the ${kindOfBot(row)} ${row.name} in ${formatRooms(row)}`);
   if (rows.length > 0 && !chosen) {
     const owns = `${owner} owns ${labels.join('; ')}`;
-    if (!process.stdin.isTTY)
-      throw new ExitError(EXIT.usage, `${owns}. Nothing was changed: add --bots take-over, rotate or remove`);
+    if (!process.stdin.isTTY) throw usageError(`${owns}. Nothing was changed: add --bots take-over, rotate or remove`);
     tell(`${owns}. For each, choose:`);
     for (const [choice, explain] of Object.entries(CHOICES)) tell(`  ${choice.padEnd(9)}  ${explain(owner)}`);
   }

@@ -4,37 +4,34 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, needsConfirmation } from '../../chat/commands';
 import { PEOPLE_ROWS } from '../../chat/limits';
 import type { RowOf } from '../../chat/queries';
-import type { AnswerEvent } from '../../client/session/events';
+import type { AnswerEvent, ErasedEvent } from '../../client/session/events';
 import { linkOf, newCode } from '../../client/session/invitations';
 import { table } from '../../client/text/cluster';
 import { dateOf } from '../../client/text/dates';
 import { answerLines, erasedText, formatInvitation } from '../../client/text/events';
 import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
-import { withAdminSession } from '../chat/admin-session';
-import type { IdentityFlags } from '../chat/identity';
+import { asAdmin } from '../chat/admin-session';
 import { printLink } from '../chat/invite';
-import type { OwnSession } from '../chat/own-session';
-import { type TargetFlags, targetOf } from '../chat/target';
-import { configOf, tell } from '../context';
+import type { OwnSession, SessionFlags } from '../chat/own-session';
+import { targetOf } from '../chat/target';
+import { configOf, print, printResult, tell } from '../context';
 import { type BotsChoice, handleBotsOf } from './owned-bots';
 import { confirm } from './prompt';
 import { rescue } from './rescue';
 
-export interface PeopleFlags extends TargetFlags, IdentityFlags {
-  readonly json?: boolean;
-}
-
 /** The flags of the commands that revoke a person's access: remove, erase and recover. */
-interface RemovalFlags extends PeopleFlags {
+interface RemovalFlags extends SessionFlags {
   readonly bots?: BotsChoice;
   readonly yes?: boolean;
+  readonly withInvitees?: boolean;
+  readonly serverKey?: boolean;
 }
 
 /** How long to wait for the servers to report that the person's messages are erased. */
 const ERASE_MS = 120_000;
 
-export function list(flags: PeopleFlags): Promise<void> {
+export function list(flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'reading', async (own) => {
     const all: RowOf<'accounts'>[] = [];
     for (let got = PEOPLE_ROWS; got === PEOPLE_ROWS; ) {
@@ -42,39 +39,33 @@ export function list(flags: PeopleFlags): Promise<void> {
       got = rows.length;
       all.push(...rows);
     }
-    if (flags.json) return print(all.map((row) => JSON.stringify(row)));
     const rows = all.map(({ name, role, state, online, lastUse, inviter }) => {
       return [name, role, state, online ? 'now' : lastUse > 0 ? dateOf(lastUse) : '-', inviter || '-'];
     });
-    print(table(['nick', 'role', 'state', 'last here', 'invited by'], rows));
+    const lines = flags.json
+      ? all.map((row) => JSON.stringify(row))
+      : table(['nick', 'role', 'state', 'last here', 'invited by'], rows);
+    for (const line of lines) print(line);
   });
 }
 
-export function show(nick: string, flags: PeopleFlags): Promise<void> {
+export function show(nick: string, flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'reading', async (own) => {
     const answer = await sendQuery(own, 'account', nick);
-    if (flags.json) return print([JSON.stringify(answer.rows[0])]);
+    if (flags.json) return print(JSON.stringify(answer.rows[0]));
     const bots = await sendQuery(own, 'owned-bots', nick);
-    print([...answerLines(answer), ...(bots.rows.length > 0 ? answerLines(bots) : [])]);
+    print(...answerLines(answer), ...(bots.rows.length > 0 ? answerLines(bots) : []));
   });
 }
 
-export function role(nick: string, wanted: 'admin' | 'member', flags: PeopleFlags): Promise<void> {
+export function role(nick: string, wanted: 'admin' | 'member', flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'command', async ({ session, done }) => {
     await done(session.post({ type: 'role', who: nick, role: wanted }));
-    print([
-      flags.json
-        ? JSON.stringify({ nick, role: wanted })
-        : `${nick} is ${wanted === 'admin' ? 'an' : 'a'} ${wanted} now`,
-    ]);
+    printResult(flags, { nick, role: wanted }, `${nick} is ${wanted === 'admin' ? 'an' : 'a'} ${wanted} now`);
   });
 }
 
-export function remove(
-  nick: string,
-  why: readonly string[],
-  flags: RemovalFlags & { readonly withInvitees?: boolean },
-): Promise<void> {
+export function remove(nick: string, why: readonly string[], flags: RemovalFlags): Promise<void> {
   if (flags.withInvitees) return removeWithInvitees(nick, why.join(' '), flags);
   return asAdmin(flags, 'command', async (own) => {
     const { session, done } = own;
@@ -82,15 +73,15 @@ export function remove(
     const [before] = (await own.inTime(session.query('account', nick))) ?? [];
     const bots = await handleBotsOf(own, nick, flags.bots);
     await done(session.post({ type: 'remove-person', who: nick, text: why.join(' ') }));
-    if (flags.json) return print([JSON.stringify({ nick, state: 'removed', invited: before?.invited, bots })]);
-    if (before?.state !== 'active' || before.role === 'anonymous') return print([`${nick} is removed`]);
-    print([
+    if (flags.json) return print(JSON.stringify({ nick, state: 'removed', invited: before?.invited, bots }));
+    if (before?.state !== 'active' || before.role === 'anonymous') return print(`${nick} is removed`);
+    print(
       `${nick} is removed: all devices, passwords and open invitations of theirs have ended`,
       `their messages and their username stay; synod people recover ${nick} undoes this`,
       ...(before.invited.length > 0
         ? [`they invited ${before.invited.join(', ')}; whoever has joined is still in, unless you add --with-invitees`]
         : []),
-    ]);
+    );
   });
 }
 
@@ -100,11 +91,11 @@ function removeWithInvitees(nick: string, text: string, flags: RemovalFlags): Pr
     const what = await consequencesOf(own, { ...command, confirmed: false });
     if (!flags.yes) await confirm(what);
     await own.done(own.session.post({ ...command, confirmed: true }));
-    print([
-      flags.json
-        ? JSON.stringify({ nick, state: 'removed' })
-        : `${nick} and their invitees are removed, with all their bots and webhooks; their messages stay`,
-    ]);
+    printResult(
+      flags,
+      { nick, state: 'removed' },
+      `${nick} and their invitees are removed, with all their bots and webhooks; their messages stay`,
+    );
   });
 }
 
@@ -117,20 +108,23 @@ async function consequencesOf({ session, inTime }: OwnSession, unconfirmed: Comm
 
 export function erase(nick: string, flags: RemovalFlags): Promise<void> {
   return asAdmin(flags, 'command', async (own) => {
-    const { session, done, erased } = own;
+    const { session, done } = own;
+    const erased = new Promise<ErasedEvent>((resolve) =>
+      own.listen((event) => event.type === 'erased' && resolve(event)),
+    );
     const command = { type: 'erase-person', who: nick } as const;
     const what = await consequencesOf(own, { ...command, confirmed: false });
     if (!flags.yes) await confirm(`${what}. It cannot be undone`);
     await handleBotsOf(own, nick, flags.bots);
     await done(session.post({ ...command, confirmed: true }));
-    if (!flags.json) print([`the messages of ${nick} are deleted; waiting until the servers have erased them`]);
+    if (!flags.json) print(`the messages of ${nick} are deleted; waiting until the servers have erased them`);
     const how = await Promise.race([erased, sleep(ERASE_MS, undefined, { ref: false })]);
     if (!how) throw new ExitError(EXIT.unconfirmed, 'no server reports the progress of erasing; see synod status');
-    print([flags.json ? JSON.stringify({ nick, erased: how.erased, servers: how.servers }) : erasedText(how)]);
+    printResult(flags, { nick, erased: how.erased, servers: how.servers }, erasedText(how));
   });
 }
 
-export function recover(nick: string, flags: RemovalFlags & { readonly serverKey?: boolean }): Promise<void> {
+export function recover(nick: string, flags: RemovalFlags): Promise<void> {
   if (flags.serverKey) return recoverByServerKey(nick, flags);
   return asAdmin(flags, 'command', async (own) => {
     await handleBotsOf(own, nick, flags.bots);
@@ -140,18 +134,13 @@ export function recover(nick: string, flags: RemovalFlags & { readonly serverKey
 }
 
 /** Recovers an account and makes it an admin, authorized by a server key. For when no admin can log in. */
-async function recoverByServerKey(nick: string, flags: PeopleFlags): Promise<void> {
+async function recoverByServerKey(nick: string, flags: SessionFlags): Promise<void> {
   const [config, { baseLink }] = [configOf(flags), targetOf(flags)];
   const code = newCode('recover', thisMachine);
-  const refusal = await rescue(config, flags, { nick, code });
-  if (refusal !== undefined) throw new ExitError(EXIT.failure, refusal);
+  await rescue(config, flags, { nick, code });
   const text = `${formatInvitation({ what: 'recover', nick })}; ${nick} is an admin`;
   printLink(nick, linkOf(baseLink, { join: code, nick }), text, flags);
   tell(`any webhooks and bots of ${nick} have stopped; synod webhook take-over and synod bot renew restore them`);
-}
-
-function asAdmin(flags: PeopleFlags, visit: 'reading' | 'command', work: (own: OwnSession) => Promise<void>) {
-  return withAdminSession(targetOf(flags), flags, { visit, needs: 'admin' }, work);
 }
 
 async function sendQuery<What extends 'accounts' | 'account' | 'owned-bots'>(
@@ -160,8 +149,4 @@ async function sendQuery<What extends 'accounts' | 'account' | 'owned-bots'>(
   name: string,
 ) {
   return (await done(session.sendQuery({ type: 'query', what, name }))) as AnswerEvent<What>;
-}
-
-function print(lines: readonly string[]): void {
-  process.stdout.write(lines.map((line) => `${line}\n`).join(''));
 }

@@ -1,6 +1,7 @@
 /** Interactive prompts at a terminal. They go to standard error, so that standard output has only results. */
 import { createInterface } from 'node:readline/promises';
 import { EXIT, ExitError } from '../../lib/exit';
+import { usageError } from '../errors';
 
 /** @returns the answer in lower case; '' after Ctrl-C or Ctrl-D */
 export async function prompt(text: string): Promise<string> {
@@ -13,7 +14,7 @@ export async function prompt(text: string): Promise<string> {
 
 /** @param what a description of what the command would do @throws ExitError unless the user types "yes" */
 export async function confirm(what: string): Promise<void> {
-  if (!process.stdin.isTTY) throw new ExitError(EXIT.usage, `${what}; add --yes to do that`);
+  if (!process.stdin.isTTY) throw usageError(`${what}; add --yes to do that`);
   if ((await prompt(`${what}. Type yes to do that: `)) !== 'yes')
     throw new ExitError(EXIT.failure, 'nothing was changed');
 }

@@ -1,13 +1,15 @@
 /** Sends requests from a command directly to a running server. */
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
-import type { Change } from '../../paxos/members';
 import type { Transport } from '../../protocol/transport/transport';
-import { createPeerCodec, type MemberReport, type PeerEnvelope } from '../../protocol/wire/peer';
+import { createPeerCodec, type PeerEnvelope } from '../../protocol/wire/peer';
 
 /** How long to wait for an answer, milliseconds. */
 export const ANSWER_TIMEOUT_MS = 1500;
 
-export type SendRequest = (message: PeerEnvelope['message']) => Promise<PeerEnvelope | 'silent'>;
+type PeerMessage = PeerEnvelope['message'];
+
+/** Resolves with the server's reply; undefined if there is no valid one in time. */
+export type SendRequest = (message: PeerMessage) => Promise<PeerEnvelope | undefined>;
 
 /** Connects to the server, passes `act` a function that sends requests, and disconnects when `act` settles. */
 export function withServer<Result>(
@@ -21,27 +23,30 @@ export function withServer<Result>(
   const sendRequest: SendRequest = async (message) => {
     const payload = codec.encodePeer({ from: 0, logId: '', requestId: 0, wallMs: 0, message });
     const answer = await requester.sendRequest(payload, ANSWER_TIMEOUT_MS);
-    if (!answer) return 'silent';
+    if (!answer) return undefined;
     const envelope = codec.decodePeer(answer);
-    return 'bad' in envelope ? 'silent' : envelope;
+    return 'bad' in envelope ? undefined : envelope;
   };
   return act(sendRequest).finally(() => requester.close());
 }
 
-/** Returns the membership reports of those servers in `ids` that answer. @param change a membership change for them to propose */
-export async function requestMembers(
+/** Sends `request` to the servers with these IDs, in parallel. @returns the replies of type `replyType` that arrive in time */
+export async function requestFrom<Type extends PeerMessage['type']>(
   config: ClusterConfig,
-  ids: readonly number[],
   transport: Transport,
-  change?: Change,
-): Promise<readonly MemberReport[]> {
-  const requested = config.servers.filter(({ id }) => ids.includes(id));
-  const answers = await Promise.all(
-    requested.map((server) =>
-      withServer(config, server, transport, (sendRequest) => sendRequest({ type: 'MembersRequest', change })),
-    ),
-  );
-  return answers.flatMap((answer) =>
-    typeof answer !== 'string' && answer.message.type === 'MembersReply' ? [answer.message.report] : [],
-  );
+  ids: readonly number[],
+  request: PeerMessage,
+  replyType: Type,
+) {
+  const servers = config.servers.filter(({ id }) => ids.includes(id));
+  const answers = await Promise.all(servers.map((one) => withServer(config, one, transport, (send) => send(request))));
+  return answers
+    .map((answer) => answer?.message)
+    .filter((reply): reply is Extract<PeerMessage, { type: Type }> => reply?.type === replyType);
+}
+
+/** Returns the membership reports of those servers in `ids` that answer. */
+export async function requestMembers(config: ClusterConfig, ids: readonly number[], transport: Transport) {
+  const replies = await requestFrom(config, transport, ids, { type: 'MembersRequest' }, 'MembersReply');
+  return replies.map(({ report }) => report);
 }

@@ -1,29 +1,28 @@
 /** `synod status`: requests the state of all servers and balancers, and prints it with a list of problems. */
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { areOtherLogs, hasLogId } from '../../chat/log-id';
 import { formatHealth, table, votes } from '../../client/text/cluster';
 import { readPublicKeys } from '../../config/keys/public-keys';
 import { ConfigError } from '../../config/problems';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../../config/schema';
-import { EXIT, ExitError } from '../../lib/exit';
+import { EXIT } from '../../lib/exit';
 import { balancerName, formatBytes, formatDuration } from '../../lib/format';
-import { freshRandom } from '../../lib/machine';
-import { type Look, Plots, type Rates } from '../../monitor/plots';
+import { Plots } from '../../monitor/plots';
 import type { Transport } from '../../protocol/transport/transport';
 import { type BalancerInfo, decodeToClient, encodeClient } from '../../protocol/wire/frames';
 import type { ServerStatus } from '../../protocol/wire/peer';
 import { latestOf } from '../../server/peers/member-change';
-import { type ConfigFlags, configOf, tell, transportOf } from '../context';
+import { configOf, idsOf, print, type ReportFlags, transportOf } from '../context';
+import { usageError } from '../errors';
 import { refuseOtherMembers } from '../folders';
-import { idsOf } from '../run/follow-servers';
-import { type SecurityFlags, type StatusKeys, statusKeys } from '../security';
-import { ANSWER_TIMEOUT_MS, requestMembers, withServer } from './server-requests';
+import { type StatusKeys, statusKeys } from '../security';
+import { ANSWER_TIMEOUT_MS, requestFrom, requestMembers } from './server-requests';
 
 /** The polling interval of --watch. */
 const WATCH_MS = 1000;
 
-export interface StatusFlags extends ConfigFlags, SecurityFlags {
-  readonly json?: boolean;
+export interface StatusFlags extends ReportFlags {
   readonly watch?: boolean;
   /** For monitoring: prints one line, and the exit status says whether everything is well. */
   readonly check?: boolean;
@@ -32,15 +31,10 @@ export interface StatusFlags extends ConfigFlags, SecurityFlags {
 /** A server's state. Only the ID is known if it did not answer, or if no request was sent because a key is missing. */
 export type ServerReport = ServerStatus | { readonly id: number; readonly state: 'unreachable' | 'not-queried' };
 
-/** The balancer of another cluster answers at the configured address. */
-export interface ForeignBalancer {
-  readonly phase: 'other-cluster';
-  readonly cluster: string;
-}
-
 export type BalancerReport =
   | BalancerInfo
-  | ForeignBalancer
+  /** The balancer of another cluster answers at the configured address. */
+  | { readonly phase: 'other-cluster'; readonly cluster: string }
   | { readonly phase: 'unreachable' }
   | { readonly phase: 'not-queried' };
 
@@ -59,19 +53,22 @@ export interface ClusterReport {
 
 /** @returns the exit status: 0 if anything answered; with `check` only if nothing is wrong */
 export async function status(flags: StatusFlags): Promise<number> {
-  if (flags.check && flags.watch) throw new ExitError(EXIT.usage, '--check and --watch: use only one of them');
+  if (flags.check && flags.watch) throw usageError('--check and --watch: use only one of them');
   const config = configOf(flags);
   await refuseOtherMembers(config);
-  const keys = statusKeys(config, flags, tell);
-  const transport = transportOf(config, freshRandom(), keys.security);
-  const watch = flags.watch && keys.servers ? new Watch(config, transport) : undefined;
+  const keys = statusKeys(config, flags);
+  const transport = transportOf(config, keys.security);
+  const plots = flags.watch && keys.servers ? new Plots() : undefined;
   try {
     do {
       const report = await look(config, transport, keys);
       const problems = problemsOf(report, config.limits.server.servingLagRounds);
-      print(report, problems, flags, await watch?.next(report));
+      const rates = plots?.add(await sampleOf(report, config, transport));
+      if (flags.json) print(JSON.stringify({ ...report, problems, ...rates }));
+      else if (flags.check) print(checkLine(report, problems));
+      else printSections([showReport(report), plots?.lines(process.stdout.columns || 80) ?? [], problems], flags);
       if (!flags.watch) return statusOf(report, flags.check ? problems : []);
-      await new Promise((resolve) => setTimeout(resolve, WATCH_MS));
+      await sleep(WATCH_MS);
     } while (!hasOtherServers(config, flags));
   } finally {
     await transport.close();
@@ -97,17 +94,18 @@ export async function look(
   transport: Transport,
   who: Pick<StatusKeys, 'servers' | 'balancer'> = { servers: true, balancer: true },
 ): Promise<ClusterReport> {
-  const sendRequest = async ({ id, clients }: BalancerConfig) => {
-    return {
-      id,
-      ...(who.balancer ? await requestBalancerStatus(config, clients, transport) : ({ phase: 'not-queried' } as const)),
-    };
+  const ofBalancer = async ({ id, clients }: BalancerConfig) => {
+    if (!who.balancer) return { id, phase: 'not-queried' } as const;
+    return { id, ...(await requestBalancerStatus(config, clients, transport)) };
+  };
+  const ofServer = async ({ id }: ServerConfig): Promise<ServerReport> => {
+    if (!who.servers) return { id, state: 'not-queried' };
+    const [reply] = await requestFrom(config, transport, [id], { type: 'StatusRequest' }, 'StatusReply');
+    return reply?.status ?? { id, state: 'unreachable' };
   };
   const [balancers, servers] = await Promise.all([
-    Promise.all(config.balancers.map(sendRequest)),
-    who.servers
-      ? requestStatuses(config, transport)
-      : config.servers.map(({ id }) => ({ id, state: 'not-queried' }) as const),
+    Promise.all(config.balancers.map(ofBalancer)),
+    Promise.all(config.servers.map(ofServer)),
   ]);
   const best = balancers.find(({ phase }) => phase === 'serving') ?? balancers.find((one) => 'pid' in one);
   const balancer = best ?? (balancers[0] as BalancerReport);
@@ -140,24 +138,15 @@ function ofCommonLog(servers: readonly ServerReport[]): readonly ServerStatus[] 
   return answered.filter(({ logId }) => !areOtherLogs(logId, common));
 }
 
-function requestStatuses(config: ClusterConfig, transport: Transport): Promise<readonly ServerReport[]> {
-  return Promise.all(config.servers.map((server) => requestStatus(config, server, transport)));
-}
-
-async function requestStatus(config: ClusterConfig, server: ServerConfig, transport: Transport): Promise<ServerReport> {
-  const answer = await withServer(config, server, transport, (sendRequest) => sendRequest({ type: 'StatusRequest' }));
-  if (typeof answer === 'string' || answer.message.type !== 'StatusReply')
-    return { id: server.id, state: 'unreachable' };
-  return answer.message.status;
-}
-
 function requestBalancerStatus(config: ClusterConfig, address: string, transport: Transport): Promise<BalancerReport> {
   return new Promise((resolve) => {
     const dealer = transport.connectDealer(
       address,
       ([route]) => {
         const frame = route && decodeToClient(route);
-        if (frame?.type === 'info') done(ofCluster(config.cluster, frame.info));
+        if (frame?.type !== 'info') return;
+        const { cluster } = frame.info;
+        done(cluster === config.cluster ? frame.info : { phase: 'other-cluster', cluster });
       },
       () => {},
     );
@@ -171,20 +160,10 @@ function requestBalancerStatus(config: ClusterConfig, address: string, transport
   });
 }
 
-/** Hides the details of a balancer that belongs to another cluster. */
-function ofCluster(cluster: string, info: BalancerInfo): BalancerInfo | ForeignBalancer {
-  return info.cluster === cluster ? info : { phase: 'other-cluster', cluster: info.cluster };
-}
-
 /** The leader that more than half of the members follow; 0: none. */
 function leaderOf(servers: readonly ServerReport[], members: readonly number[]): number {
-  const followers = new Map<number, number>();
-  for (const server of servers) {
-    if ('leader' in server && server.leader !== 0)
-      followers.set(server.leader, (followers.get(server.leader) ?? 0) + 1);
-  }
-  for (const [leader, count] of followers) if (count > members.length / 2) return leader;
-  return 0;
+  const followed = servers.flatMap((server) => ('leader' in server && server.leader !== 0 ? [server.leader] : []));
+  return followed.find((leader) => followed.filter((id) => id === leader).length > members.length / 2) ?? 0;
 }
 
 function statusOf({ balancer, servers }: ClusterReport, problems: readonly string[]): number {
@@ -192,18 +171,10 @@ function statusOf({ balancer, servers }: ClusterReport, problems: readonly strin
   return problems.length === 0 ? EXIT.ok : EXIT.failure;
 }
 
-function print(report: ClusterReport, problems: readonly string[], flags: StatusFlags, course?: Course): void {
-  if (flags.json) {
-    process.stdout.write(`${JSON.stringify({ ...report, problems, ...course?.rates })}\n`);
-    return;
-  }
-  if (flags.check) {
-    process.stdout.write(`${checkLine(report, problems)}\n`);
-    return;
-  }
-  const clear = flags.watch && process.stdout.isTTY ? '\u001b[H\u001b[J' : '';
-  const parts = [showReport(report), course?.lines ?? [], problems].filter((lines) => lines.length > 0);
-  process.stdout.write(`${clear}${parts.map((lines) => `${lines.join('\n')}\n`).join('\n')}`);
+function printSections(sections: readonly (readonly string[])[], { watch }: StatusFlags): void {
+  const clearScreen = watch && process.stdout.isTTY ? '\u001b[H\u001b[J' : '';
+  const texts = sections.filter((lines) => lines.length > 0).map((lines) => lines.join('\n'));
+  print(clearScreen + texts.join('\n\n'));
 }
 
 /** One line in the form that Nagios and similar tools show. */
@@ -232,7 +203,7 @@ export function showReport(report: ClusterReport): string[] {
           server.committed,
           max - server.committed,
           server.clients,
-          duration(server.uptimeMs),
+          formatDuration(server.uptimeMs),
           server.pid,
         ]
       : [server.id, server.state, '-', '-', '-', '-', '-', '-'],
@@ -256,51 +227,17 @@ function showBalancer(balancer: BalancerReport): string {
   }
   const { phase, clients, connected, uptimeMs, pid } = balancer;
   const servers = connected.join(' ') || 'none';
-  return `${phase}   clients ${clients}   servers ${servers}   up ${duration(uptimeMs)}   pid ${pid}`;
+  return `${phase}   clients ${clients}   servers ${servers}   up ${formatDuration(uptimeMs)}   pid ${pid}`;
 }
 
-function duration(ms: number): string {
-  const seconds = Math.floor(ms / 1000);
-  if (seconds < 60) return `${seconds} s`;
-  if (seconds < 3600) return `${Math.floor(seconds / 60)} min`;
-  if (seconds < 86_400) return `${Math.floor(seconds / 3600)} h`;
-  return `${Math.floor(seconds / 86_400)} d`;
-}
-
-// ---- plots ----------------------------------------------------------------------------------------------------------
-
-/** The rates and plots that `--watch` has accumulated since it started. */
-interface Course {
-  readonly rates: Rates;
-  readonly lines: readonly string[];
-}
-
-class Watch {
-  private readonly plots = new Plots();
-
-  constructor(
-    private readonly config: ClusterConfig,
-    private readonly transport: Transport,
-  ) {}
-
-  async next({ leader, servers }: ClusterReport): Promise<Course> {
-    const answered = servers.filter((server) => 'pid' in server);
-    const max = Math.max(...answered.map(({ committed }) => committed));
-    const lags = new Map(servers.map((server) => [server.id, 'pid' in server ? max - server.committed : undefined]));
-    const leading = answered.find(({ id }) => id === leader);
-    const rates = this.plots.add({ lags, traffic: leading && (await this.trafficOf(leading)) });
-    return { rates, lines: this.plots.lines(process.stdout.columns || 80) };
-  }
-
-  private async trafficOf({ id }: ServerStatus): Promise<Look['traffic']> {
-    const server = this.config.servers.find((one) => one.id === id);
-    if (!server) return undefined;
-    const answer = await withServer(this.config, server, this.transport, (sendRequest) =>
-      sendRequest({ type: 'TrafficRequest' }),
-    );
-    if (typeof answer === 'string' || answer.message.type !== 'TrafficReply') return undefined;
-    return { server: id, ...answer.message.traffic };
-  }
+/** Takes one sample for the plots of --watch: each server's lag, and the leader's traffic counters. */
+async function sampleOf({ leader, servers }: ClusterReport, config: ClusterConfig, transport: Transport) {
+  const answered = servers.filter((server) => 'pid' in server);
+  const max = Math.max(...answered.map(({ committed }) => committed));
+  const lags = new Map(servers.map((server) => [server.id, 'pid' in server ? max - server.committed : undefined]));
+  const ids = answered.some(({ id }) => id === leader) ? [leader] : [];
+  const [reply] = await requestFrom(config, transport, ids, { type: 'TrafficRequest' }, 'TrafficReply');
+  return { lags, traffic: reply && { server: leader, ...reply.traffic } };
 }
 
 // ---- problems -------------------------------------------------------------------------------------------------------
@@ -330,9 +267,7 @@ export function problemsOf(
   lagRounds: number,
 ): readonly string[] {
   const answered = servers.filter((server) => 'pid' in server);
-  const newestServer = ofCommonLog(servers).reduce<ServerStatus | undefined>((best, server) => {
-    return best && best.committed >= server.committed ? best : server;
-  }, undefined);
+  const [newestServer] = ofCommonLog(servers).toSorted((a, b) => b.committed - a.committed);
   const ofServers = servers.flatMap((server) => {
     const isMember = members.includes(server.id);
     const text = [
@@ -371,11 +306,7 @@ function differences(
   ];
 }
 
-function problemsOfBalancer(
-  name: string,
-  balancer: BalancerReport,
-  servers: ClusterReport['servers'],
-): readonly string[] {
+function problemsOfBalancer(name: string, balancer: BalancerReport, servers: readonly ServerReport[]): string[] {
   switch (balancer.phase) {
     case 'unreachable':
       return [`${name} does not answer`];

@@ -5,13 +5,12 @@ import { EXIT } from '../../lib/exit';
 import { comparedThrough, disagreements, type ExaminedServer } from '../../store/data-folder/compare';
 import { examine, NOTHING_EXAMINED } from '../../store/data-folder/examine';
 import { StorageError, type StorageErrorCode } from '../../store/journal/storage';
-import { type ConfigFlags, configOf } from '../context';
+import { configOf, print, type ReportFlags } from '../context';
 import { toExitError } from '../errors';
 import { isMissing, openFolderOf, refuseOtherMembers } from '../folders';
 import { formatLost, repair } from './repair';
 
-export interface VerifyFlags extends ConfigFlags {
-  readonly json?: boolean;
+export interface VerifyFlags extends ReportFlags {
   /** For a single-server cluster: set damaged data aside, so that the server can start with the rest. */
   readonly repair?: boolean;
 }
@@ -45,12 +44,11 @@ export async function verify(flags: VerifyFlags): Promise<number> {
     const servers = checked.map(({ id, found, summary, problems: own }) => {
       return { id, found, summary, comparedThrough: through.get(id) ?? null, problems: own };
     });
-    process.stdout.write(`${JSON.stringify({ ok: problems.length === 0, servers, problems, repaired })}\n`);
+    print(JSON.stringify({ ok: problems.length === 0, servers, problems, repaired }));
   } else {
-    for (const line of repaired) process.stdout.write(`${line}\n`);
-    for (const { id, summary } of checked) process.stdout.write(`server ${id}  ${summary}\n`);
     const end = problems.length > 0 ? [...problems, ...adviceOn(checked)] : verdictOn(checked, through);
-    for (const line of end) process.stdout.write(`${line}\n`);
+    for (const line of [...repaired, ...checked.map(({ id, summary }) => `server ${id}  ${summary}`), ...end])
+      print(line);
   }
   if (problems.length === 0) return EXIT.ok;
   const statuses = checked.flatMap(({ status }) => status ?? []);
@@ -72,17 +70,13 @@ function verdictOn(checked: readonly CheckedFolder[], through: ReadonlyMap<numbe
   const compared = intact.filter(({ id }) => through.has(id));
   const alone = intact.filter(({ id }) => !through.has(id));
   const missing = checked.filter(({ found }) => found !== 'data');
+  const ids = new Intl.ListFormat('en-GB').format(compared.map(({ id }) => String(id)));
   const last = Math.min(...compared.map(({ id }) => through.get(id) as number));
   return [
-    ...(compared.length > 0 ? [`${named(compared)} are intact and agree up to round ${last}`] : []),
+    ...(compared.length > 0 ? [`servers ${ids} are intact and agree up to round ${last}`] : []),
     ...alone.map(({ id }) => `server ${id} is intact; there is no other server here to compare it with`),
     ...missing.map(({ id }) => `server ${id} was not checked: it has no data here`),
   ];
-}
-
-function named(servers: readonly CheckedFolder[]): string {
-  const ids = servers.map(({ id }) => id);
-  return `servers ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`;
 }
 
 async function check(config: ClusterConfig, server: ServerConfig): Promise<CheckedFolder> {
@@ -92,13 +86,9 @@ async function check(config: ClusterConfig, server: ServerConfig): Promise<Check
   }
   try {
     const storage = await openFolderOf(config, server);
-    try {
-      const examined = await examine(storage);
-      const problems = [...examined.problems, ...examined.lost.map(formatLost)];
-      return { id, found: examined === NOTHING_EXAMINED ? 'nothing' : 'data', ...examined, problems };
-    } finally {
-      await storage.close();
-    }
+    const examined = await examine(storage).finally(() => storage.close());
+    const problems = [...examined.problems, ...examined.lost.map(formatLost)];
+    return { id, found: examined === NOTHING_EXAMINED ? 'nothing' : 'data', ...examined, problems };
   } catch (error) {
     const problems = [error instanceof Error ? error.message : String(error)];
     const found = error instanceof StorageError && error.code === 'locked' ? 'locked' : 'unreadable';

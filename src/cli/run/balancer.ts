@@ -4,18 +4,18 @@ import { BALANCER } from '../../config/keys/holders';
 import type { ClusterConfig } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { logOf } from '../../lib/log';
-import { freshRandom, thisMachine } from '../../lib/machine';
+import { thisMachine } from '../../lib/machine';
 import { balancerHealth, balancerMetrics } from '../../monitor/metrics';
 import { type ConfigFlags, chatCommand, configOf, transportOf } from '../context';
 import { otherMembers } from '../folders';
 import { keygen } from '../maintain/keygen';
-import { type SecurityFlags, securityOf } from '../security';
+import { securityOf } from '../security';
 import { followServers } from './follow-servers';
 import { untilSignal } from './lifetime';
 import { isChildOfRun, type MonitorFlags, monitor } from './monitor';
 import { exitWithParent } from './supervise';
 
-export interface BalancerFlags extends ConfigFlags, SecurityFlags, MonitorFlags {
+export interface BalancerFlags extends ConfigFlags, MonitorFlags {
   /** The ID of the balancer to run. By default the first one in the configuration. */
   readonly id?: number;
   readonly keygen?: boolean;
@@ -42,7 +42,7 @@ export async function startBalancer(flags: BalancerFlags, config: ClusterConfig)
   const problem = await otherMembers(config);
   if (problem !== undefined) log.warn(problem);
   const security = await securityOf(config, BALANCER, flags, log);
-  const transport = transportOf(config, freshRandom(), security);
+  const transport = transportOf(config, security);
   const onOpened = () => isChildOfRun() || logOf('synod').info(`ready. Chat with: ${chatCommand(config, flags)}`);
   const watch = await monitor('balancer', flags, log);
   const running = await runBalancer({ config, self, transport, machine: thisMachine, log, onOpened });

@@ -11,16 +11,14 @@ import { rescue } from '../maintain/rescue';
 
 /** Creates and prints the link. Never rejects: a failure is logged, and the chat keeps running. */
 export async function inviteFirstAdmin(config: ClusterConfig, nick: string, json: boolean, log: Logger): Promise<void> {
-  const onFailure = (why: string) =>
-    log.warn(`no link for the first admin: ${why}. Get one with synod people recover NICK --server-key`);
   try {
     const code = newCode('recover', thisMachine);
-    const refusal = await rescue(config, {}, { nick, code, isFirst: true });
-    if (refusal === HAS_ADMIN || refusal === LEGACY_HAS_ADMIN) return;
-    if (refusal !== undefined) return onFailure(refusal);
+    await rescue(config, {}, { nick, code, isFirst: true });
     const text = `open this link to be ${nick}, the first admin. It works once, within a week; until then each start replaces it`;
     printLink(nick, linkOf(targetOf({ config: config.file }).baseLink, { join: code, nick }), text, { json });
   } catch (error) {
-    onFailure((error as Error).message);
+    const { message } = error as Error;
+    if (message === HAS_ADMIN || message === LEGACY_HAS_ADMIN) return;
+    log.warn(`no link for the first admin: ${message}. Get one with synod people recover NICK --server-key`);
   }
 }

@@ -8,6 +8,7 @@ import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import type { Logger } from '../../lib/log';
 import { Alarm, thisMachine } from '../../lib/machine';
 import type { SocketSecurity } from '../../protocol/transport/security';
+import { idsOf } from '../context';
 import { insecureOn } from '../security';
 
 const CHECK_MS = 1000;
@@ -82,8 +83,4 @@ function withServersOf(
   for (const { id } of moved)
     log.warn(`${config.file}: server ${id} has a new address; restart this process to use it`);
   return { ...config, generation, servers: asBefore };
-}
-
-export function idsOf({ servers }: ClusterConfig): string {
-  return servers.map(({ id }) => id).join(', ');
 }

@@ -1,6 +1,6 @@
 /** `synod init`: creates the configuration and the keys of a new cluster, on one host or on several. */
-import { constants } from 'node:fs';
-import { access, readdir, writeFile } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { readdir, writeFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import path from 'node:path';
 import { gatewayKeyOf, gatewaySecretFile, makeGatewaySecret, newGatewaySecret } from '../../config/keys/gateway-secret';
@@ -23,6 +23,7 @@ import { shellWord } from '../../lib/format';
 import { ownName } from '../../lib/processes';
 import { keyText } from '../../lib/signer';
 import { type IdentityFlags, signerFor } from '../chat/identity';
+import { usageError } from '../errors';
 import { FILE, fillHostFolder, folderOf, KEYS } from './host-folders';
 import { firstNickOf, gatewayFor, oneHostFiles, oneHostSteps } from './one-host';
 
@@ -49,8 +50,6 @@ export interface InitFlags extends IdentityFlags {
   readonly nick?: string;
 }
 
-type Configuration = ReturnType<typeof configurationOf>;
-
 const THIS_HOST = '127.0.0.1';
 /** Each balancer and each server has two addresses. */
 const PORTS_EACH = 2;
@@ -66,14 +65,13 @@ const MAX_PORT = 65_535;
  */
 export async function init(flags: InitFlags): Promise<string> {
   const { url, nick } = flags;
-  if (url !== undefined && !isWebAppUrl(url)) throw new ExitError(EXIT.usage, `--url ${url}: allowed: ${A_URL.error}`);
+  if (url !== undefined && !isWebAppUrl(url)) throw usageError(`--url ${url}: allowed: ${A_URL.error}`);
   const isHere = flags.hosts === undefined;
   const webUrl = isHere ? url : undefined;
-  if (nick !== undefined && !webUrl)
-    throw new ExitError(EXIT.usage, `--nick ${nick}: only with --url, and without --hosts`);
+  if (nick !== undefined && !webUrl) throw usageError(`--nick ${nick}: only with --url, and without --hosts`);
   const hosts = hostsOf(flags);
   const out = flags.out ?? (url && folderOf(hostOf(url)));
-  if (out === undefined) throw new ExitError(EXIT.usage, '--out: name the folder for the new cluster');
+  if (out === undefined) throw usageError('--out: name the folder for the new cluster');
   const balancers = balancersOf(flags, hosts.length);
   const ports = `${flags.basePort} to ${lastPortOf(flags, hosts.length + balancers)}`;
   // With --url on one host, init runs as root or in a container, so by default its local key does not become the admin's.
@@ -103,27 +101,33 @@ export async function init(flags: InitFlags): Promise<string> {
     throw cannotWrite(file, cause);
   }
   if (webUrl) return oneHostSteps(out, webUrl, flags.basePort);
-  return isHere ? nextSteps(file, config, ports) : nextStepsOnHosts(file, config, hosts, ports);
+  const where = isHere ? ' on this host' : `, a server on each of ${hosts.join(', ')}`;
+  const who = flags.open ? 'Everybody with keys/client.key gets in' : 'Only people who are invited get in';
+  return [
+    `${file}: a new cluster of ${hosts.length}${where}, ports ${ports}`,
+    `${who}. Its first admin has the public key ${admin}.`,
+    ...(isHere ? nextSteps(file) : nextStepsOnHosts(file, hosts, balancers)),
+  ].join('\n');
 }
 
 /** The host of each server, as it is written in an address. */
 function hostsOf({ servers, hosts, url }: InitFlags): readonly string[] {
   if (hosts !== undefined) return checkedHosts(hosts, servers);
   if (servers === undefined && url !== undefined) return [THIS_HOST];
-  if (servers === undefined) throw new ExitError(EXIT.usage, '--url, --servers or --hosts: one of them is required');
+  if (servers === undefined) throw usageError('--url, --servers or --hosts: one of them is required');
   if (CLUSTER_SIZES.includes(servers)) return new Array<string>(servers).fill(THIS_HOST);
-  throw new ExitError(EXIT.usage, `--servers ${servers}: a cluster can have ${CLUSTER_SIZES.join(', ')} servers`);
+  throw usageError(`--servers ${servers}: a cluster can have ${CLUSTER_SIZES.join(', ')} servers`);
 }
 
 function balancersOf({ balancers, hosts }: InitFlags, servers: number): number {
   if (hosts === undefined) return balancers ?? 1;
   if (balancers === undefined) return Math.min(2, servers);
   if (balancers <= servers) return balancers;
-  throw new ExitError(EXIT.usage, `--balancers ${balancers}: allowed: at most ${servers}, one on each host`);
+  throw usageError(`--balancers ${balancers}: allowed: at most ${servers}, one on each host`);
 }
 
 function checkedHosts(text: string, servers: number | undefined): readonly string[] {
-  const refuse = (host: string, why: string) => new ExitError(EXIT.usage, `--hosts ${host}: ${why}`);
+  const refuse = (host: string, why: string) => usageError(`--hosts ${host}: ${why}`);
   const hosts = text.split(',').map((part) => (isIPv6(part.trim()) ? `[${part.trim()}]` : part.trim()));
   const sizes = servers === undefined ? CLUSTER_SIZES : [servers];
   if (!CLUSTER_SIZES.includes(hosts.length) || !sizes.includes(hosts.length)) {
@@ -148,7 +152,7 @@ function lastPortOf({ basePort }: InitFlags, processes: number): number {
   const lastPort = basePort + PORTS_EACH * processes - 1;
   if (!Number.isInteger(basePort) || basePort < 1 || lastPort > MAX_PORT) {
     const needed = `the cluster needs ${PORTS_EACH * processes} ports from there on`;
-    throw new ExitError(EXIT.usage, `--base-port ${basePort}: ${needed}, and the last possible one is ${MAX_PORT}`);
+    throw usageError(`--base-port ${basePort}: ${needed}, and the last possible one is ${MAX_PORT}`);
   }
   return lastPort;
 }
@@ -188,16 +192,15 @@ function configurationOf(
   // Only values from flags can be invalid here, and flags are named like their configuration keys, so the error names the flag.
   const [issue] = clusterSchema.safeParse(config).error?.issues ?? [];
   if (!issue) return config;
-  if (issue.path[0] === 'gateway')
-    throw new ExitError(EXIT.usage, `--base-port ${basePort}: the gateway needs two more ports`);
+  if (issue.path[0] === 'gateway') throw usageError(`--base-port ${basePort}: the gateway needs two more ports`);
   const key = issue.path[0] === 'people' ? 'admin' : showPath(issue.path);
   const found = key === 'admin' ? people.firstAdmin : Reflect.get(config, key);
-  throw new ExitError(EXIT.usage, `--${key} ${found}: allowed: ${issue.message}`);
+  throw usageError(`--${key} ${found}: allowed: ${issue.message}`);
 }
 
 /** Throws if a file exists or a folder is not empty, so that a new cluster neither overwrites nor inherits an older one's data. */
 async function refuseExisting(out: string, files: readonly string[], folders: readonly string[]): Promise<void> {
-  for (const file of files.map((name) => path.join(out, name))) if (await exists(file)) throw alreadyExists(file);
+  for (const file of files.map((name) => path.join(out, name))) if (existsSync(file)) throw alreadyExists(file);
   for (const name of folders) {
     const folder = path.join(out, name);
     const held = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
@@ -205,15 +208,6 @@ async function refuseExisting(out: string, files: readonly string[], folders: re
       throw cannotWrite(folder, error);
     });
     if (held.length > 0) throw new ExitError(EXIT.failure, `${folder}: not empty; name another folder with --out`);
-  }
-}
-
-async function exists(file: string): Promise<boolean> {
-  try {
-    await access(file, constants.F_OK);
-    return true;
-  } catch {
-    return false;
   }
 }
 
@@ -226,51 +220,31 @@ function cannotWrite(file: string, cause: unknown): ExitError {
   if (code === 'EEXIST') return alreadyExists(file);
   const isRefused = code === 'EACCES' || code === 'EPERM' || code === 'EROFS';
   const why = code === 'ENOTDIR' ? 'a part of the path is a file' : `cannot be written (${code})`;
-  return new ExitError(isRefused ? EXIT.system : EXIT.failure, `${file}: ${why}; name another folder with --out`, {
-    cause,
-  });
+  const status = isRefused ? EXIT.system : EXIT.failure;
+  return new ExitError(status, `${file}: ${why}; name another folder with --out`, { cause });
 }
 
-function nextSteps(file: string, { servers, people, access }: Configuration, ports: string): string {
-  const config = `--config ${shellWord(file)}`;
-  return [
-    `${file}: a new cluster of ${servers.length} on this host, ports ${ports}`,
-    whoGetsIn(access, people.firstAdmin),
-    'Start it:',
-    `  ${ownName()} run ${config}`,
-    ...usingIt(config),
-  ].join('\n');
+function nextSteps(file: string): readonly string[] {
+  return ['Start it:', `  ${ownName()} run --config ${shellWord(file)}`, ...firstCommands(file)];
 }
 
-function nextStepsOnHosts(
-  file: string,
-  { servers, balancers, people, access }: Configuration,
-  hosts: readonly string[],
-  ports: string,
-): string {
+function nextStepsOnHosts(file: string, hosts: readonly string[], balancers: number): readonly string[] {
   const folder = path.dirname(file);
   return [
-    `${file}: a new cluster of ${servers.length}, a server on each of ${hosts.join(', ')}, ports ${ports}`,
-    balancers
-      ? `Balancers run on ${hosts.slice(0, balancers.length).join(', ')}. Clients need to reach only one of them.`
+    balancers > 1
+      ? `Balancers run on ${hosts.slice(0, balancers).join(', ')}. Clients need to reach only one of them.`
       : `The balancer runs on ${hosts[0]}. All clients connect to it.`,
-    whoGetsIn(access, people.firstAdmin),
     'Install synod on each host, then copy its folder there:',
     ...hosts.map((host) => `  scp -r ${shellWord(path.join(folder, folderOf(host)))} ${shellWord(`${host}:`)}`),
     'Start it on each host, or use its service manager:',
     ...hosts.map((host) => `  ${ownName()} run --config ${shellWord(folderOf(host))}`),
-    ...usingIt(`--config ${shellWord(file)}`),
+    ...firstCommands(file),
     `Keep ${path.join(folder, KEYS)} secret: it contains all secret keys.`,
-  ].join('\n');
+  ];
 }
 
-function whoGetsIn(access: string, admin: string | undefined): string {
-  const who = access === 'open' ? 'Everybody with keys/client.key gets in' : 'Only people who are invited get in';
-  return `${who}. Its first admin has the public key ${admin}.`;
-}
-
-/** @param config the option that names the configuration */
-function usingIt(config: string): readonly string[] {
+function firstCommands(file: string): readonly string[] {
+  const config = `--config ${shellWord(file)}`;
   return [
     'Chat, check the servers, and invite somebody:',
     `  ${ownName()} chat ${config} --nick YOU`,

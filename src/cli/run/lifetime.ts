@@ -20,8 +20,6 @@ export interface Running {
   readonly failed: Promise<Error>;
   /** How many clients are connected. ZeroMQ needs memory for each of them. */
   readonly clients?: () => number;
-  /** The number of all connected peers, not only clients. If present, the memory limit uses it instead of `clients`. */
-  readonly peers?: () => number;
   /** Called at SIGHUP. */
   readonly reload?: () => void;
   close(): Promise<void>;
@@ -39,12 +37,17 @@ export async function untilSignal(starting: Running | Promise<Running>, limits: 
   let reload: Running['reload'];
   const signal = nextSignal(() => reload?.());
   const running = await Promise.race([starting, signal]);
-  if (typeof running === 'string') return 128 + constants.signals[running];
+  if (typeof running === 'string') return signalStatus(running);
   reload = running.reload;
-  const ending = await Promise.race([signal, running.failed, tooMuchMemory(limits, running.peers ?? running.clients)]);
+  const ending = await Promise.race([signal, running.failed, tooMuchMemory(limits, running.clients)]);
   if (typeof ending !== 'string') throw ending;
   await running.close();
-  return 128 + constants.signals[ending];
+  return signalStatus(ending);
+}
+
+/** The exit status of a process that `signal` has ended, as a shell reports it. */
+export function signalStatus(signal: NodeJS.Signals): number {
+  return 128 + constants.signals[signal];
 }
 
 let wasSignalled = false;
@@ -55,7 +58,7 @@ export function isEnding(): boolean {
 }
 
 /** Resolves with the next signal that asks this service to end. A second one ends it at once. @param reload as for `onServiceSignal` */
-export function nextSignal(reload = () => {}): Promise<EndingSignal> {
+function nextSignal(reload: () => void): Promise<EndingSignal> {
   return new Promise((resolve) => {
     const stopListening = onServiceSignal((name) => {
       wasSignalled = true;
@@ -109,11 +112,10 @@ export type EndingSignal = (typeof ENDING_SIGNALS)[number];
 /**
  * Calls `act` for each signal that asks this process to end. SIGHUP means that the terminal is gone; a process that was
  * started in the background or with nohup ignores it. (Node resets what nohup sets for this signal.)
- * @returns a function that stops listening
  */
-export function onEndingSignal(act: (signal: EndingSignal) => void): () => void {
+export function onEndingSignal(act: (signal: EndingSignal) => void): void {
   const isBound = needsTerminal();
-  return onSignals((signal) => {
+  onSignals((signal) => {
     if (signal !== 'SIGHUP' || isBound) act(signal);
   });
 }
@@ -138,7 +140,7 @@ function needsTerminal(): boolean {
   return !isNohup(process.env) && !groupOf(process.pid).isInBackground;
 }
 
-function hasTerminal(): boolean {
+export function hasTerminal(): boolean {
   try {
     closeSync(openSync('/dev/tty', 'r'));
     return true;

@@ -2,13 +2,13 @@
 
 import { requireOwnerOnly, textOf } from '../../config/keys/text-file';
 import { ConfigError } from '../../config/problems';
-import { EXIT, ExitError } from '../../lib/exit';
 import type { Logger } from '../../lib/log';
 import { systemTimers } from '../../lib/machine';
 import { VERSION } from '../../lib/version';
 import { commonMetrics, type Health, type Part, STARTING, type Watched } from '../../monitor/metrics';
 import { keepNotifying, systemdNotify } from '../../monitor/systemd';
 import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
+import { usageError } from '../errors';
 
 export interface MonitorFlags {
   readonly metrics?: string | undefined;
@@ -26,7 +26,9 @@ const UNREADY_REPORT_MS = 200;
 const reported: { readonly part: Part; health(): Health }[] = [];
 
 /** The health report that a child process sends to `synod run`. */
-export interface Report extends Health {
+export interface Report {
+  /** Whether all of the process's servers, balancers and gateways are ready. */
+  readonly isReady: boolean;
   readonly isServerReady: boolean;
 }
 
@@ -51,7 +53,7 @@ export async function monitor(part: Part, flags: MonitorFlags, log: Logger): Pro
     await (await import('../../monitor/endpoint')).openEndpoint(flags.metrics, tokenOf(flags), { health, metrics });
     log.info(`/metrics, /healthz and /readyz are at ${flags.metrics.replace(/^\d+$/, '127.0.0.1:$&')}`);
   } else if (flags.metricsTokenFile !== undefined) {
-    throw new ExitError(EXIT.usage, '--metrics-token-file: needs --metrics, which says where to listen');
+    throw usageError('--metrics-token-file: needs --metrics, which says where to listen');
   }
   let isSystemdWaiting = Boolean(process.env.NOTIFY_SOCKET);
   return (started) => {
@@ -62,13 +64,12 @@ export async function monitor(part: Part, flags: MonitorFlags, log: Logger): Pro
   };
 }
 
-/** Periodically sends `synod run` the health of the least healthy part in this process. */
+/** Periodically reports to `synod run`, which kills a child whose reports stop. */
 function keepReporting(): void {
-  const all = reported.map(({ health }) => health());
+  const isReady = reported.every(({ health }) => health().isReady);
   const isServerReady = reported.some(({ part, health }) => part === 'server' && health().isReady);
-  const worst = all.find(({ isAlive }) => !isAlive) ?? all.find(({ isReady }) => !isReady) ?? (all[0] as Health);
-  process.send?.({ isServerReady, ...worst } satisfies Report, () => {});
-  systemTimers.after(worst.isReady ? REPORT_MS : UNREADY_REPORT_MS, keepReporting);
+  process.send?.({ isReady, isServerReady } satisfies Report, () => {});
+  systemTimers.after(isReady ? REPORT_MS : UNREADY_REPORT_MS, keepReporting);
 }
 
 function tokenOf({ metricsTokenFile: file }: MonitorFlags): string | undefined {

@@ -1,15 +1,16 @@
 /** What `synod init --url` adds, so that one host serves a team: a gateway behind Caddy, and the files for systemd and Docker. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
-import { badNick, nickName } from '../../chat/names';
+import { nickName } from '../../chat/names';
 import { webAppAddress } from '../../config/keys/invitation-link';
 import { defaultLimits } from '../../config/limits';
 import { hostOf } from '../../config/schema';
-import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
 import { ownName } from '../../lib/processes';
 import { userName } from '../../lib/system-errors';
 import { ROOT } from '../../lib/version';
+import { nickOf } from '../chat/identity';
+import { usageError } from '../errors';
 
 /** With the default base port, the gateway gets its standard IRC and web ports. */
 const USUAL = { basePort: 7400, port: 6667, webPort: 6680 };
@@ -25,7 +26,7 @@ function hasProxy(url: string): boolean {
 /** Builds the gateway's configuration for `url`. @param freePort the first port after those of the cluster @throws ExitError */
 export function gatewayFor(url: string, basePort: number, freePort: number) {
   const { port, webPort } = basePort === USUAL.basePort ? USUAL : { port: freePort, webPort: freePort + 1 };
-  const refuse = (why: string) => new ExitError(EXIT.usage, `--url ${url}: ${why}`);
+  const refuse = (why: string) => usageError(`--url ${url}: ${why}`);
   const { href, hostname, port: written, pathname } = new URL(url);
   const own = Number(written || (hasProxy(url) ? 443 : 80));
   if (!PLAIN_URL.test(href)) throw refuse('allowed: a name, a port and a plain path, like https://example.org/chat');
@@ -40,10 +41,9 @@ export function gatewayFor(url: string, basePort: number, freePort: number) {
 /** @throws ExitError */
 export function firstNickOf(wanted: string | undefined): string {
   const { chat } = defaultLimits();
-  const nick = nickName(wanted ?? process.env.SUDO_USER ?? userName(), chat);
-  if (wanted === undefined) return nick === undefined || NOBODY.includes(nick) ? 'admin' : nick;
-  if (nick === undefined) throw new ExitError(EXIT.usage, `--nick ${wanted}: ${badNick(wanted, chat).message}`);
-  return nick;
+  if (wanted !== undefined) return nickOf(wanted, chat);
+  const nick = nickName(process.env.SUDO_USER ?? userName(), chat);
+  return nick === undefined || NOBODY.includes(nick) ? 'admin' : nick;
 }
 
 /** Returns the deployment files for systemd, Docker Compose and Caddy, as a map from file name to content. */

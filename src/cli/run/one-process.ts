@@ -40,7 +40,7 @@ async function startAll(parts: readonly HostPart[], config: ClusterConfig): Prom
   }
   return {
     failed: Promise.race(failures),
-    clients: () => running.reduce((sum, { peers, clients }) => sum + ((peers ?? clients)?.() ?? 0), 0),
+    clients: () => running.reduce((sum, { clients }) => sum + (clients?.() ?? 0), 0),
     reload: () => {
       for (const part of running) part.reload?.();
     },

@@ -5,10 +5,10 @@
  */
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { constants } from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterConfig } from '../../config/schema';
+import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { logOf } from '../../lib/log';
 import { systemTimers } from '../../lib/machine';
@@ -17,7 +17,7 @@ import type { Health } from '../../monitor/metrics';
 import { keepNotifying, systemdNotify } from '../../monitor/systemd';
 import { chatCommand, configOf } from '../context';
 import { type HostFlags, type HostPart, partsOf } from './host-parts';
-import type { EndingSignal } from './lifetime';
+import { type EndingSignal, signalStatus } from './lifetime';
 import { REPORTS, type Report } from './monitor';
 import { Supervised, synod, watchOver } from './supervise';
 
@@ -37,13 +37,7 @@ const log = logOf('synod');
 
 /** @returns the exit status @throws ConfigError */
 export function run(flags: HostFlags): Promise<number> {
-  const host = new Host(flags);
-  return watchOver(
-    (signal) => host.stop(signal),
-    () => host.reload(),
-    () => void host.start(),
-    host.ended,
-  );
+  return watchOver(new Host(flags));
 }
 
 /** The command line of a process. An option `webPort` becomes `--web-port`. */
@@ -53,8 +47,8 @@ export function commandOf(command: string, options: object): readonly string[] {
 }
 
 class Host {
-  readonly ended: Promise<number>;
-  private onEnd = (_: number) => {};
+  private readonly end = deferred<number>();
+  readonly ended = this.end.promise;
   private readonly parts = new Map<string, Part>();
   private readonly config: ClusterConfig;
   private readonly wanted: readonly HostPart[];
@@ -68,9 +62,6 @@ class Host {
     this.config = configOf(flags);
     this.wanted = partsOf(this.config, flags);
     this.loaded = stateOfFiles(this.config);
-    this.ended = new Promise((resolve) => {
-      this.onEnd = resolve;
-    });
   }
 
   async start(): Promise<void> {
@@ -84,17 +75,16 @@ class Host {
     systemTimers.every(POLL_INTERVAL_MS, () => {
       for (const part of this.parts.values()) part.look();
     });
-    const welcomed = this.welcome();
-    await Promise.race([welcomed, sleep(READY_MS)]);
+    await Promise.race([this.welcome(), sleep(READY_MS)]);
     if (notify) keepNotifying(notify, () => this.health(), systemTimers, process.env.WATCHDOG_USEC);
   }
 
   /** Stops the children. The gateway goes first, because it still has to send its clients' read markers to the servers. */
-  stop(signal: EndingSignal, status = 128 + constants.signals[signal]): void {
+  stop(signal: EndingSignal, status = signalStatus(signal)): void {
     this.status ??= status;
     const gateway = this.parts.get(GATEWAY);
     for (const part of gateway ? [gateway] : this.parts.values()) part.process.stop(signal);
-    if (this.parts.size === 0) this.onEnd(this.status);
+    if (this.parts.size === 0) this.end.resolve(this.status);
   }
 
   reload(): void {
@@ -116,7 +106,7 @@ class Host {
     if (!all) await this.reloadParts(config, wanted, hasChanged);
     else if (!onlyServerOf(config, wanted)) await this.split(all, wanted);
     else if (hasChanged) await this.restartCluster(config);
-    else all.process.signal('SIGHUP');
+    else all.process.reload();
     if (!this.isEnding) log.info('reloaded');
   }
 
@@ -130,7 +120,7 @@ class Host {
     if (gateway && gateway.command.join() !== commands.get(GATEWAY)?.join())
       log.warn('changes to "gateway" in the configuration take effect only after a restart');
     if (hasChanged) gateway?.replace();
-    else gateway?.process.signal('SIGHUP');
+    else gateway?.process.reload();
   }
 
   /** Replaces the shared process by one process for each part, because the cluster now has several servers. */
@@ -182,7 +172,7 @@ class Host {
   private health(): Health {
     const waiting = [...this.parts].filter(([, part]) => !part.isReady).map(([name]) => name);
     const isReady = waiting.length === 0;
-    return { isAlive: true, isReady, state: isReady ? 'serving' : `not ready: ${waiting.join(', ')}` };
+    return { isReady, state: isReady ? 'serving' : `not ready: ${waiting.join(', ')}` };
   }
 
   private async until(holds: () => boolean, maxMs = Number.POSITIVE_INFINITY): Promise<void> {
@@ -235,10 +225,10 @@ class Part {
     this.process.signal('SIGKILL');
   }
 
-  private onReport({ isAlive, isReady, isServerReady }: Report): void {
+  private onReport({ isReady, isServerReady }: Report): void {
     this.isReady = isReady;
     // Replaying a long journal may block a server, so hang detection starts only after it has been ready once.
-    if (isReady || (isAlive && (isServerReady || this.silentPolls !== undefined))) this.silentPolls = 0;
+    if (isReady || isServerReady || this.silentPolls !== undefined) this.silentPolls = 0;
   }
 
   private forget(): void {

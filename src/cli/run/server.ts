@@ -18,13 +18,12 @@ import { serverHolder } from '../../config/keys/holders';
 import { ConfigError } from '../../config/problems';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
-import type { Logger } from '../../lib/log';
-import { logOf } from '../../lib/log';
+import { type Logger, logOf } from '../../lib/log';
 import { freshRandom, thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
 import { checkHost, portsUsedBy } from '../../monitor/checkup';
 import { DiskProbe } from '../../monitor/disk';
-import { STARTING, serverHealth, serverMetrics, type Watched } from '../../monitor/metrics';
+import { STARTING, serverHealth, serverMetrics } from '../../monitor/metrics';
 import type { Transport } from '../../protocol/transport/transport';
 import { type RunningServer, runServer } from '../../server/process';
 import { HistoryError } from '../../store/history/bytes';
@@ -32,21 +31,20 @@ import { ownerOf, SEARCH } from '../../store/journal/folder';
 import { FolderDisk } from '../../store/journal/folder-disk';
 import { memoryStorage, openStorage, restoreOwner } from '../../store/journal/server-storage';
 import { setAside } from '../../store/journal/set-aside';
-import type { Storage, StorageIdentity } from '../../store/journal/storage';
 import { StorageError } from '../../store/journal/storage';
 import { indexInThread } from '../../store/search/thread';
 import { signerFor } from '../chat/identity';
-import { type ConfigFlags, configOf, transportOf } from '../context';
+import { type ConfigFlags, configOf, serverOf, transportOf } from '../context';
 import { identityOf, refuseOtherMembers, withoutOwner } from '../folders';
 import { keygen } from '../maintain/keygen';
 import { look, votersOf } from '../maintain/status';
-import { type SecurityFlags, securityOf } from '../security';
+import { securityOf } from '../security';
 import { followServers } from './follow-servers';
 import { type Running, untilSignal } from './lifetime';
 import { type MonitorFlags, monitor } from './monitor';
 import { exitWithParent } from './supervise';
 
-export interface ServerFlags extends ConfigFlags, SecurityFlags, MonitorFlags {
+export interface ServerFlags extends ConfigFlags, MonitorFlags {
   readonly id: number;
   readonly keygen?: boolean;
 }
@@ -61,19 +59,11 @@ export async function server(flags: ServerFlags): Promise<number> {
 /** @throws ConfigError, ExitError, StorageError */
 export async function startServer(flags: ServerFlags, first: ClusterConfig): Promise<Running> {
   let config = first;
-  const self = config.servers.find(({ id }) => id === flags.id);
-  if (!self)
-    throw new ExitError(
-      EXIT.config,
-      `${config.file}: servers: no server has the id ${flags.id}, allowed: ${ids(config.servers)}`,
-    );
+  const self = serverOf(config, flags.id);
   await refuseOtherMembers(config);
   let running: RunningServer | undefined;
   if (flags.keygen) await keygen({ config: config.file });
-  const { firstAdmin = startingUserKey(flags), gatewayKey = flags.keygen ? ownGatewayKey(config) : undefined } =
-    config.access;
-  const access = { ...config.access, firstAdmin, gatewayKey };
-  const random = freshRandom();
+  const access = flags.keygen ? accessWithLocalKeys(config) : config.access;
   const log = logOf(`server ${self.id}`);
   const security = await securityOf(config, serverHolder(self.id), flags, log);
   followServers(config, security, log, (next) => {
@@ -82,52 +72,54 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
   });
   const watch = await monitor('server', flags, log);
   const disk = config.storage === 'disk' ? new DiskProbe(self.dataDir) : undefined;
-  const start = async (damage?: Error) => {
-    const transport = transportOf(config, random, security);
-    const check = () => checkHost(config, transport, portsUsedBy(self.id, config), disk);
-    const startOn = (storage: Storage) =>
-      runServer({
-        config: { ...config, access },
-        id: self.id,
-        storage,
-        index: indexInThread(disk && path.join(self.dataDir, SEARCH)),
-        freeBytes: async () => (await disk?.space())?.freeBytes,
-        transport,
-        machine: thisMachine,
-        random,
-        log,
-        checkHost: check,
-      });
-    if (config.storage === 'memory') return startOn(memoryStorage());
-    if (damage) await repair(config, self, damage, transport, log);
-    return startOnDisk(self.dataDir, identityOf(config, self), startOn);
-  };
   return startRepairing(async (damage) => {
     if (damage) watch(STARTING);
-    running = await start(damage);
+    const transport = transportOf(config, security);
+    if (damage && disk) await repair(config, self, damage, transport, log);
+    const storage = disk ? await openStorage(self.dataDir, identityOf(config, self)) : memoryStorage();
+    const started = await runServer({
+      config: { ...config, access },
+      id: self.id,
+      storage,
+      index: indexInThread(disk && path.join(self.dataDir, SEARCH)),
+      freeBytes: async () => (await disk?.space())?.freeBytes,
+      transport,
+      machine: thisMachine,
+      random: freshRandom(),
+      log,
+      checkHost: () => checkHost(config, transport, portsUsedBy(self.id, config), disk),
+    }).catch(async (error) => {
+      await storage.close();
+      throw error;
+    });
+    running = started;
     // The configuration file may have changed while the server was starting.
-    running.setServers(config.servers);
-    watch(watched(running, disk));
-    return running;
+    started.setServers(config.servers);
+    watch({
+      health: () => serverHealth(started.figures()),
+      metrics: async () => serverMetrics(started.figures(), await disk?.space()),
+    });
+    return started;
   });
 }
 
-/** The public key of the user who starts the server. With --keygen there was no `synod init`, so this user is the first admin. */
-function startingUserKey(flags: ServerFlags): string | undefined {
+/** With --keygen there was no `synod init`, so by default this user is the first admin, and the gateway secret is created here. */
+function accessWithLocalKeys(config: ClusterConfig): ClusterConfig['access'] {
+  const { firstAdmin = userKey(), gatewayKey } = config.access;
+  if (gatewayKey !== undefined) return { ...config.access, firstAdmin };
+  const file = gatewaySecretFile(config);
+  makeGatewaySecret(file);
+  return { ...config.access, firstAdmin, gatewayKey: gatewayKeyOf(readGatewaySecret(file)) };
+}
+
+function userKey(): string | undefined {
   try {
-    return flags.keygen ? keyText(signerFor({}).key) : undefined;
+    return keyText(signerFor({}).key);
   } catch (error) {
     // A service account may have no home folder for a key. The first admin is then created with a server key.
     if (error instanceof ConfigError) return undefined;
     throw error;
   }
-}
-
-function watched(running: RunningServer, disk: DiskProbe | undefined): Watched {
-  return {
-    health: () => serverHealth(running.figures()),
-    metrics: async () => serverMetrics(running.figures(), await disk?.space()),
-  };
 }
 
 /**
@@ -143,33 +135,10 @@ async function startRepairing(start: (damage?: Error) => Promise<Running>): Prom
     for (;;) {
       const failure = await running.failed;
       if (!isDamage(failure.cause)) return failure;
-      try {
-        running = await start(failure.cause);
-      } catch (error) {
-        return error as Error;
-      }
+      running = await start(failure.cause);
     }
   };
-  return { failed: untilFailed(), close: () => running.close() };
-}
-
-/** Opens the data folder and starts with it. Closes it if that fails. */
-async function startOnDisk<Result>(
-  folder: string,
-  identity: StorageIdentity,
-  start: (storage: Storage) => Promise<Result>,
-): Promise<Result> {
-  const storage = await openStorage(folder, identity);
-  try {
-    return await start(storage);
-  } catch (error) {
-    await storage.close();
-    throw error;
-  }
-}
-
-function ids(servers: readonly ServerConfig[]): string {
-  return servers.map(({ id }) => id).join(', ');
+  return { failed: untilFailed().catch((error: Error) => error), close: () => running.close() };
 }
 
 // ---- repair ---------------------------------------------------------------------------------------------------------
@@ -223,11 +192,4 @@ async function repair(
     throw error;
   });
   log.warn(`${damage.message}; moved it to ${dataDir}/${aside}, and getting what is missing from the other servers`);
-}
-
-/** Derives the gateway key from the local secret, creating that if needed. With --keygen, the gateways run on this host too. */
-function ownGatewayKey(config: ClusterConfig): string {
-  const file = gatewaySecretFile(config);
-  makeGatewaySecret(file);
-  return gatewayKeyOf(readGatewaySecret(file));
 }

@@ -8,12 +8,12 @@
  * reason, and the child ends as well.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
-import { constants } from 'node:os';
 import path from 'node:path';
+import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { announce, setLogFormat } from '../../lib/log';
 import { ROOT } from '../../lib/version';
-import { type EndingSignal, isEnding, onForemanGone, onServiceSignal } from './lifetime';
+import { type EndingSignal, isEnding, onForemanGone, onServiceSignal, signalStatus } from './lifetime';
 
 /** Exit statuses after which the child is not restarted, because that would not help. */
 const FINAL: readonly number[] = [EXIT.ok, EXIT.usage, EXIT.removed];
@@ -59,41 +59,29 @@ export type CommandLine = readonly [program: string, ...args: string[]];
 export function supervise(args: readonly string[], commandLine: CommandLine = synod(args)): Promise<number> {
   // Log in the same format as the supervised command, because both write to the same stream.
   if (/ --log[ =]json( |$)/.test(args.join(' '))) setLogFormat('json');
-  const child = new Supervised('synod supervise', args.join(' '), commandLine);
-  return watchOver(
-    (signal) => child.stop(signal),
-    () => child.signal('SIGHUP'),
-    () => child.start(),
-    child.ended,
-  );
+  return watchOver(new Supervised('synod supervise', args.join(' '), commandLine));
 }
 
 /**
- * Passes shutdown and reload signals to `stop` and `reload` in a supervising process, until `ended` resolves.
- * @param start starts the children; not called if this process's parent is already gone
+ * Starts `children`, unless this process's parent is already gone, and passes shutdown and reload signals on until they have ended.
  * @returns the exit status
  */
-export async function watchOver(
-  stop: (signal: EndingSignal) => void,
-  reload: () => void,
-  start: () => void,
-  ended: Promise<number>,
-): Promise<number> {
+export async function watchOver(children: Pick<Supervised, 'start' | 'stop' | 'reload' | 'ended'>): Promise<number> {
   let signalledAtMs: number | undefined;
   const onEnd = (signal: EndingSignal) => {
     const nowMs = performance.now();
     if (signalledAtMs !== undefined && nowMs - signalledAtMs < SAME_SIGNAL_MS) return;
     signalledAtMs = nowMs;
     // Forward SIGHUP as SIGTERM: the children have no terminal, so they would treat SIGHUP as a reload.
-    stop(signal === 'SIGHUP' ? 'SIGTERM' : signal);
+    children.stop(signal === 'SIGHUP' ? 'SIGTERM' : signal);
   };
-  const stopListening = onServiceSignal(onEnd, () => signalledAtMs ?? reload());
+  const stopListening = onServiceSignal(onEnd, () => signalledAtMs ?? children.reload());
   exitWithParent();
-  setImmediate(() => signalledAtMs ?? start());
-  return ended.finally(stopListening);
+  setImmediate(() => signalledAtMs ?? children.start());
+  return children.ended.finally(stopListening);
 }
 
-export interface SupervisedOptions {
+interface SupervisedOptions {
   /** Additional exit statuses that prevent a restart, but only on the child's first run. */
   readonly finalAtFirst?: readonly number[];
   /** Called with the child process at each start and restart. */
@@ -102,9 +90,9 @@ export interface SupervisedOptions {
 
 /** A child that is started again when it crashes. */
 export class Supervised {
-  /** Resolves with its last exit status. */
-  readonly ended: Promise<number>;
-  private onEnd = (_: number) => {};
+  private readonly end = deferred<number>();
+  /** Resolves with the child's last exit status, once it is no longer restarted. */
+  readonly ended = this.end.promise;
   private readonly pause = new RestartPause();
   private child: ChildProcess | undefined;
   private restart: NodeJS.Timeout | undefined;
@@ -119,11 +107,7 @@ export class Supervised {
     private readonly name: string,
     private readonly commandLine: CommandLine,
     private readonly options: SupervisedOptions = {},
-  ) {
-    this.ended = new Promise((resolve) => {
-      this.onEnd = resolve;
-    });
-  }
+  ) {}
 
   start(): void {
     const startedAtMs = performance.now();
@@ -132,7 +116,7 @@ export class Supervised {
     child.once('error', (error) => {
       if (child.pid !== undefined) return;
       announce(this.part, 'error', `cannot start ${this.commandLine[0]}: ${error.message}`);
-      this.onEnd(EXIT.system);
+      this.end.resolve(EXIT.system);
     });
     child.once('exit', (code, signal) => this.onExit(code, signal, performance.now() - startedAtMs));
     this.options.onStart?.(child);
@@ -140,6 +124,10 @@ export class Supervised {
 
   signal(signal: NodeJS.Signals): void {
     this.child?.kill(signal);
+  }
+
+  reload(): void {
+    this.signal('SIGHUP');
   }
 
   /** Ends the present process, and starts another one at once. */
@@ -153,7 +141,7 @@ export class Supervised {
     const wasRequested = this.wish === 'replace';
     this.wish = 'stop';
     clearTimeout(this.restart);
-    if (!this.child) this.onEnd(128 + constants.signals[signal]);
+    if (!this.child) this.end.resolve(signalStatus(signal));
     else if (!wasRequested) this.sendSignal(signal);
   }
 
@@ -166,10 +154,10 @@ export class Supervised {
     clearTimeout(this.kill);
     this.kill = undefined;
     this.child = undefined;
-    const status = signal ? 128 + constants.signals[signal] : (code ?? EXIT.failure);
+    const status = signal ? signalStatus(signal) : (code ?? EXIT.failure);
     // A wrong configuration at the first start is final. Later it means that somebody is editing it, so try again.
     const atFirst = this.hasRestarted ? [] : [EXIT.config, ...(this.options.finalAtFirst ?? [])];
-    if (this.wish === 'stop' || [...FINAL, ...atFirst].includes(status)) return this.onEnd(status);
+    if (this.wish === 'stop' || [...FINAL, ...atFirst].includes(status)) return this.end.resolve(status);
     this.hasRestarted = true;
     if (this.wish === 'replace') {
       this.wish = 'run';

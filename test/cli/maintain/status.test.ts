@@ -30,7 +30,7 @@ function answering(info: BalancerInfo): Transport {
 test('the balancer of the cluster is shown', async () => {
   const report = await look(config, answering(INFO));
   expect(report.balancer).toEqual({ id: 1, ...INFO });
-  expect(showReport(report)[1]).toBe('balancer serving   clients 2   servers 1 3   up 1 min   pid 7');
+  expect(showReport(report)[1]).toBe('balancer serving   clients 2   servers 1 3   up 61 s   pid 7');
 });
 
 test('several balancers are shown with their ids', async () => {

@@ -1,7 +1,8 @@
 import fs, { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { followServers, idsOf } from '../../../src/cli/run/follow-servers';
+import { idsOf } from '../../../src/cli/context';
+import { followServers } from '../../../src/cli/run/follow-servers';
 import { init } from '../../../src/cli/run/init';
 import { Keyring } from '../../../src/config/keys/keyring';
 import { makeKeyFor } from '../../../src/config/keys/make';
