@@ -1,6 +1,6 @@
 /** A cluster of its own for a measurement: real processes, fresh data folders, gone at the end. */
 
-import { type ClusterReport, look, type ServerReport } from '../../src/cli/maintain/status';
+import { type ClusterReport, fetchReport, type ServerReport } from '../../src/cli/maintain/status';
 import { statusKeys } from '../../src/cli/security';
 import { DEFAULT_LIMITS } from '../../src/config/limits';
 import { loadConfig } from '../../src/config/load';
@@ -131,7 +131,7 @@ export class BenchCluster extends RealCluster {
   }
 
   status(): Promise<ClusterReport> {
-    return look(this.config, this.transport);
+    return fetchReport(this.config, this.transport);
   }
 
   /** Asks for the status until it is as wanted. */

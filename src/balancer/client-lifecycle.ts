@@ -41,7 +41,7 @@ export class ClientLifecycle {
     if (refusal !== undefined) return this.out.answer(peer, { type: 'refused', reason: refusal });
     const client = known ?? this.admit(peer, hello.previous, nowMs);
     // A client repeats `hello` if the reply was late. Keep it on the same server.
-    if (client.server !== 0) client.home = client.server;
+    if (client.server !== 0) client.preferred = client.server;
     // A client that stopped reading is served again only once it has caught up, even if it sends `hello`.
     if (client.stalled ? !this.flow.hasCaughtUp(client.account) : this.flow.isFull(client.account)) {
       return this.stall(client, nowMs);
@@ -69,7 +69,7 @@ export class ClientLifecycle {
 
   /** Removes a client and notifies its server. */
   forget(client: Client): void {
-    this.placement.void(client);
+    this.placement.unassign(client);
     this.unstall(client);
     this.clients.remove(client);
     if (isChannel(client.peer)) this.flow.onChannel(client.account, -1);
@@ -78,9 +78,9 @@ export class ClientLifecycle {
   /** Handles a client whose queue is full: ends its assignment, and queues nothing more for it until it has caught up. */
   onFull(client: Client, nowMs: number): void {
     if (client.stalled) return;
-    if (client.server !== 0) client.home = client.server;
+    if (client.server !== 0) client.preferred = client.server;
     client.reason = 'lagged';
-    this.placement.void(client);
+    this.placement.unassign(client);
     this.stall(client, nowMs);
   }
 
@@ -120,7 +120,7 @@ export class ClientLifecycle {
 
   /** Called when a client acknowledges data. Resets its backoff, and reassigns it if it was stalled and has caught up. */
   private onRead(client: Client): void {
-    client.pauseMs = FIRST_RETRY_MS;
+    client.backoffMs = FIRST_RETRY_MS;
     if (!client.stalled || !this.flow.hasCaughtUp(client.account)) return;
     this.unstall(client);
     this.placement.assign(client);
@@ -143,8 +143,8 @@ export class ClientLifecycle {
   private stall(client: Client, nowMs: number): void {
     if (client.stalled) return;
     client.stalled = true;
-    this.retryAtMs.set(client, nowMs + client.pauseMs);
-    client.pauseMs = Math.min(2 * client.pauseMs, LAST_RETRY_MS);
+    this.retryAtMs.set(client, nowMs + client.backoffMs);
+    client.backoffMs = Math.min(2 * client.backoffMs, LAST_RETRY_MS);
     const { peer, account } = client;
     // The clients behind a gateway share one connection, so one outstanding `check` covers them all.
     const isRequested = isChannel(peer) && account.checked === account.sent;
@@ -171,9 +171,9 @@ export class ClientLifecycle {
     const client = this.clients.add(this.flow.of(peer), nowMs, peer);
     if (isChannel(peer)) this.flow.onChannel(client.account, 1);
     if (previous === 0) return client;
-    const keepsPlace = this.startup.keepsPlaces(nowMs);
-    client.home = keepsPlace ? previous : 0;
-    client.reason = keepsPlace ? 'balancer-restarted' : 'moved';
+    const isSticky = this.startup.isSticky(nowMs);
+    client.preferred = isSticky ? previous : 0;
+    client.reason = isSticky ? 'balancer-restarted' : 'moved';
     return client;
   }
 }

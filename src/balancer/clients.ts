@@ -15,7 +15,7 @@ export interface Client {
   /** The id of the client's server; 0 if it has none. */
   server: number;
   /** The preferred server for the client's next assignment, used if that server can serve; 0 for no preference. */
-  home: number;
+  preferred: number;
   /** The reason to report to the client with its next assignment. */
   reason: AssignReason;
   /** How long the client's last server had been unable to serve when the client was moved off it. */
@@ -24,7 +24,7 @@ export interface Client {
   /** True if the client has stopped reading. It gets no payloads until it is retried. */
   stalled: boolean;
   /** The backoff before the next retry if the client stalls. */
-  pauseMs: number;
+  backoffMs: number;
 }
 
 const MAX_ASSIGNMENT = 0xffff_ffff;
@@ -96,12 +96,12 @@ export class Clients {
       account,
       assignment: 0,
       server: 0,
-      home: 0,
+      preferred: 0,
       reason: 'new',
       unservedMs: 0,
       lastHeardMs: nowMs,
       stalled: false,
-      pauseMs: FIRST_RETRY_MS,
+      backoffMs: FIRST_RETRY_MS,
     };
     this.byPeer.set(peer, client);
     if (isChannel(peer)) addTo(this.byConnection, account.peer, client);

@@ -313,7 +313,7 @@ export class Balancer {
     this.servers.ignorePause(pausedMs, nowMs);
     this.clients.ignorePause(pausedMs, nowMs);
     this.connections.ignorePause(pausedMs, nowMs);
-    this.startup.onAway(nowMs);
+    this.startup.startStickyPeriod(nowMs);
   }
 
   private passToServer(client: Client, assignment: Assignment, payload: Uint8Array): void {

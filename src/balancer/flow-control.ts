@@ -35,7 +35,7 @@ type FlowLimits = Pick<BalancerLimits, 'clientQueueBytes' | 'allQueuesBytes' | '
 export class FlowControl {
   /** The accounts by connection, least recently probed first (see `oldest`). */
   private readonly accounts = new Map<PeerKey, Account>();
-  private owedByAll = 0;
+  private totalUnread = 0;
   private channels = 0;
 
   /** @param newToken returns an unguessable random number, never 0 */
@@ -68,7 +68,7 @@ export class FlowControl {
   /** Drops the account of a closed connection. Its unread bytes no longer count, since ZeroMQ has discarded its queue. */
   remove(peer: PeerKey): void {
     const account = this.accounts.get(peer);
-    if (account) this.owedByAll -= account.sent - account.read;
+    if (account) this.totalUnread -= account.sent - account.read;
     this.accounts.delete(peer);
   }
 
@@ -76,7 +76,7 @@ export class FlowControl {
   onSent(account: Account, payloadBytes: number): boolean {
     const bytes = payloadBytes + MESSAGE_BYTES;
     account.sent += bytes;
-    this.owedByAll += bytes;
+    this.totalUnread += bytes;
     return this.isCheckDue(account);
   }
 
@@ -100,7 +100,7 @@ export class FlowControl {
     const index = account.checks.findIndex((check) => check.token === token);
     const check = account.checks[index];
     if (!check) return false;
-    this.owedByAll -= check.sent - account.read;
+    this.totalUnread -= check.sent - account.read;
     account.read = check.sent;
     account.checks = account.checks.slice(index + 1);
     return true;
@@ -112,12 +112,13 @@ export class FlowControl {
    */
   isFull({ sent, read, channels }: Account): boolean {
     const { clientQueueBytes, allQueuesBytes, checkBytes } = this.limits;
-    const owed = sent - read;
+    const unread = sent - read;
     // Shares alone do not bound the total: they shrink as peers arrive, while bytes already queued stay.
-    if (this.owedByAll > 2 * allQueuesBytes && owed > checkBytes) return true;
-    if (owed > clientQueueBytes * Math.min(1 + channels, CONNECTION_QUEUES)) return true;
+    if (this.totalUnread > 2 * allQueuesBytes && unread > checkBytes) return true;
+    if (unread > clientQueueBytes * Math.min(1 + channels, CONNECTION_QUEUES)) return true;
     return (
-      this.owedByAll > allQueuesBytes && owed > (allQueuesBytes * (1 + channels)) / (this.accounts.size + this.channels)
+      this.totalUnread > allQueuesBytes &&
+      unread > (allQueuesBytes * (1 + channels)) / (this.accounts.size + this.channels)
     );
   }
 
@@ -144,11 +145,11 @@ export class FlowControl {
 interface LimitedPeer {
   readonly frames: TokenBucket;
   /** When the peer was last notified that it exceeds the rate limit. */
-  toldAtMs: number;
+  notifiedAtMs: number;
 }
 
 /** The minimum interval between rate-limit notices to one peer. */
-const TOLD_EVERY_MS = 1000;
+const NOTIFY_EVERY_MS = 1000;
 
 /** A rate limit on the frames from each peer, whether or not it has sent `hello`. */
 export class FrameLimiter {
@@ -162,7 +163,7 @@ export class FrameLimiter {
   private readonly fillsInMs: number;
 
   constructor(private readonly limits: Pick<BalancerLimits, 'framesPerSec' | 'framesAtOnce' | 'frameBytes'>) {
-    this.fillsInMs = Math.max(TOLD_EVERY_MS, (1000 * limits.framesAtOnce) / limits.framesPerSec);
+    this.fillsInMs = Math.max(NOTIFY_EVERY_MS, (1000 * limits.framesAtOnce) / limits.framesPerSec);
   }
 
   /**
@@ -172,8 +173,8 @@ export class FrameLimiter {
   onFrame(peer: PeerKey, payloadBytes: number, nowMs: number): 'ok' | 'tell' | 'drop' {
     const limited = this.limitedPeer(peer, nowMs);
     if (limited.frames.take(countedFrames(payloadBytes, this.limits.frameBytes), nowMs)) return 'ok';
-    if (nowMs - limited.toldAtMs < TOLD_EVERY_MS) return 'drop';
-    limited.toldAtMs = nowMs;
+    if (nowMs - limited.notifiedAtMs < NOTIFY_EVERY_MS) return 'drop';
+    limited.notifiedAtMs = nowMs;
     return 'tell';
   }
 
@@ -189,7 +190,7 @@ export class FrameLimiter {
     const { framesPerSec, framesAtOnce } = this.limits;
     limited = this.old.get(peer) ?? {
       frames: new TokenBucket(framesPerSec, framesAtOnce, nowMs),
-      toldAtMs: Number.NEGATIVE_INFINITY,
+      notifiedAtMs: Number.NEGATIVE_INFINITY,
     };
     this.fresh.set(peer, limited);
     return limited;

@@ -10,7 +10,7 @@ import type { Startup } from './startup';
 
 export class Placement {
   /** The status last sent to the waiting clients, so that only changes are sent. */
-  private told = '';
+  private lastStatus = '';
 
   constructor(
     private readonly cluster: string,
@@ -22,14 +22,14 @@ export class Placement {
 
   /** Assigns the client to a server, or sends it `wait` if none is available. */
   assign(client: Client): void {
-    this.void(client);
-    const server = this.startup.isOpen ? (this.homeOf(client) ?? this.leastOccupied()) : undefined;
+    this.unassign(client);
+    const server = this.startup.isOpen ? (this.preferredOf(client) ?? this.leastOccupied()) : undefined;
     if (server) this.assignTo(client, server);
     else this.out.toClient(client.peer, { type: 'wait', ...this.startup.waitStatus() });
   }
 
   /** Ends the client's assignment and notifies its server. */
-  void(client: Client): void {
+  unassign(client: Client): void {
     const server = this.servers.get(client.server);
     const assignment = this.clients.unassign(client);
     if (server && assignment !== 0) this.out.toServer(server.peer, { type: 'gone', assignment });
@@ -43,7 +43,7 @@ export class Placement {
   takeClients(server: number, reason: AssignReason, unservedMs: number): readonly Client[] {
     const displaced = this.clients.assignedTo(server);
     for (const client of displaced) {
-      this.void(client);
+      this.unassign(client);
       Object.assign(client, { reason, unservedMs: Math.round(unservedMs) });
     }
     return displaced;
@@ -57,23 +57,23 @@ export class Placement {
     const waitStatus = this.startup.waitStatus();
     const serves = this.startup.isOpen && this.servers.serving().length > 0;
     const summary = serves ? 'serves' : `${waitStatus.reason} ${waitStatus.connected}/${waitStatus.needed}`;
-    const waiting = summary === this.told ? displaced : this.clients.waiting();
-    this.told = summary;
+    const waiting = summary === this.lastStatus ? displaced : this.clients.waiting();
+    this.lastStatus = summary;
     for (const client of waiting) this.assign(client);
   }
 
   private assignTo(client: Client, server: ConnectedServer): void {
     this.clients.assign(client, server.id);
     const { assignment, unservedMs } = client;
-    const reason = client.reason === 'balancer-restarted' && server.id !== client.home ? 'moved' : client.reason;
-    Object.assign(client, { home: 0, reason: 'new', unservedMs: 0 });
+    const reason = client.reason === 'balancer-restarted' && server.id !== client.preferred ? 'moved' : client.reason;
+    Object.assign(client, { preferred: 0, reason: 'new', unservedMs: 0 });
     this.out.toServer(server.peer, { type: 'assign', assignment });
     const { cluster } = this;
     this.out.toClient(client.peer, { type: 'assigned', assignment, server: server.id, reason, unservedMs, cluster });
   }
 
-  private homeOf({ home }: Client): ConnectedServer | undefined {
-    const server = this.servers.get(home);
+  private preferredOf({ preferred }: Client): ConnectedServer | undefined {
+    const server = this.servers.get(preferred);
     return server?.serving ? server : undefined;
   }
 

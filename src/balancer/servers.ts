@@ -87,7 +87,7 @@ export class Servers {
     }
     if (peer === holder.formerPeer) return { type: 'known' };
     if (holder.peer !== peer) this.move(holder, peer);
-    this.hear(holder, beat, nowMs);
+    this.recordBeat(holder, beat, nowMs);
     return { type: 'known' };
   }
 
@@ -161,7 +161,7 @@ export class Servers {
     };
     this.connected.set(id, server);
     this.byPeer.set(peer, server);
-    this.hear(server, beat, nowMs);
+    this.recordBeat(server, beat, nowMs);
     return server;
   }
 
@@ -172,7 +172,7 @@ export class Servers {
     this.byPeer.set(peer, server);
   }
 
-  private hear(server: ConnectedServer, beat: Beat, nowMs: number): void {
+  private recordBeat(server: ConnectedServer, beat: Beat, nowMs: number): void {
     server.lastHeardMs = nowMs;
     server.serving = beat.serving;
     server.leads = beat.leads;

@@ -19,7 +19,7 @@ export interface WaitStatus {
 export class Startup {
   /** Whether clients are being assigned to servers. Only `maybeOpen` sets it. */
   isOpen = false;
-  private keepsPlacesUntilMs = Number.POSITIVE_INFINITY;
+  private stickyUntilMs = Number.POSITIVE_INFINITY;
 
   constructor(
     private readonly servers: Servers,
@@ -36,7 +36,7 @@ export class Startup {
     const all = this.servers.serving().length === this.servers.ids.length;
     if (!all && !(settled && hasMajority)) return undefined;
     this.isOpen = true;
-    this.onAway(nowMs);
+    this.startStickyPeriod(nowMs);
     return all ? 'all' : 'majority';
   }
 
@@ -44,13 +44,13 @@ export class Startup {
    * Whether a reconnecting client is assigned to the previous server that it names. True for `clientDeadAfterMs` after the
    * balancer began to serve or was paused. After that, such stickiness would only make the load uneven.
    */
-  keepsPlaces(nowMs: number): boolean {
-    return nowMs < this.keepsPlacesUntilMs;
+  isSticky(nowMs: number): boolean {
+    return nowMs < this.stickyUntilMs;
   }
 
   /** Starts the period in which clients return to their previous servers. Called when serving begins and after a pause. */
-  onAway(nowMs: number): void {
-    if (this.isOpen) this.keepsPlacesUntilMs = nowMs + this.limits.clientDeadAfterMs;
+  startStickyPeriod(nowMs: number): void {
+    if (this.isOpen) this.stickyUntilMs = nowMs + this.limits.clientDeadAfterMs;
   }
 
   /** How many servers have to be connected before clients are served. */

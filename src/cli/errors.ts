@@ -34,15 +34,15 @@ export function toExitError(error: unknown): ExitError | undefined {
   if (error instanceof ConfigError) return new ExitError(EXIT.config, error.message, { cause: error });
   if (error instanceof StorageError) return new ExitError(STORAGE_STATUS[error.code], error.message, { cause: error });
   if (error instanceof HistoryError) return new ExitError(EXIT.data, error.message, { cause: error });
-  if (!(error instanceof TransportError)) return ofSystem(error);
+  if (!(error instanceof TransportError)) return fromSystemError(error);
   return new ExitError(EXIT.system, `${error.address}: ${TRANSPORT_TEXTS[error.code]}`, { cause: error });
 }
 
 /** Maps a failed system call that no command has handled to an ExitError; undefined for any other error. */
-function ofSystem(cause: unknown): ExitError | undefined {
+function fromSystemError(cause: unknown): ExitError | undefined {
   const { syscall, path, dest = path } = (cause ?? {}) as NodeJS.ErrnoException & { dest?: string };
   if (syscall === undefined || formatSystemError(cause, '.') === undefined) return undefined;
-  const place = dest ?? (syscall === 'uv_cwd' ? 'the current folder' : 'a file');
+  const file = dest ?? (syscall === 'uv_cwd' ? 'the current folder' : 'a file');
   const status = isDiskError(cause) ? EXIT.disk : EXIT.system;
-  return new ExitError(status, fileProblem(place, 'cannot be used', cause), { cause });
+  return new ExitError(status, fileProblem(file, 'cannot be used', cause), { cause });
 }

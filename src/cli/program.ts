@@ -139,7 +139,7 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .command('identity')
     .description('print your public key, which identifies you in every cluster')
     .option('--identity <file>', IDENTITY)
-    .action(async (flags) => say((await import('./chat/identity')).identity(flags)));
+    .action(async (flags) => printLine((await import('./chat/identity')).identity(flags)));
 }
 
 function botCommands(program: Command): void {
@@ -194,7 +194,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
       'the public key of its first admin (default without --url: yours, as synod identity prints it)',
     )
     .option('--identity <file>', IDENTITY)
-    .action(async (flags) => say(await (await import('./run/init')).init(flags)));
+    .action(async (flags) => printLine(await (await import('./run/init')).init(flags)));
   clusterCommand(program, 'run', 'run the servers, balancer and gateway of this host')
     // Internal option, with which `synod run` starts the child process that runs all parts.
     .addOption(new Option('--in-one-process <server>').argParser(wholeNumber(1, 65_535)).hideHelp())
@@ -321,7 +321,7 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
         'for',
       ),
     )
-    .action(async (flags) => say(await (await import('./maintain/keygen')).keygen(flags)));
+    .action(async (flags) => printLine(await (await import('./maintain/keygen')).keygen(flags)));
   clusterCommand(program, 'verify', 'check and compare the data folders of stopped servers')
     .option('--repair', 'with a single server: drop the damaged data, and report what is lost')
     .option('--json', 'print one JSON object')
@@ -345,7 +345,7 @@ function dataCommands(program: Command): void {
     )
     .option('--before <round>', 'with --id: leave out this round and all later ones', wholeNumber(1, MAX_INDEX))
     .addOption(insecure())
-    .action(async (folder, flags) => say(await (await import('./data/backup')).backup(folder, flags)));
+    .action(async (folder, flags) => printLine(await (await import('./data/backup')).backup(folder, flags)));
   clusterCommand(program, 'restore', 'fill the empty data folders on this host from a backup')
     .argument('<folder>', 'a folder written by synod backup or synod import')
     .option('--id <n>', 'only the data folder of this server', wholeNumber(1, 65_535))
@@ -354,7 +354,7 @@ function dataCommands(program: Command): void {
       'continue the fencing numbers of locks above this; give the same on all hosts',
       wholeNumber(0, 1e15),
     )
-    .action(async (folder, flags) => say(await (await import('./data/backup')).restore(folder, flags)));
+    .action(async (folder, flags) => printLine(await (await import('./data/backup')).restore(folder, flags)));
   program
     .command('export')
     .description('print the people, rooms and messages of a backup as JSON Lines')
@@ -365,7 +365,7 @@ function dataCommands(program: Command): void {
     .requiredOption('--out <folder>', 'an empty folder for the backup')
     .option('--me <nick>', 'your username in the imported chat')
     .option('--identity <file>', IDENTITY)
-    .action(async (place, flags) => say(await (await import('./data/export-import')).importChat(place, flags)));
+    .action(async (source, flags) => printLine(await (await import('./data/export-import')).importChat(source, flags)));
 }
 
 /** Adds a subcommand that reads a cluster's configuration. */
@@ -396,7 +396,7 @@ function serviceOptions(command: Command): void {
     .hook('preAction', () => setLogFormat(command.opts().log));
 }
 
-function say(text: string): void {
+function printLine(text: string): void {
   process.stdout.write(`${text}\n`);
 }
 

@@ -34,10 +34,10 @@ export async function securityOf(
   log: Logger,
 ): Promise<SocketSecurity> {
   if (insecure) return insecureOn(config, log.warn);
-  const { known, own } = await settledKeys(config, holder);
-  const keyring = new Keyring(config, known, { servers: own, clients: own }, neededBy(config, holder));
+  const { known, keys } = await settledKeys(config, holder);
+  const keyring = new Keyring(config, known, { servers: keys, clients: keys }, neededBy(config, holder));
   keyring.onChange(() => {
-    if (keyring.holderOf(own.publicKey) === holder) return;
+    if (keyring.holderOf(keys.publicKey) === holder) return;
     log.warn(`${wrongKey(config, holder)}, or restart this process if it has a new key`);
   });
   keyring.follow(log);
@@ -49,12 +49,12 @@ export async function securityOf(
  * changes the keys. Waits until they do.
  * @throws ConfigError if they do not match after a while
  */
-async function settledKeys(config: ClusterConfig, holder: string): Promise<{ known: PublicKeys; own: KeyPair }> {
+async function settledKeys(config: ClusterConfig, holder: string): Promise<{ known: PublicKeys; keys: KeyPair }> {
   for (let tries = 0; ; tries += 1) {
     const changing = keysAreChanging(config);
     const known = readPublicKeys(config, neededBy(config, holder));
-    const own = ownPair(config, holder);
-    if (known.get(holder) === own.publicKey) return { known, own };
+    const keys = readKeyPair(config, holder);
+    if (known.get(holder) === keys.publicKey) return { known, keys };
     if (tries > 0 && (!changing || tries * RETRY_MS >= CHANGE_MS)) throw new ConfigError([wrongKey(config, holder)]);
     await sleep(RETRY_MS);
   }
@@ -107,10 +107,10 @@ export function statusKeys(config: ClusterConfig, { insecure }: ConfigFlags, war
       `${config.keys}: found no key of a server or a client; copy one of them there from another host`,
     ]);
   }
-  const server = first === CLIENT ? undefined : ownPair(config, first);
-  const client = existsSync(keyFileOf(config, CLIENT)) ? ownPair(config, CLIENT) : undefined;
-  const own = { ...(client && { clients: client }), ...(server && { servers: server }) };
-  const keyring = new Keyring(config, known, own, needed);
+  const server = first === CLIENT ? undefined : readKeyPair(config, first);
+  const client = existsSync(keyFileOf(config, CLIENT)) ? readKeyPair(config, CLIENT) : undefined;
+  const keys = { ...(client && { clients: client }), ...(server && { servers: server }) };
+  const keyring = new Keyring(config, known, keys, needed);
   keyring.follow(SILENT);
   return { security: keyring, servers: server !== undefined, balancer: client !== undefined };
 }
@@ -126,7 +126,7 @@ export function hasServerKey(config: ClusterConfig): boolean {
   return config.servers.some(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
 }
 
-function ownPair(config: ClusterConfig, holder: string): KeyPair {
+function readKeyPair(config: ClusterConfig, holder: string): KeyPair {
   return pairOf(readKeyFile(keyFileOf(config, holder)));
 }
 

@@ -4,7 +4,7 @@ import type { Logger } from '../lib/log';
 import { Alarm, type Machine } from '../lib/machine';
 import type { GatewayFigures } from './metrics';
 import { formatValidity, isExpiring, type Validity, validityOf } from './validity';
-import { visit } from './visit';
+import { probeWebApp } from './web-probe';
 
 const POLL_MS = 3_600_000;
 /** The retry delay if the proxy presented no certificate. It may start after the gateway, and must first obtain one. */
@@ -25,7 +25,7 @@ export class Certificates {
     private readonly machine: Machine,
     private readonly log: Logger,
   ) {
-    this.alarm = new Alarm(machine, () => void this.look());
+    this.alarm = new Alarm(machine, () => void this.poll());
   }
 
   onOwn(file: string, pem: Buffer): void {
@@ -36,7 +36,7 @@ export class Certificates {
   /** Starts to check the reverse proxy's certificate periodically. @param url the web app's public URL; ignored unless HTTPS */
   watchProxy(url: string): void {
     this.url = url.startsWith('https:') ? url : undefined;
-    void this.look();
+    void this.poll();
   }
 
   figures(): GatewayFigures['certificates'] {
@@ -48,9 +48,9 @@ export class Certificates {
     }));
   }
 
-  private async look(): Promise<void> {
+  private async poll(): Promise<void> {
     const { url } = this;
-    const seen = url === undefined ? undefined : (await visit(url)).certificate;
+    const seen = url === undefined ? undefined : (await probeWebApp(url)).certificate;
     if (url && seen) this.learn('proxy', url, seen);
     else if (url) this.alarm.within(RETRY_MS);
     this.warn();

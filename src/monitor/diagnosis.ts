@@ -3,7 +3,7 @@ import { counted, formatDuration } from '../lib/format';
 import type { Checkup, DiskCheck, Reach } from '../protocol/wire/peer';
 import type { Port } from './checkup';
 import { formatValidity, isExpiring, type Validity } from './validity';
-import type { Visit } from './visit';
+import type { WebProbe } from './web-probe';
 
 /** The tolerated clock skew. A clock that is further off is evidently not synchronized. */
 const CLOCK_MS = 1000;
@@ -33,9 +33,9 @@ export interface Examination {
 /** The results of checking a gateway as its users see it: the web app and the TLS certificates. */
 export interface GatewayCheck {
   readonly nowMs: number;
-  readonly webApp?: (Visit & { readonly url: string }) | undefined;
+  readonly webApp?: (WebProbe & { readonly url: string }) | undefined;
   /** The gateway's own certificate, if it is on this host. */
-  readonly own?: (Validity & { readonly file: string }) | undefined;
+  readonly certificate?: (Validity & { readonly file: string }) | undefined;
 }
 
 interface Verdict {
@@ -214,7 +214,7 @@ function ofWebApp({ url, status }: NonNullable<GatewayCheck['webApp']>): Verdict
   );
 }
 
-function ofCertificates({ nowMs, webApp, own }: GatewayCheck): readonly Verdict[] {
+function ofCertificates({ nowMs, webApp, certificate }: GatewayCheck): readonly Verdict[] {
   const judge = (name: string, validity: Validity, distrust?: string) => {
     const text = `the certificate of ${name} ${formatValidity(validity, nowMs)}`;
     if (isExpiring(validity, nowMs))
@@ -230,7 +230,7 @@ function ofCertificates({ nowMs, webApp, own }: GatewayCheck): readonly Verdict[
   };
   return [
     ...(webApp?.certificate ? [judge(webApp.url, webApp.certificate, webApp.distrust)] : []),
-    ...(own ? [judge(own.file, own)] : []),
+    ...(certificate ? [judge(certificate.file, certificate)] : []),
   ];
 }
 

@@ -25,16 +25,16 @@ interface HttpReply {
  * @throws ExitError
  */
 export async function openEndpoint(address: string, token: string | undefined, watched: Watched): Promise<Server> {
-  const place = placeOf(address, token);
-  const ofNode = nodeMetrics();
+  const hostAndPort = parseAddress(address, token);
+  const nodeRegistry = nodeMetrics();
   const server = createServer(async (request, response) => {
-    const { status, text, headers } = await answerTo(request, token, watched, ofNode).catch((error: Error) =>
+    const { status, text, headers } = await answerTo(request, token, watched, nodeRegistry).catch((error: Error) =>
       line(500, error.message),
     );
     response.writeHead(status, { 'content-type': 'text/plain', 'cache-control': 'no-store', ...headers }).end(text);
   });
   limitConnections(server);
-  await once(server.listen(place), 'listening').catch((cause: NodeJS.ErrnoException) => {
+  await once(server.listen(hostAndPort), 'listening').catch((cause: NodeJS.ErrnoException) => {
     const why = `cannot listen there (${cause.code}); choose a free port, and an address of this host`;
     throw new ExitError(EXIT.system, `--metrics ${address}: ${why}`, { cause });
   });
@@ -42,7 +42,7 @@ export async function openEndpoint(address: string, token: string | undefined, w
   return server.on('error', () => {});
 }
 
-function placeOf(address: string, token: string | undefined): { host: string; port: number } {
+function parseAddress(address: string, token: string | undefined): { host: string; port: number } {
   const [, host = '127.0.0.1', port] = ADDRESS.exec(address) ?? [];
   const refusal = (why: string) => new ExitError(EXIT.usage, `--metrics ${address}: ${why}`);
   if (port === undefined || Number(port) > 65_535) throw refusal('write it like 9741, 10.0.0.1:9741 or [::]:9741');
@@ -64,10 +64,10 @@ function limitConnections(server: Server): void {
   });
 }
 
-async function answerTo(request: IncomingMessage, token: string | undefined, watched: Watched, ofNode: Registry) {
+async function answerTo(request: IncomingMessage, token: string | undefined, watched: Watched, nodeRegistry: Registry) {
   if (request.method !== 'GET' && request.method !== 'HEAD') return line(405, 'use GET', { allow: 'GET, HEAD' });
   const path = request.url?.split('?')[0];
-  if (path === '/metrics') return refusalOf(request, token) ?? exposition(ofNode, await watched.metrics());
+  if (path === '/metrics') return refusalOf(request, token) ?? exposition(nodeRegistry, await watched.metrics());
   if (path !== '/healthz' && path !== '/readyz')
     return line(404, 'not found; the paths are /metrics, /healthz and /readyz');
   const { isReady, state } = watched.health();
@@ -99,8 +99,8 @@ function nodeMetrics(): Registry {
   return register as unknown as Registry;
 }
 
-async function exposition(ofNode: Registry, metrics: readonly Metric[]): Promise<HttpReply> {
-  const all = Registry.merge([ofNode]);
+async function exposition(nodeRegistry: Registry, metrics: readonly Metric[]): Promise<HttpReply> {
+  const all = Registry.merge([nodeRegistry]);
   // Register plain objects, since the registry needs only `get`. prom-client's own histograms would need every observation.
   for (const metric of metrics) all.registerMetric({ name: metric.name, get: () => metric } as unknown as Collector);
   return { status: 200, text: await all.metrics(), headers: { 'content-type': all.contentType } };

@@ -8,7 +8,7 @@ const NAME_COLUMNS = 16;
 const FIGURES_COLUMNS = 30;
 
 /** One sample of the cluster's status. */
-export interface Look {
+export interface StatusSample {
   /** The leader's traffic counters; undefined if there is no leader, or it did not report them. */
   readonly traffic: (Traffic & { readonly server: number }) | undefined;
   /** How many rounds each server is behind; undefined if it did not answer. */
@@ -23,11 +23,11 @@ export interface Rates {
 }
 
 export class Plots {
-  private readonly points: (Look & Rates)[] = [];
+  private readonly points: (StatusSample & Rates)[] = [];
 
-  add(look: Look): Rates {
-    const rates = ratesBetween(this.points.at(-1)?.traffic, look.traffic);
-    if (this.points.push({ ...look, ...rates }) > KEPT) this.points.shift();
+  add(sample: StatusSample): Rates {
+    const rates = ratesBetween(this.points.at(-1)?.traffic, sample.traffic);
+    if (this.points.push({ ...sample, ...rates }) > KEPT) this.points.shift();
     return rates;
   }
 
@@ -35,7 +35,7 @@ export class Plots {
   lines(columns: number): readonly string[] {
     const width = Math.max(1, Math.min(KEPT, columns - NAME_COLUMNS - FIGURES_COLUMNS));
     const points = this.points.slice(-width);
-    const plot = (name: string, read: (point: Look & Rates) => number | undefined, unit = '') => {
+    const plot = (name: string, read: (point: StatusSample & Rates) => number | undefined, unit = '') => {
       const values = points.map(read);
       const max = Math.max(0, ...values.map((value) => value ?? 0));
       const bars = values.map((value) => (value === undefined ? ' ' : barOf(value, max))).join('');
@@ -51,7 +51,7 @@ export class Plots {
 }
 
 /** The rates between two samples. Empty if the leader changed or restarted, since its counters are then not comparable. */
-function ratesBetween(before: Look['traffic'], now: Look['traffic']): Rates {
+function ratesBetween(before: StatusSample['traffic'], now: StatusSample['traffic']): Rates {
   if (!before || now?.server !== before.server || now.uptimeMs <= before.uptimeMs) return {};
   const [posts, rounds] = [now.posts - before.posts, now.rounds - before.rounds];
   if (posts < 0 || rounds < 0) return {};

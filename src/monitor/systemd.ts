@@ -10,7 +10,7 @@ import type { Health } from './metrics';
 /** The interval of status updates without a watchdog, and the longest interval with one. */
 const STATUS_MS = 10_000;
 /** How many pings are sent per watchdog timeout. */
-const SIGNS = 4;
+const PINGS_PER_TIMEOUT = 4;
 /**
  * A shell loop that runs systemd-notify for each input line, because Node has no Unix datagram sockets. Forking from a small
  * shell avoids stalling this large process. The shell exits when this process does, since its input closes.
@@ -26,7 +26,7 @@ export type Notify = (sign: 'READY=1' | 'WATCHDOG=1', state: string) => void;
  */
 export function keepNotifying(notify: Notify, health: () => Health, timers: Timers, watchdogUs = ''): void {
   notify('READY=1', health().state);
-  const intervalMs = Math.min(Number(watchdogUs) / 1000 / SIGNS || STATUS_MS, STATUS_MS);
+  const intervalMs = Math.min(Number(watchdogUs) / 1000 / PINGS_PER_TIMEOUT || STATUS_MS, STATUS_MS);
   timers.every(intervalMs, () => notify('WATCHDOG=1', health().state));
 }
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { freePorts } from '../../bench/lib/ports';
 import { type Launch, RealCluster } from '../../bench/lib/real-cluster';
-import { look } from '../../src/cli/maintain/status';
+import { fetchReport } from '../../src/cli/maintain/status';
 import { statusKeys } from '../../src/cli/security';
 import { votes } from '../../src/client/text/cluster';
 import { Keyring } from '../../src/config/keys/keyring';
@@ -195,20 +195,20 @@ export class Cluster extends RealCluster {
   }
 
   /** The same without a process of its own, which would cost more than all that is waited for. */
-  private async look(): Promise<StatusReport> {
+  private async fetchReport(): Promise<StatusReport> {
     const config = loadConfig(this.config);
     const keys = statusKeys(config, { insecure: this.settings.insecure === true }, () => {});
     const { security } = keys;
     if (security instanceof Keyring) security.unfollow();
     const transport = createZeroMqTransport({ limits: config.limits.transport, random: freshRandom(), security });
-    return (await look(config, transport, keys).finally(() => transport.close())) as unknown as StatusReport;
+    return (await fetchReport(config, transport, keys).finally(() => transport.close())) as unknown as StatusReport;
   }
 
   /** Asks for the status until it is as wanted. */
   async until(wanted: (status: StatusReport) => boolean, what: string): Promise<StatusReport> {
     const deadline = Date.now() + PATIENCE_MS;
     for (;;) {
-      const status = await this.look();
+      const status = await this.fetchReport();
       if (wanted(status)) return status;
       if (Date.now() > deadline) {
         throw new Error(`never came to be: ${what}\n${JSON.stringify(status)}\n${this.showLogs()}`);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { diagnose, type Host } from '../../src/monitor/diagnosis';
 import { DiskProbe } from '../../src/monitor/disk';
-import type { Visit } from '../../src/monitor/visit';
+import type { WebProbe } from '../../src/monitor/web-probe';
 import type { Checkup } from '../../src/protocol/wire/peer';
 import { ToolRequests } from '../../src/server/reports/tool-requests';
 import { until } from '../protocol/transport/until';
@@ -32,7 +32,7 @@ function found(third: Partial<Host>, all: Partial<Host> = {}): readonly string[]
 
 const DAY_MS = 86_400_000;
 
-test.each<[Visit, string]>([
+test.each<[WebProbe, string]>([
   [{ status: 101, certificate: { fromMs: -60 * DAY_MS, untilMs: 30 * DAY_MS } }, ''],
   // Caddy's own certificates last twelve hours, and are renewed after eight.
   [{ status: 101, certificate: { fromMs: -DAY_MS / 3, untilMs: DAY_MS / 6 } }, ''],

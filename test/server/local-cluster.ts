@@ -2,7 +2,7 @@
 
 import { type RunningBalancer, runBalancer } from '../../src/balancer/process';
 import { OPEN_TO_ALL } from '../../src/chat/access';
-import { type ClusterReport, look } from '../../src/cli/maintain/status';
+import { type ClusterReport, fetchReport } from '../../src/cli/maintain/status';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, type LimitSettings, type Limits, limitsOf } from '../../src/config/limits';
@@ -103,7 +103,7 @@ export class LocalCluster {
   async until(what: string, wanted: (report: ClusterReport) => boolean): Promise<ClusterReport> {
     const deadline = performance.now() + PATIENCE_MS;
     for (;;) {
-      const report = await look(this.config, this.clientTransport);
+      const report = await fetchReport(this.config, this.clientTransport);
       if (wanted(report)) return report;
       if (performance.now() > deadline) throw new Error(`never came to be: ${what}\n${JSON.stringify(report)}`);
       await new Promise((resolve) => setTimeout(resolve, 50));

@@ -8,13 +8,13 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
 import { tell } from '../context';
 import { rescue } from '../maintain/rescue';
-import { type OwnSession, type SessionFlags, withOwnSession } from './own-session';
 import { type Target, targetOf } from './target';
+import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 
 /** Sorts after every nick. Querying the accounts after it returns no rows, so the query only tests for admin permission. */
 const AFTER_ALL_NICKS = '\uffff';
 
-type Work = (own: OwnSession) => Promise<void>;
+type Work = (user: UserSession) => Promise<void>;
 
 export function asAdmin(flags: SessionFlags, visit: 'reading' | 'command', work: Work): Promise<void> {
   return withRole('admin', targetOf(flags), flags, visit, work);
@@ -37,23 +37,23 @@ async function withRole(
   work: Work,
 ): Promise<void> {
   const { hostConfig } = target;
-  if (!hostConfig || flags.identity !== undefined) return withOwnSession(target, flags, visit, work);
+  if (!hostConfig || flags.identity !== undefined) return withUserSession(target, flags, visit, work);
   let hasRole = false;
-  const asUser = async (own: OwnSession) => {
-    const { session, inTime } = own;
+  const asUser = async (user: UserSession) => {
+    const { session, inTime } = user;
     hasRole = role === 'member' && session.person !== 0;
     hasRole ||= (await inTime(session.query('accounts', AFTER_ALL_NICKS))) !== undefined;
-    if (hasRole) await work(own);
+    if (hasRole) await work(user);
   };
   // A user without a key has no account, and may have no home folder in which a key could be created.
   if (existsSync(identityFile()))
-    await withOwnSession(target, flags, visit, asUser).catch((error) => {
-      const isKeptOut = !hasRole && error instanceof ExitError && error.status === EXIT.failure;
-      if (!isKeptOut) throw error;
+    await withUserSession(target, flags, visit, asUser).catch((error) => {
+      const isRefused = !hasRole && error instanceof ExitError && error.status === EXIT.failure;
+      if (!isRefused) throw error;
     });
   if (hasRole) return;
   const code = newCode('add-bot', thisMachine);
   await rescue(hostConfig, {}, { nick: HOST_ADMIN_NICK, code });
   tell('using the key of the server on this host');
-  await withOwnSession({ ...target, byToken: identityOfToken(code) }, flags, 'command', work);
+  await withUserSession({ ...target, byToken: identityOfToken(code) }, flags, 'command', work);
 }

@@ -7,8 +7,8 @@ import { invitationLines } from '../../client/text/events';
 import { EXIT, ExitError } from '../../lib/exit';
 import { print, printResult, tell } from '../context';
 import { asAdmin, asMember } from './admin-session';
-import { type OwnSession, type SessionFlags, withOwnSession } from './own-session';
 import { roomOf, type Target, targetOf } from './target';
+import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 
 type Kind = 'bot' | 'webhook';
 
@@ -91,17 +91,18 @@ export function setBudget(nick: string, budget: 'own' | 'owner', flags: SessionF
  * creates the first admin's account, whose nick can still be chosen later.
  * @param room the room to join first, because only its members can add others; '' for none
  */
-async function asOwner(target: Target, flags: SessionFlags, room: string, work: (own: OwnSession) => Promise<void>) {
-  let isNobody = false;
-  const inRoom = async (own: OwnSession) => {
-    isNobody = own.session.person === 0;
-    if (isNobody) return;
-    if (room !== '' && own.session.nick !== HOST_ADMIN_NICK) await own.done(own.session.post({ type: 'join', room }));
-    await work(own);
+async function asOwner(target: Target, flags: SessionFlags, room: string, work: (user: UserSession) => Promise<void>) {
+  let hasNoAccount = false;
+  const inRoom = async (user: UserSession) => {
+    hasNoAccount = user.session.person === 0;
+    if (hasNoAccount) return;
+    if (room !== '' && user.session.nick !== HOST_ADMIN_NICK)
+      await user.done(user.session.post({ type: 'join', room }));
+    await work(user);
   };
   const isClosed = target.hostConfig?.access.mode === 'closed';
-  await (isClosed ? asMember : withOwnSession)(target, flags, 'command', inRoom);
-  if (isNobody) await withOwnSession(target, flags, 'chat', inRoom);
+  await (isClosed ? asMember : withUserSession)(target, flags, 'command', inRoom);
+  if (hasNoAccount) await withUserSession(target, flags, 'chat', inRoom);
 }
 
 function printSecret(invited: InvitedEvent, { json }: SessionFlags): void {

@@ -33,8 +33,8 @@ import { tell } from '../context';
 import { usageError } from '../errors';
 import { INSECURE_WARNING } from '../security';
 import { defaultNicks, keyForFiles, nickOf, signersFor } from './identity';
-import type { SessionFlags } from './own-session';
 import { chatTargetOf, joinedKey, roomOf } from './target';
+import type { SessionFlags } from './user-session';
 
 export interface ChatFlags extends SessionFlags {
   /** The rooms to join. The first is shown at the start and receives typed messages. */

@@ -9,8 +9,8 @@ import { datedLine, foundLine } from '../../client/text/events';
 import { EXIT, ExitError } from '../../lib/exit';
 import { tell } from '../context';
 import { usageError } from '../errors';
-import { type OwnSession, type SessionFlags, withOwnSession } from './own-session';
 import { chatTargetOf, roomOf } from './target';
+import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 
 export interface HistoryFlags extends SessionFlags {
   readonly room?: string;
@@ -20,7 +20,7 @@ export interface HistoryFlags extends SessionFlags {
 }
 
 /** Delay before retrying a search while the server is building its search index. */
-const AGAIN_MS = 1000;
+const RETRY_MS = 1000;
 /** The search fails after this many consecutive retries in which the index made no progress. */
 const MAX_TRIES = 60;
 /** The timeout of a search, in seconds. A busy server waits 20 s for its index, whose thread has a low priority. */
@@ -35,16 +35,16 @@ export async function history(flags: HistoryFlags): Promise<void> {
     throw usageError('--search with --from or --to: write after:DAY or before:DAY in the search instead');
   const problem = search !== undefined && parseQuery(search, ANYTHING);
   if (typeof problem === 'string') throw usageError(`--search: ${problem}`);
-  await withOwnSession(target, flags, 'reading', async (own) => {
-    if (search !== undefined) return printFound(own, search, flags.room === undefined ? '' : room, json);
-    for await (const messages of new RoomReader(own, room).messages(from, to)) {
+  await withUserSession(target, flags, 'reading', async (user) => {
+    if (search !== undefined) return printFound(user, search, flags.room === undefined ? '' : room, json);
+    for await (const messages of new RoomReader(user, room).messages(from, to)) {
       await printPage(messages.map((message) => (json ? JSON.stringify(message) : datedLine(message))));
     }
   });
 }
 
 /** Prints all matching messages, newest first. Waits if the server is still building its search index. */
-async function printFound({ session, done }: OwnSession, text: string, room: string, json = false): Promise<void> {
+async function printFound({ session, done }: UserSession, text: string, room: string, json = false): Promise<void> {
   const isStyled = process.stdout.isTTY && !process.env.NO_COLOR;
   const shown = (message: FoundMessage) => {
     if (json) return JSON.stringify(message);
@@ -63,7 +63,7 @@ async function printFound({ session, done }: OwnSession, text: string, room: str
     [tries, built] = [found.indexed === built ? tries + 1 : 0, found.indexed];
     if (tries === MAX_TRIES)
       throw new ExitError(EXIT.failure, `building the search index is stuck at ${built} %; see the log of the server`);
-    await sleep(AGAIN_MS);
+    await sleep(RETRY_MS);
   }
 }
 
@@ -76,7 +76,7 @@ function printPage(lines: readonly string[]): Promise<void> | undefined {
 /** Reads the messages of a room, with one history query in flight at a time. */
 class RoomReader {
   constructor(
-    private readonly own: OwnSession,
+    private readonly user: UserSession,
     private readonly room: string,
   ) {}
 
@@ -113,7 +113,7 @@ class RoomReader {
 
   /** Fetches up to `limit` messages just before `index`. With index 0, fetches the room's latest messages. */
   private async before(index: number, limit: number): Promise<readonly MessageEvent[]> {
-    const { session, done } = this.own;
+    const { session, done } = this.user;
     const answer = await done(session.sendQuery({ type: 'history', room: this.room, before: index, limit }));
     return answer.messages
       .filter((message) => message.type === 'message')

@@ -4,8 +4,8 @@ import { fold } from '../../chat/names';
 import { formatInvitation } from '../../client/text/events';
 import { print, tell } from '../context';
 import { asMember } from './admin-session';
-import type { OwnSession, SessionFlags } from './own-session';
 import { roomOf, targetOf } from './target';
+import type { SessionFlags, UserSession } from './user-session';
 
 export interface InviteFlags extends SessionFlags {
   readonly room?: string;
@@ -15,15 +15,15 @@ export interface InviteFlags extends SessionFlags {
 export async function invite(nick: string, flags: InviteFlags): Promise<void> {
   const target = targetOf(flags);
   const room = flags.room === undefined ? undefined : roomOf(flags.room, target.limits);
-  await asMember(target, flags, 'command', async (own) => {
-    const { session, done } = own;
+  await asMember(target, flags, 'command', async (user) => {
+    const { session, done } = user;
     const isSelf = fold(nick) === fold(session.nick);
     if (flags.revoke) {
       await done(session.post(isSelf ? { type: 'invite', code: '' } : { type: 'uninvite', nick }));
       return tell(`the link for ${nick} no longer works`);
     }
     const invited = await done(session.invite(isSelf ? { type: 'invite' } : { type: 'invite-person', nick }, room));
-    if (!isSelf && room !== undefined) await letIn(own, nick, room);
+    if (!isSelf && room !== undefined) await inviteToRoom(user, nick, room);
     printLink(nick, invited.link ?? '', formatInvitation(invited), flags);
   });
 }
@@ -48,7 +48,7 @@ function qrCode(text: string, columns: number): string {
 }
 
 /** Also invites `nick` to the room if it is private. The invitation link is already valid, so a failure is only a warning. */
-async function letIn({ session, inTime }: OwnSession, nick: string, room: string): Promise<void> {
+async function inviteToRoom({ session, inTime }: UserSession, nick: string, room: string): Promise<void> {
   const options = await inTime(session.query('options', room));
   if (!options) return tell(`#${room} was not found: ${nick} will create it, unless it exists and is private`);
   if (!options.some(({ name }) => name === 'invite-only')) return;

@@ -15,8 +15,8 @@ import { tell } from '../context';
 import { usageError } from '../errors';
 import { hasTerminal, onEndingSignal, signalStatus } from '../run/lifetime';
 import { Guard } from './lock-guard';
-import { type OwnSession, type SessionFlags, withOwnSession } from './own-session';
 import { chatTargetOf } from './target';
+import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 
 export interface LockFlags extends SessionFlags {
   readonly room?: string;
@@ -42,10 +42,10 @@ export async function lock(name: string, command: readonly string[], flags: Lock
   if (command[0] === '') throw usageError('the command is empty; give it after --');
   const guard = new Guard(`SYNOD_LOCK_${randomBytes(8).toString('hex')}`);
   try {
-    return await withOwnSession(target, flags, 'chat', async (own) => {
-      const room = await roomFor(own, flags);
+    return await withUserSession(target, flags, 'chat', async (user) => {
+      const room = await roomFor(user, flags);
       await guard.ready;
-      return new LockedRun(own, guard, name, { ...flags, room }).run(command);
+      return new LockedRun(user, guard, name, { ...flags, room }).run(command);
     });
   } finally {
     guard.stopCommand();
@@ -53,7 +53,7 @@ export async function lock(name: string, command: readonly string[], flags: Lock
 }
 
 /** Picks the room that shows the lock, and joins it. A user in no room joins the default room. @returns '' to let the servers pick */
-async function roomFor({ session, done }: OwnSession, { room: named }: LockFlags): Promise<string> {
+async function roomFor({ session, done }: UserSession, { room: named }: LockFlags): Promise<string> {
   const { rooms } = await done(session.opened);
   if (named === undefined && !rooms.every(isConversation)) return '';
   const room = bareRoom(named ?? DEFAULT_ROOM);
@@ -72,13 +72,13 @@ class LockedRun {
   private ending: NodeJS.Signals | undefined;
 
   constructor(
-    private readonly own: OwnSession,
+    private readonly user: UserSession,
     private readonly guard: Guard,
     private readonly name: string,
     { room, why = '', lease: seconds, wait }: LockFlags & { readonly room: string },
   ) {
     this.leaseMs = seconds === undefined ? DEFAULT_LEASE_MS : 1000 * seconds;
-    this.lease = new Lease(own.session, thisMachine, {
+    this.lease = new Lease(user.session, thisMachine, {
       ...{ name, room, why, wait, leaseMs: this.leaseMs },
       onWait: (holder) => {
         tell(sanitizeLine(withReason(`waiting for the lock ${name}, which ${holder.nick} holds`, holder.why)));
@@ -90,8 +90,8 @@ class LockedRun {
         guard.stopCommand();
       },
     });
-    own.listen((event) => this.lease.onEvent(event));
-    void own.session.ended.then((error) => this.lease.stop(error));
+    user.listen((event) => this.lease.onEvent(event));
+    void user.session.ended.then((error) => this.lease.stop(error));
   }
 
   async run(command: readonly string[]): Promise<number> {
@@ -99,7 +99,7 @@ class LockedRun {
     onEndingSignal((signal) => this.onSignal(signal));
     for (const signal of OTHER_SIGNALS) process.on(signal, () => this.onSignal(signal));
     try {
-      await this.own.inTime(Promise.race([this.waiting.promise, this.lease.granted]));
+      await this.user.inTime(Promise.race([this.waiting.promise, this.lease.granted]));
       const fence = await this.lease.granted;
       if (this.ending) return signalStatus(this.ending);
       if (typeof fence !== 'number') throw new ExitError(EXIT.failure, sanitizeLine(fence.message));

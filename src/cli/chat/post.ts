@@ -16,8 +16,8 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { writeError } from '../../lib/log';
 import { print, tell } from '../context';
 import { usageError } from '../errors';
-import { type OwnSession, type SessionFlags, withOwnSession } from './own-session';
 import { chatTargetOf } from './target';
+import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 
 export interface PostFlags extends SessionFlags {
   readonly room: string;
@@ -46,21 +46,21 @@ export async function post(words: readonly string[], flags: PostFlags): Promise<
   const text = input.trim() === '' ? '' : messageOf(input, flags.code === true, target.limits.client.textBytes);
   if (text === '' && !file) return tell('the input is empty, so nothing was posted');
   const room = bareRoom(flags.room);
-  await withOwnSession(target, flags, 'chat', async (own) => {
-    const { session, done } = own;
+  await withUserSession(target, flags, 'chat', async (user) => {
+    const { session, done } = user;
     const message = { text, kind: 'message' } as const;
     const command: Command = isConversation(room)
       ? { type: 'direct', nick: room.slice(1), ...message }
       : { type: 'say', room, ...message };
     if (!isConversation(room)) await done(session.post({ type: 'join', room }));
-    const { position, ...sent } = file ? await send(own, { ...file, room, text }) : await done(session.post(command));
+    const { position, ...sent } = file ? await send(user, { ...file, room, text }) : await done(session.post(command));
     const url = file && 'id' in sent && { url: urlOfFile(target.baseLink, { id: sent.id, name: file.name }) };
     if (flags.json) print(JSON.stringify({ room, position, ...url }));
   });
 }
 
 /** Uploads a file, showing progress on a terminal. Ctrl-C cancels. @returns the position of its message, and the file's ID */
-async function send({ session }: OwnSession, file: FileToSend): Promise<{ position: number; id: string }> {
+async function send({ session }: UserSession, file: FileToSend): Promise<{ position: number; id: string }> {
   const stop = new AbortController();
   const show = (text: string) => process.stderr.isTTY && writeError(`\r\u001b[K${text}`);
   const onSignal = () => stop.abort();

@@ -49,7 +49,7 @@ export interface Target {
 }
 
 /** The options that identify the user. They conflict with SYNOD_TOKEN, which carries its own identity. */
-const OF_PERSON = ['nick', 'identity', 'join', 'anonymous'] as const;
+const IDENTITY_FLAGS = ['nick', 'identity', 'join', 'anonymous'] as const;
 
 /**
  * Like `targetOf`, for commands that a bot can run. With SYNOD_TOKEN no file is needed: the token holds the bot's identity and
@@ -57,12 +57,12 @@ const OF_PERSON = ['nick', 'identity', 'join', 'anonymous'] as const;
  * @throws ConfigError, ExitError
  */
 export function chatTargetOf(
-  flags: TargetFlags & { readonly [Name in (typeof OF_PERSON)[number]]?: unknown },
+  flags: TargetFlags & { readonly [Name in (typeof IDENTITY_FLAGS)[number]]?: unknown },
   linked?: KeyFile,
 ): Target {
   const text = process.env.SYNOD_TOKEN?.trim();
   if (!text) return targetOf(flags, linked);
-  const other = OF_PERSON.find((name) => flags[name] !== undefined);
+  const other = IDENTITY_FLAGS.find((name) => flags[name] !== undefined);
   if (other) throw usageError(`--${other} and SYNOD_TOKEN: use only one of them`);
   const token = parseToken(text);
   if (!token) throw new ExitError(EXIT.config, 'SYNOD_TOKEN: not a token; copy all that synod bot add has printed');
@@ -97,8 +97,8 @@ export function targetOf(flags: TargetFlags, linked?: KeyFile): Target {
 
 /** The path of the client key saved from an invitation link, if any. Ignored in a source checkout whose default cluster has keys. */
 export function joinedKey(): string | undefined {
-  const hasOwn = existsSync(DEFAULT_CONFIG) && existsSync(loadConfig(DEFAULT_CONFIG).keys);
-  return !hasOwn && existsSync(joinedKeyFile()) ? joinedKeyFile() : undefined;
+  const hasLocalCluster = existsSync(DEFAULT_CONFIG) && existsSync(loadConfig(DEFAULT_CONFIG).keys);
+  return !hasLocalCluster && existsSync(joinedKeyFile()) ? joinedKeyFile() : undefined;
 }
 
 function byConfiguration(flags: TargetFlags, key: string | undefined, named?: readonly string[]): Target {
@@ -112,8 +112,8 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
     throw usageError(`--connect ${flags.connect}: only servers connect there; clients connect to ${where}`);
   }
   const security = clientSecurity(config, key, flags);
-  const own = flags.insecure ? undefined : readClientKey(key ?? keyFileOf(config, CLIENT));
-  const baseLink = baseLinkOf(flags.url ?? config.url ?? DEFAULT_URL, named ?? linkedEndpointsOf(written), own);
+  const clientKey = flags.insecure ? undefined : readClientKey(key ?? keyFileOf(config, CLIENT));
+  const baseLink = baseLinkOf(flags.url ?? config.url ?? DEFAULT_URL, named ?? linkedEndpointsOf(written), clientKey);
   const hostConfig = !flags.insecure && flags.key === undefined && hasServerKey(written) ? written : undefined;
   return { endpoints, cluster: config.cluster, limits: config.limits, security, baseLink, hostConfig };
 }

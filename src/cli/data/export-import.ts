@@ -10,7 +10,7 @@ import { type ConfigFlags, configOf, tell } from '../context';
 import { contentOf } from './backup';
 
 /** The size of the output buffer, in UTF-16 units. */
-const PRINTED_AT_ONCE = 64 * 1024;
+const BUFFER_UNITS = 64 * 1024;
 
 export interface ImportFlags extends ConfigFlags, IdentityFlags {
   readonly out: string;
@@ -23,7 +23,7 @@ export function exportChat(folder: string): Promise<void> {
     let text = '';
     for await (const record of exportBackup(backup)) {
       text += `${JSON.stringify(record)}\n`;
-      if (text.length < PRINTED_AT_ONCE) continue;
+      if (text.length < BUFFER_UNITS) continue;
       await print(text);
       text = '';
     }
@@ -32,12 +32,12 @@ export function exportChat(folder: string): Promise<void> {
 }
 
 /** @returns what to print */
-export async function importChat(place: string, flags: ImportFlags): Promise<string> {
+export async function importChat(source: string, flags: ImportFlags): Promise<string> {
   const { limits, access } = configOf(flags);
   const me = { key: keyText(signerFor(flags).key), nick: flags.me };
   const segmentBytes = limits.server.snapshotBytes;
   const options = { limits: limits.chat, access, me, segmentBytes, machine: thisMachine, tell };
-  const snapshot = await withBackup(flags.out, 'write', (backup) => importFiles(place, backup, options));
+  const snapshot = await withBackup(flags.out, 'write', (backup) => importFiles(source, backup, options));
   const isUnclaimed = [...snapshot.chat.people.values()].some(({ state }) => state === 'invited');
   const invite = isUnclaimed ? '; then give each person their account with synod invite NICK' : '';
   return `${flags.out}: ${contentOf(snapshot)}\nbegin the cluster from it with synod restore${invite}`;

@@ -9,13 +9,13 @@ import { freshRandom, systemClock } from '../../lib/machine';
 import { checkHost, portsOf } from '../../monitor/checkup';
 import { diagnose, type GatewayCheck, type Host, showFindings } from '../../monitor/diagnosis';
 import { validityOf } from '../../monitor/validity';
-import { visit } from '../../monitor/visit';
+import { probeWebApp } from '../../monitor/web-probe';
 import type { Transport } from '../../protocol/transport/transport';
 import { createZeroMqTransport } from '../../protocol/transport/zeromq';
 import { configOf, print, type ReportFlags } from '../context';
 import { serverKeys } from '../security';
 import { type SendRequest, withServer } from './server-requests';
-import { look, problemsOf } from './status';
+import { fetchReport, problemsOf } from './status';
 
 /** How many times each server's clock is sampled. The sample with the shortest round trip is used. */
 const CLOCK_READINGS = 5;
@@ -34,7 +34,7 @@ export async function doctor(flags: ReportFlags): Promise<number> {
   const withKey = ports.filter(({ domain }) => domain === 'servers' || keys.balancer);
   const [gateway, report, checkup, ...servers] = await Promise.all([
     checkGateway(config),
-    look(config, transport, keys),
+    fetchReport(config, transport, keys),
     checkHost(config, transport, withKey),
     ...config.servers.map((server) => examine(config, server, transport)),
   ]).finally(() => transport.close());
@@ -53,11 +53,11 @@ export async function doctor(flags: ReportFlags): Promise<number> {
 
 async function checkGateway(config: ClusterConfig): Promise<GatewayCheck> {
   const url = config.url && webAppAddress(config.url);
-  const webApp = url ? { url, ...(await visit(url)) } : undefined;
-  return { nowMs: systemClock.wallMs(), webApp, own: certificateIn(config.gateway?.tlsCert) };
+  const webApp = url ? { url, ...(await probeWebApp(url)) } : undefined;
+  return { nowMs: systemClock.wallMs(), webApp, certificate: certificateIn(config.gateway?.tlsCert) };
 }
 
-function certificateIn(file: string | undefined): GatewayCheck['own'] {
+function certificateIn(file: string | undefined): GatewayCheck['certificate'] {
   try {
     return file ? { file, ...validityOf(new X509Certificate(readFileSync(file))) } : undefined;
   } catch {

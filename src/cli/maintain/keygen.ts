@@ -22,9 +22,9 @@ export interface KeygenFlags extends ConfigFlags {
  */
 export async function keygen(flags: KeygenFlags): Promise<string> {
   const config = configOf(flags);
-  const told = await change(config, flags);
+  const summary = await change(config, flags);
   if (flags.for || flags.remove || flags.addresses) await updateHostFolders(config);
-  return told;
+  return summary;
 }
 
 async function change(config: ClusterConfig, { for: holder, remove, addresses }: KeygenFlags): Promise<string> {

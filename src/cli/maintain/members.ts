@@ -64,9 +64,9 @@ export async function members(
   const reports = await firstPoll(config, flags, leavers);
   refuseOlderFile(config, reports);
   const known = [...config.servers.map(({ id }) => id), ...reports.flatMap(({ used }) => used)];
-  const stranger = leavers.find((id) => !known.includes(id));
-  const objection = stranger
-    ? `there is no server ${stranger}; synod members lists the ids`
+  const unknownId = leavers.find((id) => !known.includes(id));
+  const objection = unknownId
+    ? `there is no server ${unknownId}; synod members lists the ids`
     : change.objection(reports);
   if (objection !== undefined) throw new ExitError(EXIT.failure, `${config.cluster}: ${objection}`);
   if (moved) config = await move(config, moved.host, moved.content, flags);
@@ -83,8 +83,8 @@ function parse(action: string, words: readonly string[], config: ClusterConfig) 
   const newcomers = words.filter((word) => word.includes('=')).map((word) => newcomerOf(word, config));
   const leavers = words.filter((word) => !word.includes('=')).map(Number);
   const ids = [...leavers, ...newcomers.map(({ server }) => server.id)];
-  const [comers, goers] = [newcomers.length, leavers.length];
-  const fits = { add: goers === 0, remove: comers === 0, replace: comers === goers }[action];
+  const [added, removed] = [newcomers.length, leavers.length];
+  const fits = { add: removed === 0, remove: added === 0, replace: added === removed }[action];
   const areIds = ids.every((id, at) => Number.isInteger(id) && id > 0 && id < 2 ** 16 && ids.indexOf(id) === at);
   const addresses = newcomers.flatMap(({ server }) => [server.pub, server.rep]);
   if (fits && areIds && new Set(addresses).size < addresses.length)
@@ -109,7 +109,7 @@ function newcomerOf(word: string, config: ClusterConfig): Newcomer {
   const conflict = conflictOf({ id, pub, rep }, config);
   if (conflict !== undefined) throw refuse(conflict);
   // The new server's data folder goes next to those of the existing servers.
-  const beside = path.dirname(written(config).servers[0]?.dataDir ?? '');
+  const beside = path.dirname(readRawConfig(config).servers[0]?.dataDir ?? '');
   return { host, server: { id, pub, rep, dataDir: path.join(beside, `server-${id}`) } };
 }
 
@@ -141,9 +141,9 @@ async function firstPoll(
   const reports: MemberReport[] = [];
   const transport = transportOf(config, serverKeys(config, flags).security);
   try {
-    for (let look = 0; look < FIRST_POLLS; look += 1) {
+    for (let poll = 0; poll < FIRST_POLLS; poll += 1) {
       const silent = config.servers.map(({ id }) => id).filter((id) => !reports.some((report) => report.id === id));
-      const requested = silent.filter((id) => look === 0 || !leavers.includes(id));
+      const requested = silent.filter((id) => poll === 0 || !leavers.includes(id));
       reports.push(...(await requestMembers(config, requested, transport)));
     }
   } finally {
@@ -218,7 +218,7 @@ async function movedTo(host: string, config: ClusterConfig) {
   if (!isAddress(`tcp://${host}:1`) || isLoopbackHost(host))
     throw usageError(`--this-host ${host}: allowed: a name or an IP address that the other hosts know`);
   if (!isOnOneHost(config)) return undefined;
-  await requireOwn(host);
+  await requireLocalHost(host);
   const content: unknown = JSON.parse(readFileSync(config.file, 'utf8'), (_, value) =>
     typeof value === 'string' && isAddress(value) && isLoopbackHost(hostOf(value))
       ? value.replace(/\/\/.*:/, `//${host}:`)
@@ -228,7 +228,7 @@ async function movedTo(host: string, config: ClusterConfig) {
 }
 
 /** Checks that `host` can be this host's name. With a mistyped name, the cluster would fail to restart. @throws ExitError */
-async function requireOwn(host: string): Promise<void> {
+async function requireLocalHost(host: string): Promise<void> {
   const refuse = (why: string) => usageError(`--this-host ${host}: ${why}`);
   const bare = host.replaceAll(/[[\]]/g, '');
   if (!(await lookup(bare).catch(() => undefined)))
@@ -276,14 +276,14 @@ type Edit = (servers: readonly ServerConfig[]) => readonly ServerConfig[];
 type Agreed = Pick<MemberReport, 'generation' | 'members'>;
 
 /** Reads the configuration file as it is on disk, without applying defaults. */
-function written({ file }: ClusterConfig): Pick<ClusterConfig, 'servers'> & Partial<Agreed> {
+function readRawConfig({ file }: ClusterConfig): Pick<ClusterConfig, 'servers'> & Partial<Agreed> {
   return JSON.parse(readFileSync(file, 'utf8'));
 }
 
 /** Returns the edited configuration. If another operator has meanwhile written a later membership generation, that one is kept. */
 function edited(config: ClusterConfig, edit: Edit, agreed?: Agreed): unknown {
   const { founders } = config;
-  const now = written(config);
+  const now = readRawConfig(config);
   const before = 'founders' in now ? now : { generation: 0, members: founders };
   const { generation, members } = agreed && agreed.generation >= (before.generation ?? 0) ? agreed : before;
   return { ...now, servers: edit(now.servers), founders, generation, members };

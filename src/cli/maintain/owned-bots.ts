@@ -2,7 +2,7 @@
 
 import { fold, formatRooms, kindOfBot } from '../../chat/names';
 import { EXIT, ExitError } from '../../lib/exit';
-import type { OwnSession } from '../chat/own-session';
+import type { UserSession } from '../chat/user-session';
 import { tell } from '../context';
 import { usageError } from '../errors';
 import { prompt } from './prompt';
@@ -34,7 +34,7 @@ export interface HandledBot {
  * @throws ExitError if a prompt is needed and standard input is not a terminal
  */
 export async function handleBotsOf(
-  { session, done, inTime }: OwnSession,
+  { session, done, inTime }: UserSession,
   owner: string,
   chosen: BotsChoice | undefined,
 ): Promise<readonly HandledBot[]> {

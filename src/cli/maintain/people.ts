@@ -13,8 +13,8 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
 import { asAdmin } from '../chat/admin-session';
 import { printLink } from '../chat/invite';
-import type { OwnSession, SessionFlags } from '../chat/own-session';
 import { targetOf } from '../chat/target';
+import type { SessionFlags, UserSession } from '../chat/user-session';
 import { configOf, print, printResult, tell } from '../context';
 import { type BotsChoice, handleBotsOf } from './owned-bots';
 import { confirm } from './prompt';
@@ -32,10 +32,10 @@ interface RemovalFlags extends SessionFlags {
 const ERASE_MS = 120_000;
 
 export function list(flags: SessionFlags): Promise<void> {
-  return asAdmin(flags, 'reading', async (own) => {
+  return asAdmin(flags, 'reading', async (user) => {
     const all: RowOf<'accounts'>[] = [];
     for (let got = PEOPLE_ROWS; got === PEOPLE_ROWS; ) {
-      const { rows } = await sendQuery(own, 'accounts', all.at(-1)?.name ?? '');
+      const { rows } = await sendQuery(user, 'accounts', all.at(-1)?.name ?? '');
       got = rows.length;
       all.push(...rows);
     }
@@ -50,10 +50,10 @@ export function list(flags: SessionFlags): Promise<void> {
 }
 
 export function show(nick: string, flags: SessionFlags): Promise<void> {
-  return asAdmin(flags, 'reading', async (own) => {
-    const answer = await sendQuery(own, 'account', nick);
+  return asAdmin(flags, 'reading', async (user) => {
+    const answer = await sendQuery(user, 'account', nick);
     if (flags.json) return print(JSON.stringify(answer.rows[0]));
-    const bots = await sendQuery(own, 'owned-bots', nick);
+    const bots = await sendQuery(user, 'owned-bots', nick);
     print(...answerLines(answer), ...(bots.rows.length > 0 ? answerLines(bots) : []));
   });
 }
@@ -67,11 +67,11 @@ export function role(nick: string, wanted: 'admin' | 'member', flags: SessionFla
 
 export function remove(nick: string, why: readonly string[], flags: RemovalFlags): Promise<void> {
   if (flags.withInvitees) return removeWithInvitees(nick, why.join(' '), flags);
-  return asAdmin(flags, 'command', async (own) => {
-    const { session, done } = own;
+  return asAdmin(flags, 'command', async (user) => {
+    const { session, done } = user;
     // Read the account before removing it: admins may remove themselves, and could not query it afterwards.
-    const [before] = (await own.inTime(session.query('account', nick))) ?? [];
-    const bots = await handleBotsOf(own, nick, flags.bots);
+    const [before] = (await user.inTime(session.query('account', nick))) ?? [];
+    const bots = await handleBotsOf(user, nick, flags.bots);
     await done(session.post({ type: 'remove-person', who: nick, text: why.join(' ') }));
     if (flags.json) return print(JSON.stringify({ nick, state: 'removed', invited: before?.invited, bots }));
     if (before?.state !== 'active' || before.role === 'anonymous') return print(`${nick} is removed`);
@@ -86,11 +86,11 @@ export function remove(nick: string, why: readonly string[], flags: RemovalFlags
 }
 
 function removeWithInvitees(nick: string, text: string, flags: RemovalFlags): Promise<void> {
-  return asAdmin(flags, 'command', async (own) => {
+  return asAdmin(flags, 'command', async (user) => {
     const command = { type: 'remove-with-invitees', who: nick, text } as const;
-    const what = await consequencesOf(own, { ...command, confirmed: false });
+    const what = await consequencesOf(user, { ...command, confirmed: false });
     if (!flags.yes) await confirm(what);
-    await own.done(own.session.post({ ...command, confirmed: true }));
+    await user.done(user.session.post({ ...command, confirmed: true }));
     printResult(
       flags,
       { nick, state: 'removed' },
@@ -100,22 +100,22 @@ function removeWithInvitees(nick: string, text: string, flags: RemovalFlags): Pr
 }
 
 /** Dry run: sends the command unconfirmed, and returns the servers' description of its effect. @throws ExitError if it is refused */
-async function consequencesOf({ session, inTime }: OwnSession, unconfirmed: Command): Promise<string> {
-  const told = await inTime(session.post(unconfirmed));
-  if (told.type === 'error' && !needsConfirmation(told.code)) throw new ExitError(EXIT.failure, told.message);
-  return told.type === 'error' ? told.message : '';
+async function consequencesOf({ session, inTime }: UserSession, unconfirmed: Command): Promise<string> {
+  const outcome = await inTime(session.post(unconfirmed));
+  if (outcome.type === 'error' && !needsConfirmation(outcome.code)) throw new ExitError(EXIT.failure, outcome.message);
+  return outcome.type === 'error' ? outcome.message : '';
 }
 
 export function erase(nick: string, flags: RemovalFlags): Promise<void> {
-  return asAdmin(flags, 'command', async (own) => {
-    const { session, done } = own;
+  return asAdmin(flags, 'command', async (user) => {
+    const { session, done } = user;
     const erased = new Promise<ErasedEvent>((resolve) =>
-      own.listen((event) => event.type === 'erased' && resolve(event)),
+      user.listen((event) => event.type === 'erased' && resolve(event)),
     );
     const command = { type: 'erase-person', who: nick } as const;
-    const what = await consequencesOf(own, { ...command, confirmed: false });
+    const what = await consequencesOf(user, { ...command, confirmed: false });
     if (!flags.yes) await confirm(`${what}. It cannot be undone`);
-    await handleBotsOf(own, nick, flags.bots);
+    await handleBotsOf(user, nick, flags.bots);
     await done(session.post({ ...command, confirmed: true }));
     if (!flags.json) print(`the messages of ${nick} are deleted; waiting until the servers have erased them`);
     const how = await Promise.race([erased, sleep(ERASE_MS, undefined, { ref: false })]);
@@ -126,9 +126,9 @@ export function erase(nick: string, flags: RemovalFlags): Promise<void> {
 
 export function recover(nick: string, flags: RemovalFlags): Promise<void> {
   if (flags.serverKey) return recoverByServerKey(nick, flags);
-  return asAdmin(flags, 'command', async (own) => {
-    await handleBotsOf(own, nick, flags.bots);
-    const invited = await own.done(own.session.invite({ type: 'recover', nick }));
+  return asAdmin(flags, 'command', async (user) => {
+    await handleBotsOf(user, nick, flags.bots);
+    const invited = await user.done(user.session.invite({ type: 'recover', nick }));
     printLink(nick, invited.link ?? '', formatInvitation(invited), flags);
   });
 }
@@ -144,7 +144,7 @@ async function recoverByServerKey(nick: string, flags: SessionFlags): Promise<vo
 }
 
 async function sendQuery<What extends 'accounts' | 'account' | 'owned-bots'>(
-  { session, done }: OwnSession,
+  { session, done }: UserSession,
   what: What,
   name: string,
 ) {

@@ -61,7 +61,7 @@ export async function status(flags: StatusFlags): Promise<number> {
   const plots = flags.watch && keys.servers ? new Plots() : undefined;
   try {
     do {
-      const report = await look(config, transport, keys);
+      const report = await fetchReport(config, transport, keys);
       const problems = problemsOf(report, config.limits.server.servingLagRounds);
       const rates = plots?.add(await sampleOf(report, config, transport));
       if (flags.json) print(JSON.stringify({ ...report, problems, ...rates }));
@@ -89,7 +89,7 @@ function hasOtherServers(config: ClusterConfig, flags: StatusFlags): boolean {
 }
 
 /** Requests the status of all servers and balancers in parallel. @param who which of the two groups to contact */
-export async function look(
+export async function fetchReport(
   config: ClusterConfig,
   transport: Transport,
   who: Pick<StatusKeys, 'servers' | 'balancer'> = { servers: true, balancer: true },

@@ -41,8 +41,8 @@ export async function verify(flags: VerifyFlags): Promise<number> {
     ...(checked.every(({ found }) => found === 'elsewhere') ? ['no server has its data folder on this host'] : []),
   ];
   if (flags.json) {
-    const servers = checked.map(({ id, found, summary, problems: own }) => {
-      return { id, found, summary, comparedThrough: through.get(id) ?? null, problems: own };
+    const servers = checked.map(({ id, found, summary, problems: local }) => {
+      return { id, found, summary, comparedThrough: through.get(id) ?? null, problems: local };
     });
     print(JSON.stringify({ ok: problems.length === 0, servers, problems, repaired }));
   } else {
@@ -101,8 +101,8 @@ async function check(config: ClusterConfig, server: ServerConfig): Promise<Check
 /** Whether a server belongs on this host. Names are not looked up: any name but this host's own counts as another host. */
 export function isOnThisHost({ rep }: ServerConfig): boolean {
   const host = new URL(rep).hostname.replace(/^\[|\]$/g, '');
-  const own = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
+  const local = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
   return (
-    host.startsWith('127.') || [...own.map(({ address }) => address), '::1', 'localhost', hostname()].includes(host)
+    host.startsWith('127.') || [...local.map(({ address }) => address), '::1', 'localhost', hostname()].includes(host)
   );
 }

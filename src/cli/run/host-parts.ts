@@ -40,8 +40,8 @@ export function partsOf(config: ClusterConfig, flags: HostFlags): readonly HostP
     if (isHere(address)) parts.push({ name: `balancer ${id}`, kind: 'balancer', flags: { id, ...common('balancer') } });
   if (gateway && isHere(balancers[0].servers)) {
     const { host, port, webPort, tlsPort, tlsCert, tlsKey, proxies } = gateway;
-    const own = { host, port, webPort, tlsPort, tlsCert, tlsKey, proxy: proxies.join() || undefined };
-    parts.push({ name: 'gateway', kind: 'gateway', flags: { ...own, ...common('gateway') } });
+    const options = { host, port, webPort, tlsPort, tlsCert, tlsKey, proxy: proxies.join() || undefined };
+    parts.push({ name: 'gateway', kind: 'gateway', flags: { ...options, ...common('gateway') } });
   }
   if (parts.length > 0) return parts;
   const advice = `write the name that those addresses use for this host into the file ${THIS_HOST_FILE} in the same folder`;

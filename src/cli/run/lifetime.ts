@@ -170,14 +170,14 @@ export function onForemanGone(act: () => void): void {
   const variable = FOREMAN_VARIABLES.find((name) => process.env[name] !== undefined);
   if (variable === undefined || groupOf(process.pid).group === process.pid) return;
   const parent = process.ppid;
-  const look = () => {
+  const check = () => {
     if (process.ppid === parent && isForemanThere(variable)) return;
-    clearInterval(looking);
+    clearInterval(timer);
     act();
   };
-  const looking = setInterval(look, FOREMAN_CHECK_MS);
-  looking.unref();
-  look();
+  const timer = setInterval(check, FOREMAN_CHECK_MS);
+  timer.unref();
+  check();
 }
 
 /**

@@ -13,11 +13,11 @@ import { nickOf } from '../chat/identity';
 import { usageError } from '../errors';
 
 /** With the default base port, the gateway gets its standard IRC and web ports. */
-const USUAL = { basePort: 7400, port: 6667, webPort: 6680 };
+const DEFAULTS = { basePort: 7400, port: 6667, webPort: 6680 };
 /** Matches URLs without characters that are special in a Caddyfile or in a folder name. */
 const PLAIN_URL = /^https?:\/\/[a-z\d][a-z\d.-]*(?::\d+)?(?:\/[\w.~-]+)*\/?$/;
 /** System account names, which are not used as the default nick of the first admin. */
-const NOBODY = ['root', 'node', 'synod'];
+const SYSTEM_USERS = ['root', 'node', 'synod'];
 
 function hasProxy(url: string): boolean {
   return url.startsWith('https:');
@@ -25,17 +25,21 @@ function hasProxy(url: string): boolean {
 
 /** Builds the gateway's configuration for `url`. @param freePort the first port after those of the cluster @throws ExitError */
 export function gatewayFor(url: string, basePort: number, freePort: number) {
-  const { port, webPort } = basePort === USUAL.basePort ? USUAL : { port: freePort, webPort: freePort + 1 };
+  const { port, webPort } = basePort === DEFAULTS.basePort ? DEFAULTS : { port: freePort, webPort: freePort + 1 };
   const refuse = (why: string) => usageError(`--url ${url}: ${why}`);
   const { href, hostname, port: written, pathname } = new URL(url);
-  const own = Number(written || (hasProxy(url) ? 443 : 80));
+  const publicPort = Number(written || (hasProxy(url) ? 443 : 80));
   if (!PLAIN_URL.test(href)) throw refuse('allowed: a name, a port and a plain path, like https://example.org/chat');
-  if ((own >= basePort && own < freePort) || own === port || (own === webPort && hasProxy(url)))
-    throw refuse(`the cluster needs port ${own} itself; take another one, or move the cluster with --base-port`);
+  if (
+    (publicPort >= basePort && publicPort < freePort) ||
+    publicPort === port ||
+    (publicPort === webPort && hasProxy(url))
+  )
+    throw refuse(`the cluster needs port ${publicPort} itself; take another one, or move the cluster with --base-port`);
   if (hasProxy(url)) return { port, webPort, proxies: ['127.0.0.1'] };
   if (pathname !== '/' || !['localhost', '127.0.0.1'].includes(hostname))
     throw refuse('without https, allowed: an address like http://localhost:6680');
-  return { port, webPort: own };
+  return { port, webPort: publicPort };
 }
 
 /** @throws ExitError */
@@ -43,7 +47,7 @@ export function firstNickOf(wanted: string | undefined): string {
   const { chat } = defaultLimits();
   if (wanted !== undefined) return nickOf(wanted, chat);
   const nick = nickName(process.env.SUDO_USER ?? userName(), chat);
-  return nick === undefined || NOBODY.includes(nick) ? 'admin' : nick;
+  return nick === undefined || SYSTEM_USERS.includes(nick) ? 'admin' : nick;
 }
 
 /** Returns the deployment files for systemd, Docker Compose and Caddy, as a map from file name to content. */

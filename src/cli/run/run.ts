@@ -28,7 +28,7 @@ const STUCK_POLLS = 4;
 const READY_MS = 30_000;
 const POLL_MS = 50;
 /** At a child's first start, these exit statuses (port or data folder in use) mean that the cluster is already running. */
-const TAKEN = [EXIT.system, EXIT.locked];
+const ALREADY_RUNNING = [EXIT.system, EXIT.locked];
 const GATEWAY = 'gateway';
 /** The name of the process that runs all parts. */
 const ALL = 'the chat';
@@ -73,7 +73,7 @@ class Host {
     if (inOneProcess) this.add(ALL, commandOf('run', { ...this.flags, config: this.config.file, inOneProcess }));
     else this.addEach(this.wanted);
     systemTimers.every(POLL_INTERVAL_MS, () => {
-      for (const part of this.parts.values()) part.look();
+      for (const part of this.parts.values()) part.checkForHang();
     });
     await Promise.race([this.welcome(), sleep(READY_MS)]);
     if (notify) keepNotifying(notify, () => this.health(), systemTimers, process.env.WATCHDOG_USEC);
@@ -152,17 +152,17 @@ class Host {
     part.process.start();
     void part.process.ended.then((status) => {
       this.parts.delete(name);
-      if (!this.isEnding && (part.isSplit || this.goesOnWithout(name, status, isNeeded))) return;
+      if (!this.isEnding && (part.isSplit || this.continuesWithout(name, status, isNeeded))) return;
       if (!this.isEnding || name === GATEWAY || this.parts.size === 0) this.stop('SIGTERM', status);
     });
   }
 
-  private goesOnWithout(name: string, status: number, isNeeded: boolean): boolean {
+  private continuesWithout(name: string, status: number, isNeeded: boolean): boolean {
     // The server was removed from a cluster that has grown. Its balancer and its gateway still serve the others.
     if (name === ALL && status === EXIT.removed) this.addEach(this.wanted.filter(({ kind }) => kind !== 'server'));
-    const goesOn = (status === EXIT.removed || !isNeeded) && this.parts.size > 0;
-    if (goesOn) log.warn(`continuing without ${name === ALL ? 'its server' : name}`);
-    return goesOn;
+    const continues = (status === EXIT.removed || !isNeeded) && this.parts.size > 0;
+    if (continues) log.warn(`continuing without ${name === ALL ? 'its server' : name}`);
+    return continues;
   }
 
   private get isEnding(): boolean {
@@ -209,7 +209,7 @@ class Part {
       child.on('message', (report: Report) => child === this.child && this.onReport(report));
       child.once('exit', () => child === this.child && this.forget());
     };
-    this.process = new Supervised('synod', name, synod(command), { finalAtFirst: TAKEN, onStart });
+    this.process = new Supervised('synod', name, synod(command), { finalAtFirst: ALREADY_RUNNING, onStart });
   }
 
   replace(): void {
@@ -217,7 +217,7 @@ class Part {
     this.process.replace();
   }
 
-  look(): void {
+  checkForHang(): void {
     if (this.silentPolls === undefined) return;
     this.silentPolls += 1;
     if (this.silentPolls <= STUCK_POLLS) return;

@@ -37,7 +37,7 @@ import { signerFor } from '../chat/identity';
 import { type ConfigFlags, configOf, serverOf, transportOf } from '../context';
 import { identityOf, refuseOtherMembers, withoutOwner } from '../folders';
 import { keygen } from '../maintain/keygen';
-import { look, votersOf } from '../maintain/status';
+import { fetchReport, votersOf } from '../maintain/status';
 import { securityOf } from '../security';
 import { followServers } from './follow-servers';
 import { type Running, untilSignal } from './lifetime';
@@ -179,7 +179,7 @@ async function repair(
   if (!owner) throw withoutOwner(dataDir, damage);
   if (owner.cluster !== config.cluster || owner.server !== id) throw damage;
   if (config.servers.length === 1) throw new ExitError(EXIT.data, damage.message, { cause: damage });
-  const report = await look(config, transport, { servers: true, balancer: false });
+  const report = await fetchReport(config, transport, { servers: true, balancer: false });
   const healthy = votersOf(report).filter((voter) => voter !== id).length;
   if (!mayRepair(healthy, report.members.length)) {
     const needed = Math.floor(report.members.length / 2) + 1;

@@ -98,7 +98,7 @@ export class Supervised {
   private restart: NodeJS.Timeout | undefined;
   private kill: NodeJS.Timeout | undefined;
   /** What to do when the current process exits: restart with backoff (`run`), restart at once (`replace`), or nothing (`stop`). */
-  private wish: 'run' | 'replace' | 'stop' = 'run';
+  private onNextExit: 'run' | 'replace' | 'stop' = 'run';
   private hasRestarted = false;
 
   /** @param part the component name in the supervisor's log lines */
@@ -132,14 +132,14 @@ export class Supervised {
 
   /** Ends the present process, and starts another one at once. */
   replace(): void {
-    if (this.wish !== 'run' || !this.child) return;
-    this.wish = 'replace';
+    if (this.onNextExit !== 'run' || !this.child) return;
+    this.onNextExit = 'replace';
     this.sendSignal('SIGTERM');
   }
 
   stop(signal: EndingSignal): void {
-    const wasRequested = this.wish === 'replace';
-    this.wish = 'stop';
+    const wasRequested = this.onNextExit === 'replace';
+    this.onNextExit = 'stop';
     clearTimeout(this.restart);
     if (!this.child) this.end.resolve(signalStatus(signal));
     else if (!wasRequested) this.sendSignal(signal);
@@ -157,10 +157,10 @@ export class Supervised {
     const status = signal ? signalStatus(signal) : (code ?? EXIT.failure);
     // A wrong configuration at the first start is final. Later it means that somebody is editing it, so try again.
     const atFirst = this.hasRestarted ? [] : [EXIT.config, ...(this.options.finalAtFirst ?? [])];
-    if (this.wish === 'stop' || [...FINAL, ...atFirst].includes(status)) return this.end.resolve(status);
+    if (this.onNextExit === 'stop' || [...FINAL, ...atFirst].includes(status)) return this.end.resolve(status);
     this.hasRestarted = true;
-    if (this.wish === 'replace') {
-      this.wish = 'run';
+    if (this.onNextExit === 'replace') {
+      this.onNextExit = 'run';
       return this.start();
     }
     const pauseMs = this.pause.after(ranMs);

@@ -1,6 +1,6 @@
 import path from 'node:path';
 import type { ClusterReport } from '../../../src/cli/maintain/status';
-import { checkLine, look, problemsOf, showReport } from '../../../src/cli/maintain/status';
+import { checkLine, fetchReport, problemsOf, showReport } from '../../../src/cli/maintain/status';
 import { loadConfig } from '../../../src/config/load';
 import type { Dealer, Frames, Requester, Transport } from '../../../src/protocol/transport/transport';
 import { type BalancerInfo, encodeToClient } from '../../../src/protocol/wire/frames';
@@ -28,18 +28,18 @@ function answering(info: BalancerInfo): Transport {
 }
 
 test('the balancer of the cluster is shown', async () => {
-  const report = await look(config, answering(INFO));
+  const report = await fetchReport(config, answering(INFO));
   expect(report.balancer).toEqual({ id: 1, ...INFO });
   expect(showReport(report)[1]).toBe('balancer serving   clients 2   servers 1 3   up 61 s   pid 7');
 });
 
 test('several balancers are shown with their ids', async () => {
-  const lines = showReport(await look(ofTwo, answering(INFO)));
+  const lines = showReport(await fetchReport(ofTwo, answering(INFO)));
   expect(lines.slice(1, 3).map((line) => line.split('   ')[0])).toEqual(['balancer 1 serving', 'balancer 2 serving']);
 });
 
 test('the balancer of another cluster is reported as such', async () => {
-  const report = await look(config, answering({ ...INFO, cluster: 'theirs' }));
+  const report = await fetchReport(config, answering({ ...INFO, cluster: 'theirs' }));
   expect(report.balancer).toEqual({ id: 1, phase: 'other-cluster', cluster: 'theirs' });
   expect(showReport(report)[1]).toMatch(/^balancer belongs to another cluster, theirs;/);
 });

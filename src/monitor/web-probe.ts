@@ -6,9 +6,9 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { type Validity, validityOf } from './validity';
 
-const VISIT_MS = 5000;
+const TIMEOUT_MS = 5000;
 
-export interface Visit {
+export interface WebProbe {
   /** The HTTP status of the WebSocket upgrade request, or a text that says why there was no response. */
   readonly status: number | string;
   readonly certificate?: Validity | undefined;
@@ -17,7 +17,7 @@ export interface Visit {
 }
 
 /** Requests a WebSocket upgrade, then disconnects. Sends no secret, so it accepts any certificate. Never rejects. */
-export function visit(url: string): Promise<Visit> {
+export function probeWebApp(url: string): Promise<WebProbe> {
   const headers = {
     connection: 'Upgrade',
     upgrade: 'websocket',
@@ -25,7 +25,7 @@ export function visit(url: string): Promise<Visit> {
     'sec-websocket-key': randomBytes(16).toString('base64'),
     'sec-websocket-protocol': 'synod',
   };
-  const options = { headers, agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(VISIT_MS) };
+  const options = { headers, agent: false, rejectUnauthorized: false, signal: AbortSignal.timeout(TIMEOUT_MS) };
   return new Promise((resolve) => {
     const done = (socket: Socket, status = 0) => {
       resolve({ status, ...(socket instanceof TLSSocket && certificateOf(socket)) });
@@ -41,7 +41,7 @@ export function visit(url: string): Promise<Visit> {
   });
 }
 
-function certificateOf(socket: TLSSocket): Omit<Visit, 'status'> {
+function certificateOf(socket: TLSSocket): Omit<WebProbe, 'status'> {
   const certificate = socket.getPeerX509Certificate();
   return {
     certificate: certificate && validityOf(certificate),

@@ -25,7 +25,7 @@ export interface SessionFlags extends TargetFlags, IdentityFlags, ReportFlags {
   readonly nick?: string;
 }
 
-export interface OwnSession {
+export interface UserSession {
   readonly session: ChatSession;
   /** Adds a listener for all further events, except the outcomes of this session's own commands and queries. */
   listen(listener: (event: ClientEvent) => void): void;
@@ -40,11 +40,11 @@ export interface OwnSession {
  * @param visit whether the session only reads, sends commands, or is a full chat session, which creates an account for a new user
  * @throws ConfigError, ExitError
  */
-export async function withOwnSession<Result>(
+export async function withUserSession<Result>(
   { endpoints, cluster, limits, security, baseLink, byToken, hostConfig }: Target,
   flags: SessionFlags,
   visit: Exclude<Visit, 'passer-by'> | 'chat',
-  work: (own: OwnSession) => Promise<Result>,
+  work: (user: UserSession) => Promise<Result>,
 ): Promise<Result> {
   const who = {
     ...(byToken ?? personOf(flags, limits)),
@@ -55,12 +55,12 @@ export async function withOwnSession<Result>(
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const options = { ...who, endpoints, cluster, history: 0, limits: limits.client, transport, machine: thisMachine };
   const listeners: ((event: ClientEvent) => void)[] = [];
-  const listen: OwnSession['listen'] = (listener) => void listeners.push(listener);
+  const listen: UserSession['listen'] = (listener) => void listeners.push(listener);
   const onEvent = (event: ClientEvent) => {
     for (const listener of listeners) listener(event);
   };
   const session = new ChatSession((hooks) => new Client({ ...options, ...hooks }), { onEvent });
-  const inTime: OwnSession['inTime'] = (answer, seconds = ANSWER_S) =>
+  const inTime: UserSession['inTime'] = (answer, seconds = ANSWER_S) =>
     new Promise((resolve, reject) => {
       const giveUp = () => {
         const silence = `${endpoints.join(', ')}: no answer within ${seconds} s; is the cluster running?`;
@@ -70,7 +70,7 @@ export async function withOwnSession<Result>(
       };
       void answer.then(resolve, reject).finally(thisMachine.timers.after(1000 * seconds, giveUp));
     });
-  const done: OwnSession['done'] = async (outcome, seconds) => {
+  const done: UserSession['done'] = async (outcome, seconds) => {
     const event = await inTime(outcome, seconds);
     if (event.type === 'error') throw new ExitError(EXIT.failure, (event as ErrorEvent).message);
     return event as Exclude<typeof event, ErrorEvent>;
