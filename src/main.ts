@@ -21,7 +21,7 @@ async function main(): Promise<void> {
   process.exit(status);
 }
 
-/** Closes standard streams whose terminal has hung up. Node resets terminal modes on exit, and aborts if such a one is open. */
+/** Closes standard streams whose terminal has hung up. Node resets terminal modes on exit, and aborts if one is still open. */
 function closeLostTerminals(): void {
   for (const descriptor of [0, 1, 2]) {
     try {

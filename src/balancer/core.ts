@@ -183,7 +183,7 @@ export class Balancer {
         break;
       case 'info-request':
         this.out.answer(peer, { type: 'info', info: this.info(nowMs) });
-        // Another balancer's client may poll for hours and never pings, so it needs a `check` to acknowledge what it read.
+        // A peer that only polls the status sends no pings. Request an acknowledgement, or its count of unread bytes grows forever.
         if (this.flow.isCheckDue(this.flow.of(peer))) this.out.token(peer, 'check');
         break;
       default:
@@ -277,7 +277,7 @@ export class Balancer {
     const elsewhere = Math.max(0, beat.clients - this.clients.occupancy(beat.server));
     this.serverLifecycle.onBeat(peer, beat, nowMs);
     const server = this.servers.ofPeer(peer);
-    // A sole balancer ignores the heartbeat's client count, which misses changes in flight; its own count is exact.
+    // Only with several balancers is the server's own client count needed. That count lags, so a sole balancer ignores it.
     if (server && this.options.hasSiblings) server.clientsElsewhere = elsewhere;
   }
 

@@ -101,7 +101,7 @@ export class EffectQueue {
 
   /** Notifies a gateway that its bundle stream has ended, by sending a bundle with the out-of-sequence number 0. */
   refuseConnection(peer: PeerKey, connectionId: number): void {
-    // The gateway may have read more than it has acknowledged, so request an acknowledgement instead.
+    // If the gateway's queue looks full, only request an acknowledgement: it may have read more than it has acknowledged.
     if (this.flow.isFull(this.flow.of(peer))) return this.token(peer, 'check');
     this.effects.push({ type: 'toConnection', peer, bundle: { connectionId, number: 0, parcels: [] } });
     this.count(this.flow.of(peer), 0);

@@ -17,8 +17,8 @@ import type { Transport } from '../protocol/transport/transport';
 import { createZeroMqTransport } from '../protocol/transport/zeromq';
 
 /**
- * The configuration that commands use if none is named: the cluster of three that `npm start` runs. Only a checkout has
- * it. In an installed package its data would be in node_modules, and the next update would delete them.
+ * The default configuration: the three-server cluster that `npm start` runs. Only a source checkout has this file,
+ * because an installed package would keep the cluster's data in node_modules, where the next update deletes them.
  */
 export const DEFAULT_CONFIG = path.join(ROOT, 'config/cluster-3.json');
 
@@ -118,7 +118,7 @@ export function namesTo(log: Logger): OnName {
   };
 }
 
-/** Logs at most one warning every `intervalMs`, with the number of those left out. */
+/** Logs at most one warning every `intervalMs`, with the number of warnings suppressed in between. */
 function warnEvery(intervalMs: number, log: Logger): (text: string) => void {
   const throttle = new Throttle(intervalMs);
   return (text) => {

@@ -1,4 +1,4 @@
-/** Turns the expected errors of all parts into an exit status and one line of text. */
+/** Turns the expected errors of all modules into an exit status and one line of text. */
 import { ConfigError } from '../config/problems';
 import { EXIT, ExitError } from '../lib/exit';
 import { fileProblem, formatSystemError, isDiskError } from '../lib/system-errors';

@@ -196,7 +196,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .option('--identity <file>', IDENTITY)
     .action(async (flags) => printLine(await (await import('./run/init')).init(flags)));
   clusterCommand(program, 'run', 'run the servers, balancer and gateway of this host')
-    // Internal option, with which `synod run` starts the child process that runs all parts.
+    // Internal option, with which `synod run` starts one child process for server, balancer and gateway.
     .addOption(new Option('--in-one-process <server>').argParser(wholeNumber(1, 65_535)).hideHelp())
     .addHelpText('after', RUN_NOTES)
     .action(async ({ inOneProcess, ...flags }) => {
@@ -205,7 +205,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     });
 }
 
-/** The processes that `synod run` starts. They can also be started one by one, as the Procfile does. */
+/** Adds the commands that `synod run` starts as child processes. They can also be started one by one, as the Procfile does. */
 function partCommands(program: Command, onEnd: OnEnd): void {
   clusterCommand(program, 'server', 'run one server of the cluster')
     .addOption(storage())

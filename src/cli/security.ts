@@ -23,7 +23,7 @@ const RETRY_MS = 50;
 export const INSECURE_WARNING = 'INSECURE: nothing is encrypted, and nobody has to prove who they are (--insecure)';
 
 /**
- * The keys of a server or the balancer.
+ * Loads the keys with which a server or balancer authenticates its connections, and reloads the public keys when they change.
  * @param holder `balancer` or `server-N`
  * @throws ConfigError, ExitError
  */
@@ -61,7 +61,7 @@ async function settledKeys(config: ClusterConfig, holder: string): Promise<{ kno
 }
 
 /**
- * The keys of a client.
+ * Loads the keys with which a client authenticates its connection to a balancer.
  * @param file the client's key file; by default the one that belongs to the configuration
  * @throws ConfigError, ExitError
  */
@@ -135,7 +135,7 @@ function wrongKey(config: ClusterConfig, holder: string): string {
   return `${file}: not the key that public.json has for ${holder}; one of the two files is outdated, so copy its current version here`;
 }
 
-/** @throws ExitError if another host could connect */
+/** Permits --insecure, with a warning. @throws ExitError unless all configured addresses are loopback addresses */
 export function insecureOn(config: ClusterConfig, warn: (text: string) => void): typeof INSECURE {
   const addresses = [...endpointsOf(config), ...addressesForServers(config)];
   return insecureAt([...addresses, ...listeningAddresses(config).values()], warn);

@@ -41,7 +41,7 @@ export interface GatewayCheck {
 interface Verdict {
   readonly level: 'ok' | 'warning' | 'problem';
   readonly text: string;
-  /** What the operator should do about it. */
+  /** What the operator should do about a warning or problem. */
   readonly advice?: string;
 }
 
@@ -149,7 +149,7 @@ function ofClocks(hosts: readonly Host[]): readonly Verdict[] {
   const clocks = hosts
     .flatMap(({ name, isServer, clock }) => (clock ? [{ name, isServer, ...clock }] : []))
     .sort((one, other) => one.aheadMs - other.aheadMs);
-  // The reference is the servers' median clock, as for the log. The command's clock counts only if their number is even.
+  // Compare each clock with the servers' median. With an even number of servers, this host's clock breaks the tie.
   const servers = clocks.filter(({ isServer }) => isServer);
   const deciding = servers.length % 2 === 1 ? servers : clocks;
   const middle = deciding[deciding.length >> 1];

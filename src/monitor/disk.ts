@@ -12,7 +12,7 @@ const SYNCS = 15;
 const SYNCS_MS = 3000;
 const TEST_FILE = 'sync-test';
 const BLOCK = new Uint8Array(4096).fill(1);
-/** tmpfs and ramfs in statfs(2). */
+/** The file system types that statfs(2) reports for tmpfs and ramfs. */
 const IN_MEMORY = [0x01021994, 0x858458f6];
 
 export class DiskProbe {

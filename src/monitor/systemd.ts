@@ -20,8 +20,8 @@ const RELAY = 'while read -r sign state; do systemd-notify "$sign" "STATUS=$stat
 export type Notify = (sign: 'READY=1' | 'WATCHDOG=1', state: string) => void;
 
 /**
- * Reports readiness, then pings the watchdog. Call it at startup: if it waited for a majority, the first server's start would
- * hang.
+ * Reports readiness, then pings the watchdog. Call it without waiting for a quorum: otherwise `systemctl start` would
+ * hang on the first host.
  * @param watchdogUs the value of WATCHDOG_USEC
  */
 export function keepNotifying(notify: Notify, health: () => Health, timers: Timers, watchdogUs = ''): void {

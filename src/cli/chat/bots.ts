@@ -87,8 +87,8 @@ export function setBudget(nick: string, budget: 'own' | 'owner', flags: SessionF
 }
 
 /**
- * Runs `work` as the new bot's or webhook's owner. In an open cluster, a user without an account gets one first. Any command
- * creates the first admin's account, whose nick can still be chosen later.
+ * Runs `work` as the new bot's or webhook's owner. If the cluster needs no invitation and the user has no account yet,
+ * retries in a full chat session, which creates the account.
  * @param room the room to join first, because only its members can add others; '' for none
  */
 async function asOwner(target: Target, flags: SessionFlags, room: string, work: (user: UserSession) => Promise<void>) {

@@ -21,7 +21,7 @@ import { spawnBound, synod } from '../run/supervise';
 import { type ChatFlags, chat, settingsOf } from './chat';
 import { signerFor } from './identity';
 
-/** With three servers, any one of them may be killed. */
+/** Three servers keep a majority when the user kills one of them, as the demo suggests. */
 const SERVERS = 3;
 const BALANCERS = 2;
 /** Two ports for each server and balancer, and a last one for the web app. */

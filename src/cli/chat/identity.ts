@@ -37,7 +37,7 @@ export function signersFor(
   };
 }
 
-/** The public key after which the window's local files are named. A best guess, as the servers have not yet identified the user. */
+/** The public key that names the user's drafts and outbox files: the key stored for `nick` if there is one, else the default key. */
 export function keyForFiles({ signer }: Pick<IdentityOptions, 'signer'>, flags: IdentityFlags, nick = ''): Uint8Array {
   const file = identityFile(fold(nick));
   const hasOther = nick !== '' && flags.identity === undefined && existsSync(file);

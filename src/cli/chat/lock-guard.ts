@@ -26,7 +26,7 @@ interface Deadline {
   readonly killMs: number;
 }
 
-/** A message to the guard: a deadline on `sharedNowMs`, or `dismiss` if the command exited. A disconnect without `dismiss` stops it. */
+/** An IPC message to the guard: a new deadline, or `dismiss` once the command has exited. Any other disconnect stops the command. */
 type Order = (Deadline & { readonly pid: number | undefined }) | 'dismiss';
 
 /** The host-wide monotonic clock, comparable between processes. `systemClock` is not, as it starts at zero in each process. */
@@ -54,7 +54,7 @@ export class Guard {
     );
     this.ready = new Promise((resolve, reject) => {
       this.child.once('message', () => resolve());
-      void exited.then(() => reject(new ExitError(EXIT.system, 'the process that guards the command did not start')));
+      void exited.then(() => reject(new ExitError(EXIT.system, 'the watchdog process of synod lock did not start')));
     });
     this.ready.catch(() => {});
     this.ended = exited.then(async (status) => {
@@ -64,7 +64,7 @@ export class Guard {
     });
   }
 
-  /** @param deadline on `systemClock` @param pid of the command, once it is started */
+  /** Tells the guard when to stop the command, in `systemClock` time. @param pid the command's process, once it has started */
   watch({ termMs, killMs }: Deadline, pid = this.pid): void {
     // Read the clocks in this order: a pause between the two readings then makes the deadline earlier, never later.
     const aheadMs = sharedNowMs() - systemClock.monotonicMs();

@@ -21,7 +21,7 @@ import { type SessionFlags, type UserSession, withUserSession } from './user-ses
 export interface LockFlags extends SessionFlags {
   readonly room?: string;
   readonly why?: string;
-  /** Seconds. */
+  /** How long the lock stays held without a renewal, in seconds. */
   readonly lease?: number;
   readonly wait: boolean;
 }

@@ -41,7 +41,7 @@ export async function post(words: readonly string[], flags: PostFlags): Promise<
       throw usageError(`--file ${message}`);
     }));
   if (words.length === 0 && !file && process.stdin.isTTY)
-    throw usageError('there is no text; give it as an argument, or pipe it in');
+    throw usageError('there is no text to post; give it as an argument, or pipe it in');
   const input = words.length > 0 || file ? words.join(' ') : await readInput();
   const text = input.trim() === '' ? '' : messageOf(input, flags.code === true, target.limits.client.textBytes);
   if (text === '' && !file) return tell('the input is empty, so nothing was posted');

@@ -65,7 +65,7 @@ export function chatTargetOf(
   const other = IDENTITY_FLAGS.find((name) => flags[name] !== undefined);
   if (other) throw usageError(`--${other} and SYNOD_TOKEN: use only one of them`);
   const token = parseToken(text);
-  if (!token) throw new ExitError(EXIT.config, 'SYNOD_TOKEN: not a token; copy all that synod bot add has printed');
+  if (!token) throw new ExitError(EXIT.config, 'SYNOD_TOKEN: not a token; copy the whole output of synod bot add');
   return { ...targetOf(flags, token.way), byToken: identityOfToken(token.secret) };
 }
 

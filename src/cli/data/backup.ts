@@ -21,7 +21,7 @@ import { identityOf, openFolderOf } from '../folders';
 import { isOnThisHost } from '../maintain/verify';
 import { serverKeys } from '../security';
 
-/** Tolerance for fencing numbers that are ahead of the clock, as they are when several are issued within one millisecond. */
+/** Locks' fencing numbers are timestamps, but run ahead of the clock during bursts. A restore warns only beyond this lead. */
 const CLOCK_SLACK_MS = 60_000;
 
 export interface BackupFlags extends ConfigFlags {
@@ -138,7 +138,7 @@ function lockAdvice(lastNumber: number): readonly string[] {
   ];
 }
 
-/** Finds this host's servers. A single key file is the best evidence, as a host may not know the name that others use for it. */
+/** Finds this host's servers. If only one server's key is here, that decides: the configured host name may not be the local one. */
 function serversHere(config: ClusterConfig): readonly ServerConfig[] {
   const withKey = config.servers.filter(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
   if (withKey.length === 1) return withKey;

@@ -20,7 +20,7 @@ interface Line {
   /** Whether this server had recorded on disk that the round is committed. */
   readonly committed: boolean;
   readonly bytes: number;
-  /** Milliseconds since 1970; 0 for a Nop. */
+  /** Milliseconds since 1970; 0 for a no-op round. */
   readonly time: number;
   readonly entries: readonly string[];
 }

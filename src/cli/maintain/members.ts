@@ -36,7 +36,7 @@ const POLL_MS = 100;
 const FIRST_POLLS = 3;
 
 export interface MembersFlags extends ReportFlags {
-  /** Seconds. */
+  /** How long to wait for the membership change, in seconds. */
   readonly timeout?: number;
   /** For a cluster that has only loopback addresses: the host name by which new servers will reach this host. */
   readonly thisHost?: string;
@@ -88,7 +88,9 @@ function parse(action: string, words: readonly string[], config: ClusterConfig) 
   const areIds = ids.every((id, at) => Number.isInteger(id) && id > 0 && id < 2 ** 16 && ids.indexOf(id) === at);
   const addresses = newcomers.flatMap(({ server }) => [server.pub, server.rep]);
   if (fits && areIds && new Set(addresses).size < addresses.length)
-    throw usageError(`members ${action}: two servers would share a port; give each its port and the next one`);
+    throw usageError(
+      `members ${action}: two servers would share a port; each server needs two consecutive ports of its own`,
+    );
   if (fits && areIds && ids.length > 0) return { newcomers, leavers };
   const example = { add: '4=node4:7420 5=node5:7422', remove: '4 5', replace: '3 4=node4:7420' }[action];
   throw usageError(`members ${action}: name each server once, like: synod members ${action} ${example}`);
@@ -132,7 +134,7 @@ function isOnOneHost({ servers }: ClusterConfig): boolean {
 
 // ---- the servers ----------------------------------------------------------------------------------------------------
 
-/** Fetches the servers' membership reports. `leavers` are not retried, as they are often down. @throws ExitError if none answers */
+/** Fetches the servers' membership reports. Servers being removed are often down, so are not retried. @throws ExitError if none answers */
 async function firstPoll(
   config: ClusterConfig,
   flags: MembersFlags,

@@ -38,11 +38,14 @@ export async function handleBotsOf(
   owner: string,
   chosen: BotsChoice | undefined,
 ): Promise<readonly HandledBot[]> {
-  // Skip this for non-admins. They may list their own bots, but their command will be refused, so no bot may be changed first.
+  // Only admins may query an account. Anybody else's removal or recovery will be refused, so leave the bots unchanged.
   if ((await inTime(session.query('account', owner))) === undefined) return [];
   const rows = ((await inTime(session.query('owned-bots', owner))) ?? []).filter(({ hasToken }) => hasToken);
   if (rows.length > 0 && fold(owner) === fold(session.nick))
-    throw new ExitError(EXIT.failure, 'you own webhooks or bots; ask another admin to do this, and to take them over');
+    throw new ExitError(
+      EXIT.failure,
+      'you own webhooks or bots; ask another admin to run this command and take them over',
+    );
   const labels = rows.map((row) => `the ${kindOfBot(row)} ${row.name} in ${formatRooms(row)}`);
   if (rows.length > 0 && !chosen) {
     const owns = `${owner} owns ${labels.join('; ')}`;
@@ -70,7 +73,7 @@ export async function handleBotsOf(
 async function promptForChoice(label: string): Promise<BotsChoice> {
   for (;;) {
     const answer = await prompt(`${label}: take-over, rotate or remove? `);
-    if (answer === '') throw new ExitError(EXIT.failure, 'nothing was changed');
+    if (answer === '') throw new ExitError(EXIT.failure, 'cancelled; nothing was changed');
     if (Object.hasOwn(CHOICES, answer)) return answer as BotsChoice;
   }
 }

@@ -119,7 +119,7 @@ export function erase(nick: string, flags: RemovalFlags): Promise<void> {
     await done(session.post({ ...command, confirmed: true }));
     if (!flags.json) print(`the messages of ${nick} are deleted; waiting until the servers have erased them`);
     const how = await Promise.race([erased, sleep(ERASE_MS, undefined, { ref: false })]);
-    if (!how) throw new ExitError(EXIT.unconfirmed, 'no server reports the progress of erasing; see synod status');
+    if (!how) throw new ExitError(EXIT.unconfirmed, 'erasing the messages was not confirmed in time; see synod status');
     printResult(flags, { nick, erased: how.erased, servers: how.servers }, erasedText(how));
   });
 }

@@ -16,5 +16,5 @@ export async function prompt(text: string): Promise<string> {
 export async function confirm(what: string): Promise<void> {
   if (!process.stdin.isTTY) throw usageError(`${what}; add --yes to do that`);
   if ((await prompt(`${what}. Type yes to do that: `)) !== 'yes')
-    throw new ExitError(EXIT.failure, 'nothing was changed');
+    throw new ExitError(EXIT.failure, 'cancelled; nothing was changed');
 }

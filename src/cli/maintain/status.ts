@@ -47,7 +47,7 @@ export interface ClusterReport {
   readonly members: readonly number[];
   readonly servers: readonly ServerReport[];
   readonly balancers: readonly (BalancerReport & { readonly id: number })[];
-  /** The first balancer that serves, or else the first that answers, or else the first. */
+  /** The healthiest entry of `balancers`: one that serves clients, or failing that, one that answers. */
   readonly balancer: BalancerReport;
 }
 
@@ -113,7 +113,7 @@ export async function fetchReport(
   return { cluster: config.cluster, leader: leaderOf(servers, members), members, servers, balancers, balancer };
 }
 
-/** The member IDs. Requested only if the configuration or a ballot shows a change, as older servers would log the unknown request. */
+/** The IDs of the voting servers. Requested only if membership has ever changed, as older versions log the request as invalid. */
 async function membersOf(config: ClusterConfig, servers: readonly ServerReport[], transport: Transport) {
   const answered = servers.filter((server) => 'pid' in server);
   const mayDiffer = config.generation !== undefined || answered.some(({ ballot }) => ballot.includes(':'));
@@ -184,7 +184,7 @@ export function checkLine({ cluster, servers, leader }: ClusterReport, problems:
   return `SYNOD OK - ${cluster}: ${all}, server ${leader} leads`;
 }
 
-/** The report as lines for people. */
+/** Formats the report for a terminal: a summary, the balancers, and a table of the servers. */
 export function showReport(report: ClusterReport): string[] {
   const { balancers } = report;
   const isRequested = report.servers.every(({ state }) => state !== 'not-queried');
@@ -287,7 +287,7 @@ export function problemsOf(
   return [...unknown, ...noLeader, ...ofServers, ...ofBalancers];
 }
 
-/** How a server differs from the one that has committed the most. */
+/** Lists a server's problems relative to the most up-to-date server. Each check that passes yields ''. */
 function differences(
   server: ServerStatus,
   newestServer: ServerStatus,

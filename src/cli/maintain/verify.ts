@@ -20,7 +20,7 @@ const NO_DAMAGE: readonly StorageErrorCode[] = ['locked', 'not-permitted', 'fore
 
 /** What was found in one data folder. */
 interface CheckedFolder extends ExaminedServer {
-  /** `locked`: a running process uses it. `elsewhere`: it belongs on another host. */
+  /** The data folder's state. `locked`: a running process uses the folder. `elsewhere`: its server runs on another host. */
   readonly found: 'data' | 'nothing' | 'locked' | 'unreadable' | 'elsewhere';
   /** The exit status, if the folder has a problem other than damage, such as being locked. */
   readonly status?: number;

@@ -18,7 +18,7 @@ export type HostPart = { readonly name: string } & (
   | { readonly kind: 'gateway'; readonly flags: GatewayFlags }
 );
 
-/** The first part of each kind has the metrics port `--metrics` plus its index here. Additional parts get the following ports. */
+/** The order of the metrics ports: the server uses `--metrics`, balancer and gateway the next two. Further processes follow. */
 const KINDS = ['server', 'balancer', 'gateway'] as const;
 
 /** Lists the parts to run on this host. The gateway runs on the first balancer's host. @throws ConfigError if there are none */

@@ -74,7 +74,7 @@ export async function init(flags: InitFlags): Promise<string> {
   if (out === undefined) throw usageError('--out: name the folder for the new cluster');
   const balancers = balancersOf(flags, hosts.length);
   const ports = `${flags.basePort} to ${lastPortOf(flags, hosts.length + balancers)}`;
-  // With --url on one host, init runs as root or in a container, so by default its local key does not become the admin's.
+  // With --url, init usually runs as root or in a container, so the admin gets an invitation link instead of using this user's key.
   const admin = flags.admin ?? (webUrl && flags.identity === undefined ? undefined : keyText(signerFor(flags).key));
   const secret = newGatewaySecret();
   const people = {

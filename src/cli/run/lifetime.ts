@@ -11,10 +11,10 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { groupOf, hasVariable } from '../../lib/processes';
 
 const MIB = 1024 * 1024;
-/** Decay of the client count at each memory check (half-life 3 minutes), as ZeroMQ frees a departed client's memory late. */
+/** ZeroMQ is slow to free a departed client's memory, so the allowance for clients shrinks only by this factor at each check. */
 const LEFT_CLIENTS_SHARE = 0.999;
 
-/** Something that runs until it is closed. */
+/** A started server, balancer or gateway. */
 export interface Running {
   /** Resolves with the error if the service fails. */
   readonly failed: Promise<Error>;
@@ -96,7 +96,7 @@ function nativeMemory(): number {
   }
 }
 
-// ---- signals, and the process that started this one. Less is known without /proc -----------------------------------
+// ---- signals, and detecting that the parent process is gone --------------------------------------------------------
 
 /** node-foreman and Ruby's foreman set one of these variables for the processes that they start. */
 const FOREMAN_VARIABLES = ['FOREMAN_WORKER_NAME', 'PS'];

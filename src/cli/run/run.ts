@@ -30,7 +30,7 @@ const POLL_MS = 50;
 /** At a child's first start, these exit statuses (port or data folder in use) mean that the cluster is already running. */
 const ALREADY_RUNNING = [EXIT.system, EXIT.locked];
 const GATEWAY = 'gateway';
-/** The name of the process that runs all parts. */
+/** The name, in logs, of the child process that runs server, balancer and gateway together. */
 const ALL = 'the chat';
 
 const log = logOf('synod');
@@ -158,7 +158,7 @@ class Host {
   }
 
   private continuesWithout(name: string, status: number, isNeeded: boolean): boolean {
-    // The server was removed from a cluster that has grown. Its balancer and its gateway still serve the others.
+    // The shared process exited because its server was removed from the cluster. Its balancer and gateway are still needed.
     if (name === ALL && status === EXIT.removed) this.addEach(this.wanted.filter(({ kind }) => kind !== 'server'));
     const continues = (status === EXIT.removed || !isNeeded) && this.parts.size > 0;
     if (continues) log.warn(`continuing without ${name === ALL ? 'its server' : name}`);
@@ -239,8 +239,8 @@ class Part {
 }
 
 /**
- * The ID of the cluster's only server, if it runs here. Not with in-memory storage, which a gateway crash in the same process
- * would lose.
+ * The ID of the server that may share a process with balancer and gateway: the cluster's only one, if it runs on this host.
+ * Undefined with in-memory storage, because a crash of the gateway would then lose all data.
  */
 function onlyServerOf({ servers, storage }: ClusterConfig, parts: readonly HostPart[]): number | undefined {
   const isHere = parts.some(({ kind }) => kind === 'server');

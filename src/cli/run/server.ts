@@ -161,8 +161,8 @@ export function mayRepair(voters: number, servers: number): boolean {
 
 /**
  * Moves the damaged data aside.
- * @param damage what is wrong with it
- * @throws ExitError if it is not safe to continue without it
+ * @param damage the error that revealed the damage
+ * @throws ExitError if the other servers cannot safely replace the data
  */
 async function repair(
   config: ClusterConfig,

@@ -24,20 +24,20 @@ const SUPERVISED = 'SYNOD_SUPERVISED';
  * another one. A second signal would end the child at once.
  */
 const SAME_SIGNAL_MS = 1000;
-/** A child that takes longer to end is killed, milliseconds. */
+/** How long a child has to exit after a shutdown signal before it gets SIGKILL. */
 const END_WITHIN_MS = 10_000;
 
 /**
- * By default glibc has a heap for each thread and returns little of them, which costs a busy server 25 MB. Other C
+ * By default glibc keeps a malloc arena for each thread and rarely shrinks it, which costs a busy server 25 MB. Other C
  * libraries ignore this.
  */
 const MALLOC_ENV = { MALLOC_ARENA_MAX: '2' };
 /**
- * Less memory and fewer garbage collections than with Node's defaults. Both can only be set when a process starts.
+ * V8 flags that save memory and garbage collections, compared with Node's defaults. They can only be set when a process starts.
  * - Semi-space: with 4 MB instead of 16 MB, a busy server needs 30 MB less and is as fast.
  * - Growing percent: by default, old objects are collected whenever they have grown by a third. In such small processes
  *   that happens twice a second and takes a third of the time. With 300 percent it takes a twentieth, and 25 MB more
- *   memory. The bytes of posts count as old objects, so long ones need this most.
+ *   memory. Message buffers count as old objects, so long messages benefit most.
  */
 const NODE_FLAGS = ['--max-semi-space-size=4', '--heap-growing-percent=300'];
 /**
@@ -155,7 +155,7 @@ export class Supervised {
     this.kill = undefined;
     this.child = undefined;
     const status = signal ? signalStatus(signal) : (code ?? EXIT.failure);
-    // A wrong configuration at the first start is final. Later it means that somebody is editing it, so try again.
+    // A configuration error is fatal only at the first start. Later, somebody is probably editing the file, so keep restarting.
     const atFirst = this.hasRestarted ? [] : [EXIT.config, ...(this.options.finalAtFirst ?? [])];
     if (this.onNextExit === 'stop' || [...FINAL, ...atFirst].includes(status)) return this.end.resolve(status);
     this.hasRestarted = true;
