@@ -86,11 +86,12 @@ export function targetOf(flags: TargetFlags, linked?: KeyFile): Target {
   if (linked && config === undefined && flags.key === undefined && !flags.insecure)
     return byKeyFile('the link', linked, flags, named);
   const hasConfig = config !== undefined || (process.env.SYNOD_CONFIG ?? '') !== '';
-  const key = flags.key ?? (process.env.SYNOD_KEY || (hasConfig || flags.insecure ? undefined : joinedKey()));
+  const defaultKey = () => process.env.SYNOD_KEY || (hasConfig ? undefined : joinedKey());
+  const key = flags.insecure ? undefined : (flags.key ?? defaultKey());
   if (hasConfig || (connect === undefined && key === undefined)) return byConfiguration(flags, key, named);
-  if (key !== undefined && !flags.insecure) return byKeyFile(key, readClientKey(key), flags, named);
+  if (key !== undefined) return byKeyFile(key, readClientKey(key), flags, named);
   if (!flags.insecure) throw usageError(`--connect ${connect}: ${NEEDS_KEY}`);
-  const endpoints = named ?? [''];
+  const endpoints = named ?? [];
   const baseLink = baseLinkOf(url ?? DEFAULT_URL, endpoints, undefined);
   return { endpoints, cluster: '', security: insecureAt(endpoints, tell), limits: limitsWithoutConfig(), baseLink };
 }
