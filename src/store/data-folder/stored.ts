@@ -1,8 +1,8 @@
 /** Loads and checks a server's stored data at startup. */
 import type { StoredState } from '../../paxos/effects';
 import type { Bad } from '../../protocol/wire/msgpack';
+import { finish, unlessDamaged } from '../journal/file-tasks';
 import { type KeptFile, type Storage, StorageError } from '../journal/storage';
-import { finish } from '../journal/work';
 import { openSnapshot, type Snapshot } from './snapshot-file';
 
 export interface StoredServer {
@@ -12,7 +12,7 @@ export interface StoredServer {
   readonly snapshot: Snapshot | undefined;
   /** The segments that the snapshot lists but that are not on disk. */
   readonly missing: readonly KeptFile[];
-  /** The mark of the last erasure that the store has finished (`Storage.erase`). */
+  /** The ID of the last erasure of deleted content that the store has completed (`Storage.erase`). */
   readonly erased?: string;
 }
 
@@ -53,10 +53,5 @@ function lacksMore(one: StoredServer, other: StoredServer): boolean {
 
 /** Opens a stored snapshot. A damaged file is returned as `Bad`, not thrown. */
 export async function openStored(storage: Storage, file: KeptFile): Promise<Snapshot | Bad> {
-  try {
-    return await finish(openSnapshot(file), storage);
-  } catch (error) {
-    if (error instanceof StorageError && error.code === 'damaged-file') return { bad: 'it is damaged' };
-    throw error;
-  }
+  return (await finish(unlessDamaged(openSnapshot(file)), storage)) ?? { bad: 'it is damaged' };
 }

@@ -17,11 +17,11 @@ import { Digest } from '../../chat/digest';
 import { type EventRun, lastPositionOf, sliceRun } from '../../chat/events';
 import { SEARCHED } from '../../chat/kinds';
 import { count, type Of, record, text } from '../../lib/schema';
+import { call, type Work } from '../journal/file-tasks';
 import { CHUNK_EXTRA_BYTES } from '../journal/storage';
-import { call, type Work } from '../journal/work';
 import { BLOCK_BYTES, BLOCK_EVENTS, type Block, BlockWriter, blocksIn, blocksOfRuns, writeBlock } from './block';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
-import { indexKey, isIndex, TargetIndex } from './targets';
+import { indexKey, isIndex, TargetIndex } from './target-index';
 
 /** A chunk is closed once it reaches this size. Segments are always read in whole chunks. */
 export const CHUNK_BYTES = 16 * 1024;
@@ -91,23 +91,21 @@ export class Segment {
     const isWhole = version === VERSION && words > 0 && words % CHUNK_WORDS === 0;
     this.rooms = reader.words(isWhole ? ROOM_WORDS * rooms : 0);
     this.table = reader.words(isWhole ? words : 0);
-    if (!isWhole || this.startOf(this.chunks) !== 2 * rooms) throw new HistoryError(`${info.name}: not a directory`);
+    if (!isWhole || this.startOf(this.chunks) !== 2 * rooms)
+      throw new HistoryError(`${info.name}: the table of contents of this history file is invalid`);
   }
 
   get chunks(): number {
     return this.table.length / CHUNK_WORDS - 1;
   }
 
-  /** One part per room that has this hash and at least the given message count. Several only if hashes collide. */
+  /** Finds a room's data in this segment, if its message count reaches `messages`. There are several results only if hashes collide. */
   partsOf(room: string, hash: number, messages = 0): readonly RoomPart[] {
     const parts: RoomPart[] = [];
     const hashAt = (number: number) => (this.rooms[ROOM_WORDS * number] as number) >>> 8;
     const rooms = this.rooms.length / ROOM_WORDS;
-    for (
-      let number = lowest(rooms, (at) => hashAt(at) >= hash);
-      number < rooms && hashAt(number) === hash;
-      number += 1
-    ) {
+    const first = lowest(rooms, (at) => hashAt(at) >= hash);
+    for (let number = first; number < rooms && hashAt(number) === hash; number += 1) {
       if (messagesAt(this.rooms, ROOM_WORDS * number) >= messages) parts.push(this.partOf(room, number));
     }
     return parts;
@@ -184,7 +182,7 @@ interface RoomEvents {
   /** The full blocks. `writer` holds the unfinished one. */
   readonly blocks: Block[];
   readonly writer: BlockWriter;
-  /** Set only if this entry is a target index (targets.ts) rather than a room. It then holds the events. */
+  /** Set if this entry is not a room, but an index of the edits, reactions and replies to a range of messages (target-index.ts). */
   readonly index: TargetIndex | undefined;
   /** The position of the room's last searchable event. 0 if there is none, and for a target index. */
   lastSearched: number;
@@ -194,23 +192,20 @@ interface RoomEvents {
 export class Events {
   private readonly rooms = new Map<string, RoomEvents>();
   private readonly buckets: readonly RoomEvents[][] = Array.from({ length: BUCKETS }, () => []);
-  private last: number;
+  /** The position of the last event. */
+  through: number;
 
   /** @param after the position of the last event before these */
   constructor(readonly after: number) {
-    this.last = after;
-  }
-
-  get through(): number {
-    return this.last;
+    this.through = after;
   }
 
   add(run: EventRun): void {
     const { room, target } = run;
-    this.last = lastPositionOf(run);
+    this.through = lastPositionOf(run);
     if (target) this.eventsOf(indexKey(room, target)).index?.add(run);
     const events = this.eventsOf(room);
-    if (SEARCHED.has(run.kind)) events.lastSearched = this.last;
+    if (SEARCHED.has(run.kind)) events.lastSearched = this.through;
     for (const part of cut(run)) {
       const block = events.writer.add(part);
       if (block) events.blocks.push(block);
