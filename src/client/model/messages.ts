@@ -44,14 +44,14 @@ export function shownNick({ nick, nickNow }: Pick<DisplayedMessage, 'nick' | 'ni
   return nickNow ?? nick;
 }
 
-/** An own post that was refused, or that may or may not be in the log. */
+/** A post of the user that was refused, or whose outcome is unknown. */
 export interface FailedEntry extends DisplayedMessage {
   readonly type: 'failed';
   readonly reason: string;
   readonly time: number;
 }
 
-/** A read-only message from a log that has been replaced, or from the offline copy. */
+/** A message that is only displayed: it predates a restore of the cluster, or comes from the web app's offline cache. */
 export interface PastEntry extends DisplayedMessage {
   readonly type: 'past';
   readonly time: number;
@@ -63,9 +63,9 @@ export const MAX_ENTRIES = 2000;
 export const MAX_ENTRIES_SCROLLED = 20_000;
 
 /** The memory budget of a timeline, as an average number of UTF-16 units per entry. */
-const UNITS_OF_ENTRY = 4096;
+const UNITS_PER_ENTRY = 4096;
 
-/** The most notices that a scrolled room shows. */
+/** Max notices shown at the bottom of the screen while the user is scrolled up. */
 const MAX_NOTICES = 8;
 
 export function isLoggedEntry(entry: RoomEntry | undefined): entry is LoggedEntry {
@@ -78,7 +78,7 @@ export function isHidden(entry: RoomEntry, { ignored, joins }: Pick<Preferences,
   return (isLoggedEntry(entry) || entry.type === 'past') && isIgnored(ignored, entry.nick);
 }
 
-/** How many messages of the room come before this entry. A room event carries the index of the message before it. */
+/** How many messages of the room precede this entry. An event such as a join has the index of the message before it. */
 export function messagesBefore(entry: LoggedEntry): number {
   return entry.type === 'message' ? entry.index - 1 : entry.index;
 }
@@ -98,11 +98,11 @@ export function lastLoggedEntry({ entries }: Pick<RoomModel, 'entries'>): Logged
 
 /** A person's latest message that is loaded and not deleted. */
 export function lastMessageOf({ entries }: Pick<RoomModel, 'entries'>, person: number): MessageEvent | undefined {
-  for (let at = entries.length - 1; at >= 0; at -= 1) {
-    const entry = entries.at(at);
-    if (entry?.type === 'message' && entry.author === person && !entry.deleted) return entry;
-  }
-  return undefined;
+  return messagesIn(entries).findLast(({ author, deleted }) => author === person && !deleted);
+}
+
+export function messagesIn(entries: List<RoomEntry>): MessageEvent[] {
+  return [...entries].filter((entry) => entry.type === 'message');
 }
 
 export function firstLoggedEntry(entries: List<RoomEntry>): LoggedEntry | undefined {
@@ -135,6 +135,16 @@ export function findMessage(entries: List<RoomEntry>, index: number): number | u
   return at !== undefined && (entries.at(at) as MessageEvent).index === index ? at : undefined;
 }
 
+/** The message with this index; undefined if it is not loaded. */
+export function messageAt({ entries }: RoomModel, index = 0): MessageEvent | undefined {
+  return entries.at(findMessage(entries, index) ?? entries.length) as MessageEvent | undefined;
+}
+
+/** The offset in the timeline just past the last entry that is visible on the screen. */
+export function viewEnd({ entries, scrolled }: RoomModel): number {
+  return entries.length - (scrolled?.below ?? 0);
+}
+
 /** Changes the message with this index, if it is loaded. It keeps its place, and the room stays scrolled as it is. */
 export function replaceMessage(
   room: RoomModel,
@@ -143,9 +153,8 @@ export function replaceMessage(
 ): RoomModel {
   const { entries } = room;
   const at = findMessage(entries, index);
-  return at === undefined
-    ? room
-    : { ...room, entries: entries.replaced(at, at + 1, [change(entries.at(at) as MessageEvent)]) };
+  if (at === undefined) return room;
+  return { ...room, entries: entries.replaced(at, at + 1, [change(entries.at(at) as MessageEvent)]) };
 }
 
 function messageFrom(entries: List<RoomEntry>, from: number): number | undefined {
@@ -172,9 +181,9 @@ function maxEntries(entries: List<RoomEntry>, usual: number): number {
     const entry = entries.at(at);
     return entry && 'text' in entry ? entry.text.length : 0;
   };
-  if (unitsAt(-1) <= UNITS_OF_ENTRY) return usual;
+  if (unitsAt(-1) <= UNITS_PER_ENTRY) return usual;
   let [count, units] = [0, 0];
-  for (; count < entries.length && units < MAX_ENTRIES * UNITS_OF_ENTRY; count += 1) units += unitsAt(-1 - count);
+  for (; count < entries.length && units < MAX_ENTRIES * UNITS_PER_ENTRY; count += 1) units += unitsAt(-1 - count);
   return Math.min(count, usual);
 }
 
@@ -182,9 +191,8 @@ function maxEntries(entries: List<RoomEntry>, usual: number): number {
 export function appendNotice(room: RoomModel, entry: RoomEntry, text: string): RoomModel {
   const next = appendEntry(room, entry);
   const { scrolled } = next;
-  return scrolled
-    ? { ...next, scrolled: { ...scrolled, notices: [...scrolled.notices, text].slice(-MAX_NOTICES) } }
-    : next;
+  if (!scrolled) return next;
+  return { ...next, scrolled: { ...scrolled, notices: [...scrolled.notices, text].slice(-MAX_NOTICES) } };
 }
 
 /** Adds a live message or event: at the end, unless a fetched page has already added later ones. */
@@ -225,7 +233,7 @@ export function insertEntries(room: RoomModel, events: readonly LoggedEntry[]): 
   const { entries, scrolled } = room;
   const [first, last] = [events[0], events.at(-1)];
   if (!first || !last) return room;
-  const firstBelow = entries.length - (scrolled?.below ?? 0);
+  const firstBelow = viewEnd(room);
   const merged: RoomEntry[] = [];
   let next = 0;
   let below = 0;
@@ -240,14 +248,14 @@ export function insertEntries(room: RoomModel, events: readonly LoggedEntry[]): 
       if (isBelow) below += 1;
     }
   };
-  // First take the events older than every loaded one. Only notices precede them, so they need no merging.
+  // Events older than all loaded ones go first, as there is nothing to interleave them with.
   take(oldest?.position ?? Number.POSITIVE_INFINITY, from >= firstBelow);
   for (let at = from; at < to; at += 1) {
     const entry = entries.at(at) as RoomEntry;
     if (isLoggedEntry(entry)) take(entry.position, at >= firstBelow);
     const again = isLoggedEntry(entry) && events[next]?.position === entry.position ? events[next] : undefined;
     if (again) next += 1;
-    // Prefer the fetched copy if it differs: it includes changes made while the user was not in the room.
+    // Prefer the fetched copy of a duplicate if it differs: it includes edits made while the user was not in the room.
     merged.push(again && JSON.stringify(again) !== JSON.stringify(entry) ? again : entry);
   }
   take(Number.POSITIVE_INFINITY, to >= firstBelow);

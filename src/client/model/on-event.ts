@@ -13,17 +13,17 @@ import {
 } from '../session/events';
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
-import { answerLines, auditLines, invitationLines, outageText } from '../text/events';
-import { LEVELS_ID, onInbox, onLevels, onTyping, tellLevel } from './attention';
-import { onQuoted, showListing } from './changes';
+import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
+import { announceLevelChange, LEVELS_ID, onInbox, onLevels, onTyping } from './attention';
 import { onAllRooms } from './completion';
-import { onAlarm, onStatus } from './connection';
+import { onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, afterPostUpdate, failEcho, roomOfPost } from './echoes';
 import { joinId, noEffects, sendQuery, type Updated } from './effects';
 import { onFetchError, onHistory } from './fetch-messages';
 import { onGotoError, onPlace } from './goto';
 import { onWelcome, TOPIC_ID } from './joining';
+import { onQuoted, showListing } from './message-changes';
 import { appendNotice } from './messages';
 import type { ChatModel } from './model';
 import { onMessage, onRoomEvent } from './on-message';
@@ -70,19 +70,17 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       if (event.code === 'no-such-room' && model.joining && model.joining.id === event.id) {
         return { model, effects: [sendQuery({ type: 'query', what: 'similar', name: model.joining.room })] };
       }
-      return noEffects(
-        onError(isOtherLog(event.code) ? forgetLogs(model) : onSearchError(model, event.id ?? ''), event),
-      );
+      return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : onSearchError(model, event), event));
     case 'answer':
       return noEffects(onAnswer(model, event));
     case 'markers':
       return noEffects(onMarkers(model, event));
     case 'place':
-      return onPlace(model, event) ?? noEffects(model);
+      return onPlace(model, event);
     case 'cluster':
       return noEffects(notice(model, clusterLines(event).join('\n')));
     case 'discontinuity':
-      return noEffects(onAlarm(model, event));
+      return noEffects(errorNotice({ ...model, alarm: event }, `error: ${missingText(event)}`));
     case 'outage': {
       const entry = { type: 'outage', outage: event, time: model.time } as const;
       return noEffects(changeCurrent(model, (room) => appendNotice(room, entry, outageText(event))));
@@ -107,7 +105,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
   }
 }
 
-/** Shows echoes for the unconfirmed posts of the previous run. They are sent before any new post. */
+/** Shows the unconfirmed posts that the previous run saved as pending messages. They are sent before any new post. */
 function onRestored(model: ChatModel, { posts }: RestoredEvent): ChatModel {
   const next = posts.reduce((changed, { id, command, sent }) => {
     const state = sent ? 'sent' : 'queued';
@@ -125,7 +123,6 @@ function forgetLogs(model: ChatModel): ChatModel {
     readMarkers: undefined,
     areMarkersRequested: false,
     alarm: undefined,
-    alarmHidden: false,
     allRooms: [],
     destination: undefined,
     search: undefined,
@@ -148,21 +145,21 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   if (refused) return errorNotice(leaveRoom(model, refused.name), `error: ${message}`);
   const next = onFetchError(model, event) ?? onGotoError(model, id, message) ?? onQuoted(model, { id });
   if (next) return next;
-  const request = model.deletion;
+  const request = model.confirmation;
   if (needsConfirmation(code) && request?.id === id) {
-    const told = { ...model, deletion: { ...request, isTold: true } };
-    return notice(told, `${message}. Nothing was changed: enter ${request.typed} again to confirm`);
+    const warned = { ...model, confirmation: { ...request, isWarned: true } };
+    return notice(warned, `${message}. Nothing was changed: enter ${request.typed} again to confirm`);
   }
   if (['no-such-nick', 'too-many-people', 'no-anonymous-users'].includes(code)) {
-    const without = withoutDeadConversation(model, id);
-    if (without) return errorNotice(backInInput(without, id), `not posted: ${message}`);
+    const without = closeFailedConversation(model, id);
+    if (without) return errorNotice(restoreRefusedInput(without, id), `not posted: ${message}`);
   }
   const failed = onPostError(model, id, code === UNCONFIRMED ? message : `not posted: ${message}`);
-  return failed ?? errorNotice(onMarkersError(model, id) ?? backInInput(model, id), `error: ${message}`);
+  return failed ?? errorNotice(restoreRefusedInput(onMarkersError(model, id), id), `error: ${message}`);
 }
 
-/** Closes the empty conversation that a failed `/msg` opened. @returns undefined if there is none, or its text would be lost */
-function withoutDeadConversation(model: ChatModel, id: string): ChatModel | undefined {
+/** Closes the empty conversation that a failed `/msg` opened. @returns undefined if none can be closed without losing text */
+function closeFailedConversation(model: ChatModel, id: string): ChatModel | undefined {
   const { entered, current } = model;
   const room = roomsOf(model).find(({ echoes }) => echoes.length === 1 && echoes[0]?.id === id);
   const isEmpty = room && room !== current && room.entries.length === 0 && room.draft === '';
@@ -172,7 +169,7 @@ function withoutDeadConversation(model: ChatModel, id: string): ChatModel | unde
 }
 
 /** Restores the input of a refused command to the draft, unless the user has typed something new. */
-function backInInput(model: ChatModel, id: string): ChatModel {
+function restoreRefusedInput(model: ChatModel, id: string): ChatModel {
   const { entered } = model;
   const room = entered?.id === id ? model.rooms.get(entered.room) : undefined;
   return entered && room?.draft === '' ? setDraft(model, entered.typed, entered.typed.length, room) : model;
@@ -180,7 +177,7 @@ function backInInput(model: ChatModel, id: string): ChatModel {
 
 /** Keeps a refused post on screen as a failed entry. @returns undefined if the error is not about a post */
 function onPostError(model: ChatModel, id: string, reason: string): ChatModel | undefined {
-  for (const room of id === '' ? [] : model.rooms.values()) {
+  for (const room of model.rooms.values()) {
     const echo = room.echoes.find((each) => each.id === id);
     if (!echo) continue;
     const next = replaceRoom(model, room, failEcho(room, echo, reason, model.time));
@@ -197,7 +194,7 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
     const next = onLevels(model, event);
     if (event.id === LEVELS_ID) return next;
     // Levels arrive both as an answer to the user's query, which is printed, and as a push after a change (`isNews`).
-    return event.isNews ? tellLevel(model, next) : notice(next, answerLines(event).join('\n'));
+    return event.isNews ? announceLevelChange(model, next) : notice(next, answerLines(event).join('\n'));
   }
   const completed = onAllRooms(model, event);
   if (completed) return completed;

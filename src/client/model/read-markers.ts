@@ -2,7 +2,7 @@
 import { fold } from '../../chat/names';
 import type { MarkersEvent } from '../session/events';
 import { type Effect, noEffects, sendQuery, type Updated } from './effects';
-import { loggedEntryBefore } from './messages';
+import { loggedEntryBefore, viewEnd } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel, Scrolled } from './room';
 import { changeCurrent, changeRooms, isLooking, roomsOf, viewerOf } from './rooms';
@@ -11,12 +11,12 @@ import { applyReadMarker, firstUnreadAfter, markAllRead, markReadTo } from './un
 export interface ReadMarkers {
   /** The servers' copy of the user's read markers, by room key; undefined until the servers have answered. */
   readonly readMarkers: ReadonlyMap<string, number> | undefined;
-  /** The rooms whose read position moved during the current update. `tellRead` empties this list. */
+  /** The rooms whose read position moved during the current update. `sendReadMarkers` empties this list. */
   readonly newlyRead: readonly RoomModel[];
   readonly areMarkersRequested: boolean;
   /** When the read markers were last queried, in milliseconds since the epoch. */
   readonly markersRequestedAt: number;
-  /** Ticks until a follow-up query for the read markers; 0 if none is scheduled. */
+  /** Seconds (timer ticks) until the read markers are queried again; 0 if no such query is scheduled. */
   readonly markersInTicks: number;
 }
 
@@ -36,7 +36,7 @@ export type VisibleMessages = (model: ChatModel, scrolled: Scrolled) => readonly
 
 /** Polling interval for read markers while any room has unread messages, in milliseconds. */
 const MARKERS_MS = 60_000;
-/** Ticks to allow for another device's read markers to reach the log. */
+/** Seconds to wait before the second query, so that another device's latest read markers have reached the servers. */
 const SOON_TICKS = 3;
 
 const ID = 'markers';
@@ -65,9 +65,9 @@ export function queryMarkersAgain(model: ChatModel): Updated {
   return model.markersInTicks === 1 || (isDue && hasUnread(model)) ? queryMarkers(next) : noEffects(next);
 }
 
-/** Handles a failed query for read markers. @returns undefined if the error is about something else */
-export function onMarkersError(model: ChatModel, id: string): ChatModel | undefined {
-  return id === ID ? { ...model, areMarkersRequested: false } : undefined;
+/** If the query with this ID was the one for read markers, allows it to be sent again. */
+export function onMarkersError(model: ChatModel, id: string): ChatModel {
+  return id === ID ? { ...model, areMarkersRequested: false } : model;
 }
 
 export function onMarkers(model: ChatModel, { markers }: MarkersEvent): ChatModel {
@@ -78,7 +78,7 @@ export function onMarkers(model: ChatModel, { markers }: MarkersEvent): ChatMode
     const index = readMarkers.get(room.key);
     return index === undefined ? room : applyReadMarker(room, index, isFirst, room === model.current, viewer);
   });
-  // No markers were sent before this first answer, so every room must be checked for one to send.
+  // Sending read markers was held back until the servers' were known, so now check every room for an unsent one.
   return isFirst ? { ...marked, newlyRead: roomsOf(marked) } : marked;
 }
 
@@ -88,7 +88,7 @@ export function markVisibleRead(model: ChatModel, visible: VisibleMessages): Cha
   if (room.readThrough === undefined || !isLooking(model)) return model;
   const { scrolled, entries, readThrough } = room;
   // This runs after every event, so return early, without calling the view, if there is nothing to mark.
-  const max = loggedEntryBefore(entries, entries.length - (scrolled?.below ?? 0))?.index ?? 0;
+  const max = loggedEntryBefore(entries, viewEnd(room))?.index ?? 0;
   if (max <= readThrough && (scrolled || room.unread === 0)) return model;
   if (!scrolled) return changeCurrent(model, markAllRead);
   const [first, through] = visible(model, scrolled) ?? [0, 0];
@@ -99,21 +99,19 @@ export function markVisibleRead(model: ChatModel, visible: VisibleMessages): Cha
   return follows ? changeCurrent(model, (same) => markReadTo(same, through, viewer)) : model;
 }
 
-/** Sends markers for the rooms read during this update. Sends none until the servers' own markers are known. */
-export function tellRead(model: ChatModel): Updated {
+/** Sends the new read positions of this update to the servers, but only those known to be ahead of the servers' copy. */
+export function sendReadMarkers(model: ChatModel): Updated {
   const { readMarkers, newlyRead } = model;
   if (newlyRead.length === 0) return noEffects(model);
-  const effects = newlyRead.flatMap(({ key, name, readThrough: index = 0 }, at): readonly Effect[] => {
-    const isNew = readMarkers && index > (readMarkers.get(key) ?? 0);
-    return isNew && at === newlyRead.findLastIndex((room) => room.key === key)
-      ? [{ type: 'read', room: name, index }]
-      : [];
-  });
+  const effects = newlyRead
+    .filter(({ key }, at) => at === newlyRead.findLastIndex((room) => room.key === key))
+    .filter(({ key, readThrough = 0 }) => readMarkers && readThrough > (readMarkers.get(key) ?? 0))
+    .map(({ name, readThrough = 0 }): Effect => ({ type: 'read', room: name, index: readThrough }));
   return { model: { ...model, newlyRead: [] }, effects };
 }
 
 /** Posts read markers immediately. The session's periodic batch would be too late for a user who is switching devices. */
-export function tellReadNow(model: ChatModel): Updated {
+export function flushReadMarkers(model: ChatModel): Updated {
   if (!model.readMarkers || model.connection.state !== 'online' || model.quitting) return noEffects(model);
   const readMarkers = new Map(model.readMarkers);
   const effects: Effect[] = [];

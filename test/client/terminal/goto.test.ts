@@ -1,7 +1,7 @@
 /** The divider before new messages, gaps, and /goto. */
 
 import fc from 'fast-check';
-import { linkTo } from '../../../src/client/commands/place';
+import { linkTo } from '../../../src/client/commands/history-location';
 import { appendEntry, insertEntries } from '../../../src/client/model/messages';
 import type { RoomModel } from '../../../src/client/model/room';
 import type { MessageEvent } from '../../../src/client/session/events';
@@ -331,7 +331,7 @@ describe('/goto', () => {
 
   test('says when a room has no message at or before a position', () => {
     const story = Story.online().enter('/goto 1').hear(found(1, 0));
-    expect(told(story)).toBe('#lobby has no messages up to there: /goto #1 shows its first message');
+    expect(told(story)).toBe('#lobby has no messages that early: /goto #1 shows its first message');
     const none = new Story().enter('/goto 5').hear(found(5, 0));
     expect(told(none)).toBe('#lobby has no messages yet');
     const empty = new Story().enter('/goto #1');

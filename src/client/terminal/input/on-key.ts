@@ -1,7 +1,6 @@
 /** Updates the window's state for user input: key presses, pastes, and drafts returned from the external editor. Pure. */
 
 import { fold, isConversation } from '../../../chat/names';
-import type { Preferences } from '../../../config/preferences';
 import { type Action, post as postCommand, say, sendQuery } from '../../commands/actions';
 import { isCommand } from '../../commands/input';
 import { MESSAGE_COMMANDS, messageCommand } from '../../commands/table';
@@ -11,18 +10,17 @@ import { keepOrphanedDraft } from '../../model/drafts';
 import { andThen, noEffects, type Updated } from '../../model/effects';
 import { fetchNearestGap } from '../../model/fetch-messages';
 import { goToFirstUnread } from '../../model/goto';
-import { lastMessageOf } from '../../model/messages';
+import { lastMessageOf, messagesIn } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
 import { changeRoom, findRoom, notice, roomsOf, showNeighbour, showRoom, viewerOf } from '../../model/rooms';
 import { beginCommand, enter, pick, quit, run, tooLong } from '../../model/run-command';
 import { markAllRead } from '../../model/unread';
-import type { MessageEvent } from '../../session/events';
 import { isInCodeBlock } from '../../text/code';
 import { isOfOthers } from '../../text/relevance';
+import { pickNext, scroll, withChat, withNotice } from '../model-adapter';
 import { editorOf, type WindowState, type WindowUpdated, withEditor } from '../state';
-import { pickNext, scroll, withChat, withNotice } from '../to-model';
 import { inputWidth } from '../view/input-view';
-import { layoutOf } from '../view/layout';
+import { pageOf } from '../view/layout';
 import { onOverlayKey, openCluster, uncover } from '../view/overlay';
 import { isAlarmShown } from '../view/status';
 import { MAX_DRAFT_UNITS, textOf } from './draft';
@@ -42,44 +40,39 @@ import { chordOf, type Key } from './keys';
 /** A draft that the person edited in their own editor. */
 export interface EditedDraft {
   readonly room: string;
-  /** undefined if the editor failed: then the draft stays as it is. */
+  /** The edited text; undefined if the editor failed, in which case the draft is unchanged. */
   readonly text: string | undefined;
-  /** What went wrong; '' for nothing. */
+  /** An error message; '' on success. */
   readonly problem: string;
 }
 
 const ROOM_NUMBER_DIGITS = 2;
-const NEXT_TIMESTAMPS: Readonly<Record<Preferences['timestamps'], Preferences['timestamps']>> = {
-  off: 'time',
-  time: 'seconds',
-  seconds: 'position',
-  position: 'off',
-};
+const NEXT_TIMESTAMPS = { off: 'time', time: 'seconds', seconds: 'position', position: 'off' } as const;
 
 export function onKey(state: WindowState, key: Key): WindowUpdated {
   const { name = '' } = key;
-  if (!state.bareRoom) return giveKey(state, key);
-  // In the F3 view, Up and Down scroll too, because many terminals send them for the mouse wheel.
+  if (!state.bareRoom) return dispatchKey(state, key);
+  // In the copy view (F3), Up and Down scroll too, because many terminals send them for the mouse wheel.
   const rows = { pageup: pageOf(state), pagedown: -pageOf(state), up: 1, down: -1 }[name];
-  if (rows !== undefined) return andThen(scroll(state, rows), (next) => noEffects(showBare(next)));
-  // Any other key leaves the F3 view and then has its usual effect, so that the user sees the result.
+  if (rows !== undefined) return andThen(scroll(state, rows), (next) => noEffects(showCopyView(next)));
+  // Any other key leaves the copy view (F3) and then has its usual effect, so that the user sees the result.
   const back = { ...state, bareRoom: undefined };
-  return name === 'f3' || name === 'escape' ? noEffects(back) : giveKey(back, key);
+  return name === 'f3' || name === 'escape' ? noEffects(back) : dispatchKey(back, key);
 }
 
 /** F3: shows only the room's messages, without panes, so that they can be selected with the mouse. */
-function showBare(state: WindowState): WindowState {
+function showCopyView(state: WindowState): WindowState {
   return { ...state, bareRoom: state.chat.current };
 }
 
 /** Passes a key to the first handler that uses it: an overlay, a prompt, completion, the window, or the draft's editor. */
-function giveKey(before: WindowState, key: Key): WindowUpdated {
+function dispatchKey(before: WindowState, key: Key): WindowUpdated {
   if (key.ctrl === true && key.name === 'c') return onCtrlC(before);
   const state = { ...before, quitWarned: false };
   const special =
     (state.overlay && onOverlayKey(state, state.overlay, key)) ??
     onEditorKey(state, key) ??
-    onAnswerKey(state, key) ??
+    onPromptKey(state, key) ??
     onRoomNumberKey(state, key) ??
     onCompletionKey(state, key);
   if (special) return special;
@@ -108,7 +101,7 @@ function onEditorKey(state: WindowState, key: Key): WindowUpdated | undefined {
 }
 
 /** Handles a key for the editor's open prompt. Pasted lines are posted verbatim, even if they start with `/`. */
-function onAnswerKey(state: WindowState, key: Key): WindowUpdated | undefined {
+function onPromptKey(state: WindowState, key: Key): WindowUpdated | undefined {
   const answer = answerPrompt(editorOf(state), key);
   if (!answer) return undefined;
   const posts = answer.messages.map((text) => say(state.chat.current.name, text, 'message'));
@@ -139,7 +132,7 @@ function showNumber(state: WindowState, digits: string): WindowUpdated {
   const room = roomsOf(state.chat)[Number(digits) - 1];
   return room
     ? withChat(state, showRoom(state.chat, room.key))
-    : withNotice(state, `there is no room ${Number(digits)}`);
+    : withNotice(state, `there is no room number ${Number(digits)}`);
 }
 
 /** Tab opens the menu of a completion and moves in it, Esc restores the draft. */
@@ -178,7 +171,7 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
     case 'M-a':
       return withChat(state, showNextUnread(chat));
     case 'M-g':
-      return withChat(state, takeInvitation(chat));
+      return withChat(state, acceptInvitation(chat));
     case 'M-n':
       return withChat(state, goToFirstUnread(chat));
     case 'M-t':
@@ -189,12 +182,11 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
       return { model: state, effects: [{ type: 'repaint' }] };
     case 'C-z':
       return { model: state, effects: [{ type: 'suspend' }] };
-    // Inserts a line break into the draft.
+    // Leave Alt-Enter to the draft's editor, which inserts a line break.
     case 'M-return':
-    case 'M-enter':
       return undefined;
   }
-  // These keys do the same with Ctrl or Alt.
+  // The remaining shortcuts ignore the Ctrl and Alt modifiers.
   switch (key.name) {
     case 'return':
     case 'enter':
@@ -204,7 +196,7 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
     case 'pagedown':
       return scroll(state, -pageOf(state));
     case 'escape':
-      if (isAlarmShown(chat)) return withChat(state, { ...chat, alarmHidden: true });
+      if (isAlarmShown(chat)) return withChat(state, { ...chat, alarm: undefined });
       return chat.current.highlighted === undefined ? undefined : withChat(state, pick(chat, undefined));
     case 'f1':
       return withChat(state, run(chat, { type: 'help', about: '' }));
@@ -213,7 +205,7 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
     case 'f4':
       return withChat(state, run(chat, sendQuery({ type: 'inbox' })));
     case 'f3':
-      return noEffects(showBare(state));
+      return noEffects(showCopyView(state));
     default:
       return undefined;
   }
@@ -224,13 +216,13 @@ function editLastMessage(state: WindowState): WindowUpdated | undefined {
   const { chat } = state;
   const { current, person } = chat;
   const last = editorOf(state).history.at(-1) ?? '';
-  const isOfText = !isCommand(last) || /^\/(edit|reply|me)\s/.test(last);
+  const wasMessage = !isCommand(last) || /^\/(edit|reply|me)\s/.test(last);
   const isReady = current.draft === '' && current.echoes.length === 0 && current.failed.length === 0;
-  if (!isReady || !isOfText || !lastMessageOf(current, person)) return undefined;
+  if (!isReady || !wasMessage || !lastMessageOf(current, person)) return undefined;
   return withChat(state, beginCommand(pick(chat, undefined), messageCommand('Edit')));
 }
 
-/** Enter: submits the draft and adds it to the input history. With an empty draft, loads the nearest gap in the messages. */
+/** Enter: submits the draft and adds it to the input history. With an empty draft, fetches messages missing from the view. */
 function onEnter(state: WindowState): WindowUpdated {
   const editor = editorOf(state);
   // Ignore Enter while a paste awaits confirmation.
@@ -243,11 +235,6 @@ function onEnter(state: WindowState): WindowUpdated {
   const { current } = done.model;
   const isRefused = current.draftId === draftId && current.draft === draft;
   return withChat(isRefused ? state : entered, done);
-}
-
-/** How many rows PgUp and PgDn scroll. One row of the previous page stays visible for orientation. */
-function pageOf(state: WindowState): number {
-  return Math.max(1, layoutOf(state).height - 2);
 }
 
 /** Shows the next room with a mention, or else with unread messages. The current room is considered last. */
@@ -263,16 +250,12 @@ function showNextUnread(chat: ChatModel): Updated {
 }
 
 /** Alt-G: joins the room of the selected invitation, or else of the latest invitation to a room that is not open yet. */
-function takeInvitation(chat: ChatModel): Updated {
+function acceptInvitation(chat: ChatModel): Updated {
   const viewer = viewerOf(chat);
   const all = roomsOf(chat)
     .filter(({ name }) => isConversation(name))
-    .flatMap(({ entries }) =>
-      [...entries].filter(
-        (entry): entry is MessageEvent =>
-          entry.type === 'message' && entry.invitation !== undefined && isOfOthers(viewer, entry),
-      ),
-    )
+    .flatMap(({ entries }) => messagesIn(entries))
+    .filter((message) => message.invitation !== undefined && isOfOthers(viewer, message))
     .sort((a, b) => b.position - a.position);
   const picked = all.find(({ room, index }) => fold(room) === chat.current.key && index === chat.current.highlighted);
   const taken = picked ?? all.find(({ invitation = '' }) => !findRoom(chat, invitation));

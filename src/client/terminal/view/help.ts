@@ -1,20 +1,20 @@
 /** The contents of the help pane (F1): the most common tasks, followed by all commands and keys under headings. Pure. */
 
+import { BOTS_AND_LOCKS } from '../../commands/bots-and-locks';
 import { DEVICES } from '../../commands/devices';
 import type { CommandEntry } from '../../commands/entry';
 import { type HelpRow, helpOn, withUsage } from '../../commands/input';
-import { PROGRAMS } from '../../commands/programs';
+import { MESSAGING, UNSENT_MESSAGES } from '../../commands/messaging';
 import { QUERY_COMMANDS } from '../../commands/queries';
 import { ROOM_OPTIONS } from '../../commands/room-options';
 import { COMMANDS, helpOf, MESSAGE_COMMANDS } from '../../commands/table';
-import { OWN_POSTS, TALK } from '../../commands/talk';
 import { wrap } from './cells';
 import { SGR } from './style';
 
-/** Rows of help by heading. */
+/** Rows of help, grouped by their heading. */
 type Sections = Readonly<Record<string, readonly HelpRow[]>>;
 
-/** With their headings, these fill the first screen of an 80x24 window exactly. */
+/** The most common tasks. With their headings, they exactly fill the first help screen of an 80x24 terminal. */
 const COMMON_TASKS: Sections = {
   Write: [
     ['Enter, Alt-Enter', 'send the message; insert a line break'],
@@ -40,10 +40,10 @@ const COMMON_TASKS: Sections = {
 };
 
 const COMMAND_GROUPS: Readonly<Record<string, readonly CommandEntry[]>> = {
-  'Rooms and messages': [...TALK, ...OWN_POSTS],
+  'Rooms and messages': [...MESSAGING, ...UNSENT_MESSAGES],
   'Search and look up': QUERY_COMMANDS,
   'Manage a room': ROOM_OPTIONS,
-  'Devices, bots and locks': [...DEVICES, ...PROGRAMS],
+  'Devices, bots and locks': [DEVICES, ...BOTS_AND_LOCKS],
 };
 
 export const KEYS: Sections = {
@@ -94,7 +94,7 @@ export const KEYS: Sections = {
   ],
 };
 
-/** @param admins whether to list the commands that are reserved for admins instead */
+/** Renders the help pane. @param admins true for the page of admin commands, false for the general help */
 export function helpRows(admins: boolean, width: number): readonly string[] {
   const { rows, last } = helpOn(admins, 'window');
   const remark = wrap(last, width, '    ');
@@ -132,7 +132,7 @@ function columnOf(rows: readonly HelpRow[]): number {
   return Math.max(...rows.map(([what]) => what.length)) + 2;
 }
 
-/** Each key or command beside its explanation. In a narrow pane, the explanation comes below. */
+/** Renders each key or command with its explanation beside it, or below it if the pane is narrow. */
 function inColumns(rows: readonly HelpRow[], width: number, left = columnOf(rows)): readonly string[] {
   if (left < width / 2) return rows.flatMap(([what, does]) => wrap(what.padEnd(left) + does, width, ' '.repeat(left)));
   return rows.flatMap(([what, does]) => [...wrap(what, width, '  '), ...wrap(`  ${does}`, width, '  ')]);
