@@ -17,17 +17,15 @@ const MAX_MEANWHILE = 1000;
 export class Threads {
   /** The thread in the panel, with at least one message. Cleared when another room is shown. */
   shown: Thread | undefined;
-  /** The pending thread query. Its response is not an atomic snapshot, so events that arrive `meanwhile` are replayed onto it. */
+  /** The pending thread query. Its response may lack edits and replies that arrive `meanwhile`, so these are applied to it. */
   private requested: { readonly id: string; readonly meanwhile: Later[] } | undefined;
 
   constructor(private readonly chat: Chat) {}
 
   /** Whether the thread panel is open and contains the message with this index. */
   has(index: number | undefined): boolean {
-    return (
-      this.chat.navigation.panel === 'thread' &&
-      this.shown?.messages.some((message) => message.index === index) === true
-    );
+    if (this.chat.navigation.panel !== 'thread' || !this.shown) return false;
+    return this.shown.messages.some((message) => message.index === index);
   }
 
   /** Opens a message's thread: shows the messages that are already loaded, and queries the servers for the rest. */
@@ -42,8 +40,7 @@ export class Threads {
     this.show(capped(messages, false));
     const id = `thread ${message.position}`;
     this.requested = messages.length < found.size ? { id, meanwhile: [] } : undefined;
-    const effect = sendQuery({ type: 'thread', room: room.name, index: message.index }, id);
-    if (this.requested) this.chat.act((model) => ({ model, effects: [effect] }));
+    if (this.requested) this.chat.execute(sendQuery({ type: 'thread', room: room.name, index: message.index }, id));
   }
 
   onEvent(event: ClientEvent): void {

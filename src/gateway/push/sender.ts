@@ -5,7 +5,6 @@
  *   poll ──▶ add the new notifications to the log ──▶ poll ──▶ deliver ──▶ record the result in the log ──▶ poll …
  */
 
-import type { CommandOf } from '../../chat/commands';
 import { ChatSession, type SessionHooks } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
 import type { ErrorEvent } from '../../client/session/events';
@@ -42,21 +41,21 @@ export interface SenderOptions {
 }
 
 /** The minimum interval between polls, so that the events of a busy chat are handled in batches. */
-const PAUSE_MS = 50;
+const MIN_POLL_INTERVAL_MS = 50;
 /** After this many events without a notification, the sender checkpoints its position in the log anyway. */
 const UNSAVED_EVENTS = 2000;
-/** Backoff after a refused session: the base delay, and how often it doubles. A new leader may not have logged the gateway key yet. */
+/** Backoff when the servers refuse this gateway's key, which they may not have recorded yet: base delay and number of doublings. */
 const REFUSED_MS = 500;
 const TRIES = 7;
-/** Errors on which the sender gives up after `TRIES`, as each try costs a round. Others, such as a full cluster, are transient. */
-const WRONG_KEY: readonly string[] = ['not-invited', 'not-allowed'];
-const ERROR_MS = 5000;
-const GOODBYE_MS = 1000;
+/** Refusals that mean a wrong gateway key. Retrying stops after `TRIES`, as each attempt writes to the log. Others retry for ever. */
+const WRONG_KEY_CODES: readonly string[] = ['not-invited', 'not-allowed'];
+const ERROR_RETRY_MS = 5000;
+const CLOSE_TIMEOUT_MS = 1000;
 /** The minimum interval between warnings about push services. */
 const WARN_MS = 60_000;
 
 export class PushSender {
-  /** False if the chat is known to have no subscription. */
+  /** Whether any device may have subscribed to push notifications. True until the first poll says otherwise. */
   isInUse = true;
   private connection: { readonly session: ChatSession; readonly client: Client } | undefined;
   private readonly alarm: Alarm;
@@ -74,7 +73,7 @@ export class PushSender {
   private readonly warnings = new Throttle(WARN_MS);
 
   constructor(private readonly options: SenderOptions) {
-    this.alarm = new Alarm(options.machine, () => void this.step());
+    this.alarm = new Alarm(options.machine, () => void this.poll());
     this.open();
   }
 
@@ -89,7 +88,7 @@ export class PushSender {
     this.alarm.clear();
     this.cancelRetry();
     this.cancelQuery();
-    if (connection) await settledWithin(GOODBYE_MS, connection.session.close(), this.options.machine);
+    if (connection) await settledWithin(CLOSE_TIMEOUT_MS, connection.session.close(), this.options.machine);
     connection?.session.drop();
   }
 
@@ -105,7 +104,7 @@ export class PushSender {
         if (this.connection?.session !== session) return;
         if (type === 'ended') this.onRefused(session.problem.code);
         if (type !== 'welcome') return;
-        // Reset the position, because the log may have been replaced.
+        // Forget the saved log position, because the cluster may have been restored from a backup since the last session.
         this.after = 0;
         this.querySoon();
       },
@@ -117,32 +116,31 @@ export class PushSender {
     const { machine, log, gatewayKey } = this.options;
     void this.close();
     this.refusals = Math.min(TRIES, this.refusals + 1);
-    if (this.refusals < TRIES || !WRONG_KEY.includes(code)) {
+    if (this.refusals < TRIES || !WRONG_KEY_CODES.includes(code)) {
       this.cancelRetry = machine.timers.after(REFUSED_MS * 2 ** this.refusals, () => this.open());
       return;
     }
-    const remedy = `give it the irc.secret of the cluster, or set people.gatewayKey to ${gatewayKey}, and start it again`;
-    log.warn(`this gateway cannot send push notifications: ${remedy}`);
+    const remedy = `give it the cluster's irc.secret file, or set people.gatewayKey to ${gatewayKey}, and start it again`;
+    log.warn(`this gateway cannot send push notifications: the servers refuse its key; ${remedy}`);
   }
 
   private querySoon(afterMs = 0): void {
     this.isStale ||= afterMs === 0;
-    const pauseMs = this.sentMs + PAUSE_MS - this.options.machine.clock.monotonicMs();
+    const pauseMs = this.sentMs + MIN_POLL_INTERVAL_MS - this.options.machine.clock.monotonicMs();
     if (this.connection && !this.isQuerying) this.alarm.within(Math.max(afterMs, pauseMs));
   }
 
-  private async step(): Promise<void> {
+  private async poll(): Promise<void> {
     const { connection, after } = this;
     if (!connection) return;
     [this.isQuerying, this.isStale] = [true, false];
     this.sentMs = this.options.machine.clock.monotonicMs();
     const query = { type: 'pushes', after, busy: packBusy(this.inFlight) } as const;
-    const answered = new Promise<QueryReply | ErrorEvent | undefined>((resolve) => {
+    const answer = await new Promise<QueryReply | ErrorEvent | undefined>((resolve) => {
       this.cancelQuery = () => resolve(undefined);
       connection.client.queryQuietly(query, resolve);
     });
-    const answer = await answered;
-    let againMs: number | undefined = ERROR_MS;
+    let againMs: number | undefined = ERROR_RETRY_MS;
     if (answer?.type === 'pushes') againMs = await this.onAnswer(connection.session, answer);
     this.isQuerying = false;
     if (answer?.type === 'error' && answer.code === 'not-allowed') this.onRefused(answer.code);
@@ -175,25 +173,27 @@ export class PushSender {
     this.inFlight.set(subscription, push.person);
     const { payload, ended } = this.options.write(push);
     const position = message[0]?.position ?? 0;
-    const { result } =
-      payload === '' ? { result: 'taken' } : await this.deliver(push, payload, position || Math.max(...ended));
-    const outcome: Omit<CommandOf<'pushed'>, 'type' | 'subscription'> = result === 'failed' || result === 'gone'
-      ? { result, shown: 0, ended: [] }
-      : result === 'taken'
-        ? { result: 'done', shown: position, ended }
-        : { result: 'done', shown: 0, ended: position > 0 ? [position] : ended };
-    await session.post({ type: 'pushed', subscription, ...outcome });
+    const topic = position || Math.max(...ended);
+    const result = payload === '' ? 'taken' : await this.deliver(push, payload, topic);
+    await session.post({ type: 'pushed', subscription, ...outcomeOf(result, position, ended) });
     this.inFlight.delete(subscription);
     this.querySoon();
   }
 
-  private async deliver(push: DuePush, payload: string, topic: number): Promise<Delivery> {
+  private async deliver(push: DuePush, payload: string, topic: number): Promise<Delivery['result']> {
     const { deliver, machine, log } = this.options;
     const delivery = await deliver(push, payload, topic).catch(
       (error): Delivery => ({ result: 'failed', why: String(error) }),
     );
     if (delivery.why !== '' && this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
       log.warn(`a push notification for ${push.nick} was not delivered: ${delivery.why}`);
-    return delivery;
+    return delivery.result;
   }
+}
+
+/** What the log records about a push. A refused push counts as done, and ends its notification, so that it is not retried. */
+function outcomeOf(result: Delivery['result'], position: number, ended: readonly number[]) {
+  if (result === 'taken') return { result: 'done', shown: position, ended } as const;
+  if (result === 'refused') return { result: 'done', shown: 0, ended: position > 0 ? [position] : ended } as const;
+  return { result, shown: 0, ended: [] };
 }

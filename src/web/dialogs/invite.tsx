@@ -6,40 +6,43 @@ import { sanitizeLine } from '../../client/text/sanitize';
 import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
-import { bare, Entry, Group, List, Missing } from './layout';
+import { Entry, Group, List, normalizeName, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';
 
 export function Invite() {
   const { chat, me } = useDialogContext();
   const { requests, model } = chat;
   const invitations = useRows('invitations', '', true);
-  if (!me) return <Missing />;
+  if (!me) return <Placeholder />;
   const rooms = roomsOf(model).filter(
     ({ name, isPrivate }) =>
       name !== NO_ROOM && !isConversation(name) && (!isPrivate || me.admin || me.moderatorOf.includes(name)),
   );
+  // The current room comes first, which makes it the default.
+  rooms.sort((a, b) => Number(b === model.current) - Number(a === model.current));
   const invite = async (nick: string, room: string) => {
     const invited = await requests.invite({ type: 'invite-person', nick }, room || undefined);
     if (invited.type === 'error' || !findRoom(model, room)?.isPrivate) return invited;
     // The invitation link is already valid, so it is shown even if the invitation to the private room fails.
     const letIn = await requests.post({ type: 'invite-to-room', room, nick });
     if (letIn.type === 'error')
-      chat.toast(`${nick} cannot join #${room} yet. ${formatRefusalMessage(letIn.message)}`, 'error');
+      chat.toasts.add(`${nick} cannot join #${room} yet. ${formatRefusalMessage(letIn.message)}`, true);
     return invited;
   };
   return (
     <>
       <Group hint="You get a link and a QR code. They only need a browser, and can change their username later.">
-        <Form label="Create link" look="primary" action={(value) => invite(bare(value('nick')), value('room'))}>
-          <Field label="Their username" name="nick" required placeholder="maria" isFirst />
+        <Form
+          label="Create link"
+          look="primary"
+          action={(value) => invite(normalizeName(value('nick')), value('room'))}
+        >
+          <Field label="Their username" name="nick" required placeholder="maria" focusOnMount />
           {rooms.length > 0 && (
             <label class="field">
               <span>Their first room</span>
               <select name="room">
-                {[
-                  ...rooms.filter((room) => room === model.current),
-                  ...rooms.filter((room) => room !== model.current),
-                ].map(({ name }) => (
+                {rooms.map(({ name }) => (
                   <option key={name} value={name}>
                     #{sanitizeLine(name)}
                   </option>

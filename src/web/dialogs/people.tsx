@@ -5,9 +5,11 @@ import { useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/queries';
 import type { Chat } from '../chat';
 import { Avatar } from '../view/avatar';
+import { Filter } from '../view/filter';
 import { goTo as showRoom } from '../view/sidebar';
+import { DialogButton } from './catalog';
 import { formatPresence, roleOf } from './format';
-import { bare, DialogLink, Filter, List } from './layout';
+import { DialogLink, List, normalizeName } from './layout';
 import { useDialogContext, useRows } from './queries';
 
 type Listed = RowOf<'directory'>;
@@ -15,7 +17,7 @@ type Listed = RowOf<'directory'>;
 const STATES = { active: '', invited: 'Invited, has not joined yet', removed: 'Removed' };
 
 /** The props of a person's list entry: avatar, nick, role and presence. */
-export function about(row: RowOf<'names' | 'people'> & Partial<Listed>) {
+export function personSummary(row: RowOf<'names' | 'people'> & Partial<Listed>) {
   const { name, online, away, state = 'active' } = row;
   const picture = <Avatar nick={name} bot={row.bot} presence={online ? (away ? 'away' : 'here') : undefined} />;
   return { picture, title: name, tags: [roleOf(row)], detail: STATES[state] || formatPresence(row) };
@@ -36,11 +38,11 @@ interface DirectoryProps {
 
 export function Directory({ beside, keeps = () => true, children }: DirectoryProps) {
   const [typed, setTyped] = useState('');
-  const { rows, refusal } = useRows('directory', bare(typed));
+  const { rows, refusal } = useRows('directory', normalizeName(typed));
   return (
     <>
       <div class="finder">
-        <Filter label="Find a person" value={typed} onInput={setTyped} isFirst />
+        <Filter label="Find a person" value={typed} onInput={setTyped} focusOnMount />
         {beside}
       </div>
       <List
@@ -56,19 +58,11 @@ export function Directory({ beside, keeps = () => true, children }: DirectoryPro
   );
 }
 
-export function InviteButton({ label }: { label: string }) {
+export function People() {
   const { chat } = useDialogContext();
   return (
-    <button type="button" class="primary" onClick={() => chat.show({ type: 'invite' })}>
-      {label}
-    </button>
-  );
-}
-
-export function People() {
-  return (
-    <Directory beside={<InviteButton label="Invite" />}>
-      {(row) => <DialogLink to={{ type: 'person', nick: row.name }} {...about(row)} />}
+    <Directory beside={<DialogButton chat={chat} to="invite" label="Invite" class="primary" />}>
+      {(row) => <DialogLink to={{ nick: row.name }} {...personSummary(row)} />}
     </Directory>
   );
 }

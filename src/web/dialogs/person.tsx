@@ -4,13 +4,14 @@ import { fold } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
 import { isIgnored } from '../../client/text/relevance';
 import { Avatar } from '../view/avatar';
+import { AffectedBots } from './bots';
+import { DialogButton } from './catalog';
 import { Button, Switch } from './controls';
-import { facts, formatLastUse, relative } from './format';
-import { DialogHeader, Entry, Group, Missing, Tile } from './layout';
+import { formatDevice, relative } from './format';
+import { DialogHeader, Entry, Group, Placeholder } from './layout';
 import { InviteToRoom } from './members';
-import { about, goTo } from './people';
+import { goTo, personSummary } from './people';
 import { ignore } from './profile';
-import { AffectedPrograms } from './programs';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 
@@ -19,21 +20,18 @@ export function Person({ nick: requested }: { nick: string }) {
   const { rows: [person] = [], refusal } = useRows('whois', requested);
   const [account] = useRows('account', me?.admin ? requested : undefined).rows ?? [];
   const nick = person?.name ?? account?.name;
-  if (nick === undefined) return <Missing refusal={refusal} />;
+  if (nick === undefined) return <Placeholder refusal={refusal} />;
   const isSelf = nick === chat.model.nick;
   const shown = person
-    ? about({ ...person, ...(account && { state: account.state }) })
+    ? personSummary({ ...person, ...(account && { state: account.state }) })
     : { picture: <Avatar nick={nick} />, title: nick, detail: 'Removed' };
   return (
     <>
       <DialogHeader {...shown}>
-        {person && (
-          <button
-            type="button"
-            class="primary"
-            onClick={() => (isSelf ? chat.show({ type: 'profile' }) : goTo(chat, `@${nick}`))}
-          >
-            {isSelf ? 'Your profile' : 'Message'}
+        {person && isSelf && <DialogButton chat={chat} to="profile" label="Your profile" class="primary" />}
+        {person && !isSelf && (
+          <button type="button" class="primary" onClick={() => goTo(chat, `@${nick}`)}>
+            Message
           </button>
         )}
       </DialogHeader>
@@ -65,13 +63,11 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
   if (!settings) return null;
   const [{ name: room, mayModerate, maySetModerator, muted }, who] = [settings, person.name];
   if (!person.rooms.some((one) => fold(one) === fold(room))) {
+    if (person.bot || !mayAddMembers(settings)) return null;
     return (
-      !person.bot &&
-      mayAddMembers(settings) && (
-        <Group title={`In #${room}`}>
-          <InviteToRoom room={room} nick={who} title="Not in this room" />
-        </Group>
-      )
+      <Group title={`In #${room}`}>
+        <InviteToRoom room={room} nick={who} title="Not in this room" />
+      </Group>
     );
   }
   if (!mayModerate || (isSelf && !maySetModerator)) return null;
@@ -110,8 +106,8 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
               label="Kick"
               look="danger"
               confirmText={`${who} will be removed from #${room}, with their bots and webhooks. ${comesBack}`}
-              hasWhy
-              action={({ why }) => requests.post({ type: 'kick', room, who, text: why })}
+              hasReason
+              action={({ reason }) => requests.post({ type: 'kick', room, who, text: reason })}
             />
           </Entry>
         </>
@@ -119,6 +115,9 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
     </Group>
   );
 }
+
+const RESTORE = { title: 'Restore the account', detail: 'Gives you a new link for them' };
+const RECOVER = { title: 'Recover the account', detail: 'Signs out all their devices, and gives you a new link' };
 
 /** A person's account details and account actions. Shown only to admins. */
 function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boolean }) {
@@ -129,7 +128,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
   const program = useRows('owned-bots', isProgram && inviter ? inviter : undefined).rows?.find(
     ({ name }) => name === who,
   );
-  const affected = isPerson && <AffectedPrograms owner={who} />;
+  const affected = isPerson && <AffectedBots owner={who} />;
   return (
     <>
       <Group title="Account" hint="Only admins see this.">
@@ -137,12 +136,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
         {invited.length > 0 && <Entry title="Has invited" detail={invited.join(', ')} />}
         {formerNicks.length > 0 && <Entry title="Previous usernames" detail={formerNicks.join(', ')} />}
         {devices.map((device) => (
-          <Entry
-            key={device.key}
-            picture={<Tile icon="device" />}
-            title={device.name}
-            detail={facts(formatLastUse(device, model.time), `added ${relative(device.since, model.time)}`)}
-          />
+          <Entry key={device.key} icon="device" title={device.name} detail={formatDevice(device, model.time)} />
         ))}
         {devices.length === 0 && <Entry title="No devices" />}
         {linkUntil > 0 && (
@@ -180,8 +174,8 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             <Button
               label={muted ? 'Unmute' : 'Mute'}
               confirmText={muted ? undefined : `This will be announced in every room that ${who} is in.`}
-              hasWhy
-              action={({ why }) => requests.post({ type: 'mute', who, on: !muted, text: why })}
+              hasReason
+              action={({ reason }) => requests.post({ type: 'mute', who, on: !muted, text: reason })}
             />
           </Entry>
         )}
@@ -195,20 +189,11 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           </Entry>
         )}
         {!isSelf && isPerson && (
-          <Entry
-            title={isRemoved ? 'Restore the account' : 'Recover the account'}
-            detail={
-              isRemoved
-                ? 'Gives you a new link for them'
-                : 'For lost devices: signs out all their devices, and gives you a new link for them'
-            }
-          >
+          <Entry {...(isRemoved ? RESTORE : RECOVER)}>
             <Button
               label="Recover"
               confirmText={
-                devices.length > 0
-                  ? `All devices, passwords and tokens of ${who} will stop working immediately.`
-                  : undefined
+                devices.length > 0 && `All devices, passwords and tokens of ${who} will stop working immediately.`
               }
               details={affected}
               action={() => requests.invite({ type: 'recover', nick: who })}
@@ -221,9 +206,9 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
               label="Remove"
               look="danger"
               confirmText={`${who} will be signed out immediately and removed from all rooms.`}
-              hasWhy
+              hasReason
               details={affected}
-              action={({ why }) => requests.post({ type: 'remove-person', who, text: why })}
+              action={({ reason }) => requests.post({ type: 'remove-person', who, text: reason })}
             />
           </Entry>
         )}

@@ -1,17 +1,17 @@
-/** Stores the offline copy of recent messages (last-seen.ts) in the browser, and shows it until the first connection is up. */
+/** Stores the offline copy of recent messages (offline-copy.ts) in the browser, and shows it until the first connection is up. */
 import type { ClientEvent } from '../client/session/events';
 import { LEGACY_LAST_SEEN } from '../lib/legacy-names';
 import type { Chat } from './chat';
-import { type LastSeen, lastSeenOf, withLastSeen, withoutLastSeen } from './last-seen';
+import { type OfflineCopy, offlineCopyOf, withOfflineCopy, withoutOfflineCopy } from './offline-copy';
 import { load, save } from './storage';
 
-/** The storage key. Increment its number when `LastSeen` changes, because a new version may find data saved by an old one. */
+/** The storage key. Increment its number when `OfflineCopy` changes, because a new version may find data saved by an old one. */
 const NAME = 'last seen 2';
 /** The offline copy is shown only if connecting takes longer than this. Milliseconds. */
 const SHOW_AFTER_MS = 1000;
 const SAVE_AFTER_MS = 5000;
 const REVOKED_CODES = ['removed', 'device-removed', 'not-invited', 'bad-nick'];
-/** Events that schedule a save. `welcome` is included because it may be the only event, if the user has lost all their rooms. */
+/** Events that schedule a save. A user who was removed from all rooms gets only `welcome`, and the copy must then be emptied. */
 const CHANGES = ['welcome', 'message', 'history'];
 const ERASING = ['delete', 'erased', 'edit', 'room-deleted'];
 
@@ -20,13 +20,13 @@ export function isAccessRevoked(event: ClientEvent): boolean {
   return event.type === 'error' && event.id === undefined && REVOKED_CODES.includes(event.code);
 }
 
-export class LastSeenStore {
+export class OfflineCopyStore {
   private isShown = false;
   private showing: ReturnType<typeof setTimeout> | undefined;
   private saving: ReturnType<typeof setTimeout> | undefined;
 
   constructor(private readonly chat: Pick<Chat, 'model' | 'act'>) {
-    // An old copy would keep messages that are deleted later.
+    // Delete the copy saved by earlier versions. Nothing updates it, so deleted messages would stay in it.
     save(LEGACY_LAST_SEEN, undefined);
     for (const type of ['visibilitychange', 'pagehide']) addEventListener(type, () => this.saving && this.save());
   }
@@ -51,22 +51,22 @@ export class LastSeenStore {
   }
 
   private show(): void {
-    const seen = load<LastSeen>(NAME);
+    const seen = load<OfflineCopy>(NAME);
     if (!seen) return;
     this.isShown = true;
-    this.chat.act((model) => withLastSeen(model, seen));
+    this.chat.act((model) => withOfflineCopy(model, seen));
   }
 
   private hide(): void {
     clearTimeout(this.showing);
-    if (this.isShown) this.chat.act(withoutLastSeen);
+    if (this.isShown) this.chat.act(withoutOfflineCopy);
     this.isShown = false;
   }
 
   private save(): void {
     this.stopSaving();
     // If saving fails, drop the older copy too: it may contain a message that has been deleted since.
-    if (save(NAME, lastSeenOf(this.chat.model)) !== '') this.forget();
+    if (save(NAME, offlineCopyOf(this.chat.model)) !== '') this.forget();
   }
 
   private forget(): void {

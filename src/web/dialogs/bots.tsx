@@ -4,36 +4,34 @@ import { formatRooms } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
 import { Button, Field, Form } from './controls';
 import { facts, formatLastUse } from './format';
-import { bare, Entry, List, Missing, Tile } from './layout';
+import { Entry, List, normalizeName, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 
 const KINDS = {
   webhook: {
     title: 'Webhooks',
-    name: 'webhook',
     secret: 'URL',
     example: 'alerts',
     hint: 'A webhook is a URL that programs use to post in one room. It accepts the formats of Slack, Mattermost and Discord.',
   },
   bot: {
     title: 'Bots',
-    name: 'bot',
     secret: 'token',
     example: 'deployer',
     hint: 'A bot reads and posts in the rooms that you add it to, using the HTTP API or the client library.',
   },
 } as const;
 
-export function Programs() {
+export function Bots() {
   const { me } = useDialogContext();
   const [settings] = useSettings().rows ?? [];
-  if (!me) return <Missing />;
+  if (!me) return <Placeholder />;
   const room = settings && mayAddMembers(settings) ? settings.name : undefined;
   return (
     <>
-      <OfKind kind="bot" room={room} />
-      <OfKind kind="webhook" room={room} />
+      <BotList kind="bot" room={room} />
+      <BotList kind="webhook" room={room} />
     </>
   );
 }
@@ -44,34 +42,34 @@ interface KindProps {
   readonly room: string | undefined;
 }
 
-function OfKind({ kind, room }: KindProps) {
+function BotList({ kind, room }: KindProps) {
   const { requests } = useDialogContext().chat;
-  const { title, name, example, hint } = KINDS[kind];
+  const { title, example, hint } = KINDS[kind];
   const add = (nick: string) =>
     requests.invite({ type: kind === 'webhook' ? 'add-webhook' : 'add-bot', nick, room: room ?? '', renew: false });
   const form =
     room === undefined && kind === 'webhook' ? (
       <p class="nothing">To add one, open a public room, or a private one of which you are a moderator.</p>
     ) : (
-      <Form label="Add" of={name} look="primary" action={(value) => add(bare(value('nick')))}>
-        <Field label={`New ${name}${room ? ` in #${room}` : ''}`} name="nick" required placeholder={example} />
+      <Form label="Add" of={kind} look="primary" action={(value) => add(normalizeName(value('nick')))}>
+        <Field label={`New ${kind}${room ? ` in #${room}` : ''}`} name="nick" required placeholder={example} />
       </Form>
     );
   return (
     <List
       {...{ title, hint }}
       {...useRows(`${kind}s`, '', true)}
-      filter={`Find a ${name}`}
+      filter={`Find a ${kind}`}
       cut="Only the oldest are listed. You can find the others under People."
       first={form}
     >
-      {(row) => <Program {...{ kind, room, row }} />}
+      {(row) => <BotEntry {...{ kind, room, row }} />}
     </List>
   );
 }
 
 /** For an admin who is about to remove somebody or recover their account: the webhooks and bots that would stop working. */
-export function AffectedPrograms({ owner }: { owner: string }) {
+export function AffectedBots({ owner }: { owner: string }) {
   const rows = useRows('owned-bots', owner).rows?.filter(({ hasToken }) => hasToken) ?? [];
   if (rows.length === 0) return null;
   return (
@@ -81,13 +79,13 @@ export function AffectedPrograms({ owner }: { owner: string }) {
         it first.
       </p>
       {rows.map((row) => (
-        <Program key={row.name} kind={row.role} room={undefined} row={row} />
+        <BotEntry key={row.name} kind={row.role} room={undefined} row={row} />
       ))}
     </div>
   );
 }
 
-function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
+function BotEntry({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
   const { requests, model } = useDialogContext().chat;
   const { name: nick, owner, rooms, moreRooms, hasToken } = row;
   const { secret } = KINDS[kind];
@@ -96,7 +94,7 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
   const isAdmin = useDialogContext().me?.admin;
   return (
     <Entry
-      picture={<Tile icon={kind === 'bot' ? 'bot' : 'link'} />}
+      icon={kind === 'bot' ? 'bot' : 'link'}
       title={nick}
       detail={facts(
         hasToken ? formatLastUse(row, model.time) : `Needs a new ${secret}`,
@@ -123,9 +121,8 @@ function Program({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
         label="Renew"
         of={nick}
         confirmText={
-          hasToken
-            ? `The ${secret} of ${nick} will stop working, and you will get a new one.${owner === model.nick ? '' : ' You become its owner.'}`
-            : undefined
+          hasToken &&
+          `The ${secret} of ${nick} will stop working, and you will get a new one.${owner === model.nick ? '' : ' You become its owner.'}`
         }
         action={() => requests.invite({ type: `add-${kind}`, nick, room: '', renew: true })}
       />
