@@ -15,7 +15,7 @@ export interface Client {
   /** The id of the client's server; 0 if it has none. */
   server: number;
   /** The preferred server for the client's next assignment, used if that server can serve; 0 for no preference. */
-  home: number;
+  preferred: number;
   /** The reason to report to the client with its next assignment. */
   reason: AssignReason;
   /** How long the client's last server had been unable to serve when the client was moved off it. */
@@ -24,7 +24,7 @@ export interface Client {
   /** True if the client has stopped reading. It gets no payloads until it is retried. */
   stalled: boolean;
   /** The backoff before the next retry if the client stalls. */
-  pauseMs: number;
+  backoffMs: number;
 }
 
 const MAX_ASSIGNMENT = 0xffff_ffff;
@@ -90,18 +90,18 @@ export class Clients {
     for (const client of this.connected) client.lastHeardMs = Math.min(nowMs, client.lastHeardMs + ms);
   }
 
-  add(account: Account, nowMs: number, peer = account.peer): Client {
+  add(account: Account, nowMs: number, peer: PeerKey): Client {
     const client: Client = {
       peer,
       account,
       assignment: 0,
       server: 0,
-      home: 0,
+      preferred: 0,
       reason: 'new',
       unservedMs: 0,
       lastHeardMs: nowMs,
       stalled: false,
-      pauseMs: FIRST_RETRY_MS,
+      backoffMs: FIRST_RETRY_MS,
     };
     this.byPeer.set(peer, client);
     if (isChannel(peer)) addTo(this.byConnection, account.peer, client);
@@ -116,9 +116,7 @@ export class Clients {
     client.assignment = this.lastAssignment;
     client.server = server;
     this.byAssignment.set(client.assignment, client);
-    const others = this.byServer.get(server);
-    if (others) others.add(client);
-    else this.byServer.set(server, new Set([client]));
+    addTo(this.byServer, server, client);
   }
 
   /** Ends the client's assignment. @returns the assignment's number; 0 if there was none */

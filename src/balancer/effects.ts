@@ -1,6 +1,7 @@
 /** The I/O that the balancer's core requests. `process.ts` carries the effects out in order. */
 
 import { pushTo } from '../lib/multimap';
+import type { Throttle } from '../lib/rate';
 import type { PeerKey } from '../protocol/transport/transport';
 import { type Bundle, bytesOf, type Parcel } from '../protocol/wire/bundles';
 import type { Addressee, Assignment, ToClientFrame, ToServerFrame } from '../protocol/wire/frames';
@@ -33,7 +34,7 @@ export interface Recipient {
   readonly addressee: Addressee;
 }
 
-const NO_PAYLOAD = new Uint8Array(0);
+export const NO_PAYLOAD = new Uint8Array(0);
 
 export class EffectQueue {
   private effects: BalancerEffect[] = [];
@@ -100,7 +101,7 @@ export class EffectQueue {
 
   /** Notifies a gateway that its bundle stream has ended, by sending a bundle with the out-of-sequence number 0. */
   refuseConnection(peer: PeerKey, connectionId: number): void {
-    // The gateway may have read more than it has acknowledged, so request an acknowledgement instead.
+    // If the gateway's queue looks full, only request an acknowledgement: it may have read more than it has acknowledged.
     if (this.flow.isFull(this.flow.of(peer))) return this.token(peer, 'check');
     this.effects.push({ type: 'toConnection', peer, bundle: { connectionId, number: 0, parcels: [] } });
     this.count(this.flow.of(peer), 0);
@@ -116,6 +117,12 @@ export class EffectQueue {
 
   log(level: 'info' | 'warn', text: string): void {
     this.effects.push({ type: 'log', level, text });
+  }
+
+  /** Logs a warning if `throttle` lets it pass, with the number of warnings suppressed before it. */
+  warnThrottled(throttle: Throttle, text: string, nowMs: number): void {
+    const heldBack = throttle.pass(nowMs);
+    if (heldBack !== undefined) this.log('warn', heldBack > 0 ? `${text} (and ${heldBack} more before)` : text);
   }
 
   take(): readonly BalancerEffect[] {

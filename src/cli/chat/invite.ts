@@ -1,52 +1,43 @@
 /** `synod invite`: prints an invitation link that works in a browser or a terminal, or revokes one. */
 import { encode } from 'uqr';
-import { badRoom, fold, roomName } from '../../chat/names';
+import { fold } from '../../chat/names';
 import { formatInvitation } from '../../client/text/events';
-import { EXIT, ExitError } from '../../lib/exit';
-import { tell } from '../context';
-import { withAdminSession } from './admin-session';
-import type { IdentityFlags } from './identity';
-import type { OwnSession } from './own-session';
-import { type TargetFlags, targetOf } from './target';
+import { print, tell } from '../context';
+import { asMember } from './admin-session';
+import { roomOf, targetOf } from './target';
+import type { SessionFlags, UserSession } from './user-session';
 
-export interface InviteFlags extends TargetFlags, IdentityFlags {
+export interface InviteFlags extends SessionFlags {
   readonly room?: string;
   readonly revoke?: boolean;
-  readonly json?: boolean;
 }
 
-/** @returns the exit status */
-export async function invite(nick: string, flags: InviteFlags): Promise<number> {
+export async function invite(nick: string, flags: InviteFlags): Promise<void> {
   const target = targetOf(flags);
-  const { chat } = target.limits;
-  const room = flags.room === undefined ? undefined : roomName(flags.room, chat);
-  if (flags.room !== undefined && room === undefined) {
-    throw new ExitError(EXIT.usage, `--room ${flags.room}: ${badRoom(flags.room, chat).message}`);
-  }
-  await withAdminSession(target, flags, { visit: 'command', needs: 'member' }, async (own) => {
-    const { session, done } = own;
+  const room = flags.room === undefined ? undefined : roomOf(flags.room, target.limits);
+  await asMember(target, flags, 'command', async (user) => {
+    const { session, done } = user;
     const isSelf = fold(nick) === fold(session.nick);
     if (flags.revoke) {
       await done(session.post(isSelf ? { type: 'invite', code: '' } : { type: 'uninvite', nick }));
       return tell(`the link for ${nick} no longer works`);
     }
     const invited = await done(session.invite(isSelf ? { type: 'invite' } : { type: 'invite-person', nick }, room));
-    if (!isSelf && room !== undefined) await letIn(own, nick, room);
+    if (!isSelf && room !== undefined) await inviteToRoom(user, nick, room);
     printLink(nick, invited.link ?? '', formatInvitation(invited), flags);
   });
-  return EXIT.ok;
 }
 
 /** Prints the link on standard output and its explanation on standard error. A terminal also gets a QR code. */
 export function printLink(nick: string, link: string, text: string, { json }: { readonly json?: boolean }): void {
-  if (json) return void process.stdout.write(`${JSON.stringify({ nick, link })}\n`);
+  if (json) return print(JSON.stringify({ nick, link }));
   if (process.stdout.isTTY) process.stdout.write(qrCode(link, process.stdout.columns));
   tell(text);
-  process.stdout.write(`${link}\n`);
+  print(link);
 }
 
 /** Renders a QR code with two rows per text line, black on white in any theme. @returns '' if it is wider than `columns` */
-export function qrCode(text: string, columns: number): string {
+function qrCode(text: string, columns: number): string {
   const { data, size } = encode(text, { border: 2 });
   const lines: string[] = [];
   for (let row = 0; row < size && size <= columns; row += 2) {
@@ -57,7 +48,7 @@ export function qrCode(text: string, columns: number): string {
 }
 
 /** Also invites `nick` to the room if it is private. The invitation link is already valid, so a failure is only a warning. */
-async function letIn({ session, inTime }: OwnSession, nick: string, room: string): Promise<void> {
+async function inviteToRoom({ session, inTime }: UserSession, nick: string, room: string): Promise<void> {
   const options = await inTime(session.query('options', room));
   if (!options) return tell(`#${room} was not found: ${nick} will create it, unless it exists and is private`);
   if (!options.some(({ name }) => name === 'invite-only')) return;

@@ -11,6 +11,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { EXIT, ExitError } from '../../lib/exit';
 import { systemClock } from '../../lib/machine';
 import { allProcesses, hasVariable } from '../../lib/processes';
+import { usageError } from '../errors';
 import { synod } from '../run/supervise';
 
 /** The longest time between SIGTERM and SIGKILL. */
@@ -25,7 +26,7 @@ interface Deadline {
   readonly killMs: number;
 }
 
-/** A message to the guard: a deadline on `sharedNowMs`, or `dismiss` if the command exited. A disconnect without `dismiss` stops it. */
+/** An IPC message to the guard: a new deadline, or `dismiss` once the command has exited. Any other disconnect stops the command. */
 type Order = (Deadline & { readonly pid: number | undefined }) | 'dismiss';
 
 /** The host-wide monotonic clock, comparable between processes. `systemClock` is not, as it starts at zero in each process. */
@@ -53,7 +54,7 @@ export class Guard {
     );
     this.ready = new Promise((resolve, reject) => {
       this.child.once('message', () => resolve());
-      void exited.then(() => reject(new ExitError(EXIT.system, 'the process that guards the command did not start')));
+      void exited.then(() => reject(new ExitError(EXIT.system, 'the watchdog process of synod lock did not start')));
     });
     this.ready.catch(() => {});
     this.ended = exited.then(async (status) => {
@@ -63,7 +64,7 @@ export class Guard {
     });
   }
 
-  /** @param deadline on `systemClock` @param pid of the command, once it is started */
+  /** Tells the guard when to stop the command, in `systemClock` time. @param pid the command's process, once it has started */
   watch({ termMs, killMs }: Deadline, pid = this.pid): void {
     // Read the clocks in this order: a pause between the two readings then makes the deadline earlier, never later.
     const aheadMs = sharedNowMs() - systemClock.monotonicMs();
@@ -88,7 +89,7 @@ export class Guard {
 
 /** The main function of the guard process. @returns `EXIT.unconfirmed` if it stopped the command at a deadline */
 export async function guard(mark: string): Promise<number> {
-  if (!process.send) throw new ExitError(EXIT.usage, 'lock-guard: this is an internal command; use synod lock');
+  if (!process.send) throw usageError('lock-guard: this is an internal command; use synod lock');
   // Ignore these signals: a service manager sends them to all processes, and the guard must outlive a command that exits slowly.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => {});
   let processTree = new ProcessTree(mark, undefined);

@@ -1,29 +1,27 @@
 /** `synod lock`: runs a command while it holds a lock. `lock-guard.ts` stops the command if the lock may be lost. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { closeSync, openSync } from 'node:fs';
-import { constants } from 'node:os';
 import { DEFAULT_ROOM, isConversation } from '../../chat/names';
 import { withReason } from '../../chat/text';
 import { bareRoom } from '../../client/commands/actions';
 import type { ErrorEvent } from '../../client/session/events';
 import { DEFAULT_LEASE_MS, LEASE_OVER, Lease } from '../../client/session/lease';
 import { sanitizeLine } from '../../client/text/sanitize';
+import { deferred } from '../../lib/deferred';
 import { EXIT, ExitError } from '../../lib/exit';
 import { settledWithin, thisMachine } from '../../lib/machine';
 import { groupOf } from '../../lib/processes';
 import { tell } from '../context';
-import { onEndingSignal } from '../run/lifetime';
-import type { IdentityFlags } from './identity';
+import { usageError } from '../errors';
+import { hasTerminal, onEndingSignal, signalStatus } from '../run/lifetime';
 import { Guard } from './lock-guard';
-import { type OwnSession, withOwnSession } from './own-session';
-import { chatTargetOf, type TargetFlags } from './target';
+import { chatTargetOf } from './target';
+import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 
-export interface LockFlags extends TargetFlags, IdentityFlags {
+export interface LockFlags extends SessionFlags {
   readonly room?: string;
-  readonly nick?: string;
   readonly why?: string;
-  /** Seconds. */
+  /** How long the lock stays held without a renewal, in seconds. */
   readonly lease?: number;
   readonly wait: boolean;
 }
@@ -41,23 +39,21 @@ const OTHER_SIGNALS = ['SIGQUIT', 'SIGUSR1', 'SIGUSR2'] as const;
 /** @returns the exit status */
 export async function lock(name: string, command: readonly string[], flags: LockFlags): Promise<number> {
   const target = chatTargetOf(flags);
-  if (command[0] === '') throw new ExitError(EXIT.usage, 'the command is empty; give it after --');
+  if (command[0] === '') throw usageError('the command is empty; give it after --');
   const guard = new Guard(`SYNOD_LOCK_${randomBytes(8).toString('hex')}`);
-  let status: number = EXIT.failure;
   try {
-    await withOwnSession(target, flags, 'chat', async (own) => {
-      const room = await roomFor(own, flags);
+    return await withUserSession(target, flags, 'chat', async (user) => {
+      const room = await roomFor(user, flags);
       await guard.ready;
-      status = await new LockedRun(own, guard, name, { ...flags, room }).run(command);
+      return new LockedRun(user, guard, name, { ...flags, room }).run(command);
     });
   } finally {
     guard.stopCommand();
   }
-  return status;
 }
 
 /** Picks the room that shows the lock, and joins it. A user in no room joins the default room. @returns '' to let the servers pick */
-async function roomFor({ session, done }: OwnSession, { room: named }: LockFlags): Promise<string> {
+async function roomFor({ session, done }: UserSession, { room: named }: LockFlags): Promise<string> {
   const { rooms } = await done(session.opened);
   if (named === undefined && !rooms.every(isConversation)) return '';
   const room = bareRoom(named ?? DEFAULT_ROOM);
@@ -69,28 +65,24 @@ class LockedRun {
   private readonly lease: Lease;
   private readonly leaseMs: number;
   /** Resolves when the servers report that somebody else holds the lock and this request is queued. */
-  private readonly waiting: Promise<void>;
+  private readonly waiting = deferred();
   private child: ChildProcess | undefined;
   private lost: ErrorEvent | undefined;
   /** The last signal that has asked this process to end. */
   private ending: NodeJS.Signals | undefined;
 
   constructor(
-    private readonly own: OwnSession,
+    private readonly user: UserSession,
     private readonly guard: Guard,
     private readonly name: string,
     { room, why = '', lease: seconds, wait }: LockFlags & { readonly room: string },
   ) {
-    let onWaiting = () => {};
-    this.waiting = new Promise((resolve) => {
-      onWaiting = resolve;
-    });
     this.leaseMs = seconds === undefined ? DEFAULT_LEASE_MS : 1000 * seconds;
-    this.lease = new Lease(own.session, thisMachine, {
+    this.lease = new Lease(user.session, thisMachine, {
       ...{ name, room, why, wait, leaseMs: this.leaseMs },
       onWait: (holder) => {
         tell(sanitizeLine(withReason(`waiting for the lock ${name}, which ${holder.nick} holds`, holder.why)));
-        onWaiting();
+        this.waiting.resolve();
       },
       onRenewed: () => this.watch(),
       onLost: (error) => {
@@ -98,8 +90,8 @@ class LockedRun {
         guard.stopCommand();
       },
     });
-    own.listen((event) => this.lease.onEvent(event));
-    void own.session.ended.then((error) => this.lease.stop(error));
+    user.listen((event) => this.lease.onEvent(event));
+    void user.session.ended.then((error) => this.lease.stop(error));
   }
 
   async run(command: readonly string[]): Promise<number> {
@@ -107,9 +99,9 @@ class LockedRun {
     onEndingSignal((signal) => this.onSignal(signal));
     for (const signal of OTHER_SIGNALS) process.on(signal, () => this.onSignal(signal));
     try {
-      await this.own.inTime(Promise.race([this.waiting, this.lease.granted]));
+      await this.user.inTime(Promise.race([this.waiting.promise, this.lease.granted]));
       const fence = await this.lease.granted;
-      if (this.ending) return statusOf(this.ending);
+      if (this.ending) return signalStatus(this.ending);
       if (typeof fence !== 'number') throw new ExitError(EXIT.failure, sanitizeLine(fence.message));
       return await this.runCommand(command, fence);
     } finally {
@@ -140,7 +132,7 @@ class LockedRun {
       throw stopped(EXIT.unconfirmed, `the lease of ${name} was not renewed in time`);
     if (lost) throw stopped(EXIT.failure, sanitizeLine(lost.message));
     if (guarded === 'killed') throw stopped(EXIT.failure, 'the watchdog process of synod lock was killed');
-    if (typeof end !== 'object') return typeof end === 'number' ? end : statusOf(end);
+    if (typeof end !== 'object') return typeof end === 'number' ? end : signalStatus(end);
     if (end.code === 'ENOENT')
       throw new ExitError(NOT_FOUND, `${program}: there is no such command; check its spelling and PATH`);
     throw new ExitError(CANNOT_RUN, `${program}: cannot be run (${end.code})`);
@@ -159,20 +151,8 @@ class LockedRun {
       return;
     }
     // Do not forward Ctrl-C: the terminal has sent it to the command too, and many programs treat a second one as a forced exit.
-    const isFromKeys = (signal === 'SIGINT' || signal === 'SIGQUIT') && isInForeground();
+    const isFromKeys =
+      (signal === 'SIGINT' || signal === 'SIGQUIT') && hasTerminal() && !groupOf(process.pid).isInBackground;
     if (!isFromKeys) this.child.kill(signal);
-  }
-}
-
-function statusOf(signal: NodeJS.Signals): number {
-  return 128 + constants.signals[signal];
-}
-
-function isInForeground(): boolean {
-  try {
-    closeSync(openSync('/dev/tty', 'r'));
-    return !groupOf(process.pid).isInBackground;
-  } catch {
-    return false;
   }
 }

@@ -8,6 +8,7 @@ import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import type { Logger } from '../../lib/log';
 import { Alarm, thisMachine } from '../../lib/machine';
 import type { SocketSecurity } from '../../protocol/transport/security';
+import { idsOf } from '../context';
 import { insecureOn } from '../security';
 
 const CHECK_MS = 1000;
@@ -36,7 +37,7 @@ export function followServers(
     if (text === used) return;
     try {
       const loaded = loadConfig(config.file);
-      // A new server with a mistyped address may have been removed and re-added since the last check. Apply both steps in order.
+      // A new server with a mistyped address may have been removed and re-added since the last check. Apply the removal first.
       const kept = config.servers.filter((server) => !isMovedNewcomer(server, loaded));
       const next = withServersOf(loaded, { ...config, servers: kept }, log);
       if (kept.length < config.servers.length) {
@@ -82,8 +83,4 @@ function withServersOf(
   for (const { id } of moved)
     log.warn(`${config.file}: server ${id} has a new address; restart this process to use it`);
   return { ...config, generation, servers: asBefore };
-}
-
-export function idsOf({ servers }: ClusterConfig): string {
-  return servers.map(({ id }) => id).join(', ');
 }

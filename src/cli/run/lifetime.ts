@@ -11,17 +11,15 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { groupOf, hasVariable } from '../../lib/processes';
 
 const MIB = 1024 * 1024;
-/** Decay of the client count at each memory check (half-life 3 minutes), as ZeroMQ frees a departed client's memory late. */
+/** ZeroMQ is slow to free a departed client's memory, so the allowance for clients shrinks only by this factor at each check. */
 const LEFT_CLIENTS_SHARE = 0.999;
 
-/** Something that runs until it is closed. */
+/** A started server, balancer or gateway. */
 export interface Running {
   /** Resolves with the error if the service fails. */
   readonly failed: Promise<Error>;
   /** How many clients are connected. ZeroMQ needs memory for each of them. */
   readonly clients?: () => number;
-  /** The number of all connected peers, not only clients. If present, the memory limit uses it instead of `clients`. */
-  readonly peers?: () => number;
   /** Called at SIGHUP. */
   readonly reload?: () => void;
   close(): Promise<void>;
@@ -39,12 +37,17 @@ export async function untilSignal(starting: Running | Promise<Running>, limits: 
   let reload: Running['reload'];
   const signal = nextSignal(() => reload?.());
   const running = await Promise.race([starting, signal]);
-  if (typeof running === 'string') return 128 + constants.signals[running];
+  if (typeof running === 'string') return signalStatus(running);
   reload = running.reload;
-  const ending = await Promise.race([signal, running.failed, tooMuchMemory(limits, running.peers ?? running.clients)]);
+  const ending = await Promise.race([signal, running.failed, tooMuchMemory(limits, running.clients)]);
   if (typeof ending !== 'string') throw ending;
   await running.close();
-  return 128 + constants.signals[ending];
+  return signalStatus(ending);
+}
+
+/** The exit status of a process that `signal` has ended, as a shell reports it. */
+export function signalStatus(signal: NodeJS.Signals): number {
+  return 128 + constants.signals[signal];
 }
 
 let wasSignalled = false;
@@ -55,7 +58,7 @@ export function isEnding(): boolean {
 }
 
 /** Resolves with the next signal that asks this service to end. A second one ends it at once. @param reload as for `onServiceSignal` */
-export function nextSignal(reload = () => {}): Promise<EndingSignal> {
+function nextSignal(reload: () => void): Promise<EndingSignal> {
   return new Promise((resolve) => {
     const stopListening = onServiceSignal((name) => {
       wasSignalled = true;
@@ -93,7 +96,7 @@ function nativeMemory(): number {
   }
 }
 
-// ---- signals, and the process that started this one. Less is known without /proc -----------------------------------
+// ---- signals, and detecting that the parent process is gone --------------------------------------------------------
 
 /** node-foreman and Ruby's foreman set one of these variables for the processes that they start. */
 const FOREMAN_VARIABLES = ['FOREMAN_WORKER_NAME', 'PS'];
@@ -109,11 +112,10 @@ export type EndingSignal = (typeof ENDING_SIGNALS)[number];
 /**
  * Calls `act` for each signal that asks this process to end. SIGHUP means that the terminal is gone; a process that was
  * started in the background or with nohup ignores it. (Node resets what nohup sets for this signal.)
- * @returns a function that stops listening
  */
-export function onEndingSignal(act: (signal: EndingSignal) => void): () => void {
+export function onEndingSignal(act: (signal: EndingSignal) => void): void {
   const isBound = needsTerminal();
-  return onSignals((signal) => {
+  onSignals((signal) => {
     if (signal !== 'SIGHUP' || isBound) act(signal);
   });
 }
@@ -138,7 +140,7 @@ function needsTerminal(): boolean {
   return !isNohup(process.env) && !groupOf(process.pid).isInBackground;
 }
 
-function hasTerminal(): boolean {
+export function hasTerminal(): boolean {
   try {
     closeSync(openSync('/dev/tty', 'r'));
     return true;
@@ -168,14 +170,14 @@ export function onForemanGone(act: () => void): void {
   const variable = FOREMAN_VARIABLES.find((name) => process.env[name] !== undefined);
   if (variable === undefined || groupOf(process.pid).group === process.pid) return;
   const parent = process.ppid;
-  const look = () => {
+  const check = () => {
     if (process.ppid === parent && isForemanThere(variable)) return;
-    clearInterval(looking);
+    clearInterval(timer);
     act();
   };
-  const looking = setInterval(look, FOREMAN_CHECK_MS);
-  looking.unref();
-  look();
+  const timer = setInterval(check, FOREMAN_CHECK_MS);
+  timer.unref();
+  check();
 }
 
 /**
