@@ -80,12 +80,14 @@ export class Servers {
     const holder = this.connected.get(beat.server);
     if (!holder) return { type: 'joined', server: this.admit(peer, beat, nowMs) };
     if (holder.instance !== beat.instance) {
-      this.claim(peer, beat, nowMs);
+      const before = this.claims.get(beat.server);
+      const sinceMs = before?.beat.instance === beat.instance ? before.sinceMs : nowMs;
+      this.claims.set(beat.server, { peer, beat, sinceMs });
       return { type: 'claimed', holder };
     }
     if (peer === holder.formerPeer) return { type: 'known' };
     if (holder.peer !== peer) this.move(holder, peer);
-    this.hear(holder, beat, nowMs);
+    this.recordBeat(holder, beat, nowMs);
     return { type: 'known' };
   }
 
@@ -142,12 +144,6 @@ export class Servers {
     }
   }
 
-  private claim(peer: PeerKey, beat: Beat, nowMs: number): void {
-    const before = this.claims.get(beat.server);
-    const sinceMs = before?.beat.instance === beat.instance ? before.sinceMs : nowMs;
-    this.claims.set(beat.server, { peer, beat, sinceMs });
-  }
-
   private admit(peer: PeerKey, beat: Beat, nowMs: number): ConnectedServer {
     const { server: id, instance } = beat;
     const state = { serving: false, leads: false, majority: false, established: false, idleSinceMs: nowMs };
@@ -165,7 +161,7 @@ export class Servers {
     };
     this.connected.set(id, server);
     this.byPeer.set(peer, server);
-    this.hear(server, beat, nowMs);
+    this.recordBeat(server, beat, nowMs);
     return server;
   }
 
@@ -176,7 +172,7 @@ export class Servers {
     this.byPeer.set(peer, server);
   }
 
-  private hear(server: ConnectedServer, beat: Beat, nowMs: number): void {
+  private recordBeat(server: ConnectedServer, beat: Beat, nowMs: number): void {
     server.lastHeardMs = nowMs;
     server.serving = beat.serving;
     server.leads = beat.leads;

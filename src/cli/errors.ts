@@ -1,4 +1,4 @@
-/** Turns the expected errors of all parts into an exit status and one line of text. */
+/** Turns the expected errors of all modules into an exit status and one line of text. */
 import { ConfigError } from '../config/problems';
 import { EXIT, ExitError } from '../lib/exit';
 import { fileProblem, formatSystemError, isDiskError } from '../lib/system-errors';
@@ -23,22 +23,26 @@ const TRANSPORT_TEXTS: Readonly<Record<TransportError['code'], string>> = {
     'not an address of this host; start this process on the right host, or set "listen" in the configuration',
 };
 
+/** The error for a wrong command line. */
+export function usageError(message: string): ExitError {
+  return new ExitError(EXIT.usage, message);
+}
+
 /** @returns undefined if the error is not an expected one */
 export function toExitError(error: unknown): ExitError | undefined {
   if (error instanceof ExitError) return error;
   if (error instanceof ConfigError) return new ExitError(EXIT.config, error.message, { cause: error });
   if (error instanceof StorageError) return new ExitError(STORAGE_STATUS[error.code], error.message, { cause: error });
   if (error instanceof HistoryError) return new ExitError(EXIT.data, error.message, { cause: error });
-  if (!(error instanceof TransportError)) return ofSystem(error);
+  if (!(error instanceof TransportError)) return fromSystemError(error);
   return new ExitError(EXIT.system, `${error.address}: ${TRANSPORT_TEXTS[error.code]}`, { cause: error });
 }
 
 /** Maps a failed system call that no command has handled to an ExitError; undefined for any other error. */
-function ofSystem(cause: unknown): ExitError | undefined {
+function fromSystemError(cause: unknown): ExitError | undefined {
   const { syscall, path, dest = path } = (cause ?? {}) as NodeJS.ErrnoException & { dest?: string };
   if (syscall === undefined || formatSystemError(cause, '.') === undefined) return undefined;
-  const place = dest ?? (syscall === 'uv_cwd' ? 'the current folder' : 'a file');
-  return new ExitError(isDiskError(cause) ? EXIT.disk : EXIT.system, fileProblem(place, 'cannot be used', cause), {
-    cause,
-  });
+  const file = dest ?? (syscall === 'uv_cwd' ? 'the current folder' : 'a file');
+  const status = isDiskError(cause) ? EXIT.disk : EXIT.system;
+  return new ExitError(status, fileProblem(file, 'cannot be used', cause), { cause });
 }

@@ -3,7 +3,7 @@ import { counted, formatDuration } from '../lib/format';
 import type { Checkup, DiskCheck, Reach } from '../protocol/wire/peer';
 import type { Port } from './checkup';
 import { formatValidity, isExpiring, type Validity } from './validity';
-import type { Visit } from './visit';
+import type { WebProbe } from './web-probe';
 
 /** The tolerated clock skew. A clock that is further off is evidently not synchronized. */
 const CLOCK_MS = 1000;
@@ -33,15 +33,15 @@ export interface Examination {
 /** The results of checking a gateway as its users see it: the web app and the TLS certificates. */
 export interface GatewayCheck {
   readonly nowMs: number;
-  readonly webApp?: (Visit & { readonly url: string }) | undefined;
+  readonly webApp?: (WebProbe & { readonly url: string }) | undefined;
   /** The gateway's own certificate, if it is on this host. */
-  readonly own?: (Validity & { readonly file: string }) | undefined;
+  readonly certificate?: (Validity & { readonly file: string }) | undefined;
 }
 
 interface Verdict {
   readonly level: 'ok' | 'warning' | 'problem';
   readonly text: string;
-  /** What the operator should do about it. */
+  /** What the operator should do about a warning or problem. */
   readonly advice?: string;
 }
 
@@ -149,7 +149,7 @@ function ofClocks(hosts: readonly Host[]): readonly Verdict[] {
   const clocks = hosts
     .flatMap(({ name, isServer, clock }) => (clock ? [{ name, isServer, ...clock }] : []))
     .sort((one, other) => one.aheadMs - other.aheadMs);
-  // The reference is the servers' median clock, as for the log. The command's clock counts only if their number is even.
+  // Compare each clock with the servers' median. With an even number of servers, this host's clock breaks the tie.
   const servers = clocks.filter(({ isServer }) => isServer);
   const deciding = servers.length % 2 === 1 ? servers : clocks;
   const middle = deciding[deciding.length >> 1];
@@ -191,12 +191,8 @@ function ofCluster(problems: readonly string[], hosts: readonly Host[]): readonl
   const silent = hosts.filter(({ checkup }) => checkup === 'silent');
   const texts = [...problems, ...(silent.length > 0 ? [`${names(silent)} could not be checked`] : [])];
   if (texts.length === 0) return [ok('all servers are up and in step')];
-  return [
-    problem(
-      texts.join('; '),
-      'fix the problems listed above, and try again. If none are listed, read the logs of the servers',
-    ),
-  ];
+  const advice = 'fix the problems listed above, and try again. If none are listed, read the logs of the servers';
+  return [problem(texts.join('; '), advice)];
 }
 
 function ofWebApp({ url, status }: NonNullable<GatewayCheck['webApp']>): Verdict {
@@ -218,7 +214,7 @@ function ofWebApp({ url, status }: NonNullable<GatewayCheck['webApp']>): Verdict
   );
 }
 
-function ofCertificates({ nowMs, webApp, own }: GatewayCheck): readonly Verdict[] {
+function ofCertificates({ nowMs, webApp, certificate }: GatewayCheck): readonly Verdict[] {
   const judge = (name: string, validity: Validity, distrust?: string) => {
     const text = `the certificate of ${name} ${formatValidity(validity, nowMs)}`;
     if (isExpiring(validity, nowMs))
@@ -234,7 +230,7 @@ function ofCertificates({ nowMs, webApp, own }: GatewayCheck): readonly Verdict[
   };
   return [
     ...(webApp?.certificate ? [judge(webApp.url, webApp.certificate, webApp.distrust)] : []),
-    ...(own ? [judge(own.file, own)] : []),
+    ...(certificate ? [judge(certificate.file, certificate)] : []),
   ];
 }
 

@@ -2,8 +2,9 @@
 
 import { fold, formatRooms, kindOfBot } from '../../chat/names';
 import { EXIT, ExitError } from '../../lib/exit';
-import type { OwnSession } from '../chat/own-session';
+import type { UserSession } from '../chat/user-session';
 import { tell } from '../context';
+import { usageError } from '../errors';
 import { prompt } from './prompt';
 
 export type BotsChoice = 'take-over' | 'rotate' | 'remove';
@@ -33,20 +34,22 @@ export interface HandledBot {
  * @throws ExitError if a prompt is needed and standard input is not a terminal
  */
 export async function handleBotsOf(
-  { session, done, inTime }: OwnSession,
+  { session, done, inTime }: UserSession,
   owner: string,
   chosen: BotsChoice | undefined,
 ): Promise<readonly HandledBot[]> {
-  // Skip this for non-admins. They may list their own bots, but their command will be refused, so no bot may be changed first.
+  // Only admins may query an account. Anybody else's removal or recovery will be refused, so leave the bots unchanged.
   if ((await inTime(session.query('account', owner))) === undefined) return [];
   const rows = ((await inTime(session.query('owned-bots', owner))) ?? []).filter(({ hasToken }) => hasToken);
   if (rows.length > 0 && fold(owner) === fold(session.nick))
-    throw new ExitError(EXIT.failure, 'you own webhooks or bots; ask another admin to do this, and to take them over');
+    throw new ExitError(
+      EXIT.failure,
+      'you own webhooks or bots; ask another admin to run this command and take them over',
+    );
   const labels = rows.map((row) => `the ${kindOfBot(row)} ${row.name} in ${formatRooms(row)}`);
   if (rows.length > 0 && !chosen) {
     const owns = `${owner} owns ${labels.join('; ')}`;
-    if (!process.stdin.isTTY)
-      throw new ExitError(EXIT.usage, `${owns}. Nothing was changed: add --bots take-over, rotate or remove`);
+    if (!process.stdin.isTTY) throw usageError(`${owns}. Nothing was changed: add --bots take-over, rotate or remove`);
     tell(`${owns}. For each, choose:`);
     for (const [choice, explain] of Object.entries(CHOICES)) tell(`  ${choice.padEnd(9)}  ${explain(owner)}`);
   }
@@ -70,7 +73,7 @@ export async function handleBotsOf(
 async function promptForChoice(label: string): Promise<BotsChoice> {
   for (;;) {
     const answer = await prompt(`${label}: take-over, rotate or remove? `);
-    if (answer === '') throw new ExitError(EXIT.failure, 'nothing was changed');
+    if (answer === '') throw new ExitError(EXIT.failure, 'cancelled; nothing was changed');
     if (Object.hasOwn(CHOICES, answer)) return answer as BotsChoice;
   }
 }

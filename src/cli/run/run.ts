@@ -5,10 +5,10 @@
  */
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { constants } from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterConfig } from '../../config/schema';
+import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { logOf } from '../../lib/log';
 import { systemTimers } from '../../lib/machine';
@@ -17,7 +17,7 @@ import type { Health } from '../../monitor/metrics';
 import { keepNotifying, systemdNotify } from '../../monitor/systemd';
 import { chatCommand, configOf } from '../context';
 import { type HostFlags, type HostPart, partsOf } from './host-parts';
-import type { EndingSignal } from './lifetime';
+import { type EndingSignal, signalStatus } from './lifetime';
 import { REPORTS, type Report } from './monitor';
 import { Supervised, synod, watchOver } from './supervise';
 
@@ -28,22 +28,16 @@ const STUCK_POLLS = 4;
 const READY_MS = 30_000;
 const POLL_MS = 50;
 /** At a child's first start, these exit statuses (port or data folder in use) mean that the cluster is already running. */
-const TAKEN = [EXIT.system, EXIT.locked];
+const ALREADY_RUNNING = [EXIT.system, EXIT.locked];
 const GATEWAY = 'gateway';
-/** The name of the process that runs all parts. */
+/** The name, in logs, of the child process that runs server, balancer and gateway together. */
 const ALL = 'the chat';
 
 const log = logOf('synod');
 
 /** @returns the exit status @throws ConfigError */
 export function run(flags: HostFlags): Promise<number> {
-  const host = new Host(flags);
-  return watchOver(
-    (signal) => host.stop(signal),
-    () => host.reload(),
-    () => void host.start(),
-    host.ended,
-  );
+  return watchOver(new Host(flags));
 }
 
 /** The command line of a process. An option `webPort` becomes `--web-port`. */
@@ -53,8 +47,8 @@ export function commandOf(command: string, options: object): readonly string[] {
 }
 
 class Host {
-  readonly ended: Promise<number>;
-  private onEnd = (_: number) => {};
+  private readonly end = deferred<number>();
+  readonly ended = this.end.promise;
   private readonly parts = new Map<string, Part>();
   private readonly config: ClusterConfig;
   private readonly wanted: readonly HostPart[];
@@ -68,9 +62,6 @@ class Host {
     this.config = configOf(flags);
     this.wanted = partsOf(this.config, flags);
     this.loaded = stateOfFiles(this.config);
-    this.ended = new Promise((resolve) => {
-      this.onEnd = resolve;
-    });
   }
 
   async start(): Promise<void> {
@@ -82,19 +73,18 @@ class Host {
     if (inOneProcess) this.add(ALL, commandOf('run', { ...this.flags, config: this.config.file, inOneProcess }));
     else this.addEach(this.wanted);
     systemTimers.every(POLL_INTERVAL_MS, () => {
-      for (const part of this.parts.values()) part.look();
+      for (const part of this.parts.values()) part.checkForHang();
     });
-    const welcomed = this.welcome();
-    await Promise.race([welcomed, sleep(READY_MS)]);
+    await Promise.race([this.welcome(), sleep(READY_MS)]);
     if (notify) keepNotifying(notify, () => this.health(), systemTimers, process.env.WATCHDOG_USEC);
   }
 
   /** Stops the children. The gateway goes first, because it still has to send its clients' read markers to the servers. */
-  stop(signal: EndingSignal, status = 128 + constants.signals[signal]): void {
+  stop(signal: EndingSignal, status = signalStatus(signal)): void {
     this.status ??= status;
     const gateway = this.parts.get(GATEWAY);
     for (const part of gateway ? [gateway] : this.parts.values()) part.process.stop(signal);
-    if (this.parts.size === 0) this.onEnd(this.status);
+    if (this.parts.size === 0) this.end.resolve(this.status);
   }
 
   reload(): void {
@@ -116,7 +106,7 @@ class Host {
     if (!all) await this.reloadParts(config, wanted, hasChanged);
     else if (!onlyServerOf(config, wanted)) await this.split(all, wanted);
     else if (hasChanged) await this.restartCluster(config);
-    else all.process.signal('SIGHUP');
+    else all.process.reload();
     if (!this.isEnding) log.info('reloaded');
   }
 
@@ -130,7 +120,7 @@ class Host {
     if (gateway && gateway.command.join() !== commands.get(GATEWAY)?.join())
       log.warn('changes to "gateway" in the configuration take effect only after a restart');
     if (hasChanged) gateway?.replace();
-    else gateway?.process.signal('SIGHUP');
+    else gateway?.process.reload();
   }
 
   /** Replaces the shared process by one process for each part, because the cluster now has several servers. */
@@ -162,17 +152,17 @@ class Host {
     part.process.start();
     void part.process.ended.then((status) => {
       this.parts.delete(name);
-      if (!this.isEnding && (part.isSplit || this.goesOnWithout(name, status, isNeeded))) return;
+      if (!this.isEnding && (part.isSplit || this.continuesWithout(name, status, isNeeded))) return;
       if (!this.isEnding || name === GATEWAY || this.parts.size === 0) this.stop('SIGTERM', status);
     });
   }
 
-  private goesOnWithout(name: string, status: number, isNeeded: boolean): boolean {
-    // The server was removed from a cluster that has grown. Its balancer and its gateway still serve the others.
+  private continuesWithout(name: string, status: number, isNeeded: boolean): boolean {
+    // The shared process exited because its server was removed from the cluster. Its balancer and gateway are still needed.
     if (name === ALL && status === EXIT.removed) this.addEach(this.wanted.filter(({ kind }) => kind !== 'server'));
-    const goesOn = (status === EXIT.removed || !isNeeded) && this.parts.size > 0;
-    if (goesOn) log.warn(`continuing without ${name === ALL ? 'its server' : name}`);
-    return goesOn;
+    const continues = (status === EXIT.removed || !isNeeded) && this.parts.size > 0;
+    if (continues) log.warn(`continuing without ${name === ALL ? 'its server' : name}`);
+    return continues;
   }
 
   private get isEnding(): boolean {
@@ -182,7 +172,7 @@ class Host {
   private health(): Health {
     const waiting = [...this.parts].filter(([, part]) => !part.isReady).map(([name]) => name);
     const isReady = waiting.length === 0;
-    return { isAlive: true, isReady, state: isReady ? 'serving' : `not ready: ${waiting.join(', ')}` };
+    return { isReady, state: isReady ? 'serving' : `not ready: ${waiting.join(', ')}` };
   }
 
   private async until(holds: () => boolean, maxMs = Number.POSITIVE_INFINITY): Promise<void> {
@@ -219,7 +209,7 @@ class Part {
       child.on('message', (report: Report) => child === this.child && this.onReport(report));
       child.once('exit', () => child === this.child && this.forget());
     };
-    this.process = new Supervised('synod', name, synod(command), { finalAtFirst: TAKEN, onStart });
+    this.process = new Supervised('synod', name, synod(command), { finalAtFirst: ALREADY_RUNNING, onStart });
   }
 
   replace(): void {
@@ -227,7 +217,7 @@ class Part {
     this.process.replace();
   }
 
-  look(): void {
+  checkForHang(): void {
     if (this.silentPolls === undefined) return;
     this.silentPolls += 1;
     if (this.silentPolls <= STUCK_POLLS) return;
@@ -235,10 +225,10 @@ class Part {
     this.process.signal('SIGKILL');
   }
 
-  private onReport({ isAlive, isReady, isServerReady }: Report): void {
+  private onReport({ isReady, isServerReady }: Report): void {
     this.isReady = isReady;
     // Replaying a long journal may block a server, so hang detection starts only after it has been ready once.
-    if (isReady || (isAlive && (isServerReady || this.silentPolls !== undefined))) this.silentPolls = 0;
+    if (isReady || isServerReady || this.silentPolls !== undefined) this.silentPolls = 0;
   }
 
   private forget(): void {
@@ -249,8 +239,8 @@ class Part {
 }
 
 /**
- * The ID of the cluster's only server, if it runs here. Not with in-memory storage, which a gateway crash in the same process
- * would lose.
+ * The ID of the server that may share a process with balancer and gateway: the cluster's only one, if it runs on this host.
+ * Undefined with in-memory storage, because a crash of the gateway would then lose all data.
  */
 function onlyServerOf({ servers, storage }: ClusterConfig, parts: readonly HostPart[]): number | undefined {
   const isHere = parts.some(({ kind }) => kind === 'server');

@@ -4,13 +4,15 @@
  */
 import type { IncomingMessage } from 'node:http';
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response';
+import { deferred } from '../../lib/deferred';
 import type { Logger } from '../../lib/log';
 import { type Cancel, settledWithin, type Timers } from '../../lib/machine';
 import { SchemaError } from '../../lib/schema';
-import { HttpError, type Problem, problem, respond, statusOf } from './api/responses';
+import { HttpError, type Problem } from '../http-error';
+import { problem, respond, statusOf } from './api/responses';
 import type { Bindings } from './server';
 
-/** How long a request waits for a majority. Proxies and senders give up at 30 s. */
+/** How long a request waits for a majority of the servers. It is below 30 s, the usual timeout of proxies and webhook senders. */
 export const HOLD_MS = 25_000;
 /** How long a download, or the retry of an upload, may make no progress. */
 export const STALL_MS = 120_000;
@@ -24,7 +26,7 @@ const HUNG_UP: Problem = { code: 'unavailable', message: 'the client closed the 
 const NOT_DONE = 'nothing was done, so try again';
 const MAYBE_DONE = 'the request may take effect or not; with an Idempotency-Key it can safely be sent again';
 
-/** Makes the response for a problem. */
+/** Formats an error as an HTTP response. */
 type Format = (why: Problem) => Response;
 /** @returns undefined if the handler wrote to `http.outgoing` itself @throws HttpError, or SchemaError for 400 */
 type Handler = (request: PendingRequest) => Promise<Response | undefined>;
@@ -83,13 +85,13 @@ export class PendingRequest {
     });
   }
 
-  /** Call this right before posting a command. @throws HttpError if the client was already told that nothing was done */
+  /** Call this right before posting a command. @throws HttpError if the request was aborted, so the command must not be posted */
   markSubmitted(): void {
     if (this.abortedBy) throw this.abortedBy;
     this.isSubmitted = true;
   }
 
-  /** Answers with a problem, unless there is a response already. The handler stops at its present or next `wait`. */
+  /** Sends an error response, unless a response was already sent. The handler's current or next `wait` then throws. */
   abort(why: Problem): void {
     if (this.isAnswered) return;
     this.abortedBy = new HttpError(why);
@@ -112,7 +114,8 @@ export class Requests {
   isClosing = false;
   /** The requests whose handlers still run. A handler outlives its response while its command has no outcome. */
   private readonly running = new Set<PendingRequest>();
-  private onIdle = () => {};
+  /** Resolves when the last handler ends during a shutdown. */
+  private readonly drained = deferred();
 
   constructor(
     private readonly timers: Timers,
@@ -136,20 +139,17 @@ export class Requests {
     }
     this.running.delete(request);
     request.release();
-    if (this.running.size === 0) this.onIdle();
+    if (this.isClosing && this.running.size === 0) this.drained.resolve();
   }
 
   /** Resolves when every request has its response, after `GRACE_MS` at the latest. */
   async close(): Promise<void> {
     this.isClosing = true;
-    const idle = new Promise<void>((resolve) => {
-      this.onIdle = resolve;
-    });
     for (const request of this.running) {
       if (!request.http.outgoing.headersSent) request.http.outgoing.setHeader('connection', 'close');
       if (request.isEndless) request.abort(RESTARTING);
     }
-    if (this.running.size > 0) await settledWithin(GRACE_MS, idle, { timers: this.timers });
+    if (this.running.size > 0) await settledWithin(GRACE_MS, this.drained.promise, { timers: this.timers });
     for (const request of this.running) request.abort(RESTARTING);
     // Hono writes the responses later in this turn of the event loop.
     await new Promise<void>((resolve) => this.timers.soon(resolve));
@@ -158,7 +158,7 @@ export class Requests {
   private problemOf(error: unknown, { isSubmitted }: PendingRequest): Problem {
     if (error instanceof HttpError) return error;
     if (error instanceof SchemaError) return { code: 'bad-request', message: error.message };
-    this.log.error(`a request failed: ${(error as Error).stack}`);
+    this.log.error(`internal error in an HTTP request: ${(error as Error).stack}`);
     return {
       code: isSubmitted ? 'unconfirmed' : 'gateway-fault',
       message: 'internal error in the gateway; see its log',

@@ -7,7 +7,7 @@ import { sha256 } from '#crypto';
 import type { PersonRow } from '../../chat/features/membership';
 import { fold } from '../../chat/names';
 import type { RoomEvent } from '../../client/session/events';
-import { remember } from '../remember';
+import { setBounded } from '../bounded-map';
 
 /** The details that an IRC client has given about its user. */
 export interface Profile {
@@ -22,27 +22,20 @@ export interface Profile {
   readonly isBot: boolean;
 }
 
-/** Who set the topic of a room, and when. */
-export interface TopicChange {
-  readonly nick: string;
-  /** Milliseconds since the epoch. */
-  readonly time: number;
-}
-
 /** A read position in a room: the index of the last message read, and the exact timestamp that the client sent. */
 export interface ReadTime {
   readonly index: number;
   readonly time: string;
 }
 
-/** Limits on cached `ReadTime`s: people, and rooms per person. After an eviction, the client gets the message's own timestamp. */
+/** For how many people, and rooms per person, MARKREAD timestamps are cached. The fallback is the time of the last message read. */
 const MAX_READERS = 2000;
 const MAX_READ_TIMES = 32;
 
 /** A person as a message or event identifies them. Nicks can change owners, so `author` is the stable identity. */
 export interface Who {
   readonly nick: string;
-  /** The person's number. Absent if the message was imported without a person. */
+  /** The person's numeric ID. Absent for an imported message whose author has no account here. */
   readonly author?: number | undefined;
 }
 
@@ -60,21 +53,23 @@ export function hostOf({ nick, author }: Who): string {
 }
 
 export class GatewayCache {
-  /** The profiles, by person number. */
+  /** The profiles, by user ID. */
   private readonly profiles = new Map<number, Profile>();
-  /** Whether each person is anonymous, by person number. An account name is shown only for people known not to be anonymous. */
+  /** Whether each person is anonymous, by user ID. An account name is shown only for people known not to be anonymous. */
   private readonly isAnonymous = new Map<number, boolean>();
-  private max = 0;
+  /** The highest user count that this gateway has reported in LUSERS. */
+  maxUsers = 0;
   private readonly awayTexts = new Map<string, string>();
-  private readonly topicChanges = new Map<string, TopicChange>();
-  /** The folded nicks of the people in each room that a connection is in, by folded room. */
-  private readonly members = new Map<string, Set<string>>();
+  /** Who set the topic of each room, and when, by case-folded room name. */
+  readonly topicChanges = new Map<string, Pick<RoomEvent, 'nick' | 'time'>>();
+  /** The members of each room, by case-folded room name and nick. The value is the log position of the join; 0 if unknown. */
+  private readonly members = new Map<string, Map<string, number>>();
   /** The join events already applied to `members`. */
   private joins = new WeakSet<RoomEvent>();
-  /** The timestamps that clients sent with MARKREAD, by folded nick and room. */
+  /** The timestamps that clients sent with MARKREAD, by case-folded nick and room. */
   private readonly readTimes = new Map<string, Map<string, ReadTime>>();
-  /** The log position of the last reaction or edit delivered to a person, by person number and room. */
-  private readonly lastTags = new Map<string, number>();
+  /** The log position of the last reaction or edit delivered to a person, by user ID and room. */
+  private readonly lastChanges = new Map<string, number>();
 
   profileOf({ nick, author = 0 }: Who): Profile {
     const known = this.profiles.get(author);
@@ -84,7 +79,7 @@ export class GatewayCache {
   }
 
   setAnonymous({ author }: Who, isAnonymous: boolean): void {
-    if (author && this.isAnonymous.get(author) !== isAnonymous) remember(this.isAnonymous, author, isAnonymous);
+    if (author && this.isAnonymous.get(author) !== isAnonymous) setBounded(this.isAnonymous, author, isAnonymous);
   }
 
   /** The IRC source prefix of a person: `nick!user@host`. */
@@ -93,7 +88,7 @@ export class GatewayCache {
   }
 
   setProfile(who: Who, change: Partial<Profile>): void {
-    if (who.author) remember(this.profiles, who.author, { ...this.profileOf(who), ...change });
+    if (who.author) setBounded(this.profiles, who.author, { ...this.profileOf(who), ...change });
   }
 
   /** The cached away message of a nick; '' if they are not known to be away. */
@@ -102,27 +97,18 @@ export class GatewayCache {
   }
 
   setAway(nick: string, text: string): void {
-    if (text !== '') remember(this.awayTexts, fold(nick), text);
+    if (text !== '') setBounded(this.awayTexts, fold(nick), text);
     else if (this.awayTexts.size > 0) this.awayTexts.delete(fold(nick));
   }
 
-  topicOf(room: string): TopicChange | undefined {
-    return this.topicChanges.get(fold(room));
-  }
-
-  /** The highest user count that this gateway has seen, for LUSERS. @param now the current count */
-  maxPeople(now: number): number {
-    this.max = Math.max(this.max, now);
-    return this.max;
-  }
-
   setMembers(room: string, nicks: readonly string[]): void {
-    remember(this.members, fold(room), new Set(nicks.map(fold)));
+    const previous = this.members.get(fold(room));
+    setBounded(this.members, fold(room), new Map(nicks.map(fold).map((nick) => [nick, previous?.get(nick) ?? 0])));
     // The new list may predate join events that were already applied, so allow them to be applied again.
     this.joins = new WeakSet();
   }
 
-  /** Whether somebody is in one of these rooms. */
+  /** @param rooms case-folded room names */
   isInOneOf(nick: string, rooms: Iterable<string>): boolean {
     const folded = fold(nick);
     for (const room of rooms) if (this.members.get(room)?.has(folded)) return true;
@@ -135,35 +121,37 @@ export class GatewayCache {
 
   setReadTime(nick: string, room: string, read: ReadTime): void {
     const times = this.readTimes.get(fold(nick)) ?? new Map<string, ReadTime>();
-    remember(this.readTimes, fold(nick), times, MAX_READERS);
-    remember(times, shortKey(room), read, MAX_READ_TIMES);
+    setBounded(this.readTimes, fold(nick), times, MAX_READERS);
+    setBounded(times, shortKey(room), read, MAX_READ_TIMES);
   }
 
   /** The log position of the last reaction or edit in a room that this gateway delivered to a person; 0 if unknown. */
-  tagsGot({ author }: Who, room: string): number {
-    return this.lastTags.get(`${author} ${room}`) ?? 0;
+  lastChange({ author }: Who, room: string): number {
+    return this.lastChanges.get(`${author} ${room}`) ?? 0;
   }
 
-  onTagsGot(who: Who, room: string, position: number): void {
-    remember(this.lastTags, `${who.author} ${room}`, Math.max(position, this.tagsGot(who, room)));
+  setLastChange(who: Who, room: string, position: number): void {
+    setBounded(this.lastChanges, `${who.author} ${room}`, Math.max(position, this.lastChange(who, room)));
   }
 
   /** Applies a room event to the cache. It is idempotent, because several connections may report the same event. */
-  onRoomEvent(happened: RoomEvent): void {
-    const { event, room, nick, author, text, time, before } = happened;
+  onRoomEvent(roomEvent: RoomEvent): void {
+    if (this.joins.has(roomEvent)) return;
+    const { event, room, nick, text, time, position, before } = roomEvent;
+    const members = this.members.get(fold(room));
+    const joinedAt = members?.get(fold(nick)) ?? 0;
     switch (event) {
       case 'join':
-        if (this.joins.has(happened)) return;
-        this.joins.add(happened);
-        this.members.get(fold(room))?.add(fold(nick));
-        this.setAnonymous({ nick, author }, happened.anonymous === true);
-        return;
+        this.joins.add(roomEvent);
+        members?.set(fold(nick), Math.max(position, joinedAt));
+        return this.setAnonymous(roomEvent, roomEvent.anonymous === true);
       case 'leave':
       case 'kick':
-        this.members.get(fold(room))?.delete(fold(nick));
-        return;
       case 'quit':
-        this.members.get(fold(room))?.delete(fold(nick));
+        // Connections read the log at different speeds, so a faster one may have reported that the person joined again.
+        if (position < joinedAt) return;
+        members?.delete(fold(nick));
+        if (event !== 'quit') return;
         this.awayTexts.delete(fold(nick));
         this.readTimes.delete(fold(nick));
         return;
@@ -173,23 +161,21 @@ export class GatewayCache {
         this.members.delete(fold(room));
         return;
       case 'nick':
-        this.rename(nick, text, room);
-        return;
+        return this.rename(nick, text, members);
       case 'topic':
-        remember(this.topicChanges, fold(room), { nick, time });
-        return;
+        return setBounded(this.topicChanges, fold(room), { nick, time });
       case 'online':
       case 'offline':
       case 'away':
-        if (before !== undefined) this.rename(before, nick, '');
+        if (before !== undefined) this.rename(before, nick);
         this.setAway(nick, event === 'away' ? text : '');
     }
   }
 
-  private rename(before: string, after: string, room: string): void {
+  private rename(before: string, after: string, members?: Map<string, number>): void {
     const [old, now] = [fold(before), fold(after)];
     if (old === now) return;
-    if (this.members.get(fold(room))?.delete(old)) this.members.get(fold(room))?.add(now);
+    if (members) move(members, old, now);
     move(this.awayTexts, old, now);
     move(this.readTimes, old, now);
   }
@@ -200,7 +186,7 @@ function shortKey(name: string): string {
   return sha256(Buffer.from(fold(name)));
 }
 
-/** Moves an entry to a new nick, unless that has one: another connection may have moved it, and the old nick may have a new owner. */
+/** Renames a key, unless the new key exists: then the nick change was applied before, and the old nick may have a new owner. */
 function move<Value>(map: Map<string, Value>, from: string, to: string): void {
   const value = map.get(from);
   if (value === undefined || map.has(to)) return;

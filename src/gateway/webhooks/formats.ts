@@ -1,7 +1,7 @@
 /** Converts the JSON payloads of common webhook senders to text. Unknown fields are shown as they are, so that nothing is lost. */
 import { type Fields, fieldsOf, listOf, stringOf } from './json';
 import { plainMessage, type Workspace } from './slack-message';
-import { labelled, lines, link, named } from './writing';
+import { labelled, lines, link, named } from './text-layout';
 
 interface Format {
   readonly keys: readonly string[];
@@ -26,7 +26,7 @@ const FORMATS: readonly Format[] = [
 ];
 
 /** The fields that hold a message's text, in display order. */
-export const WORD_KEYS: readonly string[] = [...FORMATS.flatMap(({ keys }) => keys), 'alerts'];
+export const TEXT_FIELDS: readonly string[] = [...FORMATS.flatMap(({ keys }) => keys), 'alerts'];
 
 /** Delivery settings in Slack and Discord payloads. They are ignored, because a webhook has a fixed name and room. */
 const SETTINGS =

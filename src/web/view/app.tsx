@@ -1,22 +1,22 @@
 /** The root component: the sidebar, the room, a panel and the overlays. It also handles the global keyboard shortcuts. */
 
-import { Component, createRef } from 'preact';
+import { useLayoutEffect, useRef } from 'preact/hooks';
 import { roomLabel } from '../../chat/names';
 import { countsOf, formatTyping } from '../../client/model/attention';
 import { leaveRoom } from '../../client/model/drafts';
 import type { ChatModel } from '../../client/model/model';
 import { nicksOf } from '../../client/model/room';
 import { roomsOf } from '../../client/model/rooms';
-import { run } from '../../client/model/run-command';
 import { sanitize } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
+import { type GatewayCheck, NO_WEBSOCKETS } from '../gateway-check';
 import { screenSize, watchScreen } from '../screen';
 import { sentence } from '../sentence';
 import { Nicks } from './avatar';
 import { Composer } from './composer';
 import { Conversation } from './conversation';
 import { Uploads } from './files';
-import { afterDraw, focusRoom } from './focus';
+import { applyPendingFocus, focusRoom } from './focus';
 import { Header } from './header';
 import { Inbox } from './inbox';
 import { Members } from './members';
@@ -29,95 +29,88 @@ import { ThreadView } from './thread';
 import { Ending } from './welcome';
 
 /** A connection problem gets a banner only after it has lasted this long. */
-const MOMENT_MS = 3000;
+const BANNER_DELAY_MS = 3000;
 /** The `keyCode` of a key event that an input method (IME) has consumed. */
 const COMPOSING = 229;
 
-export class App extends Component<{ chat: Chat }> {
-  private readonly ruler = createRef<HTMLDivElement>();
-
-  override componentDidMount(): void {
-    if (this.ruler.current) watchScreen(this.ruler.current, () => this.props.chat.redraw());
+export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
+  const ruler = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    if (ruler.current) watchScreen(ruler.current, chat.redraw);
     addEventListener('keydown', leaveToInputMethod, { capture: true });
-    addEventListener('keydown', this.onKeyDown);
+    addEventListener('keydown', (event) => onShortcut(chat, event));
     focusRoom();
-    this.componentDidUpdate();
-  }
-
-  override componentDidUpdate(): void {
-    const { chat } = this.props;
-    afterDraw();
+  }, []);
+  useLayoutEffect(() => {
+    applyPendingFocus();
     chat.setCovered(chat.navigation.coversRoom);
+  });
+
+  const { model, ending, announcements } = chat;
+  const rooms = roomsOf(model);
+  if (ending) {
+    const unsent = rooms.flatMap(({ failed, draft }) => [...failed.map(({ text }) => text), draft]);
+    return <Ending text={ending} unsent={unsent.filter(Boolean).join('\n')} />;
   }
+  const { name } = model.current;
+  const unread = rooms.reduce((sum, room) => sum + countsOf(room).unread, 0);
+  const title = `${roomLabel(name) || 'No room'}${unread > 0 ? ` (${unread})` : ''} – Synod`;
+  if (document.title !== title) document.title = title;
+  // Assign avatar colours from the first room, which usually has the whole team, so that they stay the same in every room.
+  const nicks = nicksOf(listedRooms(model)[0] ?? model.current, model.nick);
+  return (
+    <Nicks.Provider value={nicks.join()}>
+      <div class="app">
+        <div class="ruler" ref={ruler} />
+        {screenSize() !== 'narrow' && <Sidebar chat={chat} />}
+        <main>
+          <div class="room">
+            <Header chat={chat} />
+            <Conversation key={name} chat={chat} />
+            <p class="typing truncated" aria-hidden="true">
+              {sanitize(formatTyping(model))}
+            </p>
+            <MissingRoom chat={chat} />
+            <Kicked chat={chat} />
+            <Banner chat={chat} gateway={gateway} />
+            <Uploads chat={chat} />
+            <Composer chat={chat} kind="room" />
+          </div>
+          {panelOf(chat)}
+          <div class="sr-only" role="log" aria-label="New messages">
+            {announcements.map(([key, text]) => (
+              <p key={key}>{text}</p>
+            ))}
+          </div>
+        </main>
+      </div>
+      <Overlays chat={chat} />
+    </Nicks.Provider>
+  );
+}
 
-  private readonly onKeyDown = (event: KeyboardEvent) => {
-    const { chat } = this.props;
-    const { navigation, model } = chat;
-    const { key, altKey, ctrlKey, metaKey } = event;
-    const target = event.target as Element;
-    if (chat.ending) return;
-    if (key === 'k' && (ctrlKey || metaKey)) {
-      event.preventDefault();
-      return navigation.overlay?.type === 'switcher' ? navigation.close() : navigation.open({ type: 'switcher' });
-    }
-    if (navigation.overlay) return;
-    const by = altKey && { ArrowUp: -1, ArrowDown: 1 }[key];
-    if (by) {
-      const rooms = listedRooms(model);
-      const next = rooms.at((rooms.findIndex((room) => room.key === model.current.key) + by) % rooms.length);
-      event.preventDefault();
-      if (next) goTo(chat, next.name);
-    } else if (key === 'Escape') {
-      if (target.matches('.room .messages, .room .messages *')) focusRoom();
-      else closePanel(chat);
-    } else if (/^\S$/u.test(key) && !ctrlKey && !metaKey && !target.matches('input, textarea')) {
-      // Focus the input during `keydown`, so that the typed character goes into it.
-      document.querySelector<HTMLElement>(target.closest('.thread') ? '.thread textarea' : '.room textarea')?.focus();
-    }
-  };
-
-  render({ chat }: this['props']) {
-    const { model, ending, announcements } = chat;
-    const rooms = roomsOf(model);
-    if (ending) {
-      const unsent = rooms.flatMap(({ failed, draft }) => [...failed.map(({ text }) => text), draft]);
-      return <Ending text={ending} unsent={unsent.filter(Boolean).join('\n')} />;
-    }
-    const { name } = model.current;
-    const unread = rooms.reduce((sum, room) => sum + countsOf(room).unread, 0);
-    const title = `${roomLabel(name) || 'No room'}${unread > 0 ? ` (${unread})` : ''} – Synod`;
-    if (document.title !== title) document.title = title;
-    // Assign avatar colours from the first room, which usually has the whole team, so that they stay the same in every room.
-    const nicks = nicksOf(listedRooms(model)[0] ?? model.current, model.nick);
-    return (
-      <Nicks.Provider value={nicks.join()}>
-        <div class="app">
-          <div class="ruler" ref={this.ruler} />
-          {screenSize() !== 'narrow' && <Sidebar chat={chat} />}
-          <main>
-            <div class="room">
-              <Header chat={chat} />
-              <Conversation key={name} chat={chat} />
-              <p class="typing" aria-hidden="true">
-                {sanitize(formatTyping(model))}
-              </p>
-              <MissingRoom chat={chat} />
-              <Kicked chat={chat} />
-              <Banner chat={chat} />
-              <Uploads chat={chat} />
-              <Composer chat={chat} place="room" />
-            </div>
-            {panelOf(chat)}
-            <div class="spoken" role="log" aria-label="New messages">
-              {announcements.map(([key, text]) => (
-                <p key={key}>{text}</p>
-              ))}
-            </div>
-          </main>
-        </div>
-        <Overlays chat={chat} />
-      </Nicks.Provider>
-    );
+function onShortcut(chat: Chat, event: KeyboardEvent): void {
+  const { navigation, model } = chat;
+  const { key, altKey, ctrlKey, metaKey } = event;
+  const target = event.target as Element;
+  if (chat.ending) return;
+  if (key === 'k' && (ctrlKey || metaKey)) {
+    event.preventDefault();
+    return navigation.overlay?.type === 'switcher' ? navigation.close() : navigation.open({ type: 'switcher' });
+  }
+  if (navigation.overlay) return;
+  const by = altKey && { ArrowUp: -1, ArrowDown: 1 }[key];
+  if (by) {
+    const rooms = listedRooms(model);
+    const next = rooms.at((rooms.findIndex((room) => room.key === model.current.key) + by) % rooms.length);
+    event.preventDefault();
+    if (next) goTo(chat, next.name);
+  } else if (key === 'Escape') {
+    if (target.matches('.room .messages, .room .messages *')) focusRoom();
+    else closePanel(chat);
+  } else if (/^\S$/u.test(key) && !ctrlKey && !metaKey && !target.matches('input, textarea')) {
+    // Focus the input during `keydown`, so that the typed character goes into it.
+    document.querySelector<HTMLElement>(target.closest('.thread') ? '.thread textarea' : '.room textarea')?.focus();
   }
 }
 
@@ -144,16 +137,17 @@ function panelOf(chat: Chat) {
   }
 }
 
-function Banner({ chat }: { chat: Chat }) {
-  const { text = statusOf(chat.model), action } = chat.banner ?? {};
+function Banner({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
+  const { isBlocked, isOutdated } = gateway;
+  const text = isBlocked ? NO_WEBSOCKETS : isOutdated ? 'A new version of Synod is available.' : statusOf(chat.model);
   return (
     <div role="status">
       {text && (
         <div class="banner">
           <p>{text}</p>
-          {action && (
-            <button type="button" onClick={action.act}>
-              {action.label}
+          {isOutdated && !isBlocked && (
+            <button type="button" onClick={() => location.reload()}>
+              Reload
             </button>
           )}
         </div>
@@ -165,7 +159,7 @@ function Banner({ chat }: { chat: Chat }) {
 function statusOf({ connection, troubleSince = 0, time, connecting, current }: ChatModel): string {
   if (connecting && current.entries.at(0)?.type === 'past')
     return 'Connecting. Showing saved messages. Your new messages will be sent.';
-  if (connection.state === 'online' || time - troubleSince < MOMENT_MS) return '';
+  if (connection.state === 'online' || time - troubleSince < BANNER_DELAY_MS) return '';
   // Only a rate limit or a server's refusal is about this user. Details of an outage are in the Servers dialog.
   const isAboutUser = connection.state === 'slowed' || (connection.state === 'waiting' && connection.server !== 0);
   return isAboutUser ? sentence(connection.reason) : 'Reconnecting. Your messages will be sent.';
@@ -175,13 +169,12 @@ function statusOf({ connection, troubleSince = 0, time, connecting, current }: C
 function Kicked({ chat }: { chat: Chat }) {
   const { name, isKicked } = chat.model.current;
   if (!isKicked) return null;
-  const join = { type: 'command', command: { type: 'join', room: name, create: false } } as const;
   return (
     <div class="banner prompt">
       <p>
         You are no longer in <bdi>{sanitize(roomLabel(name))}</bdi>.
       </p>
-      <button type="button" onClick={() => chat.act((model) => run(model, join))}>
+      <button type="button" onClick={() => chat.post({ type: 'join', room: name, create: false })}>
         Join again
       </button>
       <button type="button" onClick={() => chat.act((model) => leaveRoom(model, name))}>

@@ -2,20 +2,17 @@
 
 import type { Level } from '../../chat/levels';
 import { isConversation, isGroup } from '../../chat/names';
-import { post } from '../../client/commands/actions';
 import { countsOf } from '../../client/model/attention';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
-import { run } from '../../client/model/run-command';
 import type { Chat } from '../chat';
 import { screenSize } from '../screen';
-import { focusSoon } from './focus';
 import { Icon, IconButton, type IconName } from './icon';
 import { withLinks } from './markdown';
-import { Menu, placeOf } from './menu';
+import { boundsOf } from './menu';
 import { showMessageList } from './message-list';
+import { showPanel } from './panel';
 import { findPerson, presenceOf } from './people';
 import { RoomName } from './room-name';
-import { showSearch } from './search';
 import { Count } from './sidebar';
 
 const LEVELS: readonly (readonly [Level, IconName, string])[] = [
@@ -29,33 +26,26 @@ export function Header({ chat }: { chat: Chat }) {
   const { name, topic, isPrivate, people, level } = model.current;
   const isRoom = name !== NO_ROOM && !isConversation(name);
   const nick = isConversation(name) && !isGroup(name) ? name.slice(1) : undefined;
-  const title = (
-    <RoomName name={name} isPrivate={isPrivate} presence={nick ? presenceOf(findPerson(model, nick)) : undefined} />
-  );
-  const showMembers = () => {
-    if (navigation.panel === 'members') return navigation.close();
-    navigation.open({ type: 'members' });
-    focusSoon('.panel h2');
-  };
-  const leave = () => chat.act((now) => run(now, post({ type: 'leave', room: name, text: '' })));
+  const presence = nick ? presenceOf(findPerson(model, nick)) : undefined;
+  const title = name === NO_ROOM ? 'Synod' : <RoomName name={name} isPrivate={isPrivate} presence={presence} />;
+  const toggleMembers = () => (navigation.panel === 'members' ? navigation.close() : showPanel(chat, 'members'));
+  const leave = () => chat.post({ type: 'leave', room: name, text: '' });
   return (
     <header class="bar">
       {screenSize() === 'narrow' && <SidebarButton chat={chat} />}
       <div class="title">
         <h1>
           {isRoom || nick ? (
-            <button type="button" onClick={() => chat.show(nick ? { type: 'person', nick } : { type: 'room' })}>
+            <button type="button" onClick={() => chat.show(nick ? { nick } : 'room')}>
               {title}
               <Icon name="next" />
             </button>
-          ) : name === NO_ROOM ? (
-            'Synod'
           ) : (
             title
           )}
         </h1>
         {topic && (
-          <p title={topic}>
+          <p class="truncated" title={topic}>
             <bdi>{withLinks(topic)}</bdi>
           </p>
         )}
@@ -66,7 +56,7 @@ export function Header({ chat }: { chat: Chat }) {
           class="icon-button members"
           title="Members"
           aria-expanded={navigation.panel === 'members'}
-          onClick={showMembers}
+          onClick={toggleMembers}
         >
           <Icon name="people" label="Members" />
           <small>{people.length}</small>
@@ -79,17 +69,17 @@ export function Header({ chat }: { chat: Chat }) {
         <IconButton
           icon={level === 'muted' ? 'bell-off' : 'bell'}
           label="Notification level"
-          onClick={(event) => navigation.open({ type: 'levels', near: placeOf(event) })}
+          onClick={(event) => showLevelMenu(chat, boundsOf(event))}
         />
       )}
       {isRoom && screenSize() !== 'narrow' && (
-        <IconButton icon="settings" label="Room settings" onClick={() => chat.show({ type: 'room' })} />
+        <IconButton icon="settings" label="Room settings" onClick={() => chat.show('room')} />
       )}
       <IconButton
         icon="search"
         label="Search"
         aria-expanded={navigation.panel === 'search'}
-        onClick={() => showSearch(chat)}
+        onClick={() => showPanel(chat, 'search')}
       />
       {isConversation(name) && <IconButton icon="leave" label="Close direct message" onClick={leave} />}
     </header>
@@ -107,13 +97,13 @@ function SidebarButton({ chat }: { chat: Chat }) {
   );
 }
 
-export function LevelMenu({ chat, near }: { chat: Chat; near: DOMRect }) {
+function showLevelMenu(chat: Chat, near: DOMRect): void {
   const { name: room, level: present } = chat.model.current;
   const choices = LEVELS.map(([level, icon, label]) => ({
     icon,
     label,
     isChosen: level === present,
-    act: () => chat.act((model) => run(model, post({ type: 'level', room, level }))),
+    act: () => chat.post({ type: 'level', room, level }),
   }));
-  return <Menu chat={chat} title="Notification level" near={near} choices={choices} />;
+  chat.navigation.open({ type: 'menu', title: 'Notification level', near, choices });
 }

@@ -1,5 +1,6 @@
 /** Renders one row of a room or a thread: a message, a pending or failed post, or an event. */
 
+import type { VNode } from 'preact';
 import { linkTo } from '../../client/commands/history-location';
 import { type Echo, withoutFailed } from '../../client/model/echoes';
 import { answeredBy } from '../../client/model/message-changes';
@@ -11,7 +12,6 @@ import {
   shownNick,
 } from '../../client/model/messages';
 import { changeCurrent } from '../../client/model/rooms';
-import { run } from '../../client/model/run-command';
 import type { MessageEvent } from '../../client/session/events';
 import { clockOf, formatDay, isSameDay } from '../../client/text/dates';
 import { eventText, outageText, quotation } from '../../client/text/events';
@@ -40,6 +40,7 @@ interface Props {
   readonly isContinued: boolean;
   readonly isUnfolded: boolean;
   readonly ownNick: string;
+  /** The ignored nicks. Passed only so that a change re-renders the row's quote and reactions. */
   readonly ignored: readonly string[];
   /** The message that this one replies to, if it is loaded. */
   readonly answered: MessageEvent | undefined;
@@ -47,14 +48,14 @@ interface Props {
   readonly thread?: number;
 }
 
-/** One row. Its toolbar is rendered only while it is hovered (`isPointedAt`), because a toolbar for every row would be expensive. */
-export class EntryView extends Pure<Props, { isPointedAt: boolean }> {
+/** One row. Its toolbar is rendered only while it is hovered (`isHovered`), because a toolbar for every row would be expensive. */
+export class EntryView extends Pure<Props, { isHovered: boolean }> {
   private readonly onPointer = ({ type, pointerType }: PointerEvent) =>
-    this.setState({ isPointedAt: type === 'pointerenter' && pointerType !== 'touch' });
+    this.setState({ isHovered: type === 'pointerenter' && pointerType !== 'touch' });
 
-  render({ chat, entry, isContinued, ownNick, ignored, answered, isUnfolded, thread }: Props) {
+  render({ chat, entry, isContinued, ownNick, answered, isUnfolded, thread }: Props) {
     if (entry.type === 'failed') return <Failed chat={chat} entry={entry} />;
-    if (entry.type !== 'message' && entry.type !== 'past') return <Happening entry={entry} />;
+    if (entry.type !== 'message' && entry.type !== 'past') return <EventRow entry={entry} />;
     const message = entry.type === 'message' ? entry : undefined;
     const when = `${thread && !isContinued ? `${dayOf(entry.time, chat.model.time, 'short')}, ` : ''}${clockOf(entry.time)}`;
     const link = message && `#${linkTo(message.room, message.position, ownNick)}`;
@@ -75,25 +76,14 @@ export class EntryView extends Pure<Props, { isPointedAt: boolean }> {
         onPointerLeave={this.onPointer}
       >
         {message?.target && message.target !== thread && !isContinued && (
-          <Quote
-            target={message.target}
-            answered={answered}
-            ignored={ignored}
-            onClick={() => showThread(chat, message)}
-          />
+          <Quote chat={chat} target={message.target} answered={answered} onClick={() => showThread(chat, message)} />
         )}
-        {isContinued ? (
-          time
-        ) : (
-          <div class="head">
-            <Author chat={chat} said={entry} /> {time}
-          </div>
-        )}
-        <Text said={entry} isUnfolded={isUnfolded} />
+        {isContinued ? time : <Heading chat={chat} message={entry} time={time} />}
+        <Text message={entry} isUnfolded={isUnfolded} />
         {message?.file && <FileView chat={chat} message={message} file={message.file} />}
         {message && <MessageButton chat={chat} message={message} isUnfolded={isUnfolded} />}
         {message && <Badges chat={chat} message={message} isInThread={thread !== undefined} />}
-        {message && this.state.isPointedAt && <Toolbar chat={chat} message={message} />}
+        {message && this.state.isHovered && <Toolbar chat={chat} message={message} />}
       </article>
     );
   }
@@ -101,9 +91,9 @@ export class EntryView extends Pure<Props, { isPointedAt: boolean }> {
 
 /** Whether a message shares the heading of the previous one. @param time the message's time */
 export function continues(before: RoomEntry | Echo | undefined, entry: RoomEntry | Echo, time: number): boolean {
-  const isSaid = (one: RoomEntry | Echo): one is MessageEvent | PastEntry | Echo =>
+  const isMessage = (one: RoomEntry | Echo): one is MessageEvent | PastEntry | Echo =>
     !('type' in one) || one.type === 'message' || one.type === 'past';
-  if (!before || !isSaid(before) || !isSaid(entry)) return false;
+  if (!before || !isMessage(before) || !isMessage(entry)) return false;
   const isSoon = !('time' in before) || time - before.time < GROUP_MS;
   return isSoon && shownNick(before) === shownNick(entry) && before.bot === entry.bot && before.target === entry.target;
 }
@@ -121,20 +111,16 @@ export function dayOf(time: number, now: number, length?: 'short'): string {
 export function EchoView(props: { chat: Chat; echo: Echo; before: RoomEntry | Echo | undefined; thread?: number }) {
   const { chat, echo, before, thread } = props;
   const { id, state, target } = echo;
-  const { current, preferences, time } = chat.model;
+  const { current, time } = chat.model;
   const isContinued = continues(before, echo, time);
-  const cancel = () => chat.act((model) => ({ model, effects: [{ type: 'cancel', id }] }));
+  const cancel = () => chat.execute({ type: 'cancel', id });
   return (
     <div class={`room-entry echo${isContinued ? '' : ' first'}`}>
       {target && target !== thread && !isContinued && (
-        <Quote target={target} answered={answeredBy(current, echo)} ignored={preferences.ignored} />
+        <Quote chat={chat} target={target} answered={answeredBy(current, echo)} />
       )}
-      {!isContinued && (
-        <div class="head">
-          <Author chat={chat} said={echo} />
-        </div>
-      )}
-      <Text said={echo} />
+      {!isContinued && <Heading chat={chat} message={echo} />}
+      <Text message={echo} />
       {state !== 'committed' && (
         <span class="mark" title={state === 'sent' ? 'Sending…' : 'Waiting for a connection'}>
           <Icon name="clock" label={state} />
@@ -149,19 +135,16 @@ export function EchoView(props: { chat: Chat; echo: Echo; before: RoomEntry | Ec
   );
 }
 
-function Failed({ chat, entry }: { chat: Chat; entry: FailedEntry }) {
-  const retry = () =>
-    chat.act((model) => {
-      const { failed } = model.current;
-      return run(model, { type: 'retry', which: String(failed.length - failed.indexOf(entry)) });
-    });
+export function Failed({ chat, entry }: { chat: Chat; entry: FailedEntry }) {
+  const retry = () => {
+    const { failed } = chat.model.current;
+    chat.run({ type: 'retry', which: String(failed.length - failed.indexOf(entry)) });
+  };
   const discard = () => chat.act((model) => changeCurrent(model, (room) => withoutFailed(room, [entry])));
   return (
     <div class="room-entry failed first">
-      <div class="head">
-        <Author chat={chat} said={entry} />
-      </div>
-      <Text said={entry} />
+      <Heading chat={chat} message={entry} />
+      <Text message={entry} />
       <p class="reason">
         <Icon name="alert" label="failed" /> {sanitize(chat.formatNotice(entry.reason))}{' '}
         <button type="button" class="link" onClick={retry}>
@@ -175,16 +158,12 @@ function Failed({ chat, entry }: { chat: Chat; entry: FailedEntry }) {
   );
 }
 
-function Happening({
-  entry,
-}: {
-  entry: Exclude<RoomEntry, DisplayedMessage & { type: 'message' | 'past' | 'failed' }>;
-}) {
+function EventRow({ entry }: { entry: Exclude<RoomEntry, { type: 'message' | 'past' | 'failed' }> }) {
   const text =
     entry.type === 'room-event' ? eventText(entry) : entry.type === 'notice' ? entry.text : outageText(entry.outage);
   const nick = entry.type === 'room-event' && text.startsWith(entry.nick) ? entry.nick : '';
   return (
-    <p class={`room-entry happening ${entry.type}`}>
+    <p class={`room-entry event-row ${entry.type}`}>
       <span class="time">{clockOf(entry.time)}</span>
       <bdi class="nick">{nick}</bdi>
       {withLinks(text.slice(nick.length))}
@@ -192,23 +171,26 @@ function Happening({
   );
 }
 
-function Author({ chat, said }: { chat: Chat; said: DisplayedMessage }) {
-  const nick = shownNick(said);
+function Heading({ chat, message, time }: { chat: Chat; message: DisplayedMessage; time?: VNode }) {
+  const nick = shownNick(message);
   return (
-    <button type="button" class="author" tabIndex={-1} onClick={() => chat.show({ type: 'person', nick })}>
-      <Avatar nick={nick} bot={said.bot} />
-      <Nick nick={nick} bot={said.bot} />
-    </button>
+    <div class="head">
+      <button type="button" class="author" tabIndex={-1} onClick={() => chat.show({ nick })}>
+        <Avatar nick={nick} bot={message.bot} />
+        <Nick nick={nick} bot={message.bot} />
+      </button>{' '}
+      {time}
+    </div>
   );
 }
 
-function Quote(props: Pick<Props, 'answered' | 'ignored'> & { target: number; onClick?: () => void }) {
-  const { target, answered, ignored, onClick } = props;
-  const isKnown = answered && !isIgnored(ignored, answered.nick);
+function Quote(props: Pick<Props, 'chat' | 'answered'> & { target: number; onClick?: () => void }) {
+  const { chat, target, answered, onClick } = props;
+  const isKnown = answered && !isIgnored(chat.model.preferences.ignored, answered.nick);
   const nick = isKnown ? shownNick(answered) : '';
   return (
     <button type="button" class="quote" tabIndex={-1} title="Show the thread" onClick={onClick}>
-      <span>
+      <span class="truncated">
         <Nick nick={nick} />{' '}
         <bdi>
           {isKnown ? sanitizeLine(plainOf(quotation(target, answered).slice(nick.length + 2))) : 'An earlier message'}
@@ -218,16 +200,16 @@ function Quote(props: Pick<Props, 'answered' | 'ignored'> & { target: number; on
   );
 }
 
-function Text({ said, isUnfolded }: { said: DisplayedMessage; isUnfolded?: boolean }) {
-  const { action, notice, edited, deleted, file } = said;
+function Text({ message, isUnfolded }: { message: DisplayedMessage; isUnfolded?: boolean }) {
+  const { action, notice, edited, deleted, file } = message;
   // Replace an invitation's text, which names the command to type. The web app shows a Join button instead.
-  const text = 'invitation' in said ? `invites you to #${said.invitation}` : said.text;
+  const text = 'invitation' in message ? `invites you to #${message.invitation}` : message.text;
   if (deleted) return <p class="text deleted">This message was deleted.</p>;
   if (text === file?.name) return null;
   const style = action ? ' action' : notice ? ' muted' : ONLY_EMOJI.test(text) ? ' emoji' : '';
   return (
     <div class={`text${style}`}>
-      {action && <bdi>{sanitize(shownNick(said))} </bdi>}
+      {action && <bdi>{sanitize(shownNick(message))} </bdi>}
       <Blocks blocks={blocksOf((isUnfolded ? undefined : folded(text)?.start) ?? text)} />
       {edited && <small> (edited)</small>}
     </div>

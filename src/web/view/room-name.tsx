@@ -20,8 +20,8 @@ export function RoomName({ name, isPrivate, presence }: Props) {
       ) : (
         <Icon name={nicks ? 'people' : isPrivate ? 'lock' : 'hash'} {...(isPrivate && { label: 'private' })} />
       )}
-      <span class="spoken">{nicks ? '@' : '#'}</span>
-      <bdi>{sanitize(nicks?.join(', ') ?? name)}</bdi>
+      <span class="sr-only">{nicks ? '@' : '#'}</span>
+      <bdi class="truncated">{sanitize(nicks?.join(', ') ?? name)}</bdi>
     </span>
   );
 }

@@ -1,25 +1,26 @@
 /**
  * The chat sessions of API tokens, and the memory budgets of their requests. The gateway validates a token by opening a session
- * with it. Until the servers accept that, the token's requests count as unauthenticated ("strangers").
+ * with it. Until the servers accept that, the token's requests count as unauthenticated.
  */
 
 import { createHmac } from 'node:crypto';
-import type { Command } from '../../../chat/commands';
+import type { PlainCommand } from '../../../chat/commands';
+import { MAX_KEEP_MS } from '../../../chat/limits';
 import { ChatSession, type SessionHooks } from '../../../client/session/chat-session';
 import { Client } from '../../../client/session/client';
 import { type ClientEvent, isOtherLog } from '../../../client/session/events';
-import { refusalOf } from '../../../client/session/posts';
 import { keyOfToken, parseToken } from '../../../config/keys/token';
 import { deferred } from '../../../lib/deferred';
 import { Alarm } from '../../../lib/machine';
 import { signerOfKey } from '../../../lib/secret-keys';
 import type { Signer } from '../../../lib/signer';
+import { setBounded } from '../../bounded-map';
 import type { ClusterConnection } from '../../cluster-connection';
+import { HttpError, type Problem } from '../../http-error';
 import { LoginThrottle } from '../../login-throttle';
-import { remember } from '../../remember';
 import { FairBudget } from '../fairness';
 import type { PendingRequest } from '../requests';
-import { HttpError, type Problem, tooMany } from './responses';
+import { tooMany } from './responses';
 
 /** The memory charged to each request in addition to its body. */
 export const REQUEST_BYTES = 16 * 1024;
@@ -35,7 +36,7 @@ const IDLE_MS = 600_000;
 /** How long the servers' refusal of a token is cached. */
 const REFUSED_MS = 60_000;
 /** The error codes that mean the token itself is invalid. */
-const OF_TOKEN = ['bad-code', 'device-removed', 'removed', 'other-person'];
+const INVALID_TOKEN_CODES = ['bad-code', 'device-removed', 'removed', 'other-person'];
 /** How many message indexes each caller caches. It is more than the number of requests that can be in flight. */
 const MAX_INDEXES = TOKEN_BYTES / REQUEST_BYTES;
 
@@ -46,14 +47,14 @@ const BAD_TOKEN: Problem = {
 
 /** The memory held by all requests. Unauthenticated requests are accounted per client address. */
 interface Budgets {
-  memberBytes: number;
-  readonly strangers: FairBudget<PendingRequest>;
+  authenticatedBytes: number;
+  readonly unauthenticated: FairBudget<PendingRequest>;
 }
 
 export class Callers {
   private readonly budgets: Budgets = {
-    memberBytes: 0,
-    strangers: new FairBudget(TOKEN_BYTES, (request) =>
+    authenticatedBytes: 0,
+    unauthenticated: new FairBudget(TOKEN_BYTES, (request) =>
       request.abort(tooMany('too many requests are waiting for their token to be checked')),
     ),
   };
@@ -91,16 +92,17 @@ export class Callers {
     const { connection, throttle, bySecret, refusedAtMs } = this;
     const nowMs = () => connection.machine.clock.monotonicMs();
     if (nowMs() - (refusedAtMs.get(secret) ?? Number.NEGATIVE_INFINITY) < REFUSED_MS) throw new HttpError(BAD_TOKEN);
-    if (bySecret.size >= MAX_CALLERS) throw new HttpError(tooMany('this gateway serves too many tokens'));
-    if (!throttle.mayTry(secret, address, nowMs())) throw new HttpError(tooMany('too many unknown tokens were tried'));
+    if (bySecret.size >= MAX_CALLERS) throw tooMany('this gateway has reached its limit of API tokens in use');
+    if (!throttle.mayTry(secret, address, nowMs()))
+      throw tooMany('too many unknown tokens were tried from your IP address');
     const forget = () => bySecret.get(secret) === caller && bySecret.delete(secret);
     const caller = new Caller(secret, connection, this.budgets, throttle.knows(secret), forget);
     bySecret.set(secret, caller);
     void caller.session.opened.then(({ type }) => type === 'welcome' && throttle.onOutcome(secret, address, true));
     void caller.session.ended.then(({ code }) => {
-      if (!OF_TOKEN.includes(code)) return;
+      if (!INVALID_TOKEN_CODES.includes(code)) return;
       throttle.onOutcome(secret, address, false);
-      remember(refusedAtMs, secret, nowMs());
+      setBounded(refusedAtMs, secret, nowMs());
     });
     return caller;
   }
@@ -111,9 +113,9 @@ export class Caller {
   readonly session: ChatSession;
   /** Whether the servers are delaying this caller's posts because of the rate limit. */
   isSlowed = false;
-  /** The room indexes of this caller's latest messages, by log position. */
+  /** Maps the log position of each of this caller's latest messages to the message's index within its room. */
   readonly indexes = new Map<number, number>();
-  /** This caller's latest lock claims, by lock name and claim ID. True if the cluster's log was replaced since the claim. */
+  /** This caller's latest requests for locks, by lock name and claim ID. True if the lock was lost in a rollback of the cluster. */
   readonly isLostByClaim = new Map<string, boolean>();
   /** The bytes charged to each of this caller's requests, and their sum. */
   private readonly requests = new Map<PendingRequest, number>();
@@ -128,7 +130,7 @@ export class Caller {
   /** @param isValid whether the servers have accepted the token before @param onEnd called when the caller stops taking requests */
   constructor(
     private readonly secret: string,
-    private readonly connection: ClusterConnection,
+    readonly connection: ClusterConnection,
     private readonly budgets: Budgets,
     public isValid: boolean,
     private readonly onEnd: () => void,
@@ -146,23 +148,23 @@ export class Caller {
 
   /** Opens one more session with this token. */
   openSession(hooks: SessionHooks): ChatSession {
-    const who = { signer: this.signer, code: this.secret, nick: '', device: 'HTTP', history: 0 };
-    return new ChatSession((own) => new Client({ ...this.connection, ...who, ...own }), hooks);
+    const identity = { signer: this.signer, code: this.secret, nick: '', device: 'HTTP', history: 0 };
+    return new ChatSession((callbacks) => new Client({ ...this.connection, ...identity, ...callbacks }), hooks);
   }
 
   /** Sets the bytes charged to a request. An unauthenticated request may be evicted, now or later. @throws HttpError 429 */
   hold(request: PendingRequest, bytes: number): void {
     const { budgets } = this;
     const more = bytes - (this.requests.get(request) ?? 0);
-    const total = budgets.memberBytes + more;
+    const total = budgets.authenticatedBytes + more;
     const limit = total > TOTAL_BYTES ? 0 : total > BUSY_BYTES ? SHARE_BYTES : TOKEN_BYTES;
     if (this.isValid && more > 0 && this.bytes + more > limit)
-      throw new HttpError(tooMany('too many requests with this token are still in progress'));
+      throw tooMany('too many requests with this token are still in progress');
     if (this.isValid && !this.requests.has(request)) request.http.admit();
     this.requests.set(request, bytes);
     this.bytes += more;
-    if (this.isValid) budgets.memberBytes = total;
-    else budgets.strangers.set(request.http.address, request, bytes);
+    if (this.isValid) budgets.authenticatedBytes = total;
+    else budgets.unauthenticated.set(request.http.address, request, bytes);
   }
 
   release(request: PendingRequest): void {
@@ -189,12 +191,13 @@ export class Caller {
     }
   }
 
-  /** Validates a command locally. @returns why it cannot be sent, or undefined if it can */
-  refusalOf(command: Command): Problem | undefined {
-    return refusalOf(command, this.connection.limits.textBytes);
+  /** Posts a command, at most once per idempotency `key` if there is one. @param hashRequest identifies the request's content */
+  post(command: PlainCommand, key: string | undefined, hashRequest: () => string) {
+    if (key === undefined) return this.session.post(command);
+    return this.session.post({ type: 'once', key, keepMs: MAX_KEEP_MS, request: hashRequest(), command });
   }
 
-  /** An HMAC, keyed by the token, that represents content in the log. Without the token, nobody can test guesses of the content. */
+  /** Hashes request data for storing in the log. It is an HMAC keyed by the token, so readers of the log cannot guess the data. */
   hashOf(...parts: readonly (string | Uint8Array)[]): string {
     const hash = createHmac('sha256', this.secret);
     for (const part of parts) hash.update(part).update('\0');
@@ -203,7 +206,7 @@ export class Caller {
 
   private onEvent(event: ClientEvent): void {
     if (event.type === 'message' && event.session === this.session.id)
-      remember(this.indexes, event.position, event.index, MAX_INDEXES);
+      setBounded(this.indexes, event.position, event.index, MAX_INDEXES);
     if (event.type === 'error' && isOtherLog(event.code))
       for (const claim of this.isLostByClaim.keys()) this.isLostByClaim.set(claim, true);
     if (event.type === 'ended') this.onEnded();
@@ -215,19 +218,19 @@ export class Caller {
     if (event.type === 'welcome' || event.type === 'status') for (const wake of this.waiting) wake();
   }
 
-  /** Moves this caller's requests from the unauthenticated budget to the members' budget. */
+  /** Moves this caller's requests from the unauthenticated budget to the authenticated one. */
   private onValid(): void {
     this.isValid = true;
-    this.budgets.memberBytes += this.bytes;
+    this.budgets.authenticatedBytes += this.bytes;
     for (const request of this.requests.keys()) {
-      this.budgets.strangers.set(request.http.address, request, 0);
+      this.budgets.unauthenticated.set(request.http.address, request, 0);
       request.http.admit();
     }
   }
 
   /** Aborts the requests that are not yet submitted. Submitted ones get their outcomes from the session. */
   private onEnded(): void {
-    const why = OF_TOKEN.includes(this.session.problem.code) ? BAD_TOKEN : this.session.problem;
+    const why = INVALID_TOKEN_CODES.includes(this.session.problem.code) ? BAD_TOKEN : this.session.problem;
     for (const request of this.requests.keys()) if (!request.isSubmitted) request.abort(why);
     this.idle.clear();
     this.onEnd();

@@ -7,18 +7,18 @@ import { safeName } from '../../../chat/attachments';
 import type { CommandOf, PlainCommand } from '../../../chat/commands';
 import type { AckEvent } from '../../../client/session/events';
 import { toDate } from '../../../lib/format';
-import type { ClusterConnection } from '../../cluster-connection';
-import { fitted, readForm, readWebhook } from '../../webhooks/parse';
+import { HttpError, type Problem } from '../../http-error';
+import { readForm, readWebhook, truncateText } from '../../webhooks/parse';
 import { inMemory, storeFile } from '../files';
 import type { PendingRequest } from '../requests';
 import type { Caller } from './callers';
 import { type Form, isMultipart, parseForm, queryOf, readBody } from './input';
 import { keyOf } from './operations';
-import { HttpError, json, type Problem, problem, respond, statusOf } from './responses';
+import { json, orThrow, problem, respond, statusOf } from './responses';
 
 /** A placeholder: the servers replace any room name from a webhook with that webhook's own room. */
-const OWN_ROOM = 'own';
-/** How long the text of a form waits for its files, which may be queued behind other uploads of this webhook. */
+const WEBHOOK_ROOM = 'own';
+/** The timeout for storing the files of a multipart webhook. After it, the text is posted without them. */
 export const FILES_MS = 15_000;
 const NO_WEBHOOK: Problem = { code: 'not-found', message: 'there is no such webhook; it may have been removed' };
 const NO_ROOM: Problem = { code: 'not-in-room', message: 'this webhook no longer has a room; add a new webhook' };
@@ -29,43 +29,56 @@ export function webhookProblem(why: Problem): Response {
 }
 
 /** Posts a webhook request as a message. Text beyond the message limit is truncated. @throws HttpError, SchemaError */
-export async function postWebhook(
-  request: PendingRequest,
-  caller: Caller,
-  connection: ClusterConnection,
-): Promise<Response> {
-  const { textBytes } = connection.limits;
+export async function postWebhook(request: PendingRequest, caller: Caller): Promise<Response> {
+  const { textBytes } = caller.connection.limits;
   const { headers } = request.http.incoming;
   const contentType = headers['content-type'] ?? '';
   const body = await readBody(request, caller);
   const form = isMultipart(request) ? await parseForm(body, contentType) : undefined;
   const files = form?.files ?? [];
   const text = form ? readForm(form.fields, files.length > 0, textBytes) : readWebhook(body, contentType, textBytes);
-  if (typeof text !== 'string') throw new HttpError(text);
   const key = keyOf(headers, caller);
   // Multipart boundaries change with each attempt, so hash a form's content and not its raw body.
   const content = form ? [text, ...files.flatMap((file) => [file.name, file.content])] : [body];
   const digest = key ? caller.hashOf('body', ...content) : '';
-  const post = (command: PlainCommand, at: number) => {
-    const own = key && { ...key, key: at === 0 ? key.key : caller.hashOf(key.key, String(at)) };
-    return caller.session.post(own ? { type: 'once', ...own, request: digest, command } : command);
-  };
   const stored: CommandOf<'share'>[] = [];
   try {
-    const commands =
-      files.length > 0 ? await storeFiles(request, caller, text, files, stored, connection) : [say(text)];
+    const commands = files.length > 0 ? await storeFiles(request, caller, text, files, stored) : [say(text)];
     request.markSubmitted();
-    // The first goes alone, so that nothing is posted if the key was used for another form.
-    const first = await post(commands[0] as PlainCommand, 0);
-    if (first.type === 'error') throw new HttpError(first);
-    const outcomes = await Promise.all(commands.slice(1).map((command, at) => post(command, at + 1)));
-    const failed = outcomes.find((one) => one.type === 'error');
-    if (failed) throw new HttpError({ code: 'unconfirmed', message: failed.message });
-    return confirmation(request, caller, text, first);
+    const isFallback = files.length > 0 && commands[0]?.type === 'say';
+    return confirmation(request, caller, text, await postAll(caller, commands, key, digest, isFallback));
   } finally {
     // Cancel each upload, so that files without a message stop counting against the quota. The servers keep posted files.
     for (const { file } of stored) void caller.session.post({ type: 'cancel-upload', file });
   }
+}
+
+/**
+ * Posts the messages of one request. A text-only fallback is recorded with a different digest, so that a retry can detect it, and
+ * does not add some of the files that were left out.
+ * @returns the acknowledgement of the first message @throws HttpError
+ */
+async function postAll(
+  caller: Caller,
+  commands: readonly PlainCommand[],
+  key: string | undefined,
+  digest: string,
+  isFallback: boolean,
+): Promise<AckEvent> {
+  const postFirst = (asFallback: boolean) =>
+    caller.post(commands[0] as PlainCommand, key, () => (asFallback ? caller.hashOf('fallback', digest) : digest));
+  const first = await postFirst(isFallback);
+  // With a used key this posts nothing. It succeeds if the earlier request differed only in whether it fell back to text.
+  if (first.type === 'error' && first.code === 'key-reused') return orThrow(await postFirst(!isFallback));
+  if (first.type === 'error') throw new HttpError(first);
+  const outcomes = await Promise.all(
+    commands
+      .slice(1)
+      .map((command, at) => caller.post(command, key && caller.hashOf(key, String(at + 1)), () => digest)),
+  );
+  const failed = outcomes.find((one) => one.type === 'error');
+  if (failed) throw new HttpError({ code: 'unconfirmed', message: failed.message });
+  return first;
 }
 
 function say(text: string): PlainCommand {
@@ -82,22 +95,22 @@ async function storeFiles(
   text: string,
   files: Form['files'],
   stored: CommandOf<'share'>[],
-  { limits, machine }: ClusterConnection,
 ): Promise<readonly PlainCommand[]> {
-  const late = new AbortController();
-  // Files without a text have nothing to fall back to, so they wait like any upload.
-  const cancelTimeout = text === '' ? undefined : machine.timers.after(FILES_MS, () => late.abort());
+  const { limits, machine } = caller.connection;
+  const timeout = new AbortController();
+  // A form without text has no text-only fallback, so only the normal upload timeout applies.
+  const cancelTimeout = text === '' ? undefined : machine.timers.after(FILES_MS, () => timeout.abort());
   try {
     for (const { name: wanted, content } of files) {
-      const place = { room: OWN_ROOM, name: safeName(wanted) };
-      const file = await storeFile(request, caller.session, { ...place, ...inMemory(content) }, late);
-      stored.push({ type: 'share', ...place, file, text: stored.length === 0 ? text : '' });
+      const destination = { room: WEBHOOK_ROOM, name: safeName(wanted) };
+      const file = await storeFile(request, caller.session, { ...destination, ...inMemory(content) }, timeout);
+      stored.push({ type: 'share', ...destination, file, text: stored.length === 0 ? text : '' });
     }
     return stored;
   } catch (error) {
     if (!(error instanceof HttpError) || text === '' || statusOf(error.code) === 503) throw error;
     const why = error.code === 'cancelled' ? 'the upload took too long' : error.message;
-    return [say(fitted(`${text}\n[files were left out: ${why}]`, limits.textBytes))];
+    return [say(truncateText(`${text}\n[files were left out: ${why}]`, limits.textBytes))];
   } finally {
     cancelTimeout?.();
   }

@@ -28,6 +28,8 @@ export interface CommandEntry {
 
 export type Commands = Readonly<Record<string, CommandEntry>>;
 
+export const HOW_TO_LOG_IN = 'if you have a password, log in with SASL or with PASS name:password';
+
 /** The IRC numeric for each error code of the chat. */
 const REFUSALS: Readonly<Record<string, string>> = {
   'bad-nick': ERR.ERRONEUSNICKNAME,
@@ -47,7 +49,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'bad-text': ERR.NOTEXTTOSEND,
 };
 
-/** Why the chat refused a command. */
+/** The error with which the chat servers refused a command. */
 export type Refusal = Pick<ErrorEvent, 'code' | 'message'>;
 
 /** Sends a chat error as a numeric reply. @param about the command's targets, as the client wrote them */
