@@ -602,7 +602,7 @@ testPage(
       0,
     ]);
     await say(page, 'x'.repeat(65_537));
-    await sees(page, /1 bytes too long/, '.toast');
+    await sees(page, /1 byte too long/, '.toast');
     await keyboard.press('Backspace');
     await keyboard.press('Enter');
     await ann.sees(['x'.repeat(65_536)]);

@@ -93,7 +93,7 @@ export function tooLong(action: Action, max: number): string {
   if (action.type !== 'command' || !(isPost(action.command) || action.command.type === 'edit')) return '';
   const bytes = utf8Length(withEmoji(action.command.text));
   if (bytes <= max) return '';
-  return `the message is ${bytes - max} bytes too long: shorten it to ${max} and press Enter again`;
+  return `the message is ${counted(bytes - max, 'byte')} too long: shorten it to ${max} and press Enter again`;
 }
 
 /** Adds a notice if the command has to wait for a connection or for a majority of the servers. */
