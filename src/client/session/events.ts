@@ -94,8 +94,7 @@ export interface AckEvent {
 /** Posts were sent to a server. Only the interactive clients use this event. */
 export interface SentEvent {
   readonly type: 'sent';
-  /** `again`: how many times the post had been sent before. */
-  readonly posts: readonly { readonly id: string; readonly again: number }[];
+  readonly posts: readonly { readonly id: string }[];
 }
 
 /** Pending posts restored from an earlier process, in order. Only the interactive clients use this event. */

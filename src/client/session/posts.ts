@@ -363,9 +363,7 @@ export class Posts {
       this.owedFrames = countedFrames(bytes, this.limits.frameBytes);
       const commands = group.map(({ command, isTooNew }) => (isTooNew ? PLACEHOLDER : command));
       this.submit(first.seq, this.outstanding.settledThrough, commands);
-      const posts = group
-        .filter((open) => isPost(open) && open.id !== '')
-        .map(({ id, sends }) => ({ id, again: sends - 1 }));
+      const posts = group.filter((open) => isPost(open) && open.id !== '').map(({ id }) => ({ id }));
       if (posts.length > 0) this.out.emit({ type: 'sent', posts });
     }
   }

@@ -225,20 +225,13 @@ describe('posting', () => {
   test('each sending of a post gives an event, and its acknowledgement has their number', () => {
     const script = new Script().online();
     script.look();
-    const left = () =>
-      eventsIn(script.look(), 'sent').flatMap(({ posts }) => posts.map(({ id, again }) => [id, again]));
+    const left = () => eventsIn(script.look(), 'sent').flatMap(({ posts }) => posts.map(({ id }) => id));
     script.post('a', 'b');
-    expect(left()).toEqual([
-      ['a', 0],
-      ['b', 0],
-    ]);
+    expect(left()).toEqual(['a', 'b']);
     script.acks(1, 1, 11).pass(4000);
-    expect(left()).toEqual([['b', 1]]);
+    expect(left()).toEqual(['b']);
     script.assigned(2, 'moved').welcome({ server: 2, lastSeq: 2 }).post('c');
-    expect(left()).toEqual([
-      ['b', 2],
-      ['c', 0],
-    ]);
+    expect(left()).toEqual(['b', 'c']);
     const acks = eventsIn(script.acks(2, 2, 12).look(), 'ack');
     expect(acks.map(({ id, resends, afterMs }) => [id, resends, afterMs])).toEqual([
       ['b', 2, 4000],

@@ -69,7 +69,7 @@ describe('/retry', () => {
 describe('/cancel', () => {
   test('takes back the last unsent post, all of them, or one', () => {
     const story = Story.online().enter('a').enter('b').enter('c');
-    story.hear({ type: 'sent', posts: [{ id: '1', again: 0 }] }).effects();
+    story.hear({ type: 'sent', posts: [{ id: '1' }] }).effects();
     expect(story.enter('/cancel').effects()).toEqual([{ type: 'cancel', id: '3' }]);
     expect(story.enter('/cancel 2').effects()).toEqual([{ type: 'cancel', id: '2' }]);
     expect(
@@ -85,7 +85,7 @@ describe('/cancel', () => {
   test('says so when nothing can be taken back', () => {
     const story = Story.online();
     expect(lastNotice(story.enter('/cancel'))).toBe('/cancel: nothing is waiting to be sent here');
-    story.enter('a').hear({ type: 'sent', posts: [{ id: '1', again: 0 }] });
+    story.enter('a').hear({ type: 'sent', posts: [{ id: '1' }] });
     expect(lastNotice(story.enter('/cancel'))).toBe(
       '/cancel: the message has already been sent, so it cannot be cancelled',
     );

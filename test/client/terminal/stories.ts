@@ -65,7 +65,7 @@ export const STORIES: Readonly<Record<string, (story: Story) => Story>> = {
   'posts queued, sent and failed': (story) => {
     story.enter('failed').enter('sent').enter('queued');
     story.hear({ type: 'error', id: '1', code: 'no', message: 'this room is shut' });
-    return story.hear({ type: 'sent', posts: [{ id: '2', again: 0 }] });
+    return story.hear({ type: 'sent', posts: [{ id: '2' }] });
   },
   'timestamps off': (story) => evening(story).press('M-t', 'M-t', 'M-t'),
 };

@@ -108,9 +108,9 @@ describe('an own post', () => {
     expect(story.effects()).toEqual([post]);
     const echo = { id: '1', nick: 'alice', text: 'hi', state: 'queued', position: 0 };
     expect(room(story).echoes).toEqual([echo]);
-    story.hear({ type: 'sent', posts: [{ id: '1', again: 0 }] });
+    story.hear({ type: 'sent', posts: [{ id: '1' }] });
     expect(room(story).echoes).toEqual([{ ...echo, state: 'sent' }]);
-    story.hear({ type: 'sent', posts: [{ id: '1', again: 1 }] });
+    story.hear({ type: 'sent', posts: [{ id: '1' }] });
     expect(room(story).echoes).toEqual([{ ...echo, state: 'sent' }]);
     story.hear(ack('1', 7));
     expect(room(story).echoes).toEqual([{ ...echo, state: 'committed', position: 7 }]);
