@@ -112,7 +112,7 @@ export class Backup {
     if (!label) return;
     const refusal = (what: string) =>
       new ExitError(EXIT.data, `${this.folder}: the backup there ${what}; keep it, and name another folder`);
-    if (label.logId !== chat.logId) throw refusal('is of another cluster, or from before a restore');
+    if (label.logId !== chat.logId) throw refusal('belongs to another cluster, or predates a restore of this one');
     if (label.round > round) throw refusal('is ahead of the cluster');
     const earlier = await openStored(this.files, label.snapshot);
     if ('bad' in earlier || areSameLog(earlier.chat, chat)) return;

@@ -135,7 +135,7 @@ test('servers that get nothing committed may be behind: their backup needs --wit
 });
 
 test('a backup does not replace that of another cluster, or one that has more, or other files', async () => {
-  await expect(copy(await backupOf(World.withTwo()))).rejects.toThrow('is of another cluster');
+  await expect(copy(await backupOf(World.withTwo()))).rejects.toThrow('belongs to another cluster');
   const ahead = new World();
   ahead.state.logId = (await copy(newFolder())).snapshot.chat.logId;
   ahead.round = 1e9;

@@ -168,7 +168,7 @@ test.each([
   [['lobby/7'], 'lobby/7: not a link; write it like synod://lobby/1042'],
   [['synod://lobby/0'], 'synod://lobby/0: not a link'],
   [['synod://lobby/7', '--room', 'dev'], 'leave out --room'],
-  [['synod://lobby/7'], 'only opens in a window'],
+  [['synod://lobby/7'], 'only opens in the interactive chat'],
 ])('a link that cannot be opened: %j', async (args, said) => {
   const { status, stderr } = await synod(['chat', ...args, '--config', cluster.config]);
   expect(status).toBe(2);

@@ -219,7 +219,7 @@ function roomOfLink(link: string, room: readonly string[] | undefined, mode: Mod
   if (linked.includes('+')) throw usageError(`${link}: a link to a direct message; use it with /goto in the window`);
   if (room !== undefined) throw usageError(`${link}: the link already names a room; leave out --room`);
   if (mode === 'window') return linked;
-  throw usageError(`${link}: a link only opens in a window; to print the messages, use synod history`);
+  throw usageError(`${link}: a link only opens in the interactive chat; to print the messages, use synod history`);
 }
 
 /** Picks the output mode. The full-screen UI needs a terminal on both standard input and output, and not TERM=dumb. */

@@ -38,7 +38,7 @@ export function gatewayFor(url: string, basePort: number, freePort: number) {
     throw refuse(`the cluster needs port ${publicPort} itself; take another one, or move the cluster with --base-port`);
   if (hasProxy(url)) return { port, webPort, proxies: ['127.0.0.1'] };
   if (pathname !== '/' || !['localhost', '127.0.0.1'].includes(hostname))
-    throw refuse('without https, allowed: an address like http://localhost:6680');
+    throw refuse('plain http works only on this host, as in http://localhost:6680; use https for any other address');
   return { port, webPort: publicPort };
 }
 

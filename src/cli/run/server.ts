@@ -173,7 +173,7 @@ async function repair(
 ): Promise<void> {
   const disk = new FolderDisk(dataDir);
   if (await restoreOwner(dataDir, identityOf(config, { id })))
-    return log.warn(`${dataDir}/owner.json was damaged; wrote it again, as the journal says whose data it is`);
+    return log.warn(`${dataDir}/owner.json was damaged; rebuilt it from the identity stored in the journal`);
   // Never repair a folder unless its owner.json names this server of this cluster.
   const owner = await ownerOf(disk);
   if (!owner) throw withoutOwner(dataDir, damage);
