@@ -1,12 +1,12 @@
 #!/usr/bin/env node
-// The `synod` executable. Runs the built program when it is there and not older than its source, else the source
-// itself: so it works right after a clone, after an edit, and from a package that holds no source.
+// The `synod` executable. Runs the build if it is up to date, and otherwise the TypeScript source through ts-node. So the command
+// works in a fresh clone, after an edit, and in an installed package without source.
 'use strict';
 const fs = require('node:fs');
 const { constants } = require('node:os');
 const path = require('node:path');
 
-// The system does not end the first process of a container by a signal that it does not listen to: it would go on starting.
+// Linux ignores unhandled signals for PID 1, as in a container. Exit on them until the program installs its own handlers.
 if (process.pid === 1) {
   for (const signal of ['SIGINT', 'SIGTERM']) {
     process.on(signal, () => {

@@ -21,7 +21,7 @@ async function main(): Promise<void> {
   process.exit(status);
 }
 
-/** Closes standard streams whose terminal has hung up. Node resets terminal modes on exit, and aborts if one is still open. */
+/** Closes standard streams whose terminal has hung up. Otherwise Node aborts at exit, when it fails to reset that terminal. */
 function closeLostTerminals(): void {
   for (const descriptor of [0, 1, 2]) {
     try {

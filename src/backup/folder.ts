@@ -35,7 +35,7 @@ const LABEL = 'backup.json';
 const NEXT_LABEL = `${LABEL}.new`;
 /** The temporary folder in which an import sorts its messages. */
 export const SCRATCH = 'synod-import.tmp';
-/** The file that records which round a backup of a stopped server is applying, in case that round crashes the process. */
+/** The file that names the log round being replayed in an offline backup, so that a round that crashes it can be identified. */
 export const APPLYING = 'applying';
 /** The entries that a folder may have before its first backup is complete. */
 const UNFINISHED: readonly string[] = [...KINDS, LOCK, NEXT_LABEL, SCRATCH, APPLYING, 'lost+found'];
@@ -106,7 +106,9 @@ export class Backup {
     return this.check(label.snapshot);
   }
 
-  /** Stops a cluster that lost messages from overwriting the backup. @throws ExitError unless `chat` continues its log */
+  /**
+   * Guards the existing backup from being overwritten. @throws ExitError if it is of another log, or has data that `chat` lost
+   */
   async protect(chat: ChatMachine, round: number): Promise<void> {
     const label = this.label();
     if (!label) return;
@@ -168,7 +170,9 @@ export async function eraseAll(files: Storage, chat: ChatMachine, history: Histo
   chat.lastErasure = NEVER_ERASED;
 }
 
-/** Writes a snapshot whose count of applied log bytes is 0, as the starting point of a new log. */
+/**
+ * Writes a snapshot from which a restored cluster can start. `size` (log bytes applied) is 0, because that cluster's log is new.
+ */
 export function keepSnapshot(
   files: Storage,
   chat: ChatMachine,

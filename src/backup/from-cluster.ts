@@ -97,7 +97,7 @@ function inOrderOfUse(statuses: readonly ServerStatus[], { withoutMajority }: Co
   return statuses.toSorted((a, b) => leads(a) - leads(b) || b.applied - a.applied);
 }
 
-/** A server cannot be used as the source right now. The message continues a sentence that begins with `server 2 …`. */
+/** A server cannot be backed up from right now. The message has no subject, as it is printed after a prefix like `server 2`. */
 class SourceError extends Error {}
 
 class Copy {
@@ -131,7 +131,7 @@ class Copy {
       // Skip undecodable values, as servers do. Most are rounds with an empty value.
       if (!('bad' in batch)) history.onApplied(chat.apply(first + at, batch));
     }
-    // Until an upgrade from 0.2.0 is complete, digests depend on when each server was upgraded.
+    // Skip the check during an upgrade from 0.2.0: until it completes, a server's digest depends on when it was upgraded.
     if (!chat.isLegacy && chat.digest() !== digest) {
       throw new SourceError('has a state that differs from what this version computes from its log');
     }
@@ -158,7 +158,7 @@ class Copy {
     await source.sendRequest({ type: 'Forward', serial: 0, commands: [mark] }, 'Taken');
     const dueMs = machine.clock.monotonicMs() + MARK_MS;
     const values: Buffer[] = [];
-    /** The server's applied round at the timeout. Rounds up to it are still searched, as reading may take longer than MARK_MS. */
+    /** Where to stop looking for the marker: the server's applied round at the timeout. This reader may lag behind the server. */
     let end: number | undefined;
     while (end === undefined || first + values.length < end) {
       const page = await this.valuesFrom(source, first + values.length);

@@ -1,9 +1,9 @@
 /**
  * Starts a new cluster from a backup: writes the history, one snapshot, and a journal without values or ballots.
  *
- * All files depend only on the backup, the server IDs and `fenceAbove`, so each host can restore independently. The first half of
- * the new log ID is derived here, so that hosts restored from different backups do not mix. The servers add the second half when
- * they start (server/peers/founding.ts), so no two restores have the same log ID.
+ * The output depends only on the backup, the server IDs and `fenceAbove`, so each host can restore independently. The first half
+ * of the new log ID is a hash of those inputs, so hosts restored from different backups cannot form a cluster. The servers add
+ * the second half when they start (server/peers/founding.ts), so no two restores have the same log ID.
  */
 
 import { NEW_CLUSTER } from '../chat/cluster';
@@ -39,7 +39,7 @@ export async function restoreServer(
 }
 
 /**
- * Refuses a data folder in which a log has begun. A folder left by an earlier restore is allowed, so a restore can be repeated.
+ * Refuses to overwrite a data folder that a cluster has used. A restored but unused folder is accepted, to allow a retry.
  * @throws StorageError
  */
 export async function refuseUsedFolder(dataDir: string, identity: StorageIdentity): Promise<void> {
@@ -87,14 +87,17 @@ function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: 
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
   // Invalidate all sign-in codes, because they may have been used or revoked since the backup.
   for (const { key, code } of [...chat.people.values()]) if (code !== '') chat.endCode(chat.editPerson(key));
-  // Revoke all locks, as they may have changed hands since. A leased lock stays taken until its holder stops or it expires.
+  // Revoke all locks, as their holders may have changed since the backup. Leased locks stay taken until released or expired.
   for (const { name, claims } of chat.table(Locks).rows()) {
     const leased = claims.filter(({ fence, leaseMs }) => fence > 0 && leaseMs > 0);
     chat.table(Locks).set({ name, claims: leased.map((claim) => ({ ...claim, why: '', isRevoked: true })) });
   }
 }
 
-/** The first journal write. All servers count as past voters, so a majority can start, and an empty server recovers from it. */
+/**
+ * The initial journal record. It marks every server as having already been a voter, so a majority can start without the rest, and
+ * a server that starts with an empty disk recovers its state from that majority.
+ */
 function firstWrite(round: number, { members }: StorageIdentity): DurableWrite {
   const vector = members.map(() => 1);
   const voteSummary = members.map(() => ({ ballot: NO_BALLOT, votes: 0 }));

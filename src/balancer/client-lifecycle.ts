@@ -52,7 +52,7 @@ export class ClientLifecycle {
 
   onPing(peer: PeerKey, client: Client | undefined, { assignment, token }: Ping): void {
     const hasRead = this.flow.onToken(client?.account ?? this.flow.of(peer), token);
-    // `onRead` may give a stalled client a new assignment. Its ping names the old assignment, so do not answer `unknown`.
+    // A client that had stopped reading gets no reply: `onRead` may reassign it, and its ping would then be rejected as outdated.
     const wasStalled = client?.stalled;
     if (hasRead) for (const reader of client ? [client] : this.clients.onConnection(peer)) this.onRead(reader);
     if (wasStalled) return;

@@ -277,14 +277,14 @@ export class Balancer {
     const elsewhere = Math.max(0, beat.clients - this.clients.occupancy(beat.server));
     this.serverLifecycle.onBeat(peer, beat, nowMs);
     const server = this.servers.ofPeer(peer);
-    // Only with several balancers is the server's own client count needed. That count lags, so a sole balancer ignores it.
+    // Count the clients that use other balancers. With one balancer there are none, and any difference is only reporting delay.
     if (server && this.options.hasSiblings) server.clientsElsewhere = elsewhere;
   }
 
   /**
    * Whether this balancer may be partitioned from the majority: all servers that it reaches have been unable to serve for longer
-   * than an election takes. Its clients keep their servers, where they can still read, but get its status so that they can try
-   * another balancer.
+   * than an election takes. Clients then stay assigned, so they can still read, and are sent the balancer's status so that they
+   * can try another balancer.
    */
   private mayBeCutOff(nowMs: number): boolean {
     const { hasSiblings, limits } = this.options;

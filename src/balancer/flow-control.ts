@@ -113,7 +113,7 @@ export class FlowControl {
   isFull({ sent, read, channels }: Account): boolean {
     const { clientQueueBytes, allQueuesBytes, checkBytes } = this.limits;
     const unread = sent - read;
-    // Hard limit on the total. Per-peer shares cannot ensure it: they shrink as peers arrive, but queued bytes stay.
+    // Hard limit on total memory. The per-peer shares below are not enough: a queue may have filled when there were fewer peers.
     if (this.totalUnread > 2 * allQueuesBytes && unread > checkBytes) return true;
     if (unread > clientQueueBytes * Math.min(1 + channels, CONNECTION_QUEUES)) return true;
     return (

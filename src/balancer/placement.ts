@@ -1,5 +1,5 @@
 /**
- * Chooses a server for each client: its previous one if it should return there, otherwise the one with the fewest clients. If no
+ * Chooses a server for each client: its previous server if it prefers that, otherwise the one with the fewest clients. If no
  * server can serve, the client waits and is sent the reason. A server is notified when an assignment to it ends.
  */
 import type { AssignReason } from '../protocol/wire/frames';

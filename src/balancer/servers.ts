@@ -92,8 +92,8 @@ export class Servers {
   }
 
   /**
-   * Call after a heartbeat from server `id`. Removes and returns the process that claims the same id, which must be refused. A
-   * heartbeat just after the claim does not count: the server may have sent it before it was killed.
+   * Call after a heartbeat proves server `id` alive. Removes and returns any second process that wants this id, to be refused. A
+   * heartbeat within `CLAIM_SETTLES_MS` of that request proves nothing: the server may have sent it just before it died.
    */
   takeClaimant(id: number, nowMs: number): PeerKey | undefined {
     const claim = this.claims.get(id);

@@ -1,4 +1,4 @@
-/** `Application` is the act of applying one batch of log entries: it holds the state, and collects the resulting events and outcomes. */
+/** `Application` is the context for applying one batch of log entries. It holds the state and collects events and outcomes. */
 
 import { keyOfFile } from './attachments';
 import { payerOf } from './budgets';
@@ -98,7 +98,7 @@ export class Application implements Applied {
     const isMessage = this.events.messageKinds.has(kind);
     const position = state.position + 1;
     const index = isMessage ? room.messages + 1 : room.messages;
-    // Direct messages are kept forever, so they need no checkpoints (marks) for deleting old history.
+    // Direct messages are kept forever, so they need no marks (the checkpoints up to which retention deletes old history).
     const hasMarks = !isConversation(room.key);
     const eventBytes = EVENT_BYTES + (details === undefined ? 0 : utf8Length(details));
     for (let offset = 0; offset < texts.count; offset += 1) {

@@ -25,7 +25,7 @@ import type { Refusal } from './refusals';
 import { newSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
 
-/** The ID of a client's assignment to a server begins with this many characters that identify the server process. */
+/** The length of the prefix of `Open.assignment` that identifies the server process to which the client is connected. */
 const PROCESS_CHARS = 8;
 
 const ROLLED_BACK: Refusal = {
@@ -50,7 +50,7 @@ export function applyOpen(application: Application, open: Open): void {
     void opened.push({ session: id, server, assignment, position: before, nick, refusal });
   if (hasSeenMore(state, open)) {
     refuse(ROLLED_BACK);
-    // The client cannot go on with this session, and will open another one.
+    // The log was rolled back and lacks data that the client has seen. End the session; the client will open a new one.
     if (isOpenedBySameDevice(state.sessions.get(id), open)) application.end(state.edit(id), ROLLED_BACK);
     return;
   }
@@ -84,7 +84,7 @@ function hasSeenMore({ sessions, epochs, position }: ChatState, open: Open): boo
   return !epochs.has(open, position) || (isOpenedBySameDevice(session, open) && session.lastSeq < open.settled);
 }
 
-/** Whether this device opened the session. Session IDs are derived from the device key, so a mismatch means a brute-forced collision. */
+/** Whether this device opened the session. Guards against an attacker who brute-forces the session ID of another device. */
 function isOpenedBySameDevice(session: Session | undefined, { key }: Open): session is Session {
   return session?.device === key;
 }

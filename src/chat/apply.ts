@@ -70,7 +70,7 @@ function applyEntry(application: Application, entry: Entry): void {
     if (entry.access) state.setAccess(entry.access);
     return;
   }
-  // Entries before the log ID are ignored, except a change of the voting servers: Paxos acts on that anyway, so the state must too.
+  // Ignore entries until the log has an ID. Cluster membership changes are the exception, because Paxos applies them regardless.
   if (!hasLogId(state.logId) && entry.type !== 'members') return;
   switch (entry.type) {
     case 'group':
@@ -173,8 +173,8 @@ function applyGroup(application: Application, group: Group, checked: readonly Ch
 }
 
 /**
- * Whether the group has a command whose message was looked up before the last erasure. The message may have been erased since,
- * which the state no longer records. An edit would then bring its text back.
+ * Whether the group's target messages must be read from the history again, because deleted data was erased after they were read.
+ * The state keeps no record of erased messages, so an edit based on the old read could bring one back.
  */
 function isStale(
   { lastErasure, sessions }: ChatState,
@@ -195,8 +195,8 @@ function mayBeOlder(session: Session | undefined, seq: number, round: number): b
 }
 
 /**
- * Unacknowledged outcomes cannot be dropped while their session lasts. So if a person has too many, this ends the session with
- * the most. Its client then finds out from the log which of its posts arrived.
+ * Bounds the memory used by a person's unacknowledged command results. Over the limit, the session with the most results is
+ * ended, because an open session must keep them to answer retries. Its client learns from the log which posts arrived.
  */
 function limitOutcomes(application: Application, { person, outcomes }: Session): void {
   const { state } = application;
@@ -249,7 +249,8 @@ function applyNewCommand(
     const first = runs.length;
     const result = applyCommand(application, session, command, checked);
     work.charge(session.person, runs, first);
-    // Record a session that this command closed. `removeSession` misses that if this was the session's first command.
+    // If this command closed the session, remember the ID so that a late duplicate cannot reopen it. `removeSession` does so only
+    // for sessions that had sent a command before.
     if (!state.sessions.has(id)) state.rememberEnded(id);
     if (typeof result === 'number') addOutcome(1, result);
     else addOutcome(1, state.position > position ? position + 1 : position, result);

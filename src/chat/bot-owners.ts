@@ -37,8 +37,8 @@ export function removeStrayBots(application: Application, rooms: Iterable<string
 }
 
 /**
- * A bot without a token stays in its rooms, so that an admin can renew it. Its owner must not be able to replay what happened
- * there meanwhile. So when the bot gets a token again, this drops its past memberships in all rooms that its owner cannot read.
+ * Called when a bot gets a new token. Drops the bot's past memberships in rooms that its owner cannot read. A bot stays in its
+ * rooms while its token is revoked, so the owner could otherwise use the new token to replay events from that period.
  */
 export function forgetHiddenPast(state: ChatState, bot: EditablePerson): void {
   if (!state.isAdmin(bot.inviter)) bot.past = bot.past.filter(({ room }) => mayRead(state, bot.inviter, room));

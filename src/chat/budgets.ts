@@ -21,8 +21,8 @@ import type { Table, TableFormat } from './table';
 import type { WorkBudget } from './work-budget';
 
 /**
- * Each person may always use this fraction of a resource's free capacity, however much their inviter and fellow invitees use.
- * It is below 1 / `invitedPerPerson`, so that together they cannot use all of it.
+ * The fraction of a resource's free capacity that a person may always use, even if the quota shared with their inviter is spent.
+ * It is below 1 / `invitedPerPerson`, so the guaranteed shares of one member's invitees cannot exhaust the resource.
  */
 export const GUARANTEED_SHARE = 1 / 128;
 
@@ -37,7 +37,7 @@ export type UsedBy = (account: PersonKey) => number;
 const OwnBudget = record({ key: PersonKey });
 type OwnBudget = Of<typeof OwnBudget>;
 
-/** The accounts with independent quotas: bots and webhooks that do not share their owner's, and people who do not share their inviter's. */
+/** The accounts that have their own quota. By default a bot or webhook shares its owner's, and a person their inviter's. */
 export class OwnBudgets implements Table<OwnBudget> {
   static readonly format: TableFormat<OwnBudget> = {
     name: 'ownBudgets',
@@ -147,7 +147,7 @@ function isBranch(chat: ChatState, { key, role, state }: Person): boolean {
   return role === 'member' && state !== 'removed' && !chat.table(OwnBudgets).has(key);
 }
 
-/** How many more people somebody may invite. Each invitee may use half of what their inviter has left, so no branch can take all. */
+/** How many more people this person may invite. An invitee gets half of their inviter's remaining quota, so cannot exhaust it. */
 export function invitationsLeft(state: ChatState, key: PersonKey): number {
   let left = state.limits.invitedPerPerson;
   for (const [depth, one] of pathToRoot(state, key).toReversed().entries()) {
@@ -178,8 +178,8 @@ interface Usage {
 }
 
 /**
- * Refuses `needed` more units of a table if the account's invitation tree would then hold more than the table has free. The
- * per-person limit and the table's capacity are not checked here.
+ * Stops one invitation tree (a member and their direct and indirect invitees) from exhausting a resource: refuses if the tree's
+ * usage plus `needed` exceeds the free capacity. The per-person limit and the total capacity are not checked here.
  */
 export function refuseTreeShare(
   { state, work }: { readonly state: ChatState; readonly work: WorkBudget },

@@ -45,7 +45,7 @@ type FeatureCommand = (typeof FEATURES)[number]['commands'][number];
 
 /** A feature's command as clients create it: one `say` per message, not batched. */
 export type PlainCommand = Of<typeof Say> | Exclude<Of<FeatureCommand>, Messages>;
-/** The commands that a bot may send atomically with moving its event cursor (`advance`). Each causes at most one event. */
+/** The commands with which a bot may reply inside `advance`, which atomically moves its cursor. Each causes at most one event. */
 export const ANSWERS = ['say', 'direct', 'react', 'edit', 'delete', 'topic'] as const;
 export type AnswerCommand = Extract<PlainCommand, { readonly type: (typeof ANSWERS)[number] }>;
 
@@ -71,7 +71,6 @@ const COMMANDS = new Map<number, FeatureCommand | typeof Once | typeof Advance>(
   [FIRST_WRAPPER_NUMBER + 1, Advance],
 ]);
 
-/** A command in a group. */
 export const GroupCommand = numberedUnion(COMMANDS);
 export type GroupCommand = Of<typeof GroupCommand>;
 
@@ -153,7 +152,7 @@ const ABOUT_MESSAGE = new Set<string>(
   GroupCommand.members.flatMap((one) => ('isAboutMessage' in one ? [one.type] : [])),
 );
 
-/** Whether the server must read the command's target message from the history first. The index 0 for "latest" is then not allowed. */
+/** Whether the server must first read the command's target message from the history. If so, index 0 ("latest") is not allowed. */
 export function needsLookup({ type }: { readonly type: string }): boolean {
   return ABOUT_MESSAGE.has(type);
 }
@@ -172,7 +171,10 @@ export function versionNeededBy({ commands }: { readonly commands: readonly (Com
   return commands.flatMap(carriedBy).reduce((needed, { type }) => Math.max(needed, SINCE.get(type) ?? 0), 0);
 }
 
-/** A command that every version decodes, and refuses with `not-allowed` unless a gateway sends it. It only uses up a sequence number. */
+/**
+ * A no-op that uses up one sequence number. `pushed` is used because every version decodes it, and refuses it (`not-allowed`)
+ * from all senders but gateways.
+ */
 export const PLACEHOLDER: Command = { type: 'pushed', subscription: 0, result: 'done', shown: 0, ended: [] };
 
 /** The first value of a new cluster. Its random id distinguishes this log from all others. */
@@ -210,7 +212,7 @@ const Open = typed('open', {
   anonymous: flag,
   /** The server that serves the session from now on. */
   server: count,
-  /** The ID of this assignment of the session to a server, new for each one. Its first 8 characters identify the server process. */
+  /** A unique ID, generated each time the session is assigned to a server. The first 8 characters identify the server process. */
   assignment: text,
   /** Whether the session must exist already: it is refused if it has ended, instead of opened as a new one. */
   resume: flag,
@@ -247,8 +249,8 @@ export const Entry = union(
   typed('version', { version: count }),
   typed('members', { change: MemberChange }),
   /**
-   * Grants admin access on the authority of a server's key. `audited` must equal the length of the audit log, which the entry
-   * extends, so a late duplicate is ignored.
+   * Grants admin access to an operator who holds a server's key. The entry is ignored unless `audited` equals the length of the
+   * audit log. Applying the entry appends to the audit log, so a late duplicate has no effect.
    */
   typed('rescue', { rescue: Rescue, audited: count }),
   /**

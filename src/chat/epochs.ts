@@ -54,7 +54,7 @@ export class Epochs {
     return this.list.findLast(({ from }) => from <= position)?.id ?? '';
   }
 
-  /** @param position the log's last position @returns undefined if no known epoch contains it */
+  /** Pairs the log's last position with the epoch that contains it; undefined if that epoch is unknown. */
   tipAt(position: number): Tip | undefined {
     const epoch = this.list.findLast(({ from }) => from <= position);
     return epoch && { position, epoch };

@@ -54,7 +54,7 @@ export class Erasure {
   private readonly floorsByRoom = new Map<string, MovedFloor>();
   private readonly authors = new Map<number, number>();
   private readonly filesByKey = new Map<string, DeletedFile>();
-  /** Whether the log received a late duplicate command or a late edit, which may contain text that was already erased. */
+  /** Whether a late retry or edit may have written already erased text to the log again, so that another erasure is needed. */
   hasCopies = false;
 
   constructor(stored?: StoredErasure) {
@@ -136,7 +136,7 @@ export class Erasure {
     return this.hasAuthors || this.messagesByRoom.has(room) || this.floorsByRoom.has(room);
   }
 
-  /** The point up to which this erasure deletes the room's history; undefined if that point has not moved. */
+  /** The point up to which this erasure deletes the room's oldest history; undefined if it does not truncate this room. */
   floorOf(room: string): Floor | undefined {
     return this.floorsByRoom.get(room)?.to;
   }

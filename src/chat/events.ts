@@ -6,8 +6,8 @@ import { Refusal } from './refusals';
 import { Texts } from './text';
 
 /**
- * kinds.ts adds the member `all`: the union of the events of all features. Features depend on this file, so it cannot import that
- * union. This way the compiler still checks the kind and the details of each event that a feature emits.
+ * Extended by kinds.ts, through declaration merging, with `all`: the union of all features' events. This lets the compiler check
+ * each emitted event. Importing the union here would be circular, because the features import this file.
  */
 // biome-ignore lint/suspicious/noEmptyInterface: only an interface can be extended by another file
 export interface DeclaredEvents {}
@@ -103,7 +103,6 @@ export interface Opened {
   readonly refusal?: Refusal;
 }
 
-/** A session that ended. */
 export interface Closed {
   readonly session: SessionId;
   /** The reason that its client gets. */

@@ -74,7 +74,7 @@ export function applyOnce<Inner>(
   usedKeys.add(entry, state.isLegacy ? usedKeys.legacyEviction(entry) : evicted);
 }
 
-/** If a person and their bots are at their limit of idempotency keys, returns the one of them with the most keys, which must evict one. */
+/** If a person and their bots have reached their shared limit of idempotency keys, returns the account with the most keys. */
 function accountToEvictFrom(state: ChatState, key: PersonKey): PersonKey | undefined {
   const usedKeys = state.table(UsedKeys);
   if (usedKeys.size < MAX_KEYS_OF_PERSON) return undefined;
@@ -92,7 +92,7 @@ function refuseKey(application: Application, key: PersonKey): Result {
   return { code: 'too-many-keys', message };
 }
 
-/** One user can create any number of anonymous users, and their keys would stay long after the users are forgotten. */
+/** Anonymous users get no idempotency keys: anybody can create many such accounts, and the keys would long outlive them. */
 const NO_KEYS: Refusal = { code: 'not-allowed', message: 'an anonymous user cannot use idempotency keys' };
 const KEY_REUSED: Refusal = {
   code: 'key-reused',
@@ -146,7 +146,7 @@ export type UsedKey = Of<typeof UsedKey>;
 export const MAX_KEYS_OF_PERSON = 10_000;
 /** The maximum number of idempotency keys in the cluster. */
 export const MAX_USED_KEYS = 100_000;
-/** In release 0.2.0, once an owner's accounts have `ofOwner` idempotency keys, each account may keep only `share`. */
+/** Limits in 0.2.0: once a person and their bots hold `ofOwner` idempotency keys, each account is capped at `share`. */
 const LEGACY = { ofOwner: 30_000, share: 100 };
 /** Expired keys trigger a clean-up of the state only after this delay, to keep clean-ups rare. Near a limit there is no delay. */
 const SWEEP_AFTER_MS = 3_600_000;
@@ -180,7 +180,7 @@ export class UsedKeys implements Table<UsedKey>, Releasing {
 
   readonly countOf = (person: PersonKey): number => this.byPerson.get(person)?.size ?? 0;
 
-  /** @param evictFrom the account whose oldest key is evicted. Nothing is evicted if `used` replaces an expired entry with its key */
+  /** Stores a key. @param evictFrom the account that loses its oldest key, unless `used` just overwrites an expired entry */
   add(used: UsedKey, evictFrom: PersonKey | undefined): void {
     const [oldest] = this.byPerson.get(evictFrom ?? '')?.values() ?? [];
     const replaced = this.byPerson.get(used.person)?.get(used.key) ?? oldest;
@@ -189,7 +189,7 @@ export class UsedKeys implements Table<UsedKey>, Releasing {
     this.state.note(`key ${used.key} ${this.size}`);
   }
 
-  /** Whose oldest key a new key evicts in 0.2.0 compatibility mode, where a full table left each person only a small share. */
+  /** The eviction rule of release 0.2.0: returns the person if they are at their limit, and so must lose their oldest key. */
   legacyEviction({ person, owner }: UsedKey): PersonKey | undefined {
     const isCrowded = this.size >= MAX_USED_KEYS || this.countOfOwner(owner) >= LEGACY.ofOwner;
     return this.countOf(person) >= (isCrowded ? LEGACY.share : MAX_KEYS_OF_PERSON) ? person : undefined;

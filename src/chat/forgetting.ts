@@ -10,7 +10,7 @@ import type { Refusal } from './refusals';
 import { partnersIn } from './rooms';
 import type { ChatState } from './state';
 
-/** A person keeps at most this many conversations whose other participants' accounts were all deleted, the newest ones. */
+/** How many conversations a person keeps in which all other accounts were deleted. Beyond this, the oldest are removed. */
 export const MAX_ORPHANED = 256;
 /** The maximum number of expired accounts that one periodic clean-up deletes. */
 const MAX_FORGOTTEN = 2000;
@@ -45,7 +45,7 @@ export function cancelLinksOf(application: Application, maker: PersonKey): void 
   for (const key of state.linksOf(maker)) cancelLink(application, state.editPerson(key));
 }
 
-/** Cancels unused admin invitations created with a server's key. `synod run` prints one to its output, which others may read. */
+/** Cancels unused admin invitation links made with a server's key. `synod run` prints such a link, so others may have seen it. */
 export function cancelRescueLinks(application: Application): void {
   const { state } = application;
   for (const { key, role, state: now, code, codeBy } of [...state.people.values()]) {
@@ -78,8 +78,8 @@ export function dropForgotten(state: ChatState, key: string): void {
 }
 
 /**
- * Cleans up a conversation after a participant's account was deleted. It is kept for the others, up to `MAX_ORPHANED`, as it
- * may be unread.
+ * Cleans up a conversation after a participant's account was deleted. The remaining participants keep the conversation, as they
+ * may not have read it yet. A person keeps at most `MAX_ORPHANED` conversations in which nobody else is left.
  */
 function endOrphaned(state: ChatState, room: string, partners: readonly PersonKey[]): void {
   const isKnown = (one: PersonKey) => state.people.has(one);

@@ -10,7 +10,7 @@ import { type Device, MAX_DEVICES, newPerson, unusedPasswordKey } from './people
 import type { Refusal } from './refusals';
 import type { ChatState } from './state';
 
-/** How long a token works. Tokens expire so that a replaced server key leaves no hidden way in. */
+/** The lifetime of a host admin token. Without expiry, a token would still grant access after the server key was replaced. */
 export const HOST_TOKEN_MS = 15 * 60_000;
 
 /** The commands that the host admin may send. Any other could add that account to a room or a list. */
@@ -44,7 +44,7 @@ export function addHostToken(application: Application, code: string): void {
   if (!state.people.has(HOST_ADMIN)) state.addPerson({ ...newPerson(HOST_ADMIN, HOST_ADMIN_NICK), role: 'admin' });
   const admin = state.editPerson(HOST_ADMIN);
   revokeHostTokens(application, admin.devices.slice(0, 1 - MAX_DEVICES));
-  // The token is stored as a device. Its `since` is never displayed, so it can use the monotonic clock, by which the token expires.
+  // The token is stored as a device. Here `since` is monotonic time: it determines the token's expiry and is never displayed.
   state.addDevice(admin, { key: unusedPasswordKey(code), name: code, since: monotonicTime, lastUse: 0 });
   application.audit(withoutCommand(HOST_ADMIN_NICK), 'was used for a command on the host of a server');
 }

@@ -28,7 +28,7 @@ export const BUDGETS_VERSION = 18;
 
 const DAY_MS = 24 * 3600 * 1000;
 
-/** The maximum number of replies that a bot may send atomically with moving its event cursor (`advance`). */
+/** The maximum number of replies in one `advance` command, which atomically posts a bot's replies and moves its event cursor. */
 export const MAX_ANSWERS = 16;
 /** The maximum lifetime of the idempotency key of a `once` command. */
 export const MAX_KEEP_MS = DAY_MS;
@@ -55,7 +55,7 @@ export const CHAT_BOUNDS = {
   foundedPerPerson: [1, 10_000_000],
   sessions: [1, 10_000_000],
   sessionsPerPerson: [1, 10_000_000],
-  /** How many people a member may have invited, also through others, whether they have joined or not (budgets.ts). */
+  /** How many direct and indirect invitees a member may have, including those who have not joined yet (budgets.ts). */
   invitedPerPerson: [0, 10_000_000],
   /** All people, including invited and removed ones. Admins can always add more. */
   people: [1, 10_000_000],
@@ -71,7 +71,7 @@ export const CHAT_BOUNDS = {
   fileChunkBytes: [64, MAX_STRING_BYTES],
   /** How many bytes of events one round may produce before further commands are deferred (work-budget.ts). */
   roundWork: [1024, 4 * 1024 * 1024],
-  /** A session counts as offline if its server has not confirmed it for this long, by the monotonic clock. */
+  /** A session counts as offline if its server has not reported it as connected for this long, by the monotonic clock. */
   offlineAfterMs: [20_000, DAY_MS],
   /** A session ends after being offline for this long, by the monotonic clock. */
   sessionTtlMs: [60_000, 10 * 365 * DAY_MS],

@@ -26,7 +26,7 @@ export function hasLogId(logId: string): boolean {
   return logId !== '' && !isRestored(logId);
 }
 
-/** Whether log ID `later` equals `earlier`, or is a completion of it. */
+/** Whether log ID `later` equals or extends `earlier`. A log ID starts empty or partial, and is completed by appending to it. */
 export function continues(later: string, earlier: string): boolean {
   return later.startsWith(earlier);
 }

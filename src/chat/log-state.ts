@@ -42,7 +42,7 @@ export abstract class LogState {
 
   /** How many batches this instance has applied. Used as the version for copy-on-write. */
   protected edition = 0;
-  /** Objects last changed in this edition or earlier are shared with a snapshot, and must be copied before they are modified. */
+  /** The `edition` (batch counter) at the last snapshot. Objects unchanged since are shared with it, so are copied on write. */
   protected frozen = -1;
   /** What the present batch has changed. */
   protected edited: Edited = { people: [], sessions: [], rooms: [], notes: [] };

@@ -106,8 +106,8 @@ export class ChatMachine extends ChatState {
   }
 
   /**
-   * Completes an upgrade from 0.2.0. Servers upgraded at different times worded refusals differently, so their hash chains and
-   * stored outcomes differ. This removes both differences. Any other divergence still shows in the new chain.
+   * Restarts the hash chain from a digest of the full state, at the end of an upgrade from 0.2.0. The two releases word refusals
+   * differently, so servers' chains may differ harmlessly. The wording is stripped first; real divergence is still detected.
    */
   private restartChain(): void {
     for (const { id, outcomes } of this.sessions.values()) this.edit(id).outcomes = withoutWording(outcomes);
@@ -129,7 +129,7 @@ export class ChatMachine extends ChatState {
   }
 
   /**
-   * Whether a sweep would change anything.
+   * Whether the periodic clean-up (a `sweep` log entry) would find anything expired.
    * @param monotonicTime the time of the sweep on the log's monotonic clock
    */
   sweepDue(monotonicTime: number): boolean {

@@ -123,9 +123,9 @@ export function skeletonOf(nick: string): string {
 }
 
 /**
- * The skeletons of a nick. Two nicks look alike if they share one. There is a second one if the nick, in the case
- * in which it is written, looks like another name: the Greek `Ενα` equals `ena` in capitals, but as written it looks
- * like `Eva`.
+ * The skeletons (UTS #39 comparison forms) of a nick. Two nicks look alike if they share a skeleton. The first ignores case. A
+ * second is added if the nick as typed resembles a different name: Greek `Ενα` looks like `ENA` when upper-cased, but like `Eva`
+ * as typed.
  */
 export function skeletonsOf(nick: string): readonly string[] {
   const skeleton = skeletonOf(nick);
@@ -268,7 +268,7 @@ function parseLooks(table: string): ReadonlyMap<string, string> {
 /** Maps each character to the representative of all its lookalikes, in either case. A character without an entry maps to itself. */
 const prototypes = /* @__PURE__ */ memoizeLast<void, ReturnType<typeof parseLooks>>(() => parseLooks(LOOKS));
 
-/** Maps a character to its lookalike in the case in which it is written, where that differs from `prototypes`. */
+/** Case-sensitive exceptions to `prototypes`. For example, Greek `ν` looks like `v`, although its capital looks like `N`. */
 const prototypesAsShown = /* @__PURE__ */ memoizeLast<void, ReturnType<typeof parseLooks>>(() =>
   parseLooks(LOOKS_AS_SHOWN),
 );

@@ -15,7 +15,7 @@ const DROPPED_SHARE = 1 / 4;
 
 export class OutcomeList {
   private readonly runs: Outcome[];
-  /** Index of the first run that is not dropped. */
+  /** The index of the first live entry in `runs`. Earlier entries were dropped, and await removal from the array. */
   private first = 0;
   /** Outcomes up to this sequence number have been dropped. */
   droppedThrough: number;
@@ -57,7 +57,7 @@ export class OutcomeList {
     pushOutcome(this.runs, outcome);
   }
 
-  /** Drops outcomes up to this sequence number. A run that extends beyond it is kept whole. */
+  /** Drops outcomes up to this sequence number. An entry that also covers later commands is kept whole. */
   drop(through: number): void {
     if (through <= this.droppedThrough) return;
     this.droppedThrough = through;

@@ -274,8 +274,8 @@ export abstract class PeopleState extends LogState {
   }
 
   /**
-   * The current nick of an event's author; undefined if it is unchanged. If the author was a forgotten anonymous user whose nick
-   * now belongs to somebody else, the nick is prefixed with `_`.
+   * The current nick of an event's author; undefined if it is unchanged. If the author was an anonymous user whose account was
+   * deleted, and somebody else now has the nick, the result is prefixed with `_` to tell the two apart.
    */
   nickNow({ nick, author }: Pick<ChatEvent, 'nick' | 'author'>): string | undefined {
     const now = this.people.get(this.numberTable.get(author) ?? '')?.nick;

@@ -82,7 +82,7 @@ export function nameTaken(name: string): Refusal {
   return { code: 'room-exists', message: `the name #${name} is taken; choose another one` };
 }
 
-/** Scripts may still post to a room's former name, so only those who may rename that room can give the name to another room. */
+/** Refuses to reuse a former name of the room `holder`, unless the person may rename `holder`: scripts may still post to it. */
 export function refuseTakeover(state: ChatState, holder: Room, key: PersonKey, name: string): Refusal | undefined {
   return requireLifecycleRight(state, holder, key, '') && nameTaken(name);
 }
@@ -105,7 +105,7 @@ export function refuseRoom(application: Application, key: string, founder: Perso
     const message = `${who} have created ${limits.foundedPerPerson} rooms and direct messages, the most allowed; ${raise}`;
     return { code: 'too-many-rooms', message };
   }
-  // One user can create many anonymous users, so these get only half the capacity. Admins must always be able to reach people.
+  // Anonymous accounts are free to create, so they get only half the capacity. Admins must always be able to message people.
   const max = founder.role === 'anonymous' ? Math.floor(limits.rooms / 2) : limits.rooms;
   if (roomsByKey.size >= max && !state.isAdmin(founder.key))
     return {
@@ -122,7 +122,7 @@ export function budgetName(state: ChatState, key: PersonKey): string {
   return payer === key ? 'you and your bots' : `${state.nickOf(payer)} and their bots`;
 }
 
-/** Refuses one more room if the bots that share a budget are in too many in total. @param key of the bot, or of a new bot's owner */
+/** Refuses a join if an owner's bots are at their shared room limit. @param key the bot's key, or for a new bot its owner's */
 export function refuseBotMembership(state: ChatState, key: PersonKey): Refusal | undefined {
   const max = BOTS_FACTOR * state.limits.roomsPerPerson;
   const memberships = totalOf(botsInBudget(state, key), (bot) => state.people.get(bot)?.rooms.size ?? 0);
@@ -227,7 +227,7 @@ export function mayManageBot(state: ChatState, { key }: Person, bot: Person): bo
   return isBot(bot) && (bot.inviter === key || state.isAdmin(key));
 }
 
-/** Refuses one more person if the cluster is full. One user can create many anonymous users, so these get only half the capacity. */
+/** Refuses a new account if the cluster is full. Anonymous accounts are free to create, so they are refused at half capacity. */
 export function refuseNewPerson({ people, limits }: ChatState, isAnonymous: boolean): Refusal | undefined {
   if (people.size < (isAnonymous ? limits.people / 2 : limits.people)) return undefined;
   const what = isAnonymous ? 'too full for anonymous users' : `full: it allows ${limits.people} people`;

@@ -23,7 +23,10 @@ export type Retention = Of<typeof Retention>;
 
 /** A checkpoint in a room's history, directly after an event. Retention deletes history up to such checkpoints. */
 export const Mark = record({
-  /** The log position of the event before the checkpoint; 0 at the start. Only a lower bound if a limit on the message count set it. */
+  /**
+   * The log position of the event before the checkpoint; 0 at the start. A checkpoint computed from a message-count limit has
+   * only a lower bound here, because the state does not record each message's position.
+   */
   position: amount,
   /** The index of the last message before the mark. */
   index: amount,
@@ -55,7 +58,7 @@ export const NO_MARK: Mark = { position: 0, index: 0, time: 0, bytes: 0, nextTim
 
 /** The bytes counted for an event besides its text. */
 export const EVENT_BYTES = 64;
-/** The maximum number of retention checkpoints per room. Thinning doubles some gaps, so 64 are needed for a precision of 1/32. */
+/** The maximum number of retention checkpoints per room. Dropping one merges two gaps, so a precision of 1/32 needs 64. */
 export const MAX_MARKS = 64;
 
 /** The minimum distance between marks in a room that has no retention limit and already has `MAX_MARKS` marks. */
@@ -109,8 +112,8 @@ export interface Forecast {
   /** The next periodic clean-up deletes the messages up to this index. */
   readonly through: number;
   /**
-   * An upper bound on further messages that already exceed a limit. They are deleted later, as history is deleted from
-   * checkpoint to checkpoint.
+   * At most this many more messages exceed a limit but survive the next clean-up, because history can be deleted only up to a
+   * checkpoint. A later clean-up deletes them.
    */
   readonly later: number;
 }
@@ -179,7 +182,7 @@ function gapByLimits({ retention: { count, bytes, ageMs } }: RetainedRoom, from:
   );
 }
 
-/** The size of the gap between two marks, relative to its distance from the newest event. */
+/** The gap between two checkpoints, relative to how far back in the history it lies, so that older checkpoints end up sparser. */
 function gapByDistance({ messages, lastTime, bytes }: RetainedRoom, from: Mark, to: Mark): number {
   return (
     (to.index - from.index) / (messages - from.index + SPACING.count) +

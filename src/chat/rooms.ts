@@ -30,7 +30,7 @@ const RecentPost = record({
 
 const FormerName = record({
   name: text,
-  /** The position of the last event with this name. */
+  /** The position of the room's last event before it lost this name. */
   until: count,
   /** Whether the former name still resolves to the room. */
   isHeld: flag,
@@ -135,7 +135,7 @@ export function newRoom(key: string, name: string, log: { readonly position: num
   };
 }
 
-/** The account whose quota a new room counts against. Rooms outlive anonymous users, so all of these share one quota. */
+/** The account whose quota a new room counts against. All anonymous users share one quota, because their rooms outlive them. */
 export function shareOf({ key, role }: Person, room: string): string {
   return role === 'anonymous' && !isConversation(room) ? ANONYMOUS_SHARE : key;
 }

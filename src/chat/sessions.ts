@@ -49,7 +49,7 @@ export interface EditableSession extends Editable<Omit<Session, 'outcomes'>> {
 export function newSession(
   opened: Pick<Session, 'id' | 'person' | 'device' | 'since' | 'read' | 'lastActive'>,
 ): Session {
-  // The spread comes last, or each session would get a hidden class of its own (findings/node-spread-classes.sh).
+  // Keep the spread last, or V8 creates a separate hidden class for each session (findings/node-spread-classes.sh).
   return { server: 0, assignment: '', online: false, lastSeq: 0, messages: 0, outcomes: new OutcomeList(), ...opened };
 }
 

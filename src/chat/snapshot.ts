@@ -64,7 +64,7 @@ export interface ChatImage {
   readonly lists: Lists;
 }
 
-/** The format of one list in a snapshot. `Consistency` itself checks the core's lists: people, sessions and rooms. */
+/** The format of one list in a snapshot. `check` validates each row as it is read. */
 interface ListFormat extends Pick<TableFormat, 'name' | 'row' | 'since'> {
   check(row: unknown, snapshot: Consistency): void;
 }
@@ -76,12 +76,12 @@ export const LISTS: readonly ListFormat[] = [
   { name: 'rooms', row: StoredRoom, check: (row: Of<typeof StoredRoom>, snapshot) => snapshot.addRoom(row) },
   ...FORMATS,
 ];
-/** How many lists release 0.2.0 has. The head omits the counts of newer lists while they are empty, so both write the same bytes. */
+/** The number of lists in a 0.2.0 snapshot. The header omits trailing newer lists that are empty, to match 0.2.0 exactly. */
 const FIRST_LISTS = LISTS.filter(({ since }) => since === undefined).length;
 
 /**
- * `[0, version, head, how many items each list has]`, then `[number, list, items]` for some items each, then
- * `[number, END]`.
+ * One piece of a snapshot. The first is `[0, version, header, item count of each list]`. The following ones are `[chunk number,
+ * list name, items]`, and the last is `[chunk number, END]`.
  */
 export type Chunk = readonly unknown[];
 const END = 'end';
@@ -210,7 +210,7 @@ class Consistency implements SnapshotCheck {
   position = 0;
   /** The keys seen so far, by category, to detect duplicates. */
   private readonly seen = new Map<string, Set<string>>();
-  /** Rooms that have a member and were not seen yet, each with the nick of one member. */
+  /** Rooms that a person's record refers to but that have not been read from the snapshot yet, each with one member's nick. */
   private readonly awaited = new Map<string, string>();
   private readonly messages = new Map<string, number>();
 

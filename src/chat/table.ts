@@ -37,7 +37,7 @@ export interface Table<Row = unknown> {
   onRoomDeleted?(room: string): void;
   /** The room is no longer in the state, and another room may get its key. */
   onRoomRemoved?(room: string): void;
-  /** An import added an event about a message. No command runs in an import, so a table that follows such events updates itself here. */
+  /** An import added an event that refers to a message, such as a pin. Imports bypass commands, so update the table here. */
   onEventImported?(event: ImportedEvent, message: ImportedMessage): void;
   /**
    * Whether the table has expired rows, so that the leader should propose a clean-up. @param monotonicTime now, on the log's
@@ -69,7 +69,10 @@ export interface TableFormat<Row = unknown> {
   readonly head?: Schema<unknown>;
   /** Validates a row read from a snapshot. People and rooms have been read by then. @throws SchemaError */
   check(row: Row, snapshot: SnapshotCheck): void;
-  /** The maximum length of each text and list that `row` does not bound, by path (`locks.claims.why`). test/greedy checks them. */
+  /**
+   * Maximum lengths of the strings and lists that the `row` schema leaves unbounded, by field path, such as `locks.claims.why`.
+   * test/greedy checks them.
+   */
   bounds?(limits: ChatLimits): Readonly<Record<string, number>>;
 }
 

@@ -236,7 +236,10 @@ export function dataViewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-/** Checks four bytes at once: a byte below the space, above the tilde or outside ASCII sets a highest bit. */
+/**
+ * Whether all bytes are printable ASCII, tabs or line breaks. Tests four bytes at once: a byte outside 0x20–0x7e sets a top bit
+ * in the result, and only then are the four checked individually.
+ */
 function isPrintable(bytes: Uint8Array): boolean {
   const { length } = bytes;
   const view = dataViewOf(bytes);

@@ -43,7 +43,7 @@ export function mayOwnerRead(state: ChatState, { inviter }: Person, { key, optio
   return state.people.get(inviter)?.rooms.has(key) ?? false;
 }
 
-/** The ranges of events after a position that a person's clients must catch up on: the person was in the room, and it retains them. */
+/** The ranges of events to replay to a client at position `after`: the retained events from the person's time in each room. */
 export function missedRanges(state: ChatState, person: PersonKey, after: number): readonly Membership[] {
   return state.memberships(person).flatMap(({ room: key, from, to }) => {
     const room = state.roomsByKey.get(key);

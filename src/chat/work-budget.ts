@@ -8,7 +8,7 @@
 import type { EventRun } from './events';
 import type { PersonKey } from './ids';
 
-/** The fixed cost of a run of events, in addition to its names and texts. */
+/** The fixed cost of an `EventRun` (one event or a batch of messages), in addition to its names and texts. */
 const RUN_BYTES = 64;
 /** The most bytes that one UTF-16 unit of a name takes. */
 const UNIT_BYTES = 3;
@@ -26,7 +26,7 @@ const SHARES = 64;
 export class WorkBudget {
   /** The work of the round so far, in bytes. */
   total = 0;
-  /** For each person, the cost of their commands beyond one event each. It is charged to their rate limit after the round. */
+  /** Per person, the cost of their commands beyond the first event of each. Charged to their rate limit after the round. */
   readonly fanOut = new Map<PersonKey, number>();
 
   /** @param budget in bytes @param payerOf maps an account to the one whose budget it uses, such as a bot to its owner */

@@ -48,7 +48,7 @@ export function configOf(flags: ConfigFlags): ClusterConfig {
   return { ...config, storage: flags.storage ?? config.storage };
 }
 
-/** Returns false if the path cannot be examined, because reading it then gives a better error. */
+/** Returns false if `stat` fails, so that the caller goes on to read the path and reports that clearer error. */
 function isFolder(file: string): boolean {
   try {
     return statSync(file).isDirectory();

@@ -48,7 +48,7 @@ export function withoutOwner(dataDir: string, cause: unknown): ExitError {
   return new ExitError(EXIT.data, `${dataDir}: ${what}; correct "dataDir", or move them away. ${empty}`, { cause });
 }
 
-/** Returns false if the folder cannot be examined, because opening it then gives a better error. */
+/** Whether the folder does not exist. False on other `stat` errors, which are reported more clearly when it is opened. */
 export function isMissing(folder: string): boolean {
   try {
     return statSync(folder, { throwIfNoEntry: false }) === undefined;

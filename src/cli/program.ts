@@ -66,7 +66,7 @@ export function commandLine(onEnd: OnEnd): Command {
   const program = new Command('synod')
     .description('A chat that your team runs on its own machines, and that is still up when everything else is down.')
     .version(VERSION)
-    // --help lists commands without their arguments, so that each fits on one line, and omits `help`, which is in no group.
+    // In --help, list commands without arguments so that each fits on one line, and hide the built-in `help` command.
     .configureHelp({
       subcommandTerm: (command) => command.name(),
       visibleCommands: ({ commands }) => commands.filter((command) => command.description() !== ''),

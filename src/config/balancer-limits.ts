@@ -27,7 +27,7 @@ export function balancerLimits(clients: number, electionTimeoutMs: number) {
     /** The rate limit on one client's frames; `framesAtOnce` is the burst size. Excess frames are dropped. */
     framesPerSec: 2000,
     framesAtOnce: 4000,
-    /** A large frame counts several times: once more for every `frameBytes` bytes of its payload. */
+    /** For the rate limit, a frame counts as one extra frame for every `frameBytes` bytes of its payload. */
     frameBytes: 4096,
   };
 }
@@ -41,20 +41,20 @@ export const MESSAGE_BYTES = 256;
  * decrypted first. The pauses limit that work, and other clients hardly notice them.
  */
 export const DROPS_BEFORE_PAUSE = 16;
-/** A large dropped frame counts several times: once more for every `DROPPED_BYTES` bytes of its payload. */
+/** Towards `DROPS_BEFORE_PAUSE`, a dropped frame counts as one extra frame for every `DROPPED_BYTES` bytes of its payload. */
 export const DROPPED_BYTES = 2048;
 export const PAUSE_MS = 2;
 export const MAX_PAUSE_MS = 8;
 /** A gateway connection may have up to this many times `clientQueueBytes` unread, since it carries many clients. */
 export const CONNECTION_QUEUES = 8;
 
-/** The maximum of unreturned flow-control tokens per client. Beyond it, the last token is sent again instead of a new one. */
+/** Max outstanding flow-control tokens, which a client echoes to confirm what it read. At the limit, the last one is reused. */
 export const MAX_CHECKS = 64;
 
 /** The tick interval while probes or retries are pending. Otherwise the balancer sleeps for up to LONGEST_SLEEP_MS. */
 export const TICK_MS = 100;
 export const LONGEST_SLEEP_MS = 1000;
-/** How many clients are probed per tick to find out whose connection closed. */
+/** How many clients get a probe message per tick after a disconnect. A failed send reveals which client is gone. */
 export const PROBES_PER_TICK = 1000;
 /** How many stalled clients (those that stopped reading) are retried per tick. */
 export const RETRIES_PER_TICK = 100;
@@ -62,7 +62,7 @@ export const RETRIES_PER_TICK = 100;
 export const FIRST_RETRY_MS = 100;
 export const LAST_RETRY_MS = 6400;
 /**
- * After a second process claims a server's id, that server's heartbeats are not proof of life for this long, because they may
- * have been sent before it died. If it is dead, a message to it fails within this time.
+ * When a new process connects with the id of a registered server, heartbeats from the old process do not prove it alive for this
+ * long: they may have been sent just before it died. If it is dead, a send to it fails within this time.
  */
 export const CLAIM_SETTLES_MS = 100;

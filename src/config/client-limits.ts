@@ -11,7 +11,7 @@ export function clientLimits(textBytes: number, frameBytes: number) {
     queue: 100_000,
     /** Max commands in one group (a batch of commands submitted together). */
     groupCommands: 128,
-    /** Max bytes in a group of several commands. Kept small, because the balancer must receive even frames that it drops. */
+    /** Max bytes in a batch of commands. Kept small, as the balancer must decrypt a whole frame even to drop it. */
     groupBytes: 32 * 1024,
     /** For the balancer's rate limit, a frame counts as one extra frame for every `frameBytes` bytes in it. */
     frameBytes,
@@ -44,11 +44,11 @@ export const MAX_THREAD_MESSAGES = 200;
 export const MAX_SAVED_COMMANDS = 10_000;
 export const MAX_SAVED_BYTES = 8 * 1024 * 1024;
 /**
- * Max length of the command list in a saved session; a longer list is rejected. It exceeds `MAX_SAVED_COMMANDS` because settled
+ * Max length of the command list in a saved session; a longer list is rejected. It exceeds `MAX_SAVED_COMMANDS` because answered
  * commands stay in the list while an older one is pending, and a new session adds commands to rejoin its rooms.
  */
 export const MAX_LISTED_COMMANDS = 2 * MAX_SAVED_COMMANDS;
-/** Number of the client's posts whose resend count and latency are kept. The list grows to twice this before it is trimmed. */
+/** How many recent posts the client keeps statistics for (resends, latency). The list is trimmed at twice this length. */
 export const MAX_REMEMBERED_POSTS = 4096;
 /** Interval between batches of read markers, in milliseconds. */
 export const READ_MARKER_MS = 15_000;
@@ -56,7 +56,7 @@ export const READ_MARKER_MS = 15_000;
 export const READ_MARKERS_AT_ONCE = 64;
 /** Max rooms whose read markers the client remembers. Equal to the servers' limit per person. */
 export const MAX_READ_MARKERS = 256;
-/** Max delay before a session change is saved, in milliseconds, unless an outgoing request depends on the change. */
+/** Max delay before the session's read progress is saved, in milliseconds. New commands are saved at once, before sending. */
 export const SAVE_MS = 5000;
 
 /** Timeout of a typing indicator, and the interval at which the typist refreshes it. Milliseconds, as in IRCv3. */

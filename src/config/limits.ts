@@ -43,7 +43,7 @@ export const LIMIT_SETTINGS = {
   fileQuota: [...CHAT_BOUNDS.fileQuota, FIRST_LIMITS.fileQuota],
   /** The maximum number of clients per balancer. One balancer must be able to take all clients if the others fail. */
   clients: [1, 200_000, 20_000],
-  /** The maximum number of rooms and direct conversations. One person may create a fiftieth of them. */
+  /** The maximum number of rooms and direct conversations. One person may create at most 2% of this number. */
   rooms: [1000, 10_000_000, FIRST_LIMITS.rooms],
   /** The maximum number of rooms that one person may be in. */
   roomsPerPerson: [1, 4096, 256],
@@ -59,7 +59,10 @@ export const LIMIT_SETTINGS = {
   postBurst: [1, 1_000_000, 200],
   /** The maximum size of the batch of commands in one Paxos round. Capped at `snapshotBytes`. */
   batchBytes: [8192, DEFAULT_PAXOS_LIMITS.batchBytes, DEFAULT_PAXOS_LIMITS.batchBytes],
-  /** A snapshot is taken after this many bytes of log values, or equivalent work. The log can grow to twice this size. */
+  /**
+   * A snapshot is taken after this many bytes of log entries, or sooner if they are costly to apply. The log can grow to twice
+   * this size.
+   */
   snapshotBytes: [64 * 1024, 1024 * 1024 * 1024, 8 * 1024 * 1024],
 } as const satisfies Readonly<Record<string, Setting>>;
 

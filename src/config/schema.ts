@@ -53,7 +53,7 @@ function hasMistypedIp(address: string): boolean {
   return (v6 !== undefined && !isIPv6(v6)) || (v4 !== undefined && !isIPv4(v4));
 }
 
-/** An object that refuses unknown keys. The message of that issue lists the allowed keys, separated by commas. */
+/** An object schema that rejects unknown keys, with an error message that lists the allowed keys, separated by commas. */
 function object<Shape extends z.ZodRawShape>(description: string, shape: Shape) {
   const allowedKeys = Object.keys(shape).join();
   return z.strictObject(shape, { error: ({ code }) => (code === 'unrecognized_keys' ? allowedKeys : description) });
@@ -243,7 +243,10 @@ export function hostOf(address: string): string {
   return new URL(address).hostname.toLowerCase();
 }
 
-/** The balancer addresses for invitation links. Adds the web app's host name if the local balancer listens on all interfaces. */
+/**
+ * The balancer addresses for invitation links. If the first balancer listens on all interfaces of the gateway's host, it is also
+ * listed under the web app's host name, so that remote clients can reach it.
+ */
 export function linkedEndpointsOf(config: Pick<ClusterConfig, 'balancers' | 'gateway' | 'url'>): readonly string[] {
   const { balancers, gateway, url } = config;
   const listened = balancers[0].listen?.clients;

@@ -13,9 +13,9 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
     /** Requests to open a session that are processed per second. Each needs a signature verification. */
     opensPerSecond: 1000,
     /**
-     * Bytes that may wait for the disk, including the write in progress. Beyond that the disk counts as stuck, and the server
-     * stops. The same amount may wait to be written to segments before posts are held back. At twice that amount the server accepts
-     * no more rounds.
+     * The maximum bytes queued for the journal, including the write in progress. Above it, the server assumes a stuck disk and
+     * exits. Also limits chat history not yet written to segment files: at this size the server delays new posts, and at twice
+     * this size it stops accepting Paxos rounds.
      */
     waitingBytes: 64 * MIB,
     /** The maximum number of reads of the store that are running or queued. More are refused. */
@@ -30,9 +30,9 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
      */
     answerBytesPerSec: 16 * MIB,
     answerBytesAtOnce: 2 * MIB,
-    /** The fraction of its time that this server may spend reading files for peers that are restoring. */
+    /** The fraction of its time that this server may spend reading files for peers that catch up by copying its data. */
     restoreShare: 3 / 4,
-    /** How much unused time of `restoreShare` carries over, because a peer's next request always comes a little late. Milliseconds. */
+    /** The burst allowance of the `restoreShare` limit, in milliseconds. It makes up for idle time between a peer's requests. */
     restoreCreditMs: 50,
     /** While people are posting, the pause after each chunk sent to a restoring peer, milliseconds. */
     restorePauseMs: 40,
@@ -49,7 +49,10 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
     pageEvents: 500,
     /** Bytes in one page; a single event may have more. */
     pageBytes: MIB / 2,
-    /** How often a server checks the online status of sessions in the log, milliseconds. Must be well below `offlineAfterMs`. */
+    /**
+     * How often a server corrects the online status of sessions in the log to match its connections. Keep well below
+     * `offlineAfterMs`, or a brief disconnect could mark a session offline.
+     */
     touchMs: 10_000,
     /** How long a client may be gone before its session is marked offline, milliseconds. */
     unassignGraceMs: 2000,
@@ -61,7 +64,7 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
     erasePauseMs: 20_000,
     /** Uploads are refused if they would leave fewer free bytes than this on any server's disk. The reserve is for messages. */
     freeBytes: 256 * MIB,
-    /** A snapshot and a history segment are written each time this many bytes of round values have been applied. */
+    /** A snapshot and a chat history file (segment) are written each time this many bytes of log entries have been applied. */
     snapshotBytes: settings.snapshotBytes,
     /** Max rounds between snapshots. This and `snapshotBytes` must be the same on all servers, so that their files are identical. */
     snapshotRounds: 16_384,

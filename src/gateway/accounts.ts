@@ -46,8 +46,8 @@ const FORGET_MS = 15 * 60_000;
 type Verdict = 'right' | 'wrong' | 'not-tried';
 
 /**
- * Throttles password guessing with exponential backoff, per account and per address. An account that has logged in from an
- * address before is limited there only by its own failures from that address.
+ * Throttles password guessing with exponential backoff, per account and per address. Once a user has logged in from an address,
+ * only failures for that same account and address delay them there, so an attacker elsewhere cannot lock them out.
  */
 export class FailedLogins {
   /** Failure counts, keyed by account and address, by account, and by address. */
@@ -56,14 +56,14 @@ export class FailedLogins {
   private readonly known = new Map<string, true>();
   /** Attempts in progress, by the same keys as `failures`. */
   private readonly running = new Map<string, Set<Promise<unknown>>>();
-  /** The addresses with a login attempt that is waiting out its backoff. A pair in `known` is tracked apart from its address. */
+  /** Who has a login attempt waiting in backoff: the account and address if that pair is in `known`, otherwise the address. */
   private readonly waiting = new Set<string>();
 
   constructor(private readonly machine: Pick<Machine, 'clock' | 'timers'>) {}
 
   /**
    * Runs the password check, after any backoff delay.
-   * @returns `too-many`: not tried, because another attempt is in backoff. Otherwise thousands could wait in parallel
+   * @returns `too-many`, without checking, if another attempt is already waiting: parallel waits would defeat the backoff
    */
   async attempt(account: string, address: string, check: () => Promise<Verdict>): Promise<Verdict | 'too-many'> {
     const pair = `${account} ${address}`;
@@ -71,7 +71,7 @@ export class FailedLogins {
     const isKnown = this.known.has(pair);
     const limited = isKnown ? [pair] : keys;
     const left = (key: string) => (key === pair ? FREE_FAILURES_PER_PAIR : FREE_FAILURES_IN_TOTAL) - this.countOf(key);
-    // Run no more attempts at once than may still fail without backoff, so that parallel guesses cannot bypass the backoff.
+    // Limit concurrent attempts to the number of failures left before backoff starts, so parallel guesses cannot bypass it.
     const findFull = () => limited.find((key) => left(key) > 0 && (this.running.get(key)?.size ?? 0) >= left(key));
     for (let key = findFull(); key !== undefined; key = findFull())
       await Promise.allSettled(this.running.get(key) ?? []);

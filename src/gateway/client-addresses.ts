@@ -4,7 +4,7 @@ import { isIP, type Socket, SocketAddress } from 'node:net';
 import { familyOf, inNetworks } from '../lib/networks';
 import { readProxyHeader } from './proxy-header';
 
-/** The idle timeout. It is longer than that of proxies, because a POST is lost if the gateway closes just as a proxy sends it. */
+/** The idle timeout. Proxies must time out first: if the gateway closes just as a proxy sends a POST, that request is lost. */
 export const KEEP_ALIVE_MS = 620_000;
 /** Stands in for the client's address when a proxy does not forward it. All such clients then share one rate limit. */
 const UNKNOWN_CLIENT = '127.0.0.1';

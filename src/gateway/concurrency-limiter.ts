@@ -10,7 +10,7 @@ const MAX_SLOT_MS = 1000;
 export class ConcurrencyLimiter {
   private running = 0;
   private turns = 0;
-  /** Waiting tasks by priority: logouts (`out`), which free a nick for a reconnect, then logged-in (`in`), then `new` clients. */
+  /** Queues by priority: logouts (`out`), logged-in clients (`in`), `new` clients. Logouts go first because they free nicks. */
   private readonly waiting = { out: new Set<() => void>(), in: new Set<() => void>(), new: new Set<() => void>() };
 
   constructor(private readonly timers: Timers) {}

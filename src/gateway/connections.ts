@@ -18,7 +18,7 @@ export interface ClientSocket {
   /** Stops reading from the client until `resume` is called. */
   pause(): void;
   resume(): void;
-  /** Marks the client as logged in, or as waiting only for the cluster. Admitted clients are never evicted for new connections. */
+  /** Exempts the connection from eviction by new ones. Set when the client has logged in, or its login awaits the cluster. */
   setAdmitted(isAdmitted: boolean): void;
   /** Closes after everything is sent. */
   close(): void;

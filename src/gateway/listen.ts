@@ -99,8 +99,8 @@ export class Listener {
   }
 
   /**
-   * Accepts all pending connections before starting any. Node accepts one per event loop turn, so starting each at once would
-   * lengthen the turns and serialize a mass login: every step would cost its own log round and its own write to each room member.
+   * Accepts all pending connections before serving any, so that simultaneous logins share consensus rounds and socket writes.
+   * Node accepts one connection per event loop turn, so serving each immediately would process the logins one by one.
    */
   private async startTogether(start: (socket: Socket) => void): Promise<void> {
     const endMs = performance.now() + GATHER_MS;

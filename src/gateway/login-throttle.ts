@@ -2,7 +2,7 @@
 import { TokenBucket } from '../lib/rate';
 import { setBounded } from './bounded-map';
 
-/** The rate limit per address for failed logins with unknown keys. Each may be a guess of an invitation code, and writes to the log. */
+/** Failed logins allowed per address. Limited because each attempt writes to the log, and could guess an invitation code. */
 const TRIES_PER_SECOND = 5;
 const TRIES_BURST = 200;
 
@@ -22,7 +22,7 @@ export class LoginThrottle {
   }
 
   onOutcome(key: string, address: string, isLoggedIn: boolean): void {
-    // Refund a successful login: a whole team may share one address, and after a restart all their keys are unknown.
+    // Successful logins do not count towards the limit: after a gateway restart, a whole team may log in from one address.
     if (isLoggedIn && !this.knownKeys.has(key)) this.tries.get(address)?.giveBack(1);
     if (isLoggedIn) setBounded(this.knownKeys, key, true);
     else this.knownKeys.delete(key);

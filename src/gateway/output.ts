@@ -4,7 +4,7 @@
 const FULL_CHARS = 256 * 1024;
 
 export class Output {
-  /** The batch being filled. Allocated on demand: an idle empty batch would reach V8's old generation, and need a full GC. */
+  /** The batch being filled. Allocated on demand, since a long-lived empty batch could be freed only by a costly full GC. */
   private next: Batch | undefined;
   /** The batches passed to the socket that the kernel has not accepted yet, oldest first. */
   private readonly unwritten: Pick<Batch, 'chars' | 'afterWritten'>[] = [];
@@ -34,7 +34,7 @@ export class Output {
     this.onChange(canWait && !this.isFull);
   }
 
-  /** Asks for a flush without a line, because the state of the handler has changed. */
+  /** Schedules a flush even without output, so that a change in the handler's state, such as `isAdmitted`, is noticed. */
   touch(): void {
     this.onChange();
   }

@@ -16,7 +16,7 @@ const BUNDLE_BYTES = 64 * 1024;
 /** Queue limits for clients that are not reading: per client, and in total. A client fetches dropped data again later. */
 const WAITING_BYTES = 1024 * 1024;
 const ALL_WAITING_BYTES = 64 * 1024 * 1024;
-/** This many of the balancer's control messages can always be queued. Older ones may be dropped, as newer ones supersede them. */
+/** A slow client's queue keeps this many of the balancer's latest control messages, even when it is over its memory limit. */
 const MIN_WAITING = 4;
 /** The memory that a waiting message takes besides its payload. */
 const MESSAGE_BYTES = 512;

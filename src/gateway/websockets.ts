@@ -14,8 +14,8 @@ const MAX_MESSAGE_BYTES = 96 * 1024;
 const PING_MS = 25_000;
 
 /**
- * A request that is an upgrade only if it asks for a WebSocket. Node would pass any offer of another protocol to the `upgrade` listener,
- * and Java's HTTP client offers HTTP/2 with each request. Node 20 has no `shouldUpgradeCallback`.
+ * A request class that ignores `Upgrade` headers other than WebSocket. Otherwise requests from Java's HTTP client, which always
+ * offers HTTP/2, would go to the `upgrade` listener. Node's `shouldUpgradeCallback` would do this, but Node 20 lacks it.
  */
 export class WebRequest extends IncomingMessage {
   declare private isUpgrade: boolean;

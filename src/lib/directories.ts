@@ -5,7 +5,7 @@ import path from 'node:path';
 import { errorCode } from './files';
 
 const OWNER_ONLY = 0o700;
-/** A mode for `makeFolder`'s parent folders that leaves access to the umask, for paths that other users must traverse. */
+/** A folder mode that only the umask restricts. Pass it to `makeFolder` if other users must traverse the parent folders. */
 export const BY_UMASK = 0o777;
 
 /**
@@ -25,7 +25,7 @@ function makeOne(folder: string, mode: number, above: number, hasParent = false)
   try {
     mkdirSync(folder, { mode });
   } catch (error) {
-    // Another process may have created the parent since mkdir failed, so an existing parent is no reason to give up.
+    // Retry even if the parent exists by now: another process may have created it after our mkdir failed.
     if (errorCode(error) === 'ENOENT' && parent !== folder && !hasParent) {
       makeOne(parent, above, above);
       return makeOne(folder, mode, above, true);

@@ -2,14 +2,14 @@
 
 // ---- Still in use, because changing them would change keys or stored data -------------------------------------------
 
-/** Part of the key of each anonymous user. */
+/** The tag in the placeholder public keys that the servers generate for anonymous users. */
 export const ANONYMOUS_KEY_KIND = 'guest';
 /** The name in snapshots of the quota that all anonymous users share. */
 export const ANONYMOUS_SHARE = 'guests';
 /** The gateway's key is derived from its secret and this label. */
 export const GATEWAY_KEY_LABEL = 'synod door';
 
-/** The keys under which details of events are stored and sent, by their names in the code. */
+/** Maps the name of an event detail in the code to its old name, which is still used on disk and on the wire. */
 export const STORED_DETAIL_KEYS: ReadonlyMap<string, string> = new Map([
   ['anonymous', 'guest'],
   ['option', 'rule'],
@@ -21,7 +21,7 @@ export const STORED_DETAIL_KEYS: ReadonlyMap<string, string> = new Map([
 /** The error text with which a server of 0.2.0 refuses to create a first admin, because the chat already has one. */
 export const LEGACY_HAS_ADMIN = 'this chat has an operator';
 
-/** Error codes and names of queries travel as text. These keep their old spelling on the wire, because 0.2.0 acts on them. */
+/** Maps error codes and query names to their old spelling, which is still sent because version 0.2.0 matches on it. */
 const WIRE_NAMES: ReadonlyMap<string, string> = new Map([
   ['deletes-messages', 'deletes-lines'],
   ['is-admin', 'is-operator'],
@@ -59,7 +59,7 @@ const AUDIT_TERMS = {
   webhook: 'hook',
 } as const;
 
-/** A term for the audit log. While servers of 0.2.0 may apply the same rounds, all servers must write the same text. */
+/** A term's spelling in the audit log: the old one while servers may still run 0.2.0, so that all replicas stay identical. */
 export function auditTerm({ isLegacy }: { readonly isLegacy: boolean }, term: keyof typeof AUDIT_TERMS): string {
   return isLegacy ? AUDIT_TERMS[term] : term;
 }
@@ -98,7 +98,7 @@ export function translateBackupLabel(label: unknown): unknown {
   return isObject(label) ? renameKeys(label, { birth: 'logId' }) : label;
 }
 
-/** An old key stays if the new one is there too, so that validation refuses it and neither value is silently lost. */
+/** Renames old keys to new ones. If both are present, keeps both, so that validation fails instead of a value being lost. */
 function renameKeys(value: object, names: Readonly<Record<string, string>>): Record<string, unknown> {
   const renamed = new Map(Object.entries(names).filter(([, name]) => !(name in value)));
   return Object.fromEntries(Object.entries(value).map(([key, one]) => [renamed.get(key) ?? key, one]));

@@ -2,7 +2,7 @@
 
 /** Allows `perSecond` tokens in the long run, and `burst` tokens at once after a quiet time. It starts full. */
 export class TokenBucket {
-  /** In thousandths of a token, so that whole milliseconds are counted exactly. */
+  /** The balance in thousandths of a token, so that each millisecond's refill is an integer and has no rounding error. */
   private tokens: number;
   private filledMs: number;
 
@@ -26,7 +26,7 @@ export class TokenBucket {
     return true;
   }
 
-  /** Takes `count` tokens even if the balance becomes negative, but does not lower it below minus `burst`. */
+  /** Takes `count` tokens even if the bucket goes into debt. The debt is capped at `burst` tokens. */
   owe(count: number, nowMs: number): void {
     this.fill(nowMs);
     this.tokens = Math.min(this.tokens, Math.max(this.tokens - count * 1000, -this.burst * 1000));

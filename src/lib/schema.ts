@@ -16,7 +16,7 @@
 
 /** The default maximum length of a list. */
 const MAX_ITEMS = 256 * 1024;
-/** Shorter byte fields are copied, because ZeroMQ packs short messages into 8 KiB buffers that a view would keep alive. */
+/** Byte fields below this size are copied. A view would keep alive the whole 8 KiB buffer in which ZeroMQ received them. */
 const MIN_VIEWED = 4096;
 
 /** A row or JSON object does not match its schema. The message names the field and is safe to print. */
@@ -179,7 +179,7 @@ function readBytes(value: unknown, name: string): Uint8Array {
   return value.length < MIN_VIEWED ? Uint8Array.prototype.slice.call(value) : value;
 }
 
-/** One of these names. A row holds its index in the list, so add new names at the end. */
+/** An enum of strings. A value is serialized as its index in `names`, so add new names at the end. */
 export function oneOf<const Name extends string>(names: readonly Name[]): Schema<Name> {
   return {
     width: 1,
@@ -244,7 +244,7 @@ export function typed<const Type extends string, const Described extends Fields>
   return { type, ...(recordWith(fields, type) as unknown as Schema<Typed<Type, Described>>) };
 }
 
-/** @param type what every value has as its `type`, in addition to its fields */
+/** @param type a constant that is added to every decoded value as its `type` property */
 function recordWith(fields: Fields, type?: string): Schema<{ readonly [name: string]: unknown }> {
   let width = 0;
   const parts = Object.entries(fields).map(([name, schema]) => {
@@ -268,8 +268,8 @@ function recordWith(fields: Fields, type?: string): Schema<{ readonly [name: str
 }
 
 /**
- * One of several typed records. A row holds it as one array: the index of its member, then its fields. Add new members at the
- * end.
+ * A union of records, discriminated by `type`. A value is serialized as one array: the index of its schema in the union, then its
+ * fields. So add new members at the end.
  */
 export function union<const Members extends readonly TypedSchema<{ readonly type: string }>[]>(
   ...members: Members
@@ -307,7 +307,7 @@ export function numberedUnion<Member extends TypedSchema<{ readonly type: string
   };
 }
 
-/** A value that may be missing. A row holds it as a list with one item or none. */
+/** A value that may be missing. It is serialized as a list with one item or none. */
 export function optional<Value>(schema: Schema<Value>): Schema<Value | undefined> {
   const inList = converted(
     listOf(schema, 1),
@@ -327,7 +327,7 @@ export function withDefault<Value>(
 
 // ---- Other descriptions -------------------------------------------------------------------------------------------
 
-/** A value that has another form in memory than in a row. */
+/** Wraps a schema with conversions between a value's serialized form and its form in memory. */
 export function converted<Inner, Value>(
   inner: Schema<Inner>,
   from: (inner: Inner) => Value,

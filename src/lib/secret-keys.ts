@@ -22,7 +22,7 @@ export function newKey(): string {
   return `${d}.${x}`;
 }
 
-/** A signer for a secret key. It reuses the stored public key: deriving that is ten times slower, which matters when thousands reconnect. */
+/** A signer for a secret key. Uses the stored public key, as deriving it is ten times slower and would delay mass reconnects. */
 export function signerOfKey(key: string): Signer {
   const [d = '', x = ''] = key.split('.');
   const secret = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x }, format: 'jwk' });

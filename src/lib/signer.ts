@@ -4,7 +4,7 @@ import { createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 export const KEY_BYTES = 32;
 export const SIGNATURE_BYTES = 64;
 
-/** 32 bytes in base64url. The last character carries only four bits, so each key can be written in one way only. */
+/** Matches 32 bytes in base64url. The last character's two unused bits must be zero, so that each key has only one encoding. */
 export const PERSON_KEY = /^[A-Za-z0-9_-]{42}[AEIMQUYcgkosw048]$/;
 
 /** Signs data with the private key of a person's device. */
@@ -22,7 +22,7 @@ export function signerOf(privateKey: KeyObject, publicKey: KeyObject): Signer {
 
 /** Whether the owner of the key signed these bytes. Takes about a fifth of a millisecond. */
 export function isSignature(key: Uint8Array, bytes: Uint8Array, signature: Uint8Array): boolean {
-  // Node reads a key in this form ten times as fast as in DER.
+  // Node imports a key as JWK ten times as fast as in DER.
   const publicKey = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x: keyText(key) }, format: 'jwk' });
   return verify(null, bytes, publicKey, signature);
 }

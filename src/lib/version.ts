@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 
-/** The folder of package.json. The path also holds in the build, where every bundle is two folders deep like this file. */
+/** The folder of package.json. It is two levels up both from this source file and from every built bundle. */
 export const ROOT = path.join(__dirname, '../..');
 
 /** The version of Synod that this process runs. Read at startup, because an upgrade replaces package.json. */

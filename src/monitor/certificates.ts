@@ -7,7 +7,7 @@ import { formatValidity, isExpiring, type Validity, validityOf } from './validit
 import { probeWebApp } from './web-probe';
 
 const POLL_MS = 3_600_000;
-/** The retry delay if the proxy presented no certificate. It may start after the gateway, and must first obtain one. */
+/** The retry delay if the proxy presented no certificate. The proxy may still be starting, or waiting for its certificate. */
 const RETRY_MS = 60_000;
 const REPEAT_MS = 86_400_000;
 

@@ -149,7 +149,7 @@ function ofClocks(hosts: readonly Host[]): readonly Verdict[] {
   const clocks = hosts
     .flatMap(({ name, isServer, clock }) => (clock ? [{ name, isServer, ...clock }] : []))
     .sort((one, other) => one.aheadMs - other.aheadMs);
-  // Compare each clock with the servers' median. With an even number of servers, this host's clock breaks the tie.
+  // Compare each clock with the servers' median. If their number is even, include this host's clock to get a middle value.
   const servers = clocks.filter(({ isServer }) => isServer);
   const deciding = servers.length % 2 === 1 ? servers : clocks;
   const middle = deciding[deciding.length >> 1];

@@ -42,7 +42,7 @@ export class DiskProbe {
 
   private async measureSpace(): Promise<void> {
     const found = await statfs(this.folder).catch(() => undefined);
-    // Cap the size, because some network file systems report exabytes.
+    // Cap the size at the largest safe integer, because some network file systems report exabytes.
     const bytes = (blocks: number) => Math.min(blocks * (found?.bsize ?? 0), Number.MAX_SAFE_INTEGER);
     this.known = found && {
       freeBytes: bytes(found.bavail),

@@ -101,7 +101,7 @@ function nodeMetrics(): Registry {
 
 async function exposition(nodeRegistry: Registry, metrics: readonly Metric[]): Promise<HttpReply> {
   const all = Registry.merge([nodeRegistry]);
-  // Register plain objects, since the registry needs only `get`. prom-client's own histograms would need every observation.
+  // Our metrics are already aggregated, but prom-client's histograms take only raw values. The registry needs only `get`.
   for (const metric of metrics) all.registerMetric({ name: metric.name, get: () => metric } as unknown as Collector);
   return { status: 200, text: await all.metrics(), headers: { 'content-type': all.contentType } };
 }

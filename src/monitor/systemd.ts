@@ -7,7 +7,7 @@ import type { Logger } from '../lib/log';
 import type { Timers } from '../lib/machine';
 import type { Health } from './metrics';
 
-/** The interval of status updates without a watchdog, and the longest interval with one. */
+/** The interval between status updates to systemd. A watchdog with a short timeout makes them more frequent. */
 const STATUS_MS = 10_000;
 /** How many pings are sent per watchdog timeout. */
 const PINGS_PER_TIMEOUT = 4;

@@ -8,7 +8,10 @@ export interface Validity {
 }
 
 const SOON_MS = 14 * 86_400_000;
-/** Warn only in this last fraction of the lifetime: ACME clients renew with a third left, and some certificates last hours. */
+/**
+ * Warn only when less than this fraction of a certificate's lifetime remains. ACME clients renew with a third left, so renewal is
+ * overdue by then. A fixed period alone would not suit certificates that last only hours.
+ */
 const SOON_SHARE = 1 / 5;
 
 export function validityOf({ validFrom, validTo }: { readonly validFrom: string; readonly validTo: string }): Validity {

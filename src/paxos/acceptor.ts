@@ -45,7 +45,7 @@ export class Acceptor {
     if (this.isTooFarAhead(entry.round)) return this.context.ignore('too far ahead');
     const held = memory.log.get(entry.round);
     const again = held !== undefined && sameBallot(held.ballot, entry.ballot);
-    // A conflicting value is impossible between servers with the same history. If they diverged, comparing states detects it.
+    // Never replace a committed value, or one from the same ballot, with different bytes. Only diverged logs can cause this.
     if (held && (again || entry.round < memory.committed) && !isSame(held, entry))
       return this.context.ignore('other value');
     if (!again) memory.accept(entry);

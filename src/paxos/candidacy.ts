@@ -79,7 +79,7 @@ export class PreVotes {
  * ballot is never a wrong choice.
  */
 export class PhaseOne {
-  /** For each open round, the reported value with the highest ballot. */
+  /** For each uncommitted round, the value with the highest ballot that any acceptor reported. */
   readonly adopted = new Map<Round, AcceptedValue>();
   private readonly from: Round;
   private readonly promises: Quorum;
@@ -124,7 +124,7 @@ export class PhaseOne {
     this.promises.add(from, incarnation);
   }
 
-  /** Schedules an early retry after a refusal that names no higher ballot: a peer that has just started can vote a moment later. */
+  /** Retries Prepare soon. A peer that refuses without naming a higher ballot may still be starting, and able to vote shortly. */
   onRefused(from: ServerId): void {
     const awaited = this.awaited.get(from);
     if (awaited) awaited.retryAtMs = this.context.nowMs + this.context.limits.heartbeatMs;

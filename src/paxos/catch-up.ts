@@ -83,7 +83,10 @@ export class CatchUp {
     if (this.behind > 0) this.sendRequest(this.nextPeer());
   }
 
-  /** Reports, without repeats, that a peer has truncated rounds which this server lacks. A `new` server must first become a voter. */
+  /**
+   * Requests a snapshot (`behind` effect) because a peer has truncated rounds that this server lacks. Does nothing if that was
+   * just reported, or if this server is still joining the cluster for the first time (`new`).
+   */
   private onCutOff(peer: ServerId, first: Round): void {
     const { memory, nowMs, limits, outbox } = this.context;
     const { cutOff } = this;

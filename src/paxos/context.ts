@@ -48,7 +48,7 @@ export class ReplicaContext {
     this.peers.setMembers(this.membership);
   }
 
-  /** False if this server only catches up and never votes, because it is not a member or its generation is known to be over. */
+  /** False if this server only replicates the log and never votes: it is not a member, or knows that its member list is old. */
   get takesPart(): boolean {
     return this.membership.servers.includes(this.me) && this.memory.generation >= (this.options.generation ?? 0);
   }
@@ -70,7 +70,7 @@ export class ReplicaContext {
     return this.memory.vector[this.membership.position(server)] ?? 0;
   }
 
-  /** A deadline with jitter, between `ms` and twice that from now, so that servers waiting for the same thing do not act together. */
+  /** A random deadline between `ms` and 2 × `ms` from now, so that servers waiting for the same event do not act together. */
   laterMs(ms: number): number {
     return this.nowMs + ms * (1 + this.options.random.next());
   }
@@ -131,7 +131,7 @@ export interface Peer {
   voting: boolean;
   /** When the last message from the peer arrived, on the caller's clock. */
   lastHeardMs: number;
-  /** When this leader sent the latest message that the peer has answered. Used by check-quorum. */
+  /** The send time of the latest message that the peer answered. A leader steps down without recent answers from a majority. */
   answeredMs: number;
   /** False if the transport reported that the connection to the peer closed. */
   connected: boolean;

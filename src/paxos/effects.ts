@@ -21,9 +21,11 @@ export interface HardState {
   readonly incarnation: number;
   readonly standing: VoterStanding;
   readonly vector: CrashVector;
-  /** The highest ballot and the vote count that each server reported in its incarnation in `vector`, in the same order. */
+  /**
+   * Each server's highest reported ballot and vote count, ordered like `vector`. Used to detect a disk restored from a backup.
+   */
   readonly voteSummary: readonly VoteSummary[];
-  /** The current membership; absent until this server issues a ticket or enters a later generation. `disk`: its disk ID, or ''. */
+  /** The current members and this server's disk ID ('' if none). Absent until the first `issueTicket` or membership change. */
   readonly members?: { readonly generation: number; readonly servers: readonly ServerId[]; readonly disk: string };
 }
 

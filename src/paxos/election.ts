@@ -53,7 +53,7 @@ export class Election {
   /** Starts the election timer, at startup or when this server becomes a voter. A single-server cluster elects itself at once. */
   start(): void {
     const { nowMs, membership, memory } = this.context;
-    // A candidate that got this server's promise before the restart may still be trying.
+    // This server promised a ballot before it restarted. That election may still be running, so allow it time to finish.
     if (memory.promised.server !== 0) this.candidateTime.start(nowMs);
     this.setTimer();
     if (membership.majority === 1 && memory.standing === 'voter') this.stand(this.dueReason);
@@ -79,7 +79,7 @@ export class Election {
     else this.stand(this.dueReason);
   }
 
-  /** Steps down if this server has promised a higher ballot, holds a value of one, or may not vote any more. */
+  /** Steps down if this server has promised a higher ballot (storing a value from one does that too), or may no longer vote. */
   stepDownIfDeposed(): void {
     const { memory } = this.context;
     if (this.role === 'follower') return;
@@ -96,7 +96,7 @@ export class Election {
     if (this.role !== 'follower') this.becomeFollower('a snapshot was installed', NO_BALLOT, RETRY_SHARE);
   }
 
-  /** Retries election requests to a peer that has just entered this generation of members and could not answer them before. */
+  /** Resends election requests to a peer that has just applied the latest membership change, and ignored them until then. */
   onArrived(peer: ServerId): void {
     this.preVotes?.requestAgain(peer);
     this.phaseOne?.onRefused(peer);
@@ -159,7 +159,7 @@ export class Election {
     this.becomeFollower('another server stands for election', NO_BALLOT, this.candidateTime.timeouts);
   }
 
-  /** Handles a NotLeader reply to forwarded commands: if the sender was this server's leader and has stepped down, forgets it. */
+  /** Handles a refusal of forwarded commands. If the reply shows that the current leader has stepped down, stops following it. */
   onNotLeader(from: ServerId, leader: Ballot): void {
     this.note(leader);
     if (this.role !== 'follower' || this.leader.server !== from || leader.server === from) return;
@@ -234,7 +234,7 @@ export class Election {
     if (committed < memory.log.first || memory.committed > committed + limits.windowRounds) return false;
     if (this.role === 'leader') return !this.heartbeats.hasQuorum;
     const { server } = this.followed;
-    // Grant if there is no leader, its connection closed, or it requests the pre-vote itself and so has stepped down.
+    // Grant the pre-vote if there is no leader, the leader is disconnected, or the leader itself is asking (it has stepped down).
     if (server === 0 || server === from || !peers.get(server).connected) return true;
     return nowMs - this.leaderHeardMs >= limits.electionTimeoutMs;
   }

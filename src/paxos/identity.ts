@@ -125,7 +125,7 @@ export class Identity {
     return this.recovery?.requests ?? this.requests;
   }
 
-  /** Whether the crash vector has a later incarnation of this server than its disk, which is therefore outdated. */
+  /** Whether a peer has reported a higher incarnation number for this server than the one on disk, so the disk is an old copy. */
   private get isSuperseded(): boolean {
     return this.context.incarnationOf(this.context.me) > this.context.memory.incarnation;
   }
@@ -156,19 +156,22 @@ export class Identity {
     const all = answers.length === membership.peers.length;
     if (!this.becoming) {
       if (!all && !this.hasWaited(answers)) return;
-      // As a precaution, adopt the peers' highest promise: the disk may be a copy so recent that no peer could detect it.
+      // Adopt the peers' highest promise, in case this disk is a recent backup that lacks a promise which no peer has recorded.
       for (const { promised } of answers) if (compareBallots(promised, memory.promised) > 0) memory.promise(promised);
       return this.becomeVoter();
     }
     const voters = answers.filter(({ standing }) => standing === 'voter');
-    // A `recovering` server had an earlier incarnation, so it must not start as `new` even if no peer has a record of it.
+    // A `recovering` server may have voted before, so it must not start as `new` even if no peer has a record of it.
     const min = memory.standing === 'recovering' ? memory.firstIncarnation : 0;
     const known = Math.max(min, this.context.incarnationOf(me), ...answers.map((answer) => answer.known));
     if (known > 0 && (all || voters.length >= membership.majority)) this.startAs(this.becoming, known + 1);
     else if (known === 0 && all) this.startAs('new', 1);
   }
 
-  /** Whether this server and the replying peers that kept their state form a majority, and the other peers have timed out. */
+  /**
+   * Whether to stop waiting for the remaining peers: the timeout has passed, and this server and the peers that replied without
+   * having lost their disks form a majority.
+   */
   private hasWaited(answers: readonly PeerReport[]): boolean {
     const { membership, nowMs, limits } = this.context;
     const remembering = answers.filter(({ standing, incarnation }) => standing !== 'recovering' && incarnation > 0);

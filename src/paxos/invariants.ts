@@ -52,7 +52,7 @@ function checkRole({ context: { memory, me }, election }: Replica): void {
     invariant(sameBallot(memory.promised, ballot), `${where}: its highest promise must be its own ballot`);
 }
 
-/** Only voters stand for election, and no later incarnation of a voter is known. */
+/** Checks that only a voter is a candidate or leader, and that a voter's incarnation number is the highest known for it. */
 function checkStanding({ context: { memory, me, membership }, election }: Replica): void {
   const { standing, incarnation, vector } = memory;
   if (standing !== 'voter') invariant(election.role === 'follower', `server ${me}: a non-voter must be a follower`);

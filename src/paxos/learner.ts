@@ -46,7 +46,7 @@ export class Learner {
 
   /** Counts one server's votes. The caller has already merged the message's crash vector. */
   onAccepted(from: ServerId, { ballot, rounds, vector, votes }: Accepted): void {
-    // Without an incarnation of its own, this server keeps no crash vector and cannot tell which votes are void.
+    // Until this server has an incarnation number, it does not track which peers lost state, so it cannot detect stale votes.
     if (this.context.memory.incarnation === 0) return this.context.ignore('not a voter');
     const position = this.context.membership.position(from);
     const incarnation = vector[position] ?? 0;

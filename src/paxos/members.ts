@@ -27,13 +27,13 @@ export interface Ticket {
 }
 
 export interface Change {
-  /** The generation that begins: one more than the present one. The founders are generation 0. */
+  /** The sequence number of the new membership: one more than the current one. The initial members are generation 0. */
   readonly generation: number;
   /** One ticket per member of the new generation: an odd number of them, with ascending ids. */
   readonly tickets: readonly Ticket[];
 }
 
-/** A server's voting status on entering a generation. @param named its ticket in the change; undefined if it is not a member */
+/** A server's voting status after a membership change. @param named its entry in the change; undefined if it is not a member */
 export function standingOnEntry(named: Ticket | undefined, disk: string, thisProcess: string): VoterStanding {
   if (named?.disk !== disk) return 'recovering';
   return named.process === thisProcess ? 'voter' : 'starting';

@@ -69,7 +69,7 @@ export class Memory {
     return this.incarnations;
   }
 
-  /** How many values this server has accepted in its incarnation. */
+  /** How many values this server has accepted since it last lost its state or the membership changed. */
   get votes(): number {
     return this.voteSummaryOf(this.position).votes;
   }
@@ -87,7 +87,7 @@ export class Memory {
     return floorOf(this.generation).counter + 1;
   }
 
-  /** The ID of this server's disk in its membership tickets (members.ts); '' until it issues one. */
+  /** The unique ID of this server's disk, by which membership changes identify it; '' until the first `issueTicket`. */
   get disk(): string {
     return this.members?.disk ?? '';
   }
@@ -129,7 +129,7 @@ export class Memory {
     this.mustWrite = true;
   }
 
-  /** Holds a value that this server is about to vote for, and counts the vote. */
+  /** Stores a value that this server is about to vote for, and increments this server's vote count. */
   accept(entry: AcceptedValue): void {
     this.hold(entry);
     this.noteVoteSummary(this.position, entry.ballot, this.votes + 1);

@@ -35,7 +35,9 @@ export type CrashVector = Of<typeof CrashVector>;
 export const VoteSummary = record({
   /** The highest ballot that the server promised or voted in. */
   ballot: Ballot,
-  /** How many values the server has accepted in its incarnation. Its highest round would miss votes that fill a gap below it. */
+  /**
+   * How many values the server has accepted. A count reveals any lost vote; the highest round would hide one in a lower round.
+   */
   votes: count,
 });
 export type VoteSummary = Of<typeof VoteSummary>;
@@ -84,7 +86,7 @@ export type Heartbeat = Of<typeof Heartbeat>;
 
 /** A follower's reply to a heartbeat. After a membership change, a server without a leader also broadcasts it unprompted. */
 export const Alive = typed('Alive', {
-  /** The ballot of the leader that the sender follows; `floorOf` its generation if the sender may not vote. */
+  /** The ballot of the sender's leader. A non-voter sends a placeholder (`floorOf`), so that it is not counted in a majority. */
   ballot: Ballot,
   committed: count,
   beat: count,

@@ -8,7 +8,7 @@ import type { Change } from './members';
 export interface PaxosLimits {
   /** The leader's heartbeat interval. Also how long a follower waits for missing rounds before it requests them. */
   readonly heartbeatMs: number;
-  /** A follower starts an election after a random time between this and twice this without a message from the leader. */
+  /** A follower starts an election once the leader has been silent for a random time of 1 to 2 × `electionTimeoutMs`. */
   readonly electionTimeoutMs: number;
   /** An Accept that no majority answered is repeated after this time at the earliest. */
   readonly retransmitMs: number;
@@ -23,7 +23,7 @@ export interface PaxosLimits {
   /** The largest page of a Promise, Values or RecoverReply. A single larger value is a page of its own. */
   readonly pageBytes: number;
   readonly pageRounds: number;
-  /** Backpressure threshold: more commands from a server are taken only while fewer than this many of its bytes are queued. */
+  /** Backpressure threshold: a server's new commands are taken only while its queued commands total fewer bytes than this. */
   readonly capacityBytes: number;
   /** The hard limit on one server's queued commands, in bytes. `propose` drops commands that would exceed it. */
   readonly backlogBytes: number;
@@ -91,7 +91,7 @@ export const ROUNDS_AHEAD: Round = 65_536;
 /** Changes that need not be durable at once are written after this time at the latest. */
 export const HINT_WRITE_MS = 1_000;
 
-/** After a failed election, a candidate retries after a random time between this fraction of the election timeout and twice it. */
+/** Shortens the wait after a failed election: the retry comes after a random 1 to 2 × RETRY_SHARE × `electionTimeoutMs`. */
 export const RETRY_SHARE = 0.25;
 
 /** @throws PaxosError `bad-options` */

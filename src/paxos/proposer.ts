@@ -53,7 +53,7 @@ export class Proposer {
   private tripMs = 0;
   /** The next round whose time from Accept to commit is to be measured. */
   private measured: Round = 0;
-  /** When the next batch may be proposed, unless the last one was a single command and is committed. */
+  /** The end of the pause between batches. The pause ends early if the previous batch had only one command and has committed. */
   private nextBatchMs = 0;
   private lastCommands = 0;
   /** When the pending `wake` effect is due. Avoids requesting a second one for the same pause. */
@@ -103,7 +103,7 @@ export class Proposer {
   enqueue(from: ServerId, commands: readonly Uint8Array[]): boolean {
     const { me, limits } = this.context;
     const backlog = this.backlogs.get(from);
-    // A follower keeps and retries refused commands, so its limit is lower than that of this server's own commands.
+    // Only forwarded commands are subject to the lower limit, `capacityBytes`, because the follower retries them if refused.
     if (backlog && (from === me || backlog.bytes < limits.capacityBytes) && backlog.add(commands)) return true;
     this.context.ignore('backlog full');
     return false;
@@ -148,7 +148,7 @@ export class Proposer {
     this.hasNewListener = false;
   }
 
-  /** Handles a heartbeat reply. A peer's first reply means that it may have missed Accepts, so the next tick resends them. */
+  /** Handles a heartbeat reply. A newly responding peer may have missed the Accepts in flight, so the next tick resends them. */
   onAlive(peer: ServerId): void {
     this.hasNewListener ||= !this.listening.has(peer);
     this.listening.add(peer);

@@ -12,7 +12,7 @@ import type { CrashVector } from './messages';
 export class Membership {
   /** Every server but this one, ascending. */
   readonly peers: readonly ServerId[];
-  /** f+1 of 2f+1. */
+  /** The quorum size: f+1 in a cluster of 2f+1 servers. */
   readonly majority: number;
 
   constructor(

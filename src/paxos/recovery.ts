@@ -23,13 +23,13 @@ import type { Page } from './log';
 import type { AcceptedValue, Recover, RecoverReply, VoterStanding } from './messages';
 import { ROUNDS_AHEAD } from './options';
 
-/** The progress of one peer's recovery replies, in that peer's current incarnation. */
+/** What one peer has reported so far during this server's recovery. Discarded if that peer loses its own state. */
 interface Report {
   readonly standing: VoterStanding;
   readonly incarnation: number;
   /** Whether the peer has recorded this server's new incarnation. */
   readonly noted: boolean;
-  /** Whether the peer has reported its promise and all its accepted values, and its standing has not changed since. */
+  /** Whether the peer has reported its promise and all its accepted values, and its voting status has not changed since. */
   readonly complete: boolean;
   /** The peer reported nothing about rounds below this one, because it has truncated them. */
   readonly first: Round;
@@ -74,7 +74,7 @@ export class Recovery {
     this.heard.add(from);
     if (tooFar) return this.context.ignore('too far ahead');
     this.collect(reply);
-    // If this server is far behind, delay the next page until catch-up has run, which fetches each committed round only once.
+    // If this server is far behind, let catch-up run first: it fetches committed rounds from one peer, but recovery asks all.
     if (!isLast) this.requests.turnPage(from, reply.next, this.behind() <= limits.pageRounds);
   }
 
@@ -105,7 +105,7 @@ export class Recovery {
     return voters.length >= membership.majority || (memory.standing === 'outdated' && whole.length === all);
   }
 
-  /** Adopts the highest promise and values that the peers reported. They must be written atomically with the `voter` standing. */
+  /** Adopts the highest promise and values that the peers reported. The same disk write must mark this server as a voter. */
   takeOver(): void {
     const { memory } = this.context;
     if (compareBallots(this.promised, memory.promised) > 0) memory.promise(this.promised);
@@ -222,13 +222,13 @@ export class RecoveryRequests {
 }
 
 /**
- * Builds the reply to a Recover request. Records the requester's incarnation, and includes a page of this server's accepted
- * values if its own standing makes them reliable.
+ * Builds the reply to a Recover request, and records the requester's new incarnation number. A page of accepted values is
+ * included only if this server is a `voter` or `outdated`; in any other state its log cannot be relied on.
  */
 export function replyTo(context: ReplicaContext, from: ServerId, { incarnation, from: start }: Recover): RecoverReply {
   const { memory, membership } = context;
   const known = context.incarnationOf(from);
-  // Record it only if this server has an incarnation itself. Otherwise no peer could detect a later loss of the record.
+  // Record the requester's number only once this server has its own. Until then, peers could not detect a loss of this disk.
   if (incarnation > 0 && memory.incarnation > 0) memory.noteIncarnation(membership.position(from), incarnation);
   const includesValues = incarnation > 0 && remembersAll(memory.standing);
   return {
@@ -255,7 +255,7 @@ function pageFrom({ memory, limits }: ReplicaContext, start: Round): Page {
   return start < first ? { accepted: [], next: first } : memory.log.page(start, limits);
 }
 
-/** Whether a server's report of its promises and votes is usable. That of an outdated server is complete as of an earlier time. */
+/** Whether recovery can use a server's promises and votes. An `outdated` server qualifies: its disk is old, but has no gaps. */
 function remembersAll(standing: VoterStanding): boolean {
   return standing === 'voter' || standing === 'outdated';
 }

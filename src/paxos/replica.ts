@@ -48,12 +48,12 @@ export class Replica {
   /** @internal */ identity!: Identity;
   private forwarder!: Forwarder;
   private readonly catchUp: CatchUp;
-  /** The leader that commands were last forwarded to, and the crash vector that the roles have last seen. */
+  /** The last seen leader and crash vector (each server's incarnation number), kept to detect when either changes. */
   private followed: Ballot = NO_BALLOT;
   private knownVector: CrashVector = [];
-  /** The ID of this process in its membership tickets (members.ts); '' until it issues one. */
+  /** The unique ID of this process, as passed to `issueTicket` to prepare a membership change; '' until then. */
   private process = '';
-  /** The members from which no message of the current generation has arrived yet. */
+  /** The members that this server has not heard from since they applied the latest membership change. */
   private awaited = new Set<ServerId>();
   private announceDueMs = 0;
   private lastWriteMs = 0;
@@ -173,7 +173,7 @@ export class Replica {
     return this.finish();
   }
 
-  /** Forgets a peer's reported commit position because it belongs to a different log, so that catch-up does not aim for it. */
+  /** Forgets how far a peer has committed. Call it if the peer's log has diverged, so this server stops trying to catch up. */
   disregard(peer: ServerId): void {
     this.notePeerCommitted(peer, 0);
   }
@@ -261,7 +261,7 @@ export class Replica {
     else if (candidate === me && this.election.role === 'follower') this.election.stand('the members changed');
   }
 
-  /** Broadcasts the current generation while there is no leader, whose heartbeats would show lagging servers the change. */
+  /** Tells lagging servers about a membership change. Needed only while there is no leader, since heartbeats do the same. */
   private announce(): void {
     const { memory, outbox, nowMs, limits, options } = this.context;
     const { generation, committed } = memory;
@@ -285,11 +285,12 @@ export class Replica {
     const { memory, outbox } = this.context;
     const { committed, log } = memory;
     this.context.ignore('other generation');
-    // A later generation proves that the cluster exists. Leave `new`, in which this server would never request a snapshot.
+    // The sender has seen a membership change, so the cluster already exists. Switch from `new` to `recovering`, because a `new`
+    // server never requests the snapshot that it may need to catch up.
     if (memory.standing === 'new' && (senderGeneration(message) ?? 0) > 0)
       memory.become('recovering', memory.incarnation);
     if ('committed' in message) this.notePeerCommitted(from, message.committed);
-    // The sender's generation has no leader (`beat` is 0) and may need this server's vote, so catch up at once.
+    // `beat` 0 means that the sender has no leader after a membership change. It may need this server's vote, so catch up now.
     if (message.type === 'Alive' && message.beat === 0 && message.committed > committed) this.catchUp.check(from);
     if (requestId === undefined) return;
     outbox.reply(from, requestId, { type: 'Values', from: committed, values: [], committed, first: log.first });
@@ -305,7 +306,7 @@ export class Replica {
     if (!isCatchUp && !(isAlike && this.votesWith(from))) return this.onOutsider(from, message, requestId);
     if (generation !== undefined && this.awaited.delete(from)) {
       this.election.onArrived(from);
-      // Even a voter checks its state with the peer: its machine may have been rolled back to before the membership change.
+      // Ask the peer whether this server has lost state: this machine may have been restored to before the membership change.
       this.identity.onConnectionUp(from);
     }
     if (isBroadcast(message)) this.onBroadcast(from, message);
@@ -399,7 +400,7 @@ export class Replica {
     this.election.onAlive(from, message);
   }
 
-  /** Phase 1a. A candidate durably promises its own ballot before it sends Prepare, so this counts as its promise. */
+  /** Phase 1a. Also records that the sender has promised the ballot, since a candidate does so durably before sending Prepare. */
   private onPrepare(from: ServerId, message: Prepare, requestId: RequestId): void {
     this.context.memory.noteVoteSummary(this.context.membership.position(from), message.ballot, 0);
     if (this.acceptor.onPrepare(from, message, requestId)) this.election.onPromised(message.ballot);
@@ -456,7 +457,9 @@ export class Replica {
     peer.voting = voting;
   }
 
-  /** Merges a message's crash vector. Call it before counting the message's votes or promises, so that stale ones are dropped. */
+  /**
+   * Learns from a message which servers have lost state. Call it before counting votes or promises, so stale ones are dropped.
+   */
   private merge(vector: CrashVector): void {
     if (this.context.memory.merge(vector)) this.onVectorChanged();
   }

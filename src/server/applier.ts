@@ -110,8 +110,8 @@ export class Applier {
   }
 
   /**
-   * Charges each person's rate limit for the fan-out of their commands, and for commands submitted through other servers, so that
-   * the limit holds across the cluster. Deferred commands are proposed again once the rate limit allows it.
+   * Charges each person's rate limit for delivering their commands, and for commands sent through other servers, so that the
+   * limit is cluster-wide. Also requeues the commands that were postponed because the round reached its work limit.
    */
   private chargeRateLimits({ entries, sizes }: DecodedBatch, { work, deferred }: Applied): void {
     const { chat, clients, rateLimiter, pending, options } = this.context;
@@ -187,8 +187,8 @@ export class Applier {
   }
 
   /**
-   * Drops pending commands whose outcome the client has reported as received. The log never returns an outcome for them again, so
-   * they would otherwise stay pending.
+   * Removes commands from the retry queue once the client has confirmed receiving their results. The state machine has
+   * discarded those results and will not report them again, so the commands would otherwise be retried forever.
    */
   private settle(entries: readonly Entry[]): void {
     const now = this.context.nowMs();

@@ -31,7 +31,7 @@ export interface ServerCoreOptions {
   readonly cluster: string;
   /** The IDs of the cluster's founding servers, ascending. `view()` has the current members. */
   readonly servers: readonly number[];
-  /** The membership generation that the cluster is known to have reached. See `ReplicaOptions`. */
+  /** The number of membership changes that the cluster is known to have made. See `ReplicaOptions`. */
   readonly generation?: number | undefined;
   /** The newest protocol version that this server supports. See `RunServerOptions`. */
   readonly maxVersion?: number | undefined;
@@ -48,7 +48,7 @@ export interface ServerCoreOptions {
   readonly balancerKey: () => string;
   /** The configured access rules. They take effect when the leader proposes them to the log. */
   readonly access: AccessRules;
-  /** The leader puts its chat limits into the log. All servers follow those in the log. */
+  /** The configured limits. Only the leader's `chat` limits take effect: it replicates them to all servers through the log. */
   readonly limits: { readonly paxos: PaxosLimits; readonly chat: ChatLimits; readonly server: ServerLimits };
 }
 

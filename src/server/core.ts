@@ -269,7 +269,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /** Proposes to grant admin access on the authority of a server's key. The requester retries until `rescueReport` confirms it. */
+  /** Proposes to grant admin access, authorized by a server's key. The requester retries until `rescueReport` shows success. */
   proposeRescue(rescue: Rescue): readonly ServerEffect[] {
     const { chat, propose } = this.context;
     if (!refuseRescue(chat, rescue)) propose([encodeEntry({ type: 'rescue', rescue, audited: auditedMessages(chat) })]);
@@ -383,7 +383,7 @@ export class ServerCore {
     return this.take();
   }
 
-  /** Sets the idle tick interval: the leader wakes every second heartbeat, a follower when one is overdue, so failover is no slower. */
+  /** Slows ticks when idle, to about two heartbeat intervals. A follower still wakes when the leader's heartbeat is overdue. */
   private maybeBecomeIdle(nowMs: number): void {
     if (this.isActive) this.lastActiveMs = nowMs;
     this.isActive = false;
@@ -488,7 +488,7 @@ export class ServerCore {
     for (const { from, message } of held) if (this.accepts(from, message)) this.onAdmitted(from, message);
   }
 
-  /** Whether to process a peer's message. A restored server that awaits its log ID accepts only files and committed rounds. */
+  /** Whether to process a peer's message. After a restore from backup, only catch-up data is accepted until the log has an ID. */
   private accepts(from: number, { type }: MessageOfServer): boolean {
     if (!this.founding.isWaiting)
       return this.logs.admits(from) || (type === 'RequestValue' && this.logs.isBehind(from));

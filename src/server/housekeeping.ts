@@ -110,8 +110,8 @@ export class Housekeeping {
   }
 
   /**
-   * Marks the sessions of a dead server process as offline. Sessions write no keepalives to the log, so they do not time out by
-   * themselves: the restarted server detects them, or else the leader does.
+   * Marks sessions as offline if their server process has died. The log has no per-session keepalives that could time out, so a
+   * restarted server does this for its own former sessions, and the leader for servers that are silent or have no clients.
    */
   private unassignMissed(now: number, leads: boolean): void {
     const { options, chat, clients, propose, view } = this.context;

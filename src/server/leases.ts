@@ -11,7 +11,7 @@ const POLL_MS = 100;
 const MAX_AT_ONCE = 256;
 
 export class Leases {
-  /** When each claim on a lock expires. A changed claim is a new object and gets a new deadline, so a lease is never cut short. */
+  /** When each claim on a lock expires. A renewal replaces the `Claim` object, and so starts a new deadline in this map. */
   private readonly dueMs = new WeakMap<Claim, number>();
   private pollDueMs = 0;
 

@@ -127,7 +127,7 @@ export class LogClock {
     const { nowMs } = this;
     this.compareDueMs = nowMs + COMPARE_MS;
     const clocks = this.clocks(nowMs);
-    // Without a majority of clocks the median is unreliable: the local clock may be the wrong one. Nor can this server lead.
+    // Wait for clocks from a majority of the servers: with fewer, one wrong clock could determine the median.
     if (clocks.size < majorityOf(this.members)) return 0;
     const passedMs = nowMs - this.atMs;
     const expected = this.time + passedMs;
@@ -152,8 +152,8 @@ export class LogClock {
   }
 
   /**
-   * Adds the cluster's downtime to the log's monotonic time, unless the clocks are set back first. The downtime is how far the
-   * clocks are ahead of the last batch at the first comparison after it. A later jump means that somebody set them.
+   * Adds the cluster's downtime to the log's monotonic time after `CONFIRM_MS` as leader. Downtime shows as a clock jump at the
+   * first comparison after a batch. Later jumps are clock corrections: a backward one reduces the downtime, others are ignored.
    */
   private countDowntime(jumpMs: number): void {
     this.downtimeMs = Math.max(0, this.isFromLog ? jumpMs : this.downtimeMs + Math.min(0, jumpMs));

@@ -372,14 +372,14 @@ class ServerProcess implements RunningServer {
     if (this.ended || isToolMessage(message)) return;
     const servers = this.options.config.founders;
     if ('vector' in message && message.vector.length !== servers.length && senderGeneration(message) === 0) {
-      // A peer configured with a different number of servers would compute a different majority. A server without a data folder
-      // cannot detect that at startup.
+      // Reject a peer that is configured with a different number of servers, because it would compute a different majority. The
+      // check at startup misses this mistake if the server has no stored data to compare its configuration with.
       const why = `its configuration has ${message.vector.length} servers, ours ${servers.length}: give both the same one`;
       return this.onBadInput(`server ${from}`, why);
     }
     this.core.logClock.onHeard(from, wallMs);
     this.perform(this.core.onPeer(from, logId, message, requestId, tip));
-    // Run an idle follower's tick now, while it is awake anyway. Its own timer then fires only if a heartbeat is missed.
+    // Tick an idle follower on each heartbeat to save a separate wakeup. Its tick timer then fires only if a heartbeat is late.
     if (message.type === 'Heartbeat' && this.core.isIdle && !this.ended) this.alarm?.fire();
   }
 

@@ -98,7 +98,7 @@ export class Chat {
   constructor(private readonly options: ChatOptions) {
     const link = linkParts(location.hash.slice(1));
     const code = link.get('join') ?? '';
-    // The URL's `room` counts only with an invitation code. Otherwise any site could make its visitors join a room.
+    // Ignore the URL's `room` unless it comes with an invitation code, or any site could make its visitors join a room.
     const room = code === '' ? null : link.get('room');
     const initial = {
       nick: '',
@@ -112,7 +112,7 @@ export class Chat {
     };
     const { model, effects } = opening(initial, systemClock.wallMs());
     this.model = { ...model, notices: [] };
-    // Only a new session can redeem an invitation code. So with a code take the last outbox, which has no saved session.
+    // Only a new session can redeem an invitation code. With a code, use the last outbox: it is new, so it resumes no session.
     const outbox = options.outboxes.at(code === '' ? 0 : -1) as Outbox;
     this.orphanedOutboxes = options.outboxes.filter((other) => other !== outbox && other.saved);
     this.client = this.connect(options.socket, outbox, code, (event) => this.onEvent(event));
@@ -158,7 +158,7 @@ export class Chat {
     if (name === NO_ROOM || isConversation(name)) this.navigation.closeAll(({ type }) => type === 'members');
   }
 
-  /** Shows the model's notices as a toast. A requested list or a secret gets a dialog instead, which stays until it is closed. */
+  /** Shows the model's notices as a toast. Lists and new invitation links or tokens get a dialog, so that they stay on screen. */
   private showNotices(notices: readonly NoticeEntry[], cause: ClientEvent | undefined): void {
     if (notices.length === 0) return;
     const lines = notices.flatMap((one) => one.text.replace(/^error: /, '').split('\n'));
@@ -310,7 +310,7 @@ export class Chat {
     this.act((model) => goToPlace(model, link));
   }
 
-  /** Saves the drafts and the current room, but only if they changed in this tab, so that an idle tab does not overwrite another's. */
+  /** Saves the drafts and the current room if they changed in this tab. An idle tab must not overwrite what another tab saved. */
   private saveDrafts(): void {
     const { name } = this.model.current;
     const drafts = draftsOf(this.model);
@@ -437,7 +437,7 @@ export function chooseFiles(): void {
   document.querySelector<HTMLElement>('[type=file]')?.click();
 }
 
-/** A name such as `Firefox on Android`. The first match wins, because Edge's user agent also says Chrome, and Chrome's says Safari. */
+/** A name such as `Firefox on Android`. Order matters: Edge's user agent contains "Chrome", and Chrome's contains "Safari". */
 function deviceName(agent: string): string {
   const first = (names: readonly string[]) => names.find((name) => agent.includes(name));
   const browser = first(['Edg', 'Firefox', 'FxiOS', 'CriOS', 'Chrome', 'Safari']) ?? 'browser';

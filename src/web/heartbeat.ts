@@ -35,7 +35,7 @@ export class Heartbeat {
     this.after(idleMs + 2 * PROBE_AFTER_MS, false, () => this.probe());
   }
 
-  /** Call when the user sends something or returns to the window. Pings the gateway unless it sends something soon. */
+  /** Call when the user sends something or returns to the window. Sends a ping if nothing is received within `PROBE_AFTER_MS`. */
   onActivity(): void {
     if (!this.isExpecting) this.after(PROBE_AFTER_MS, true, () => this.probe());
   }

@@ -24,7 +24,7 @@ async function start(): Promise<void> {
   });
   try {
     const [signer, outboxes] = await Promise.all([deviceKey(), takeOutboxes()]);
-    // The gateway's greeting names the cluster and its limits. Use the last visit's, so that the user can write while offline.
+    // The gateway's greeting has the cluster's name and limits. Prefer the saved one, so that the app can start while offline.
     const greeting = load<Greeting>('greeting') ?? (await greeted.promise);
     const limits = withLegacyLimits(greeting.limits);
     redraw = throttled(() => render(<App chat={chat} gateway={gateway} />, document.body));

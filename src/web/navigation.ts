@@ -24,7 +24,7 @@ export type Overlay =
 
 export type Layer = Panel | Overlay;
 
-/** A step that records a switch away from `room`. The layers before it in the list are hidden until Back undoes it. */
+/** A history step: a switch away from `room`. Panels and overlays opened before it stay hidden until the user presses Back. */
 type Left = { readonly type: 'left'; readonly room: string };
 type Step = Layer | Left;
 
@@ -95,7 +95,7 @@ export class Navigation {
     this.closeAll((layer) => (isPanel(layer) ? screenSize() !== 'wide' : layer.type !== 'dialog'));
   }
 
-  /** Call before jumping to a message. If a panel such as the search results covers the room, hides it so that Back returns to it. */
+  /** Call before jumping to a message. Closes overlays, and hides a panel that covers the room; Back reopens that panel. */
   beforeJump(room: string): void {
     this.closeAll((layer) => !isPanel(layer));
     if (this.coversRoom) this.change([], [...this.steps, { type: 'left', room }]);
@@ -137,7 +137,7 @@ export class Navigation {
     this.onChange();
   }
 
-  /** Syncs the browser's history with `steps`. Skipped while the URL's fragment holds a link, which Back would follow again. */
+  /** Keeps one browser history entry per step. Waits until the URL's fragment is cleared, or Back would reopen the link in it. */
   private syncHistory(): void {
     if (this.isRewinding || location.hash !== '') return;
     const { length } = this.steps;

@@ -11,7 +11,7 @@ const NAME = 'last seen 2';
 const SHOW_AFTER_MS = 1000;
 const SAVE_AFTER_MS = 5000;
 const REVOKED_CODES = ['removed', 'device-removed', 'not-invited', 'bad-nick'];
-/** Events that schedule a save. A user who was removed from all rooms gets only `welcome`, and the copy must then be emptied. */
+/** Events that schedule a save. `welcome` is included so that the copy is emptied for a user who is no longer in any room. */
 const CHANGES = ['welcome', 'message', 'history'];
 const ERASING = ['delete', 'erased', 'edit', 'room-deleted'];
 

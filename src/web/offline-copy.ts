@@ -46,7 +46,7 @@ function lastMessages(entries: List<RoomEntry>, units: number): readonly RoomEnt
 
 /** Adds the offline copy to a model that has not received anything from the servers yet. */
 export function withOfflineCopy(model: ChatModel, { nick, rooms }: OfflineCopy): ChatModel {
-  // If the default room is in the copy, the user has already joined it. Joining again would recreate it if it was deleted since.
+  // Do not auto-join the default room if the offline copy has it: if the room was deleted since, the join would recreate it.
   const isDefault = (name: string) => fold(name) === fold(model.defaultRoom ?? '');
   const names = rooms.map(({ name }) => name).filter((name) => !isConversation(name));
   const assumed = names.filter((name) => isDefault(name) || !findRoom(model, name));

@@ -59,7 +59,7 @@ function pushPreferences({ model: { preferences } }: Chat): string {
   return String([preferences.notify, preferences.ignored]);
 }
 
-/** Subscribes, unless the servers already have this browser's subscription. Reports a failure only if the user asked for the change. */
+/** Subscribes to push unless the servers already have the subscription. A failure is shown only if the user asked for push. */
 async function turnOnPush(chat: Chat, isRequested: boolean): Promise<void> {
   if (pushState !== 'on') show(chat, 'trying');
   const problem = await subscribe(chat).catch(({ message }: Error) => message);
@@ -116,7 +116,7 @@ async function subscriptionFor(vapid: string, isKnown: boolean): Promise<PushSub
   return pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: vapid });
 }
 
-/** Shows a notification through the service worker, which drops duplicates. Skipped if Safari will show a push for the same message. */
+/** Shows a notification via the service worker. Skipped if Safari will also get a push, as it would show the message twice. */
 export async function showMessage(chat: Chat, message: MessageEvent): Promise<void> {
   const [endpoint = ''] = load<[string]>('push') ?? [];
   if (pushState === 'on' && isSafariEndpoint(endpoint)) return;

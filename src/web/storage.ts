@@ -68,7 +68,7 @@ export function save(name: string, value: unknown): string {
   }
 }
 
-/** Returns the outboxes left by closed tabs, followed by a new one. This tab holds a lock on each until it closes. */
+/** Returns the outboxes (stores of unconfirmed posts) left by closed tabs, then a new one. Each is locked for this tab's use. */
 export async function takeOutboxes(): Promise<Outbox[]> {
   const files = [...Object.keys(localStorage).filter((name) => name.startsWith(OUTBOX)), OUTBOX + crypto.randomUUID()];
   const isTaken = await Promise.all(files.map(lock));

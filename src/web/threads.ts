@@ -17,7 +17,7 @@ const MAX_MEANWHILE = 1000;
 export class Threads {
   /** The thread in the panel, with at least one message. Cleared when another room is shown. */
   shown: Thread | undefined;
-  /** The pending thread query. Its response may lack edits and replies that arrive `meanwhile`, so these are applied to it. */
+  /** The pending thread query. `meanwhile` buffers edits and replies that arrive before its response, which may lack them. */
   private requested: { readonly id: string; readonly meanwhile: Later[] } | undefined;
 
   constructor(private readonly chat: Chat) {}

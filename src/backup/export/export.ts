@@ -36,7 +36,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
       const deleted = chat.roomsByKey.get(run.room)?.floor.index ?? 0;
       for (const event of eventsOf([run])) {
         const { index, text, target = 0 } = event;
-        // Skip events that are no longer retained: segments still hold those of conversations that have ended.
+        // Skip events that the chat no longer retains. History files may still contain events of conversations that have ended.
         if (!chat.keeps(event) || (!kind && target <= deleted)) continue;
         const details = { ...decodeDetails(run.kind, run.details) };
         const attached = 'file' in details ? (details.file as Attachment) : undefined;

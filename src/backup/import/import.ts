@@ -66,7 +66,7 @@ export async function importFiles(input: string, backup: Backup, options: Import
 
 /** A record that goes into the history: a message, an event or a chunk of a file. */
 type RoomRecord = RecordOf<'message' | 'event' | 'chunk'>;
-/** Maps each message that an event or reply targets, by room and record ID, to its new index and author. Undefined until it is imported. */
+/** The new index and author of each message that is replied to or otherwise referenced; undefined until it is imported. */
 type Targets = Map<string, ImportedMessage | undefined>;
 
 /** The key in `Targets` of the message with this ID in the record's room. */

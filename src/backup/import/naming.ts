@@ -41,7 +41,7 @@ export class Naming {
     }
   }
 
-  /** Derives a usable base name. Candidates are also tested with a numeric suffix, which makes a reserved nick valid. */
+  /** Derives a base name that is valid as it is or with a suffix such as `-2`. A reserved nick is valid only with the suffix. */
   private stemOf(what: What, written: string): string {
     const madeOf = (allowed: RegExp) =>
       [...written.slice(0, MAX_NAME_UNITS).normalize('NFKC')]

@@ -49,7 +49,10 @@ export class NewChat {
   private readonly people = new Map<PersonEntry, PersonKey>();
   /** The nicks assigned to authors who get no account. */
   private readonly authors = new Map<PersonEntry, string>();
-  /** All assigned nicks. Those kept from a Synod export are filed under one owner, so that existing look-alikes stay allowed. */
+  /**
+   * All assigned nicks. Look-alike nicks conflict unless they have the same owner, so nicks taken unchanged from a Synod export
+   * share a dummy owner, which saves them from being renamed.
+   */
   private readonly assignedNicks = new Nicks();
   /** The key assigned to each imported room. */
   private readonly rooms = new Map<RoomEntry, string>();
@@ -78,7 +81,7 @@ export class NewChat {
     if (importer) this.addImporter(this.people.get(importer) as PersonKey);
     const privateNames = new Set(rooms.filter(isPrivate).map(({ name }) => fold(name)));
     for (const entry of this.naming.inOrder('room', rooms)) {
-      // A room without a record is made private if its name matches a private room's, ignoring case: they may be one room.
+      // An undeclared room whose name differs only in case from a private room's may be the same room, so make it private too.
       this.addRoom(entry, privateNames.has(fold(entry.name)));
     }
     state.setAccess(access);

@@ -1,7 +1,9 @@
 /** Determines the author of each message in a Slack export, and the author's name. Pure. */
 import * as z from 'zod';
 
-/** An optional string that ignores invalid values, which old and third-party exports have, instead of failing the import. */
+/**
+ * An optional string. Invalid values become undefined instead of failing the import, as old and third-party exports have them.
+ */
 export const maybeText = z.string().min(1).optional().catch(undefined);
 const named = z.object({ name: maybeText }).optional().catch(undefined);
 

@@ -163,7 +163,7 @@ export class SlackExport {
     return days;
   }
 
-  /** Reports an unknown file as left out, unless it is empty, as Slack's files for unused features, such as canvases, are. */
+  /** Reports an unknown file as not imported. Empty files are ignored, because Slack exports them for unused features. */
   private skip(file: string): void {
     const isEmpty = reading(file, () => statSync(file).size < 16 && /^[\s[\]{}]*$/.test(readFileSync(file, 'utf8')));
     if (!isEmpty) this.leaveOut('a file that is not a known part of a Slack export', file);
@@ -216,7 +216,7 @@ export class SlackExport {
     const mayQuote = (id: string) => id === here.id || this.channels.get(id)?.isOpen;
     return {
       mayQuote,
-      // Show the ID of another private channel instead of its name, which not every reader of the link may know.
+      // A link to another private channel shows the channel's ID, so that its name is not disclosed to non-members.
       nameOf: (id) => (mayQuote(id) === false ? id : (this.channels.get(id)?.name ?? this.authors.nameOf(id))),
       leaveOut: (what) => this.leaveOut(what, file),
     };

@@ -65,7 +65,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
       refuseOwner(state, owner) ??
       (renew ? refuseRenewal(existing, role, nick) : refuseNew(request, existing, nick)) ??
       (isRoomWanted ? (room ? refuseLettingIn(state, owner, room) : refuseMissingRoom(owner, name)) : undefined) ??
-      // After an import, the generated account key may already exist. Passing '' then forces a refusal.
+      // An imported account may already have the generated key. In that case, pass an invalid code ('') to refuse the command.
       refuseCode(state, !existing && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
     if (existing?.state === 'removed' && !state.isLegacy) state.table(OwnBudgets).set(key, false);

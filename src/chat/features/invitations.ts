@@ -21,7 +21,7 @@ import { excerpt } from '../text';
 
 /** How long an invitation link is valid. */
 export const LINK_MS = 7 * 24 * 3600 * 1000;
-/** A removed bot keeps its name forever, so a member's bots, including removed ones, are limited to this multiple of `invitedPerPerson`. */
+/** A member may use this many times `invitedPerPerson` bot names. Removed bots count, because their names stay reserved. */
 const BOT_NAMES_FACTOR = 4;
 
 /** Creates an account that the one-time code with hash `code` can claim. For an invitee who has not joined yet, replaces their link. */
@@ -34,7 +34,7 @@ const invitePerson = command('invite-person', { nick: text, code: text }, (reque
     (known
       ? refuseNewLink(state, inviter, known)
       : (refuseOneMore(request) ?? refuseByTree(state, inviter) ?? refuseNick(state, nick, ''))) ??
-    // After an import, the generated account key may already exist. Passing '' then forces a refusal.
+    // An imported account may already have the generated key. In that case, pass an invalid code ('') to refuse the command.
     refuseCode(state, !known && state.people.has(key) ? '' : code);
   if (refusal) return refusal;
   const until = application.monotonicTime + LINK_MS;
@@ -100,7 +100,7 @@ function refuseInviter(state: ChatState, { key, role }: Person): Refusal | undef
   };
 }
 
-/** The creator of a link can use it to take the account. So a non-admin may renew a link only for a plain member whom they invited. */
+/** Non-admins may renew a link only for a non-admin whom they invited, as a link's creator could use it to take the account. */
 function refuseNewLink(
   state: ChatState,
   inviter: Person,
@@ -143,7 +143,7 @@ export function refuseBotName(state: ChatState, { key }: Person): Refusal | unde
   );
 }
 
-/** Refuses an invitation if the quota is used up that the person shares with their inviter and everybody else whom that one brought in. */
+/** Refuses an invitation if the person has none left. A member and all their direct and indirect invitees share one quota. */
 function refuseByTree(state: ChatState, { key }: Person): Refusal | undefined {
   if (state.isLegacy || state.isAdmin(key) || state.isUnlimited(key) || invitationsLeft(state, key) > 0)
     return undefined;

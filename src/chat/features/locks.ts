@@ -123,7 +123,7 @@ export class Locks implements Table<Lock>, Releasing {
     endClaimsOf(application, accounts);
   }
 
-  /** A lock stays held when the room where it was requested is removed. Clear the reason and the room key, which may be reused. */
+  /** Locks outlive the room in which they were requested. Clears each such claim's reason and room key, as keys can be reused. */
   onRoomRemoved(room: string): void {
     for (const { name, claims } of this.ofRoom(room))
       this.set({ name, claims: claims.map((one) => (one.room === room ? { ...one, room: '', why: '' } : one)) });
@@ -373,8 +373,8 @@ function settle(application: Application, { name, claims: [first, ...others] }: 
 }
 
 /**
- * Announces a change of a claim. The claim's own room gets the event with the reason. The rooms of other claims get it only if
- * the claim's person may post there: otherwise anybody could write into them by joining and leaving the queue.
+ * Announces a lock event in the room where the claim `about` was made. The rooms of others in the queue get the event without the
+ * reason, and only if the claimant may post there: otherwise anybody could spam them by joining and leaving the queue.
  */
 function announce(application: Application, { claims }: Lock, about: Claim, happening: Happening): void {
   const { state } = application;
@@ -394,7 +394,7 @@ function postsFreely(state: ChatState, { key, rooms }: Person, room: Room): bool
   return rooms.has(room.key) && !isSlowed && !requireVoice(state, room, key) && !refuseMuted(state, key);
 }
 
-/** Refuses to renew a claim with a different lease duration, because the sender would time its work by the wrong duration. */
+/** The refusal for renewing a lease with a different duration: the sender would be wrong about when the lease expires. */
 function otherLease(name: string, { leaseMs }: Claim): Refusal {
   return {
     code: 'other-lease',
@@ -402,7 +402,10 @@ function otherLease(name: string, { leaseMs }: Claim): Refusal {
   };
 }
 
-/** A lease needs a claim ID. Otherwise two copies of a program would both hold the lock, and its person's /unlock would free it at once. */
+/**
+ * Validates a lease. Without a claim ID, two instances of a program would share one claim and both hold the lock, and a manual
+ * /unlock from the same account would release it while they still run.
+ */
 function refuseLease(id: string, leaseMs: number): Result {
   if (leaseMs === 0) return undefined;
   if (id === '')

@@ -21,7 +21,7 @@ export type MessageKind = Of<typeof MessageKind>;
 
 /** The message tags that an IRC client sent, in their IRC encoding. */
 const tags = optional(textTo(MAX_TAGS_BYTES));
-/** The index of the message replied to, which may have been deleted. If `tags` are set, a nonexistent index is ignored, not refused. */
+/** The index of the message replied to, even a deleted one. An invalid index is refused, or ignored if IRC `tags` are set. */
 const target = optional(countFrom(1));
 /** `edited`: set only when read from the history, which then returns the latest text. `bot`: posted by a bot or webhook. */
 const DETAILS = { tags, edited: optional(flag), bot: optional(flag) };
@@ -99,7 +99,7 @@ export function refuseTags(written: string | undefined, { textBytes }: Pick<Chat
 
 type ReplyFields = Pick<Messages, 'tags' | 'target'>;
 
-/** Refuses a reply to a nonexistent message, unless it has IRC tags: those may name any ID, which should not block the message. */
+/** Refuses a reply to a nonexistent message. Replies with IRC tags are exempt, as an IRC client may cite any message ID. */
 export function refuseTarget(room: Room | undefined, name: string, { tags, target = 0 }: ReplyFields): Result {
   const { messages = 0 } = room ?? {};
   return target > messages && tags === undefined ? noSuchMessage({ messages }, name, target) : undefined;
@@ -109,7 +109,10 @@ function targetIn({ messages }: Room, { target }: ReplyFields): number | undefin
   return target !== undefined && target <= messages ? target : undefined;
 }
 
-/** The key of the conversation with these people. Starting one needs all recipients to be able to read; continuing it needs only one. */
+/**
+ * The key of the conversation with these people, or a refusal. Removed accounts and webhooks cannot read: a new conversation may
+ * include none of them, and an existing one needs at least one recipient who can read.
+ */
 export function conversationFor(state: ChatState, { key }: Person, named: string): string | Refusal {
   const isReading = (one: string) => (state.people.get(one)?.state ?? 'removed') !== 'removed' && !state.isWebhook(one);
   const nicks = nicksIn(`@${named}`);
@@ -122,8 +125,8 @@ export function conversationFor(state: ChatState, { key }: Person, named: string
     };
   }
   const isOngoing = state.roomsByKey.has(found ?? '') && people.some((one) => one !== key && isReading(one));
-  // Groups exclude temporary people: when they are forgotten, the group's name would silently change and a stranger could take
-  // their nick.
+  // Temporary accounts cannot be in a group conversation. The group is named after its participants, so deleting such an account
+  // would silently rename it, and a stranger could take the freed nick.
   const temporary =
     people.length > 2 &&
     people.map((one) => state.people.get(one)).find((one) => one && (one.role === 'anonymous' || one.until > 0));

@@ -34,7 +34,6 @@ function levelsOf({ roomsByKey }: ChatState, { levels, rooms }: Person): Person[
   return levels.filter(({ room }) => (isConversation(room) ? roomsByKey : rooms).has(room));
 }
 
-/** The rows of the query `levels`. */
 export function levelRows(state: ChatState, key: string): readonly { readonly room: string; readonly level: Level }[] {
   const person = state.people.get(key);
   return (person ? levelsOf(state, person) : []).map(({ room, level }) => ({ room: state.nameFor(key, room), level }));

@@ -94,7 +94,7 @@ const setRole = adminCommand(
   },
 );
 
-/** When an admin loses the role, gives each person whom they invited an independent quota. Otherwise all would share one member's quota. */
+/** Gives each invitee of a demoted or removed admin their own quota. Otherwise all would share that of one ordinary member. */
 function disownInvitees(state: ChatState, admin: Person): void {
   if (!state.isLegacy)
     for (const key of [...state.inviteesOf(admin.key)].sort()) state.table(OwnBudgets).set(key, true);
@@ -345,7 +345,7 @@ function recoverPerson(
   const message = `${who} has recovered the account of ${nick}, so this device no longer works; use the new link`;
   announceOwnerGone(application, author, person, 'had their account recovered');
   lockOut(application, person, { code: 'device-removed', message });
-  // Whoever found a lost device may have used up the lifetime limit of devices, so free half of it.
+  // Somebody who found a lost device may have added devices up to `MAX_DEVICES_EVER`. Drop old revoked keys to make room.
   state.trimRevoked(person, MAX_DEVICES_EVER / 2);
   state.setCode(person, code, monotonicTime + LINK_MS, by?.key ?? '');
   if (person.until > 0) person.until = person.codeUntil;
@@ -397,7 +397,7 @@ function refuseNonMember({ nick, role }: Person): Refusal | undefined {
 }
 
 function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusal | undefined {
-  // An admin without a device cannot take over: they may be waiting on a link from this admin, which would now be cancelled.
+  // Count only other admins who have a device. One without may depend on a login link from this admin, about to be cancelled.
   const canTakeOver = (other: string) => other !== key && state.people.get(other)?.devices.length !== 0;
   if (!state.isAdmin(key) || [...state.admins].some(canTakeOver)) return undefined;
   return { code: 'last-admin', message: `${nick} is the last admin; give somebody else that role first` };

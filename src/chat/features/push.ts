@@ -277,12 +277,12 @@ const unsubscribe = command('unsubscribe', { endpoint: DESTINATION.endpoint }, (
   return undefined;
 });
 
-/** Refuses commands that only the gateway that sends push notifications may use. `applySenderCommand` handles the gateway's. */
+/** The handler for gateway-only commands when a person sends them. From a gateway, they go to `applySenderCommand` instead. */
 const refusePerson = (): Result => ({ code: 'not-allowed', message: 'only a gateway may send push notifications' });
 
 /**
- * A gateway claims the job of sending push notifications, unless another has it, and reports that it has processed the log up
- * to `position`.
+ * Makes the gateway the cluster's only sender of push notifications, unless another gateway already is. Also records that the
+ * gateway has processed the log up to `position`.
  */
 const sendPushes = command('send-pushes', { vapid: textTo(87), position: count }, refusePerson);
 const addNotification = command('add-notification', NEW_NOTIFICATION, refusePerson);

@@ -87,7 +87,7 @@ export class ReadMarkers implements Table<MarkersOf> {
     this.put(key, []);
   }
 
-  /** Only conversations need clean-up here: any other room that has messages, and so read markers, is never removed. */
+  /** Drops the read markers of a removed conversation. Other rooms are removed only if they never had messages, so have none. */
   onRoomRemoved(room: string): void {
     if (!isConversation(room)) return;
     const isKept = (marker: ReadMarker) => marker.room !== room;

@@ -121,7 +121,7 @@ function refuseOption(state: ChatState, room: Room, key: PersonKey, option: Room
   return (option === 'archived' ? requireLifecycleRight : requireModerator)(state, room, key, 'change its options');
 }
 
-/** An auto-join room must not be private or archived: any member can invite new people, who would then be in that room. */
+/** An auto-join room cannot be archived or private. If private, any member could let people in by inviting them to the chat. */
 function refuseAutoJoin(state: ChatState, room: Room, options: readonly RoomOption[]): Result {
   if (!options.includes('auto-join')) return undefined;
   if (options.includes('invite-only') || options.includes('archived')) {

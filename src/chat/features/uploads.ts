@@ -229,7 +229,7 @@ const upload = command(
   (request, { secret, room, bytes, previewBytes }): Result => {
     const { application, state, person } = request;
     const id = idOfSecret(secret);
-    // Be idempotent: this command emits no event, so a client that had to open a new session sends it again.
+    // Accept a duplicate. No event confirms this command, so a client that lost its session sends it again.
     if (state.table(Files).get(id)) return undefined;
     const size = { bytes, previewBytes: previewBytes <= state.limits.fileChunkBytes ? previewBytes : 0 };
     const where = room === '' ? refuseMuted(state, person.key) : destinationOf(request, room);
@@ -341,7 +341,7 @@ export function attachmentOf(
   return { id, name: safeName(name), bytes, type, width, height, hasPreview: previewBytes > 0 || undefined };
 }
 
-/** The account whose file quota applies. One user can create many anonymous users, so all of these share one quota. */
+/** The account whose file quota applies. All anonymous users share one quota, because anybody can create many such accounts. */
 function shareOf(person: Person | undefined): string {
   return !person || person.role === 'anonymous' ? ANONYMOUS_SHARE : person.key;
 }

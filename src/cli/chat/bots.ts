@@ -12,7 +12,7 @@ import { type SessionFlags, type UserSession, withUserSession } from './user-ses
 
 type Kind = 'bot' | 'webhook';
 
-/** For a webhook added without --name, nicks with a numeric suffix are tried up to this number. */
+/** The highest numeric suffix to try when looking for a free nick for a webhook that was added without --name. */
 const MAX_NUMBER = 99;
 
 export function addBot(nick: string, flags: SessionFlags & { readonly room?: string }): Promise<void> {

@@ -58,7 +58,7 @@ type Mode = 'window' | 'plain' | 'json';
 
 const DEFAULT_TIMEOUT_S = 30;
 const DEFAULT_CONNECT_TIMEOUT_S = 10;
-/** How many earlier messages to show on joining. None for --json: a bot would mistake them for new ones, and can query them. */
+/** How many earlier messages to show on joining, by output mode. 0 for --json, as a bot would mistake them for new ones. */
 const DEFAULT_HISTORY = { window: 100, plain: 20, json: 0 };
 const NICK_ADVICE =
   '; choose another with --nick. If it is your account, run /devices add on your other device to add this one';
@@ -109,7 +109,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
       const warnings = security === INSECURE ? [INSECURE_WARNING] : [];
       const { runWindow } = await import('../../client/terminal/window');
       const owner = ownerOf(cluster, endpoint, keyForFiles(signers, flags, flags.nick));
-      // Another person may use this device under another nick, so with --nick, resume only an outbox saved under that nick.
+      // People may share this device, so with --nick, resume a saved session and its unsent messages only if the nick matches.
       const isOwn = ({ nick: left }: SavedSession) => flags.nick === undefined || fold(left) === fold(nick);
       const outbox = isTemporary ? undefined : openWindowFile(stateFolder(), owner, OUTBOX_FILE, isOwn);
       const drafts = isTemporary ? undefined : openWindowFile(stateFolder(), owner, DRAFTS_FILE);

@@ -21,7 +21,7 @@ import { spawnBound, synod } from '../run/supervise';
 import { type ChatFlags, chat, settingsOf } from './chat';
 import { signerFor } from './identity';
 
-/** Three servers keep a majority when the user kills one of them, as the demo suggests. */
+/** The demo invites the user to kill a server. With three servers, the other two still form a majority. */
 const SERVERS = 3;
 const BALANCERS = 2;
 /** Two ports for each server and balancer, and a last one for the web app. */

@@ -23,7 +23,7 @@ export interface HistoryFlags extends SessionFlags {
 const RETRY_MS = 1000;
 /** The search fails after this many consecutive retries in which the index made no progress. */
 const MAX_TRIES = 60;
-/** The timeout of a search, in seconds. A busy server waits 20 s for its index, whose thread has a low priority. */
+/** The search timeout, in seconds. It is long because a busy server may wait 20 s for its low-priority indexing thread. */
 const SEARCH_S = 90;
 
 export async function history(flags: HistoryFlags): Promise<void> {
@@ -99,7 +99,7 @@ class RoomReader {
     return messages;
   }
 
-  /** Binary search for the first index from `from` on whose message still exists; a room's oldest messages may have been deleted. */
+  /** Binary search for the oldest remaining message with an index of at least `from`. Older ones may have been deleted. */
   private async firstKept(from: number, end: number): Promise<number> {
     let [low, high] = [from, end + 1];
     if (low < high && (await this.before(low + 1, 1)).length > 0) return low;

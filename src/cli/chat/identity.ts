@@ -37,7 +37,7 @@ export function signersFor(
   };
 }
 
-/** The public key that names the user's drafts and outbox files: the key stored for `nick` if there is one, else the default key. */
+/** The public key used in the file names of drafts and unsent messages: the key stored for `nick`, or else the default key. */
 export function keyForFiles({ signer }: Pick<IdentityOptions, 'signer'>, flags: IdentityFlags, nick = ''): Uint8Array {
   const file = identityFile(fold(nick));
   const hasOther = nick !== '' && flags.identity === undefined && existsSync(file);

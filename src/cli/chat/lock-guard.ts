@@ -26,7 +26,10 @@ interface Deadline {
   readonly killMs: number;
 }
 
-/** An IPC message to the guard: a new deadline, or `dismiss` once the command has exited. Any other disconnect stops the command. */
+/**
+ * An IPC message to the guard: a new deadline, or `dismiss` once the command has exited. If the IPC channel closes without
+ * `dismiss`, the guard stops the command.
+ */
 type Order = (Deadline & { readonly pid: number | undefined }) | 'dismiss';
 
 /** The host-wide monotonic clock, comparable between processes. `systemClock` is not, as it starts at zero in each process. */

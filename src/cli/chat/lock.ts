@@ -26,7 +26,7 @@ export interface LockFlags extends SessionFlags {
   readonly wait: boolean;
 }
 
-/** The command gets SIGKILL at the latest when this fraction of the lease remains. */
+/** If the lease is not renewed, the command gets SIGKILL with this fraction of the lease left, as a safety margin. */
 const KILL_SHARE = 1 / 6;
 /** How long to wait for the release to be confirmed. If it is not, the lock is freed when its lease expires. */
 const RELEASE_MS = 5000;
@@ -52,7 +52,7 @@ export async function lock(name: string, command: readonly string[], flags: Lock
   }
 }
 
-/** Picks the room that shows the lock, and joins it. A user in no room joins the default room. @returns '' to let the servers pick */
+/** Picks and joins the room in which the lock is displayed. @returns '' to let the servers pick one of the user's rooms */
 async function roomFor({ session, done }: UserSession, { room: named }: LockFlags): Promise<string> {
   const { rooms } = await done(session.opened);
   if (named === undefined && !rooms.every(isConversation)) return '';

@@ -96,7 +96,10 @@ export function targetOf(flags: TargetFlags, linked?: KeyFile): Target {
   return { endpoints, cluster: '', security: insecureAt(endpoints, tell), limits: limitsWithoutConfig(), baseLink };
 }
 
-/** The path of the client key saved from an invitation link, if any. Ignored in a source checkout whose default cluster has keys. */
+/**
+ * The path of the client key saved from an invitation link, if any. Undefined in a source checkout that has set up its own
+ * development cluster, so that commands connect to that cluster.
+ */
 export function joinedKey(): string | undefined {
   const hasLocalCluster = existsSync(DEFAULT_CONFIG) && existsSync(loadConfig(DEFAULT_CONFIG).keys);
   return !hasLocalCluster && existsSync(joinedKeyFile()) ? joinedKeyFile() : undefined;

@@ -17,7 +17,7 @@ import type { Target, TargetFlags } from './target';
 const ANSWER_S = 10;
 /** How long to wait until the session has ended, milliseconds. */
 const CLOSE_MS = 2000;
-/** The error shown on a server's host, where the user is the operator and can create their own invitation link. */
+/** The error for a user without an account on a server's host. Such a user is the operator, and can invite themselves. */
 const NO_ACCOUNT =
   'this device has no account; get a link with synod invite NICK on this host, and run synod chat LINK';
 

@@ -21,7 +21,10 @@ import { identityOf, openFolderOf } from '../folders';
 import { isOnThisHost } from '../maintain/verify';
 import { serverKeys } from '../security';
 
-/** Locks' fencing numbers are timestamps, but run ahead of the clock during bursts. A restore warns only beyond this lead. */
+/**
+ * A restore warns if the last fencing number of a lock is more than this far ahead of the clock. Fencing numbers are timestamps,
+ * but a burst of lock grants can push them slightly ahead.
+ */
 const CLOCK_SLACK_MS = 60_000;
 
 export interface BackupFlags extends ConfigFlags {
@@ -138,7 +141,7 @@ function lockAdvice(lastNumber: number): readonly string[] {
   ];
 }
 
-/** Finds this host's servers. If only one server's key is here, that decides: the configured host name may not be the local one. */
+/** Finds this host's servers. If exactly one server's secret key is here, returns that server, since host names may not match. */
 function serversHere(config: ClusterConfig): readonly ServerConfig[] {
   const withKey = config.servers.filter(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
   if (withKey.length === 1) return withKey;

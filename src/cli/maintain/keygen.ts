@@ -9,7 +9,7 @@ import { otherMembers } from '../folders';
 import { updateHostFolders } from '../run/host-folders';
 
 export interface KeygenFlags extends ConfigFlags {
-  /** The holder that gets a new key: `balancer`, `server-N` or `client`. If omitted, a cluster without keys gets all of them. */
+  /** Whose key to generate: `balancer`, `server-N` or `client`. If omitted, all keys are generated, unless they exist. */
   readonly for?: string;
   /** A server that has left, whose key is to be removed. */
   readonly remove?: string;

@@ -134,7 +134,10 @@ function isOnOneHost({ servers }: ClusterConfig): boolean {
 
 // ---- the servers ----------------------------------------------------------------------------------------------------
 
-/** Fetches the servers' membership reports. Servers being removed are often down, so are not retried. @throws ExitError if none answers */
+/**
+ * Asks each server for its view of the membership. Retries all but the servers being removed (`leavers`), which are often down.
+ * @throws ExitError if no server answers
+ */
 async function firstPoll(
   config: ClusterConfig,
   flags: MembersFlags,
@@ -282,7 +285,7 @@ function readRawConfig({ file }: ClusterConfig): Pick<ClusterConfig, 'servers'> 
   return JSON.parse(readFileSync(file, 'utf8'));
 }
 
-/** Returns the edited configuration. If another operator has meanwhile written a later membership generation, that one is kept. */
+/** Returns the file's content with `edit` applied. Keeps its member list if a concurrent command wrote a newer one. */
 function edited(config: ClusterConfig, edit: Edit, agreed?: Agreed): unknown {
   const { founders } = config;
   const now = readRawConfig(config);

@@ -38,7 +38,7 @@ export async function handleBotsOf(
   owner: string,
   chosen: BotsChoice | undefined,
 ): Promise<readonly HandledBot[]> {
-  // Only admins may query an account. Anybody else's removal or recovery will be refused, so leave the bots unchanged.
+  // No result means that the caller is not an admin. The servers will refuse the removal or recovery, so keep the bots.
   if ((await inTime(session.query('account', owner))) === undefined) return [];
   const rows = ((await inTime(session.query('owned-bots', owner))) ?? []).filter(({ hasToken }) => hasToken);
   if (rows.length > 0 && fold(owner) === fold(session.nick))

@@ -113,7 +113,10 @@ export async function fetchReport(
   return { cluster: config.cluster, leader: leaderOf(servers, members), members, servers, balancers, balancer };
 }
 
-/** The IDs of the voting servers. Requested only if membership has ever changed, as older versions log the request as invalid. */
+/**
+ * The IDs of the voting servers. The servers are asked only if the membership has ever changed, because older versions do not
+ * know the request and log it as invalid.
+ */
 async function membersOf(config: ClusterConfig, servers: readonly ServerReport[], transport: Transport) {
   const answered = servers.filter((server) => 'pid' in server);
   const mayDiffer = config.generation !== undefined || answered.some(({ ballot }) => ballot.includes(':'));
@@ -121,13 +124,13 @@ async function membersOf(config: ClusterConfig, servers: readonly ServerReport[]
   return latest && latest.generation >= (config.generation ?? 0) ? latest.members : servers.map(({ id }) => id);
 }
 
-/** The IDs of the members that currently vote. Servers whose log ID differs from the most common one are left out. */
+/** The IDs of the members that currently vote, excluding any that hold a different replicated log than most servers. */
 export function votersOf({ servers, members }: ClusterReport): readonly number[] {
   const voting = ofCommonLog(servers).filter(votes);
   return members.filter((id) => voting.some((server) => server.id === id));
 }
 
-/** The servers that answered, except those whose log ID differs from the most common one. */
+/** The servers that answered, excluding any that hold a different replicated log (by log ID) than most of them. */
 function ofCommonLog(servers: readonly ServerReport[]): readonly ServerStatus[] {
   const answered = servers.filter((server) => 'pid' in server);
   const having = (logId: string) => answered.filter((server) => server.logId === logId).length;

@@ -15,7 +15,7 @@ export interface VerifyFlags extends ReportFlags {
   readonly repair?: boolean;
 }
 
-/** Storage errors that do not indicate damage, so --repair would not help. Their messages include their own advice. */
+/** Storage errors that do not mean corrupt data. --repair is not suggested for them; their messages say what to do. */
 const NO_DAMAGE: readonly StorageErrorCode[] = ['locked', 'not-permitted', 'foreign'];
 
 /** What was found in one data folder. */

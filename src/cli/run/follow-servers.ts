@@ -37,7 +37,7 @@ export function followServers(
     if (text === used) return;
     try {
       const loaded = loadConfig(config.file);
-      // A new server with a mistyped address may have been removed and re-added since the last check. Apply the removal first.
+      // A joining server's address changes if it was removed and re-added to fix a typo. Drop its old entry first.
       const kept = config.servers.filter((server) => !isMovedNewcomer(server, loaded));
       const next = withServersOf(loaded, { ...config, servers: kept }, log);
       if (kept.length < config.servers.length) {

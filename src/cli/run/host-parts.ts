@@ -18,7 +18,7 @@ export type HostPart = { readonly name: string } & (
   | { readonly kind: 'gateway'; readonly flags: GatewayFlags }
 );
 
-/** The order of the metrics ports: the server uses `--metrics`, balancer and gateway the next two. Further processes follow. */
+/** Each kind's index is the offset of its metrics port from `--metrics`. Extra processes of a kind get the ports after these. */
 const KINDS = ['server', 'balancer', 'gateway'] as const;
 
 /** Lists the parts to run on this host. The gateway runs on the first balancer's host. @throws ConfigError if there are none */

@@ -34,7 +34,7 @@ export interface InitFlags extends IdentityFlags {
   readonly hosts?: string;
   /** The number of balancers, which run on the first hosts. By default one, and two if there are several hosts. */
   readonly balancers?: number;
-  /** The first of the consecutive ports. Two each go to the first balancer, then the servers, then the other balancers. */
+  /** The start of the port range. Each process takes two ports: the first balancer, then the servers, then other balancers. */
   readonly basePort: number;
   /** The folder to write to. It is created if necessary. By default it is named after the host of `url`. */
   readonly out?: string;
@@ -189,7 +189,7 @@ function configurationOf(
       dataDir: `server-${index + 1}`,
     })),
   };
-  // Only values from flags can be invalid here, and flags are named like their configuration keys, so the error names the flag.
+  // Any invalid value came from a flag with the same name as its configuration key, so report the error against that flag.
   const [issue] = clusterSchema.safeParse(config).error?.issues ?? [];
   if (!issue) return config;
   if (issue.path[0] === 'gateway') throw usageError(`--base-port ${basePort}: the gateway needs two more ports`);

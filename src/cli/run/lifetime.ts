@@ -11,7 +11,10 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { groupOf, hasVariable } from '../../lib/processes';
 
 const MIB = 1024 * 1024;
-/** ZeroMQ is slow to free a departed client's memory, so the allowance for clients shrinks only by this factor at each check. */
+/**
+ * The memory limit grows with the number of clients. After clients disconnect, the number used for the limit decays by this
+ * factor at each check, because ZeroMQ is slow to free their memory.
+ */
 const LEFT_CLIENTS_SHARE = 0.999;
 
 /** A started server, balancer or gateway. */
@@ -52,12 +55,12 @@ export function signalStatus(signal: NodeJS.Signals): number {
 
 let wasSignalled = false;
 
-/** Whether `nextSignal` has resolved. */
+/** Whether this process has received a shutdown signal. */
 export function isEnding(): boolean {
   return wasSignalled;
 }
 
-/** Resolves with the next signal that asks this service to end. A second one ends it at once. @param reload as for `onServiceSignal` */
+/** Resolves with the next shutdown signal; a second signal kills the process. @param reload called on SIGHUP */
 function nextSignal(reload: () => void): Promise<EndingSignal> {
   return new Promise((resolve) => {
     const stopListening = onServiceSignal((name) => {
@@ -110,8 +113,8 @@ const ENDING_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 export type EndingSignal = (typeof ENDING_SIGNALS)[number];
 
 /**
- * Calls `act` for each signal that asks this process to end. SIGHUP means that the terminal is gone; a process that was
- * started in the background or with nohup ignores it. (Node resets what nohup sets for this signal.)
+ * Calls `act` for each shutdown signal. SIGHUP (the terminal closed) is ignored if the process was started in the background or
+ * with nohup. That must be checked here, because Node undoes nohup's ignoring of SIGHUP.
  */
 export function onEndingSignal(act: (signal: EndingSignal) => void): void {
   const isBound = needsTerminal();
@@ -181,9 +184,9 @@ export function onForemanGone(act: () => void): void {
 }
 
 /**
- * Looks for foreman among the ancestors in this process group. Foreman is the one that leads the group, or that lacks
- * the variable which it sets for its children. There may be a shell in between, and foreman may have ended before this
- * process started.
+ * Whether foreman is still among this process's ancestors in its process group. An ancestor is taken to be foreman if it leads
+ * the group, or lacks the environment `variable` that foreman sets for its children. Watching the parent is not enough: it may be
+ * a shell, and foreman may have exited before this process started.
  */
 function isForemanThere(variable: string): boolean {
   const { group } = groupOf(process.pid);

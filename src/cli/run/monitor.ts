@@ -17,12 +17,12 @@ export interface MonitorFlags {
 
 const TOKEN = /^[!-~]{16,512}$/;
 const MAKE_TOKEN = 'write a token into it, such as the output of openssl rand -hex 32';
-/** An environment variable that makes a child of `synod run` send health reports over IPC, more frequently until it is ready. */
+/** The environment variable with which `synod run` tells a child process to send it health reports over IPC. */
 export const REPORTS = 'SYNOD_REPORTS';
 const REPORT_MS = 4000;
 const UNREADY_REPORT_MS = 200;
 
-/** The health of each part that runs in this process. */
+/** The health check of each server, balancer or gateway that runs in this process. */
 const reported: { readonly part: Part; health(): Health }[] = [];
 
 /** The health report that a child process sends to `synod run`. */

@@ -12,7 +12,7 @@ import { type Running, untilSignal } from './lifetime';
 import { startServer } from './server';
 import { exitWithParent } from './supervise';
 
-/** @param serverId the only server to run, even if the configuration has gained others since @returns the exit status */
+/** @param serverId the server to run; servers added to the configuration later are not started @returns the exit status */
 export function runInOneProcess(flags: HostFlags, serverId: number): Promise<number> {
   const config = configOf(flags);
   const parts = partsOf(config, flags).filter((part) => part.kind !== 'server' || part.flags.id === serverId);
@@ -20,7 +20,10 @@ export function runInOneProcess(flags: HostFlags, serverId: number): Promise<num
   return untilSignal(startAll(parts, config), config.limits.process);
 }
 
-/** Starts the gateway first, so that the process is not reported as ready without it. It also closes first, as its shutdown needs the server. */
+/**
+ * Starts the gateway first, so that the process does not report readiness before the gateway is up. The gateway is also closed
+ * first, because it needs a running server to shut down cleanly.
+ */
 async function startAll(parts: readonly HostPart[], config: ClusterConfig): Promise<Running> {
   const running: Running[] = [];
   const failures: Promise<Error>[] = [];

@@ -21,7 +21,10 @@ import { type EndingSignal, signalStatus } from './lifetime';
 import { REPORTS, type Report } from './monitor';
 import { Supervised, synod, watchOver } from './supervise';
 
-/** A child is hung after `STUCK_POLLS` checks without a report. Counting checks, not time, tolerates a pause of this process. */
+/**
+ * The interval between hang checks. A child is killed after `STUCK_POLLS` checks without a health report. Checks are counted
+ * instead of elapsed time, so that suspending this process does not make its children look hung.
+ */
 const POLL_INTERVAL_MS = 5000;
 const STUCK_POLLS = 4;
 /** How long to wait for the children to become ready before continuing anyway. Without a quorum they never do. */
@@ -52,7 +55,7 @@ class Host {
   private readonly parts = new Map<string, Part>();
   private readonly config: ClusterConfig;
   private readonly wanted: readonly HostPart[];
-  /** The result of `stateOfFiles` when the servers and balancers were last started. */
+  /** A fingerprint of the configuration and installed version at the servers' last start. A reload uses it to detect changes. */
   private loaded: string;
   /** The exit status; set once shutdown has begun. */
   private status: number | undefined;
@@ -110,7 +113,7 @@ class Host {
     if (!this.isEnding) log.info('reloaded');
   }
 
-  /** Reloads the separate processes. The gateway restarts only if the servers do, and after them, so that its clients reconnect once. */
+  /** Reloads when each component has its own process. The gateway restarts last, so that its clients reconnect only once. */
   private async reloadParts(config: ClusterConfig, wanted: readonly HostPart[], hasChanged: boolean): Promise<void> {
     if (hasChanged) await this.restartCluster(config);
     if (this.isEnding) return;
@@ -123,7 +126,7 @@ class Host {
     else gateway?.process.reload();
   }
 
-  /** Replaces the shared process by one process for each part, because the cluster now has several servers. */
+  /** Replaces the all-in-one process with separate server, balancer and gateway processes, once the cluster has grown. */
   private async split(all: Part, wanted: readonly HostPart[]): Promise<void> {
     all.isSplit = true;
     all.process.stop('SIGTERM');
@@ -158,7 +161,7 @@ class Host {
   }
 
   private continuesWithout(name: string, status: number, isNeeded: boolean): boolean {
-    // The shared process exited because its server was removed from the cluster. Its balancer and gateway are still needed.
+    // The all-in-one process exited because its server was removed from the cluster. Restart its balancer and gateway.
     if (name === ALL && status === EXIT.removed) this.addEach(this.wanted.filter(({ kind }) => kind !== 'server'));
     const continues = (status === EXIT.removed || !isNeeded) && this.parts.size > 0;
     if (continues) log.warn(`continuing without ${name === ALL ? 'its server' : name}`);
@@ -194,7 +197,7 @@ class Host {
 class Part {
   readonly process: Supervised;
   isReady = false;
-  /** True if this shared process is being stopped to be replaced by one process for each part. */
+  /** True if this all-in-one process is being replaced with separate server, balancer and gateway processes. */
   isSplit = false;
   private child: ChildProcess | undefined;
   /** The number of checks since the last healthy report. Undefined during startup, which may take long. */

@@ -103,7 +103,7 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
   });
 }
 
-/** With --keygen there was no `synod init`, so by default this user is the first admin, and the gateway secret is created here. */
+/** Does for --keygen what `synod init` normally does: defaults the first admin to this user, and creates the gateway secret. */
 function accessWithLocalKeys(config: ClusterConfig): ClusterConfig['access'] {
   const { firstAdmin = userKey(), gatewayKey } = config.access;
   if (gatewayKey !== undefined) return { ...config.access, firstAdmin };

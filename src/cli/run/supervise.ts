@@ -20,8 +20,8 @@ const FINAL: readonly number[] = [EXIT.ok, EXIT.usage, EXIT.removed];
 /** The environment variable that tells a child that it is supervised. */
 const SUPERVISED = 'SYNOD_SUPERVISED';
 /**
- * Signals within this time count as one, milliseconds. Ctrl-C sends one to all processes, and node-foreman then sends
- * another one. A second signal would end the child at once.
+ * Shutdown signals within this many milliseconds are forwarded only once. On Ctrl-C, both the terminal and node-foreman send one,
+ * and a second signal would make the child exit without a clean shutdown.
  */
 const SAME_SIGNAL_MS = 1000;
 /** How long a child has to exit after a shutdown signal before it gets SIGKILL. */

@@ -226,7 +226,7 @@ function takingIndex(name: string, make: (room: string, index: number) => Action
   return { name, usage: '[#INDEX]', action };
 }
 
-/** `/react`. The emoji may be given by name. An unknown name is accepted only if it is written with both colons. */
+/** `/react`. Takes an emoji or its name, with optional colons. A name that is not a known emoji must be written as `:name:`. */
 function react(words: string, room: string): Action {
   const [typed = '', ...rest] = words.split(/\s+/);
   const reference = rest.filter((word) => word !== 'off').join(' ');

@@ -32,9 +32,9 @@ export const PEOPLE_FOR_ADMINS = [
 ] as const;
 
 /**
- * The query and warning to show an admin before an action that revokes the tokens of somebody's webhooks and bots. The admin must
- * then enter the action again.
- * @returns undefined if the action revokes none
+ * Removing or recovering an account disables its webhooks and bots. For those actions, returns a query that lists the webhooks
+ * and bots, and a warning that asks the admin to confirm by repeating the command.
+ * @returns undefined for any other action
  */
 export function reviewBefore(action: Action): { readonly query: Query; readonly advice: string } | undefined {
   const sent = action.type === 'command' ? action.command : action.type === 'invite' ? action.invitation : undefined;

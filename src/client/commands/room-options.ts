@@ -77,7 +77,7 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
   },
 ];
 
-/** `/mute`, which maps to one log command for a room and another for the whole chat. Only the latter takes a reason. */
+/** `/mute`: mutes a person in the current room, or in all rooms with `everywhere`. Only `everywhere` takes a reason. */
 function mute(nick: string, rest: string, room: string): Action {
   // `everywhere` and `off` may come in either order, because the alias `/unmute` puts `off` first.
   const [, options = '', text = ''] = /^((?:(?:everywhere|off)(?:\s+|$))*)(.*)$/s.exec(rest) ?? [];

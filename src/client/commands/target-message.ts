@@ -20,7 +20,7 @@ export interface DisplayedMessages {
 }
 
 /**
- * Replaces the message index 0 in an action with that of the default target, and turns `s/old/new/` into an edit.
+ * Fills in the default message where the user named none (index 0), and turns `s/old/new/` into an edit.
  * @param typed the input as entered; '' to disable `s/old/new/`
  */
 export function withTargetMessage(

@@ -145,7 +145,7 @@ class Headless {
     if (action.type === 'invite') this.confirming = undefined;
     switch (action.type) {
       case 'command':
-        // Joining a room that the person is in causes no event, so nothing else would confirm the switch.
+        // Joining a room that the user is already in logs no event, so print a notice that the current room has changed.
         if (action.command.type === 'join' && this.options.input.isTTY)
           this.output.write(this.options.format.switched(action.command.room));
         return this.post(this.withConfirmation(action.command, text, line), origin);

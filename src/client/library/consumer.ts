@@ -1,7 +1,7 @@
 /**
- * Delivers the events after a consumer's position, and commits the new position atomically with the answers (ADR 44). The
- * `advance` command is a compare-and-swap on the position, and carries all answers to the events that it passes. No interleaving
- * of instances, crashes and retries can therefore lose or duplicate an answer. The rest of this file only avoids wasted work.
+ * A durable consumer: delivers the events after its stored log position (ADR 44). One `advance` command does a compare-and-swap
+ * on that position and posts the program's answers to the handled events, atomically. This alone ensures that no answer is lost
+ * or duplicated, despite concurrent instances, crashes and retries. The rest of this file only avoids wasted work.
  */
 import { ANSWERS, type AnswerCommand, type Command } from '../../chat/commands';
 import { numberedName } from '../../chat/names';
@@ -95,7 +95,7 @@ export class Consumer {
     if (!isDue) this.lazyCommit.within(LAZY_MS);
     const error = isDue ? await this.advance(buffer.answers) : undefined;
     if (error && error.code !== 'consumer-moved') {
-      // If only one answer was refused, the stored position has moved. If it has not, the whole `advance` command failed.
+      // A refused answer still advances the stored position. If the position did not advance, the whole command failed.
       if ((await this.storedPosition()) < event.position) throw errorOf(error);
       this.onCommitted(event.position);
       this.isOvertaken = false;
@@ -121,7 +121,7 @@ export class Consumer {
     this.uncommitted = this.uncommitted.filter((event) => event.position > position);
   }
 
-  /** Stands by after another instance has moved the position. Skips the events that it handles, and returns when it stalls. */
+  /** Waits while another instance of this consumer is active, discarding the events it has handled. Returns once it stalls. */
   private async standBy(): Promise<void> {
     this.lazyCommit.clear();
     this.position = await this.storedPosition();
@@ -154,7 +154,10 @@ export class Consumer {
   }
 }
 
-/** Buffers the answers to one event. An unsendable answer is recorded as refused: a throw could crash the bot on every restart. */
+/**
+ * Buffers a program's answers to one event. An answer that cannot be sent is recorded as refused instead of throwing: the event
+ * would be redelivered after a crash, and crash the program again.
+ */
 class AnswerBuffer {
   readonly answers: AnswerCommand[] = [];
   readonly refusals: SynodError[] = [];

@@ -28,7 +28,7 @@ export class SynodError extends Error {
 
 /** @internal Converts a session's error event to a `SynodError`. */
 export function errorOf({ code, message }: { readonly code: string; readonly message: string }): SynodError {
-  // The servers report an unknown token as an unknown invitation code (`bad-code`). The library sends no other codes.
+  // A token is sent as an invitation code, and the library sends no other invitation codes, so `bad-code` means a bad token.
   if (code === 'bad-code') return new SynodError('bad-token', 'the token is wrong, or was replaced or revoked');
   return new SynodError(code === 'ended' ? 'closed' : code, message);
 }

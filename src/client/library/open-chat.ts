@@ -245,7 +245,9 @@ class OpenChat implements Chat {
     );
   }
 
-  /** Opens a separate session for a consumer, so that backpressure from its backlog cannot block outcomes on the main session. */
+  /**
+   * Opens a separate session for a consumer, so that pausing reads for a slow consumer does not delay the main session's acks.
+   */
   private read(after: number, queue: EventQueue): () => void {
     const onEvent = (received: ClientEvent) => {
       const event = chatEventOf(received, this.session);

@@ -16,7 +16,7 @@ import { changeRooms, findRoom, NO_ROOM, notice, openRoom, roomsOf, showRoom, vi
 export interface Attention {
   /** Notification levels that differ from the default, by room key. Kept for rooms that are opened later. */
   readonly levels: ReadonlyMap<string, Level>;
-  /** The log position at which this client first came online; undefined until then. Only a later `@here` is a mention. */
+  /** The log position at which this client first came online, if it has. `@here` counts as a mention only in later messages. */
   readonly onlineAfter: number | undefined;
   /** The contents of the inbox; undefined unless it is open. */
   readonly inbox: Pick<InboxEvent, 'conversations' | 'messages'> | undefined;
@@ -74,7 +74,7 @@ export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'
 /** A direct conversation with unread messages, or a message that mentions the user. */
 export type InboxItem = InboxEvent['conversations'][number] | InboxEvent['messages'][number];
 
-/** Stores the server's inbox. The server finds only mentions of the nick, so `@here` and highlight words are added here. */
+/** Stores the server's inbox, adding loaded messages with `@here` or a highlight word: the server matches only the nick. */
 export function onInbox(model: ChatModel, { conversations, messages: found }: InboxEvent): ChatModel {
   const viewer = viewerOf(model);
   const rooms = roomsOf(model).filter(({ name, level }) => !isConversation(name) && level !== 'muted');

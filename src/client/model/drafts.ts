@@ -34,7 +34,7 @@ export function setDraft(model: ChatModel, draft: string, cursor: number, room =
 
 /**
  * The drafts to save. Direct conversations are saved even without a draft, because nothing else records that they were open.
- * @param unsentIn returns a room's unsent text; for a view that holds more than the draft
+ * @param unsentIn returns the text to save for a room; a UI overrides it if it keeps unsent text outside `room.draft`
  */
 export function draftsOf(model: ChatModel, unsentIn = (room: RoomModel) => room.draft): Drafts {
   const kept: RoomDraft[] = [];

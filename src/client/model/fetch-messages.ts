@@ -105,15 +105,15 @@ export function onHistory(model: ChatModel, event: HistoryEvent): Updated {
   if (!before) return noEffects(model);
   const isForGoto = isPageForJump(model, event);
   const viewer = viewerOf(model, before);
-  // `seesEnd` skips the recount of unread messages. A room's first page is always counted, as the user did not see it arrive.
-  // A page for `/goto` is counted later, once its destination is visible.
+  // Setting `seesEnd` makes `afterHistory` skip counting unread messages. Never skip that for a room's first page, which the
+  // user has not seen, unless the page is for `/goto`: such a page is counted later, once the jump is complete.
   const seesEnd = isForGoto || (viewer.seesEnd && firstLoggedEntry(before.entries) !== undefined);
   const next = replaceRoom(model, before, afterHistory(before, event, { ...viewer, seesEnd }));
   if (isForGoto) return finishJump(next, event);
   return event.id === GAP + before.name ? continueGap(next, event) : noEffects(next);
 }
 
-/** Fetches the next part of a gap, unless the last page was empty or too many messages are still missing. */
+/** Continues fetching the messages missing from the timeline, unless the last page was empty or too many are still missing. */
 function continueGap(model: ChatModel, { room: name, messages, more }: HistoryEvent): Updated {
   const before = findRoom(model, name) as RoomModel;
   const [first] = messages;

@@ -117,7 +117,7 @@ export function onGotoError(model: ChatModel, id: string, message: string): Chat
 
 /** The notice to show if the server resolved the jump to a different message than the user requested; '' otherwise. */
 function remarkOn({ destination }: ChatModel, event: PlaceEvent): string {
-  // If the requested message was deleted, the notice saying so is prepared, and lacks only the oldest remaining index.
+  // A stored remark says that the requested message was deleted. Complete it with the index of the oldest remaining message.
   if (destination && destination.remark !== '') return `${destination.remark} #${event.index}`;
   const position = destination?.position;
   if (event.position === undefined || position === undefined || event.position >= position) return '';
@@ -191,7 +191,7 @@ export function finishJump(model: ChatModel, event: HistoryEvent): Updated {
 
 /**
  * Counts the unread messages among those fetched for a jump. This runs after the visible ones have been marked as read.
- * @param seen the model after that marking
+ * @param seen the model after the visible messages were marked as read
  */
 export function recountAfterJump(before: ChatModel, seen: ChatModel): ChatModel {
   if (seen.destination?.uncounted === undefined) return seen;
@@ -213,7 +213,7 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
   const highlighted = entry?.type === 'message' ? entry.index : undefined;
   const scrolled = { below: entries.length - 1 - at, hidden: 0, notices: [] };
   const moved = replaceRoom(model, room, { ...room, highlighted, scrolled });
-  // If the user has moved to a third room meanwhile, do not switch rooms, or what they type could go to the wrong one.
+  // Stay in the current room if the user switched to it during the jump. Otherwise their typing could go to the wrong room.
   const isWanted = model.current.key === key || model.current.key === model.destination?.from;
   return {
     model: isWanted

@@ -50,7 +50,7 @@ export function showJoined(model: ChatModel, { room, session }: RoomEvent): Chat
 }
 
 export function onWelcome(model: ChatModel, { nick, person, session, position, rooms }: WelcomeEvent): Updated {
-  // Tell the user if the server knows them by another nick. The web app starts without a nick, so it has none to compare.
+  // Tell the user if the server's nick for them differs from the local one. The web app starts with no local nick ('').
   const announced = nick === model.nick || model.nick === '' ? model : notice(model, `your username here is ${nick}`);
   const next = {
     ...announced,

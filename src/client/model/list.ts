@@ -37,7 +37,7 @@ export class List<T> implements Iterable<T> {
     return new List(this.shared, this.start);
   }
 
-  /** Returns this list with other items in place of those from index `from` to before index `to`. */
+  /** Returns a copy of this list in which `items` replace the index range [from, to). */
   replaced(from: number, to: number, items: readonly T[]): List<T> {
     const { shared, start, end } = this;
     return new List(shared.slice(start, start + from).concat(items, shared.slice(start + to, end)));

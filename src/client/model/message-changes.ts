@@ -1,4 +1,4 @@
-/** Updates messages after edits and deletions, and loads the messages that replies quote. No copy of deleted text may stay. Pure. */
+/** Applies edits and deletions to every loaded copy of a message, and fetches the messages that replies quote. Pure. */
 import { fold } from '../../chat/names';
 import type { HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { afterLater, changesText } from '../session/rooms';
@@ -23,7 +23,7 @@ import type { RoomModel } from './room';
 import { changeCurrent, changeRooms, findRoom, replaceRoom, roomsOf, viewerOf } from './rooms';
 import { recountUnread } from './unread';
 
-/** Max cached parent messages per room, and how many entries, up from the bottom of the view, are checked for replies. */
+/** Limits for quoting in replies: how many quoted messages a room caches, and how many entries are scanned for replies. */
 const MAX_QUOTED = 256;
 const QUOTING_ENTRIES = 64;
 /** Max queries for quoted messages in flight per room. */

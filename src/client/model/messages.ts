@@ -51,7 +51,7 @@ export interface FailedEntry extends DisplayedMessage {
   readonly time: number;
 }
 
-/** A message that is only displayed: it predates a restore of the cluster, or comes from the web app's offline cache. */
+/** A read-only message with no log position. It predates a restore of the cluster, or comes from the web app's offline cache. */
 export interface PastEntry extends DisplayedMessage {
   readonly type: 'past';
   readonly time: number;
@@ -202,7 +202,7 @@ export function addNewEntry(room: RoomModel, entry: LoggedEntry): RoomModel {
   return last && last.position > entry.position ? insertEntries(room, [entry]) : appendEntry(room, entry);
 }
 
-/** Adds a message from before the user's join: after the other entries from the log, but before trailing notices. */
+/** Adds a message posted before the user joined the room. It goes at the end of the timeline, but above any trailing notices. */
 export function addEarlierEntry(room: RoomModel, entry: LoggedEntry): RoomModel {
   const { entries, scrolled } = room;
   if (hasEntry(room, entry)) return room;

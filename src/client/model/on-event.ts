@@ -193,7 +193,7 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   if (event.what === 'levels') {
     const next = onLevels(model, event);
     if (event.id === LEVELS_ID) return next;
-    // Levels arrive both as an answer to the user's query, which is printed, and as a push after a change (`isNews`).
+    // If the server pushed the notification levels (`isNews`), report only a change. If the user asked for them, print them all.
     return event.isNews ? announceLevelChange(model, next) : notice(next, answerLines(event).join('\n'));
   }
   const completed = onAllRooms(model, event);

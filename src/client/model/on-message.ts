@@ -60,7 +60,7 @@ function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Up
   return { model, effects };
 }
 
-/** When a new direct conversation starts, resets any state left under its name from an earlier owner of the same nick. */
+/** Resets a direct conversation if its nick now belongs to somebody else, which shows as message indexes restarting at 1. */
 function resetReusedConversation(model: ChatModel, { room: name, index, position, earlier }: MessageEvent): ChatModel {
   if (index !== 1 || earlier || !isConversation(name)) return model;
   const unmarked = { ...model, readMarkers: model.readMarkers && new Map(model.readMarkers).set(fold(name), 0) };
@@ -143,7 +143,7 @@ function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
   return notice({ ...without, readMarkers }, `${nick} deleted ${roomLabel(room)}`);
 }
 
-/** Gives an open conversation the name that the event uses for it. They differ if a participant changed their nick. */
+/** Renames an open direct conversation to the room name in the event. The name changes when a participant changes their nick. */
 function withCurrentName(model: ChatModel, { room, conversation }: MessageEvent | RoomEvent): ChatModel {
   if (conversation === undefined || findRoom(model, room)) return model;
   const known = roomsOf(model).find((one) => lastLoggedEntry(one)?.conversation === conversation);

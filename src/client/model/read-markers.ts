@@ -1,4 +1,4 @@
-/** Syncs read markers across the user's devices: sends the servers what was read here, and polls for what was read elsewhere. Pure. */
+/** Syncs read markers (each room's last read message) between the user's devices, by sending and polling them. Pure. */
 import { fold } from '../../chat/names';
 import type { MarkersEvent } from '../session/events';
 import { type Effect, noEffects, sendQuery, type Updated } from './effects';
@@ -36,7 +36,7 @@ export type VisibleMessages = (model: ChatModel, scrolled: Scrolled) => readonly
 
 /** Polling interval for read markers while any room has unread messages, in milliseconds. */
 const MARKERS_MS = 60_000;
-/** Seconds to wait before the second query, so that another device's latest read markers have reached the servers. */
+/** The delay before read markers are queried a second time, in seconds. It lets another device's update reach the servers. */
 const SOON_TICKS = 3;
 
 const ID = 'markers';
@@ -65,7 +65,7 @@ export function queryMarkersAgain(model: ChatModel): Updated {
   return model.markersInTicks === 1 || (isDue && hasUnread(model)) ? queryMarkers(next) : noEffects(next);
 }
 
-/** If the query with this ID was the one for read markers, allows it to be sent again. */
+/** Handles a failed query for read markers, so that it can be retried. Errors of other queries are ignored. */
 export function onMarkersError(model: ChatModel, id: string): ChatModel {
   return id === ID ? { ...model, areMarkersRequested: false } : model;
 }
@@ -78,11 +78,11 @@ export function onMarkers(model: ChatModel, { markers }: MarkersEvent): ChatMode
     const index = readMarkers.get(room.key);
     return index === undefined ? room : applyReadMarker(room, index, isFirst, room === model.current, viewer);
   });
-  // Sending read markers was held back until the servers' were known, so now check every room for an unsent one.
+  // No read marker is sent before the servers' first answer. After that answer, check every room for a marker to send.
   return isFirst ? { ...marked, newlyRead: roomsOf(marked) } : marked;
 }
 
-/** Marks visible messages as read: all of them at the end of a room; when scrolled up, only if no unread one is skipped. */
+/** Marks messages as read up to the last visible one, unless the room is scrolled up and has unread messages above the view. */
 export function markVisibleRead(model: ChatModel, visible: VisibleMessages): ChatModel {
   const room = model.current;
   if (room.readThrough === undefined || !isLooking(model)) return model;
@@ -99,7 +99,7 @@ export function markVisibleRead(model: ChatModel, visible: VisibleMessages): Cha
   return follows ? changeCurrent(model, (same) => markReadTo(same, through, viewer)) : model;
 }
 
-/** Sends the new read positions of this update to the servers, but only those known to be ahead of the servers' copy. */
+/** Sends a read marker for each room in `newlyRead` in which the user has read further than the servers have recorded. */
 export function sendReadMarkers(model: ChatModel): Updated {
   const { readMarkers, newlyRead } = model;
   if (newlyRead.length === 0) return noEffects(model);

@@ -53,13 +53,13 @@ export interface RoomModel {
   readonly divider: number | undefined;
   /** Messages up to this index are known to be deleted. */
   readonly deletedThrough: number;
-  /** While a request to fill a gap is pending: the index before which messages were requested. */
+  /** While messages missing from the timeline are being fetched: the message index at which that range ends (exclusive). */
   readonly gapRequested: number | undefined;
   /** The index of the message that the user selected, or that the last `/goto` found. */
   readonly highlighted: number | undefined;
   /** Cache of the parents of replies that are not in the timeline, by index. `requested`: being fetched. `gone`: unavailable. */
   readonly quoted: ReadonlyMap<number, MessageEvent | 'requested' | 'gone'>;
-  /** Whether the timeline has ever held a reply, or a notice that lists messages. If not, searching it for them is skipped. */
+  /** Whether the timeline has ever held a reply, or a notice that lists messages. These flags avoid needless timeline scans. */
   readonly hasReplies: boolean;
   readonly hasListing: boolean;
   /** The scroll position; undefined if the room is scrolled to its latest message. */
@@ -151,7 +151,7 @@ export function afterMessage(before: RoomModel, event: MessageEvent, viewer: Roo
   const echoes = withoutEchoOf(room.echoes, event, event.session === viewer.session);
   const longer = event.earlier ? addEarlierEntry(room, event) : addNewEntry(room, event);
   if (longer === room) return { ...room, echoes };
-  // The message arrived out of order, and was already counted as unread while it was missing. Recount, to count it once.
+  // A message that arrives out of order was already counted as unread while missing. Recount, so that it is not counted twice.
   const isInserted = !event.earlier && lastLoggedEntry(longer) !== event;
   if (isInserted) return recountUnread({ ...longer, echoes }, viewer);
   // History from before the join does not count as seen, because the user was not in the room when it was posted.

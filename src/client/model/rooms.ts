@@ -48,7 +48,6 @@ export function changeRoom(model: ChatModel, name: string, change: (room: RoomMo
   return replaceRoom(model, room, change(room));
 }
 
-/** Changes the room that is shown. */
 export function changeCurrent(model: ChatModel, change: (room: RoomModel) => RoomModel): ChatModel {
   return replaceRoom(model, model.current, change(model.current));
 }

@@ -167,7 +167,7 @@ function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly
   const index = command.index || targetMessageIndex(model.current);
   if (!index) return noEffects(errorNotice(model, NO_MESSAGE));
   const text = command.type === 'edit' && { text: withEmoji(command.text) };
-  // Deselect the highlighted message, unless the user only clicked a reaction, which may be on any other message.
+  // Clear the selection after the command. A click on a reaction names its own message, so it leaves the selection alone.
   const isClick = command.type === 'react' && command.index > 0;
   return post(isClick ? model : pick(model, undefined), { ...command, index, ...text });
 }
@@ -213,7 +213,7 @@ function post(model: ChatModel, requested: Command): Updated {
   if (!isConversation(name) && !findRoom(model, name)) return noEffects(errorNotice(model, notIn(name)));
   const message = { ...command, text: withEmoji(command.text) };
   const effects: Effect[] = [{ type: 'post', command: message, id }];
-  // If the user posts in the default room before their membership is known, join it first: they evidently want to be there.
+  // The user may post in the default room before the servers have said whether they are a member, so join the room first.
   if (fold(name) === fold(model.defaultRoom ?? '')) {
     effects.unshift(joinRoom(name));
     next = { ...next, defaultRoom: undefined };
@@ -233,7 +233,7 @@ function normalizeName({ nick }: ChatModel, name: string): string {
   return isGroup(name) ? conversationName(nicksIn(name), nick) : name;
 }
 
-/** Posts a destructive command, as confirmed only if the user has seen the warning and entered the same command again. */
+/** Posts a destructive command. Its `confirmed` flag is set only when the user repeats the command after seeing the warning. */
 function confirmFirst(
   model: ChatModel,
   command: Extract<Command, { readonly confirmed: boolean }>,
@@ -246,7 +246,7 @@ function confirmFirst(
   return post({ ...model, confirmation }, { ...command, confirmed });
 }
 
-/** Executes an action. One that would disable somebody's bots only lists them at first, and runs when it is entered again. */
+/** Executes an action. If it would disable somebody's bots, lists those bots instead, and the user must enter it again. */
 function runAfterReview(model: ChatModel, action: Action, typed: string): Updated {
   const review = model.confirmation?.typed === typed ? undefined : reviewBefore(action);
   if (!review) return run({ ...model, confirmation: undefined }, action, typed);
@@ -323,7 +323,7 @@ function cancel(model: ChatModel, which: string): Updated {
   return noEffects(notice(model, `/cancel: ${chosen || none}`));
 }
 
-/** Selects the last item (''), `all`, or the nth from the end. @returns a usage hint if `which` is invalid; '' for no items */
+/** Picks items by `which`: '' (the last), `all`, or n (nth from the end). @returns a usage hint if invalid; '' if no items */
 function choose<Item>(items: readonly Item[], which: string): readonly Item[] | string {
   if (items.length === 0) return '';
   if (which === 'all') return items;

@@ -23,7 +23,7 @@ export function markReadTo(room: RoomModel, index: number, viewer: Viewer): Room
   return { ...room, readThrough: index, ...(room.unread > 0 && countsAfterReading(room, from, index, viewer)) };
 }
 
-/** The unread counts after reading the messages in (from, through]. Subtracts them if all are loaded, and recounts otherwise. */
+/** The unread and mention counts that remain after the user has read the messages with indexes in (from, through]. */
 function countsAfterReading(room: RoomModel, from: number, through: number, viewer: Viewer): Counts {
   const { entries, unread, mentions } = room;
   let [next, read, readMentions] = [from + 1, 0, 0];
@@ -77,7 +77,7 @@ export function recountUnread(room: RoomModel, viewer: Viewer): RoomModel {
 /**
  * Applies a read marker from the servers, which this device or another one may have set.
  * @param isFirst whether this is the first marker since startup, which replaces the local read position even if it is lower
- * @param isShown whether the room is on the screen, where the divider must not vanish
+ * @param isShown whether the room is on screen; if so, its "new messages" divider stays even when nothing is unread any more
  */
 export function applyReadMarker(
   room: RoomModel,

@@ -50,7 +50,7 @@ export interface Opening {
   readonly preferenceNames?: readonly PreferenceName[];
   /** The drafts that were saved last time. */
   readonly drafts?: Drafts;
-  /** The longest message in bytes of UTF-8, as far as is known. */
+  /** The maximum message size in UTF-8 bytes, if it is known at startup. */
   readonly textBytes?: number;
 }
 

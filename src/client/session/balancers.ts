@@ -83,7 +83,7 @@ class Failover implements Dealer {
   /** When the client last switched balancers, and the ticks since then. */
   private movedMs = 0;
   private ticks = 0;
-  /** Ticks since the oldest send after which nothing has been received; undefined if no reply is awaited. */
+  /** How many ticks the balancer has left the client without a reply; undefined if no reply is awaited. */
   private silentTicks: number | undefined;
   private timeoutTicks = TIMEOUT_TICKS;
   /** False while the client applies backpressure. Silence is not counted during that time. */
@@ -182,7 +182,10 @@ class Failover implements Dealer {
     });
   }
 
-  /** Switches to a probed balancer if it is better. One without a server beats a silent one, as it can report why clients wait. */
+  /**
+   * Switches to a probed balancer if it has a server, or if the current balancer is down or silent. Even a balancer without a
+   * server can tell the client why it has to wait.
+   */
   private onProbeReply(next: Connection, info: BalancerInfo): void {
     const { cluster } = this.balancers;
     const isBetter = info.phase === 'serving' || !this.current.isUp || this.isSilent;

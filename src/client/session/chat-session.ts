@@ -35,7 +35,7 @@ export class ChatSession {
   marked: Promise<void> = Promise.resolve();
   private readonly client: Client;
   private readonly requests = new Requests(() => this.client);
-  /** Callbacks that wait for a message posted with `say` to be delivered: by request ID until its ack, then by log position. */
+  /** Callbacks waiting for a message posted with `say`. Keyed by request ID until the post is acked, then by log position. */
   private readonly posted = new Map<string, OnOwnMessage>();
   private readonly awaited = new Map<number, (message: MessageEvent) => void>();
   /** Progress callbacks, by upload ID. */

@@ -69,7 +69,7 @@ export class Client {
     const endpoint = endpoints.join(' or ');
     const newSalt = () => machine.randomBytes(SALT_BYTES);
     const balancerKey = () => balancerKeyOf(options);
-    // If the spread came first, V8 would spend memory on a new hidden class for each session (findings/node-spread-classes.sh).
+    // Keep the spread after the other fields, or V8 allocates a hidden class per session (findings/node-spread-classes.sh).
     this.session = new ClientSession({
       endpoint,
       ...options,
@@ -226,7 +226,7 @@ export class Client {
     if (!this.transfers.take(event)) this.options.onEvent(this.withUrls(this.asInvited(event)));
   }
 
-  /** Adds download URLs to the files in an event. The session cannot, because it does not have the web app's address. */
+  /** Adds download URLs to the files in an event. Done here because `ClientSession` does not know the web app's address. */
   private withUrls<Event extends ClientEvent>(event: Event): Event {
     const { baseLink } = this.options;
     if (baseLink && event.type === 'message' && event.file)
@@ -240,7 +240,9 @@ export class Client {
     this.dealer.send([encodeClient(frame), request ? this.codec.encodeRequest(request) : NO_PAYLOAD]);
   }
 
-  /** Replaces the ack of an invitation with its `invited` event. The session cannot, because it only sees the code's hash. */
+  /**
+   * Replaces an invitation's ack with an `invited` event that has the secret code. `ClientSession` only knows the code's hash.
+   */
   private asInvited(event: ClientEvent): ClientEvent {
     if (this.invitations.size === 0 || (event.type !== 'ack' && event.type !== 'error')) return event;
     const invited = this.invitations.get(event.id ?? '');

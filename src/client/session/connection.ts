@@ -16,12 +16,12 @@ import { Retry } from './retry';
 type FrameOf<Type extends ToClientFrame['type']> = Extract<ToClientFrame, { readonly type: Type }>;
 
 /**
- * Whether a payload came in order: `next` directly after the one before it, `gap` after at least one was lost, `late` after a
- * later one or a second time.
+ * How a payload's sequence number relates to the highest one received: `next` follows it directly, `gap` skips at least one
+ * number, and `late` is a reordered or duplicate payload.
  */
 export type PayloadOrder = 'next' | 'gap' | 'late';
 
-/** `tick` is called at least once a second. A process in which nothing ran for this long was suspended. */
+/** A longer pause between calls of `tick`, which normally runs at least once a second, means that the process was suspended. */
 const SUSPENDED_MS = 2000;
 
 export class Connection {
@@ -78,7 +78,7 @@ export class Connection {
     return this.unansweredMs ?? nowMs;
   }
 
-  /** Detects that this process was suspended. The balancer may have failed meanwhile, so its silence counts from the suspension. */
+  /** Detects a suspension of this process. If the balancer then turns out to be gone, the outage is dated from the suspension. */
   private onAwake(nowMs: number): void {
     if (!this.transportHasHeartbeat && nowMs - this.awakeMs > SUSPENDED_MS) this.unansweredMs ??= this.awakeMs;
     this.awakeMs = nowMs;
@@ -103,7 +103,9 @@ export class Connection {
     this.hello(nowMs);
   }
 
-  /** Resets the silence timeout, because the balancer sent something or the client is not reading. */
+  /**
+   * Restarts the balancer's timeout. Called for each frame, and while the client pauses reading, since no frame can arrive then.
+   */
   onHeard(nowMs: number): void {
     this.heardMs = nowMs;
     this.awakeMs = nowMs;
@@ -186,7 +188,7 @@ export class Connection {
     this.socket = state;
     if (state === 'up') {
       this.refusal = '';
-      // Only a reconnect needs a new hello, as the balancer has forgotten the client. The first hello is queued in the socket.
+      // The balancer forgets disconnected clients, so resend `hello` on a reconnect. On the first connect it is already queued.
       if (before === 'down' && this.phase === 'connecting') this.hello(nowMs);
       return false;
     }

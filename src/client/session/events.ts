@@ -177,7 +177,7 @@ interface RoomEventBase {
   readonly conversation?: number;
   /** In a change of presence: the person's previous nick, if it has changed too. */
   readonly before?: string;
-  /** Marks a synthetic join: this client opened a room of which the user was already a member. */
+  /** Set on a join that is not in the log: the client generates it on opening a room of which the user is already a member. */
   readonly again?: true;
 }
 

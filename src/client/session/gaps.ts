@@ -1,6 +1,6 @@
 /**
- * Checks that messages arrive without gaps or duplicates. On a gap it fetches that range of the history: the room may have
- * deleted those messages, but if they exist, they should have been delivered.
+ * Checks that messages arrive without gaps or duplicates. Deleted messages also leave gaps, so each gap is looked up in the
+ * room's history, and only messages that still exist count as missing.
  */
 import { isPostedMessage } from '../../chat/kinds';
 import { isConversation } from '../../chat/names';
@@ -20,7 +20,7 @@ export class GapDetector {
   private readonly queryIds = new Set<number>();
   /** The highest sequence number seen on this session's own messages, which arrive in sequence order. */
   private lastPostSeq = 0;
-  /** The Paxos round of `lastPostSeq`. One command can post several messages, so a repeat within that round is no duplicate. */
+  /** The Paxos round of `lastPostSeq`. One command can post several messages, so a sequence number may repeat within a round. */
   private lastPostRound = 0;
   /** How many messages exist but were not delivered. */
   missing = 0;
@@ -79,7 +79,7 @@ export class GapDetector {
       this.queryIds.delete(queryId as number);
       const found = events.filter((event) => isPostedMessage(event) && event.index > after);
       const [first] = found;
-      // A full page may not reach the start of the gap. Count the messages between that start and the page as missing too.
+      // A gap may be larger than one page of history. The older part, which was not fetched, is assumed to be missing too.
       const isFullPage = found.length === MAX_PAGE_MESSAGES && first;
       this.count(gap, isFullPage ? found.length + first.index - after - 1 : found.length);
     });

@@ -53,7 +53,9 @@ export class Identity {
   private latestNick: string;
   /** The log position as of which the server's last `welcome` message reported `latestNick`. */
   private welcomePosition = 0;
-  /** The invitation code works once. A restored session keeps it `spare`, and sends it only if its device was removed. */
+  /**
+   * The single-use invitation code's state. A restored session withholds it (`spare`) unless its device was removed (`needed`).
+   */
   private codeState: 'spare' | 'needed' | 'used' = 'spare';
 
   /**

@@ -11,7 +11,9 @@ export type Invitation = WithoutCode<
 
 /** The characters of a code, without look-alikes such as 0 and O. Each carries 5 bits. */
 const ALPHABET = '23456789ABCDEFGHJKLMNPQRSTUVWXYZ';
-/** A code for the user's invitation device is short so that it can be typed. It expires in ten minutes, and guesses are rate-limited. */
+/**
+ * Length of a code for adding one's own device. Short enough to type: it expires in ten minutes, and guesses are rate-limited.
+ */
 const SHORT_CHARS = 8;
 const LONG_CHARS = 24;
 const PASSWORD = /^(?:[2-9A-HJ-NP-Z]{4}-){5}[2-9A-HJ-NP-Z]{4}$/;

@@ -1,6 +1,7 @@
 /**
- * A program's lease on a lock (ADR 45): requests the lock, queues for it, and renews it. The leader times a lease from when it
- * sees a renewal. To be safe, the client times it from when the renewal was first sent, and stops after two thirds of the lease.
+ * A program's lease on a lock (ADR 45): requests the lock, queues for it, and renews it. The client must stop work before the
+ * leader expires the lease. It therefore measures the lease from when it first sent a renewal, which is before the leader
+ * received it, and uses only two thirds of the duration.
  */
 import { deferred } from '../../lib/deferred';
 import { type Cancel, type Machine, settledWithin } from '../../lib/machine';
@@ -24,7 +25,7 @@ export interface LeaseOptions {
   readonly leaseMs: number;
   /** Whether to queue for the lock if somebody else holds it. */
   readonly wait: boolean;
-  /** Called once for each holder of the lock that this claim waits behind. */
+  /** Called while waiting for the lock: once for the current holder, and again whenever the holder changes. */
   readonly onWait?: ((holder: { readonly nick: string; readonly why: string }) => void) | undefined;
   /** Called after each renewal, which extends `stopMs` and `endMs`. */
   readonly onRenewed?: () => void;
@@ -68,7 +69,7 @@ export class Lease {
   /** Watches for changes of the lock. Must be called with each event of the session. */
   onEvent(event: ClientEvent): void {
     if (event.type === 'error' && isOtherLog(event.code)) {
-      // The replaced log may not contain this claim, so the lock may be granted to somebody else at any moment.
+      // A restored or recreated cluster may have no record of our lock, and could grant it to somebody else at any moment.
       const message = `the lock ${this.options.name} was lost, because the cluster was restored or recreated`;
       return this.stop({ ...event, message });
     }
@@ -123,7 +124,7 @@ export class Lease {
     }
   }
 
-  /** Returns when the lock is held, or the claim has ended. */
+  /** Returns when the lock is held, or when this client's request for it has been withdrawn or lost. */
   private async waitInQueue(): Promise<void> {
     while (!this.isOver) {
       this.hasUpdate = false;

@@ -23,7 +23,7 @@ export interface OutstandingCommand {
   readonly postedMs: number | undefined;
   /** How many times the command has been sent. */
   sends: number;
-  /** Set if a server rejected the command as too new. A placeholder is then sent under its sequence number. */
+  /** Set if the command needs a newer protocol version than the cluster runs. A placeholder is then sent in its place. */
   isTooNew?: true;
   /** Set if a session that has since ended sent the command, which may therefore be in the log already. */
   readonly before: EarlierSend | undefined;
@@ -38,7 +38,7 @@ export interface EarlierSend {
 /** The saved form of the pending commands, from which the next process resumes. */
 export type SavedCommands = Pick<SavedSession, 'settled' | 'sent' | 'done' | 'commands' | 'earlier'>;
 
-/** Compaction is slow, so settled commands are only removed once there are this many and they fill over half of the list. */
+/** Min number of finished commands before the list is compacted, which is slow. They must also make up over half the list. */
 const COMPACT_AFTER = 1024;
 
 export class Outstanding {
@@ -46,7 +46,7 @@ export class Outstanding {
   private commands: OutstandingCommand[] = [];
   /** The index of the oldest pending command. Those before it are settled and await compaction. */
   private first = 0;
-  /** Sequence numbers that were settled out of order, after the oldest pending command. */
+  /** Sequence numbers of commands that were confirmed or refused while an older command is still pending. */
   private readonly settled = new Set<number>();
   private lastSeq = 0;
   private bytesThrough = 0;
@@ -200,7 +200,7 @@ export class Outstanding {
       if (postedMs === undefined) this.everSent = Math.max(this.everSent, seq);
   }
 
-  /** Marks a range of consecutive commands as settled. @returns those that were pending until now */
+  /** Marks a range of consecutive commands as confirmed or refused. @returns those that were pending until now */
   settle(firstSeq: number, count: number): readonly OutstandingCommand[] {
     const fresh: OutstandingCommand[] = [];
     const { first, firstSeq: start } = this;

@@ -43,7 +43,7 @@ const WRAPPER_BYTES = 96;
 const GROUP_OVERHEAD_BYTES = 128;
 /** The fraction of the balancer's rate limit that commands may use. The rest is reserved for queries and pings. */
 const COMMANDS_SHARE = 0.9;
-/** Commands with nested data. Their size cannot be estimated from their top-level strings, and their schema bounds it. */
+/** Commands with nested fields. Their size is measured as JSON, because adding up their top-level strings would miss data. */
 const NESTED_COMMANDS: readonly Command['type'][] = ['subscribe', 'add-notification', 'pushed'];
 const DELETING: readonly Command['type'][] = ['delete', 'delete-room', 'erase-person'];
 
@@ -74,7 +74,7 @@ export class Posts {
   private readonly retry: Retry;
   /** The rate limiter for frames; undefined until the balancer has throttled this client. */
   private rateLimiter: TokenBucket | undefined;
-  /** The rate-limit tokens that the last batch of commands cost. The next batch waits until they have been paid. */
+  /** The last batch's cost in rate-limit tokens. It is charged after sending, so the next batch waits for this many tokens. */
   private owedFrames = 0;
   /** The command that will end the session. Once it is set, no more commands are accepted. */
   closing: CommandOf<'close' | 'depart'> | undefined;
@@ -131,7 +131,7 @@ export class Posts {
 
   /**
    * Checks whether a log event comes from a pending command that an ended session had sent, and if so settles the command.
-   * @returns the command's sequence number in this session, which passes to the next command; 0 if there is no match
+   * @returns the removed command's sequence number (later commands are renumbered); 0 if there is no match
    */
   onEvent({ session, seq, position, round }: WireEvent, nowMs: number): number {
     const found =
@@ -159,7 +159,7 @@ export class Posts {
     return true;
   }
 
-  /** Cancels an unsent post. @returns its sequence number, which passes to the next command; 0 if it was already sent */
+  /** Cancels an unsent post and renumbers the later commands. @returns the post's sequence number; 0 if it was already sent */
   cancel(id: string): number {
     const cancelled = this.outstanding.cancel(id);
     if (!cancelled) return 0;
@@ -200,7 +200,7 @@ export class Posts {
   slowDown(framesPerSec: number, nowMs: number): void {
     const perSecond = Math.max(1, COMMANDS_SHARE * framesPerSec);
     this.rateLimiter = new TokenBucket(perSecond, perSecond / 2, nowMs);
-    // Overdraw the bucket to pause for half a second, while the balancer drops the frames that are still in flight.
+    // Put the token bucket in debt to pause sending for half a second, while the balancer drops the frames still in flight.
     this.rateLimiter.take(perSecond, nowMs);
     this.owedFrames = 1;
     this.outstanding.sendAgain();
@@ -256,10 +256,10 @@ export class Posts {
   }
 
   /**
-   * Replaces the commands that need an unfinished upgrade by placeholders, so that they do not block later ones (ADR 26). They
-   * cannot be dropped: another server may have proposed them, so only the log can decide their outcome.
+   * During a rolling upgrade, sends placeholders for commands that the cluster does not support yet, so that they do not block
+   * later ones (ADR 26). Such a command cannot just be dropped: another server may have proposed it, so it may still commit.
    * @param code of a server's error: `upgrading`, or `bad-request` from an old server, which cannot decode such a command
-   * @returns whether such commands explain the error
+   * @returns whether any command in flight needs a newer protocol version, which would explain the error
    */
   replaceTooNew(code: string, nowMs: number): boolean {
     if (code !== 'upgrading' && code !== 'bad-request') return false;
@@ -377,7 +377,7 @@ export class Posts {
   }
 }
 
-/** Derives implicit acknowledgements from the session's own messages in a stretch of the log. */
+/** Builds acknowledgements from this session's own messages among the delivered events, as delivery proves the commit. */
 export function acksIn(runs: readonly WireRun[], session: SessionId): readonly AckRun[] {
   return runs
     .filter((run) => run.session === session && isPostedMessage(run))
@@ -407,7 +407,7 @@ function isChange(command: Command): boolean {
   return !isPostCommand(command) && command.type !== 'read';
 }
 
-/** Whether a command's outcome is not emitted. That applies to read markers that no caller in this process waits for. */
+/** Whether to suppress a command's `ack` or `error` event. True for read markers that no caller in this process waits for. */
 function isSilent({ command, id, postedMs }: OutstandingCommand): boolean {
   return command.type === 'read' && (id === '' || postedMs === undefined);
 }

@@ -266,7 +266,7 @@ export class Queries {
     return entry;
   }
 
-  /** Sends unblocked queries in order, up to the in-flight limit. Queries for the cluster status bypass both conditions. */
+  /** Sends queries whose preceding commands have finished, up to `maxInFlight`. Cluster status queries are always sent. */
   private sendNext(): void {
     let sent = 0;
     for (const entry of this.pending.values()) {

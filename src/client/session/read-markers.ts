@@ -21,7 +21,7 @@ export class ReadMarkers {
     dropOldest(this.unsent);
   }
 
-  /** Drops the markers of a name that another room may reuse. @param next the room's new name; undefined if it was deleted */
+  /** Moves or drops the markers of a renamed or deleted room, as its name may be reused. @param next the new name, if any */
   onNameFreed(room: string, next?: string): void {
     const index = this.unsent.get(room);
     this.unsent.delete(room);

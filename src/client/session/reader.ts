@@ -70,10 +70,10 @@ export class LogReader {
   }
 
   /**
-   * Handles a page, which holds all events in (after, through]. `live` means that the server pushes everything after it. If the
-   * page is late, such a push overtook it and was dropped, so another page is needed. Only a page with new events triggers the
-   * next request; otherwise a duplicate page would cause two requests.
-   * @param isLate whether something that the server sent after the page has arrived before it
+   * Handles a page, which holds all events in (after, through]. If `live` is set, the server pushes all later events. A push that
+   * arrived ahead of the page was dropped, so a late page must be followed by another read. Only a page that advances the
+   * position triggers the next read; otherwise a duplicate page would cause two.
+   * @param isLate whether the page arrived out of order, after a message that the server sent later
    */
   onPage({ after, through, live, epoch, runs }: Page, isLate: boolean, nowMs: number): void {
     if (after > this.position) return;

@@ -29,7 +29,6 @@ export class Retry {
     this.dueMs = nowMs + this.jittered();
   }
 
-  /** Stops the timer. */
   disarm(): void {
     this.dueMs = Number.POSITIVE_INFINITY;
   }

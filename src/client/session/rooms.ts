@@ -22,7 +22,7 @@ interface SyntheticJoin {
   readonly index: number;
 }
 
-/** An event that is buffered until the history for its own join, or for an earlier one, has arrived. */
+/** An event that is held back while a joined room's history is fetched: the join itself, or any event after it. */
 interface DelayedEvent {
   readonly event: WireEvent | SyntheticJoin;
   /** The ID of the history query for a join; undefined for other events. */
@@ -38,7 +38,7 @@ export interface RoomsOptions {
   readonly history: number;
   /** Whether to show only rooms that this client has joined, instead of all that the person is in. */
   readonly onlyJoined?: boolean;
-  /** Whether to emit IRC message tags, and to keep events such as edits in history pages besides applying them. */
+  /** Whether to emit IRC message tags, and to list edits and similar events as separate entries in history pages. */
   readonly tags?: boolean;
   /** Whether the client shares its connection with others. That connection detects a silent balancer, so no pings are needed. */
   readonly isOnSharedConnection?: boolean;
@@ -65,7 +65,7 @@ export class Rooms {
   private readonly messages = new Map<string, number>();
   /** The position up to which the log has been read. */
   private position = 0;
-  /** Rooms whose join was acknowledged but not read from the log yet. The position is that of the join or a later one. */
+  /** Rooms whose join was acknowledged but not yet read from the log, each with an upper bound on the join's log position. */
   private readonly joining = new Map<string, number>();
   /** Rooms of which the user was already a member, and for which `enter` still has to emit a synthetic join. */
   private entering: string[] = [];
@@ -74,7 +74,9 @@ export class Rooms {
   /** Rooms to rejoin after the cluster was restored or recreated. The messages posted since then are shown on rejoining. */
   private readonly rejoining = new Set<string>();
   private isReplaced = false;
-  /** Rooms in `rejoining` that still had the user as a member, and were reopened at once. Their join's ack must not repeat that. */
+  /**
+   * Rooms in `rejoining` where the user was still a member. Their join event was already emitted, so the ack must not emit it.
+   */
   private readonly rejoined = new Set<string>();
   /** The log's time of the last event shown, milliseconds since the epoch. */
   time = 0;
@@ -132,7 +134,7 @@ export class Rooms {
     }
   }
 
-  /** Emits the pending synthetic joins. Call it only after catching up, so that each room's latest index is known. */
+  /** Emits join events for opened rooms that the user was already in. Call it after catching up, as it needs current indexes. */
   enter(): void {
     for (const room of this.entering.splice(0)) {
       if (!this.requested.has(keyOf(room)) && this.options.onlyJoined) continue;

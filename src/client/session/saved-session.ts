@@ -50,7 +50,10 @@ export const SavedSession = checked(
     done: listOf(count, MAX_LISTED_COMMANDS),
     /** All commands above `settled`, in order. */
     commands: listOf(SavedCommand, MAX_LISTED_COMMANDS),
-    /** Commands that an ended session sent as `session` and `seq`, and may have committed. `at`: their current sequence number. */
+    /**
+     * Commands that a previous session sent and may have committed. `seq`: the sequence number in that session; `at`: in this
+     * one.
+     */
     earlier: listOf(record({ at: count, session: SessionId, seq: count }), MAX_LISTED_COMMANDS),
   }),
   ({ logId, settled, sent, done, commands }) =>
@@ -75,7 +78,9 @@ export interface Outbox {
   save(session: SavedSession | undefined): string;
 }
 
-/** Saves the session: at once if something to be sent depends on the change, otherwise every few seconds. */
+/**
+ * Saves the session: immediately before sending anything that a restarted process must know about, otherwise every few seconds.
+ */
 export class SessionSaver {
   /** Fingerprints of the saved state. A change in `urgent` must be saved before the next send; a change in `other` can wait. */
   private urgent = '';

@@ -1,4 +1,4 @@
-/** Runs a search. A server may return early to be fair to other clients; the search then continues with older messages. */
+/** Runs a search. A server may return partial results so as not to delay other clients; further requests then fetch the rest. */
 
 import { eventsOf } from '../../chat/events';
 import { ANYTHING, type ParsedQuery, parseQuery } from '../../chat/search-query';
@@ -48,7 +48,7 @@ export function findMessages(
     if (before > 0 && messages.length < query.limit) queryBefore(before);
     else then({ messages, before, ...(indexed < 100 && { indexed }) });
   };
-  // Only the first request waits for earlier commands. By the next one, the commands may have been renumbered.
+  // Only the first request waits for the command numbered `after`. That number may be stale by the time of later requests.
   const queryBefore = (before: number, after = 0) =>
     queries.sendQuery(
       { type: 'search', ...query, before, limit: query.limit - messages.length },

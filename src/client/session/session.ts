@@ -81,7 +81,7 @@ export class ClientSession {
   /** Whether the session was restored from an earlier process and no server has accepted it since. */
   private isRestored: boolean;
   private readonly spareNicks: string[];
-  /** The log position to replay from (`options.after`). Used only once, because it is invalid if the cluster is later restored. */
+  /** The log position to replay from (`options.after`). Used only once, as a later restore from backup would invalidate it. */
   private after: number;
   private watched: string | undefined;
   /** When the user was last active on this device; -Infinity if they have left the app. */
@@ -295,7 +295,7 @@ export class ClientSession {
   /** Sends a query. The answer, or an error, is emitted as an event with the ID of `origin`. */
   sendQuery(query: Query, nowMs: number, origin = NO_ORIGIN): Effects {
     this.nowMs = nowMs;
-    // A query for read markers waits for all sent commands, which may include markers left by the previous UI process.
+    // A query for read markers waits for all sent commands, as those restored from an earlier process may update markers.
     const markers = query.type === 'query' && query.what === 'markers' ? this.outstanding.everSent : 0;
     const options = { after: Math.max(this.posts.lastChange, markers), origin };
     if (query.type === 'search') search(this.queries, this.out, query, options);
@@ -417,7 +417,7 @@ export class ClientSession {
     return this.out.take();
   }
 
-  /** The balancer's rate limit was hit. Commands can be slowed down; if none are pending, the caller sends too many queries. */
+  /** Handles the balancer's rate limit by slowing down commands. If none are pending, queries caused it: emits an error. */
   private onThrottled(framesPerSec: number): void {
     if (this.outstanding.size > 0) return this.posts.slowDown(framesPerSec, this.nowMs);
     const message = `more than ${framesPerSec} requests a second were sent, so some were dropped; send more slowly`;
@@ -430,7 +430,7 @@ export class ClientSession {
     this.reader.pause();
   }
 
-  /** @param balancerGoneMs when the balancer was lost; undefined if it is still connected and will report the reason */
+  /** @param balancerGoneMs when the connection to the balancer was lost; undefined if only the server was lost */
   private onServerLost(balancerGoneMs?: number): void {
     this.outages.onLost(this.servedBy, this.nowMs, balancerGoneMs);
     this.servedBy = 0;
@@ -492,10 +492,10 @@ export class ClientSession {
       );
     }
     if ((code === 'device-removed' || code === 'removed') && this.identity.useCode()) return this.open();
-    // The balancer's key has changed, and the server or this client still has the old one. The open is retried later.
+    // The login signature covers the balancer's key, so it fails if only one side has seen a key change. It is retried later.
     if (code === 'bad-proof') return this.out.emitStatus('waiting', this.server, message);
     if (!isGone) return this.fail(code, message);
-    // Replace the session only once. On a duplicate refusal, the replacement exists already and is not open yet.
+    // A refusal may arrive twice. Ignore the second one, which finds the session already replaced and not yet open.
     const { isOpened, logId } = this.identity;
     if (isOpened || (isOtherLog(code) && logId !== '')) this.replaceSession(code, message);
   }
@@ -668,7 +668,7 @@ export class ClientSession {
   /** Handles presence updates: people who came online, went offline or marked themselves away. */
   private onPresence(presence: MessageOf<'presence'>): void {
     const { position, people } = presence;
-    // Most batches reach a session as a single message, so the deduplication set is only built for a second one.
+    // Duplicates occur only if a batch of updates spans several messages. That is rare, so the set is built lazily.
     if (this.presence?.first.edition !== presence.edition) this.presence = { first: presence };
     else this.presence.reported ??= new Set(this.presence.first.people.map(({ before }) => before));
     const { reported } = this.presence;

@@ -11,7 +11,7 @@ import { type AckEvent, type ClientEvent, type ErrorEvent, SESSION_ENDED, type U
 import type { QueryReply, QuietQuery } from './queries';
 
 export interface FileToSend {
-  /** A room, or people such as `@bob`. With '', no message is posted, and the file is kept for an hour for a `share` command. */
+  /** The destination: a room, or people such as `@bob`. '' only stores the file; a `share` command can post it within an hour. */
   readonly room: string;
   /** Check that the file may be sent to `room`, but post no message yet, as if `room` were ''. */
   readonly isUnposted?: true;
@@ -169,7 +169,7 @@ export class Transfers {
       }
       const [first] = open as [(typeof open)[number]];
       let { chunks } = await first.answer;
-      // The answer may predate the storing of the previous chunk, so resend this chunk to get a current count.
+      // The server may have answered before the previous chunk was stored. Resend this one to get a current chunk count.
       if (chunks <= stored) ({ chunks } = await send(stored + 1, first.bytes));
       if (chunks < stored)
         throw new TransferError(

@@ -10,7 +10,7 @@ import type { EditedDraft } from './input/on-key';
 
 /** How long an editor may take to restore the terminal after SIGTERM, milliseconds. */
 const GRACE_MS = 500;
-/** Ctrl-C signals both the editor and this process. This is the longest expected delay between the two deliveries. */
+/** Ctrl-C sends SIGINT to both the editor and this process. This is the longest expected delay between the two signals. */
 const SAME_SIGNAL_MS = 100;
 /** The read limit for the edited file: up to three bytes per UTF-16 unit, plus one byte to detect a file that is too long. */
 const MAX_FILE_BYTES = 3 * MAX_DRAFT_UNITS + 1;
@@ -83,7 +83,7 @@ export class ExternalEditor {
       child.on('error', ({ message }) => settle(message));
       child.on('exit', (status, signal) => {
         const problem = status === 0 ? '' : `ended with ${signal ?? `status ${status}`}`;
-        // Ctrl-C may kill the editor before it reaches this process. Wait, so that the late SIGINT does not close the chat too.
+        // The editor may die of Ctrl-C before this process gets its own SIGINT. Wait for that signal, or it would close the chat.
         if (signal) setTimeout(settle, SAME_SIGNAL_MS, problem);
         else settle(problem);
       });

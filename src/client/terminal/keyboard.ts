@@ -8,7 +8,7 @@ import { PassThrough } from 'node:stream';
 import type { ReadStream } from 'node:tty';
 import type { Key, Mouse } from './input/keys';
 
-/** An escape character with no other character after it for this long is the Escape key, milliseconds. */
+/** If no input follows an ESC byte within this many milliseconds, it is the Escape key and not the start of a sequence. */
 const ESCAPE_MS = 50;
 /** The escape sequences that a terminal sends when it gains (true) or loses (false) the focus. */
 const FOCUS: Readonly<Record<string, boolean>> = { '\u001b[I': true, '\u001b[O': false };

@@ -31,7 +31,7 @@ export function withNotice(state: WindowState, text: string): WindowUpdated {
   return withChat(state, notice(state.chat, text));
 }
 
-/** Records the model's change to the draft as an undo step, and puts the draft of a closed room into the kill ring. */
+/** Syncs the editor with the model: a changed draft becomes an undo step, and a closed room's draft can be pasted with Ctrl-Y. */
 function followDrafts(before: ChatModel, state: WindowState): WindowState {
   const { current, orphanedDraft } = state.chat;
   const isOrphaned = orphanedDraft && orphanedDraft !== before.orphanedDraft;
@@ -90,7 +90,7 @@ export function visibleIn(state: WindowState): VisibleMessages {
     const room = chat.current;
     const pane = paneOf({ ...state, chat });
     const last = lastVisible(room, scrolled, pane);
-    // Each message takes at least one row, so if the read marker is more than a pane's height back, it cannot be visible.
+    // If more messages are unread than the pane has rows, the first of them is off screen, so skip computing the visible range.
     return last - (room.readThrough ?? 0) > pane.height ? undefined : [firstVisible(room, scrolled, pane), last];
   };
 }

@@ -37,7 +37,7 @@ interface Internals {
 /** Turns on bracketed paste and reports of the focus, and saves the title of the terminal's window. */
 const MODES_ON = '\u001b[?2004h\u001b[?1004h\u001b[22;2t';
 const MODES_OFF = '\u001b[?2004l\u001b[?1004l\u001b[23;2t';
-/** Enables reports of clicks and the wheel, in SGR encoding for columns past 223. Motion is not tracked, so Shift still selects text. */
+/** Enables click and wheel reports, in SGR encoding to support over 223 columns. Shift-drag still selects text. */
 const MOUSE_ON = '\u001b[?1000h\u001b[?1006h';
 const MOUSE_OFF = '\u001b[?1006l\u001b[?1000l';
 const LINK = '\u001b]8;';
@@ -82,7 +82,7 @@ export class Painter {
   /** The title that was set for the terminal's window; '' for none. */
   private title = '';
   private hasMouse = false;
-  /** The output last written for the copy view (F3), or `CLEAR` if it must be rewritten; undefined while the normal view is shown. */
+  /** The last output of the copy view (F3), kept to skip identical repaints. `CLEAR` forces one; undefined in the normal view. */
   private bare: string | undefined;
   /** The OSC 8 sequence that opens each link on the screen, indexed by link number. */
   private links: string[] = [];
@@ -139,7 +139,7 @@ export class Painter {
     this.screen.program.flush();
   }
 
-  /** Paints the copy view (F3). The terminal wraps the lines itself, so that a selected long line is copied without extra line breaks. */
+  /** Paints the copy view (F3). The terminal does the wrapping, so that a long line is copied without extra line breaks. */
   private paintCopyView(lines: readonly string[]): void {
     const { columns, rows } = this.size;
     const text = `${columns} ${rows}${CLEAR}${lines.join('\r\n')}`;
@@ -281,7 +281,7 @@ export class Painter {
     while (x < end) x = this.fillCell(line, x, end, PLAIN, ' ');
   }
 
-  /** Registers a link's OSC 8 sequence, and returns the prefix with its number to store in its cells; '' for no link. */
+  /** Assigns a number to a hyperlink's OSC 8 sequence. @returns the marker to store in the link's cells; '' for no link */
   private numberOf(sequence: string): string {
     if (sequence === NO_LINK || !this.options.links) return '';
     const known = this.links.indexOf(sequence);
@@ -290,7 +290,7 @@ export class Painter {
 
   private attributesAfter(sgr: string, attributes: number): number {
     const wanted = this.view?.coloured ? sgr : withoutColours(sgr);
-    // Blessed would take a sequence without codes for a reset.
+    // Removing the colours may leave an empty style sequence. Skip it, because blessed would treat it as a reset of all styles.
     if (wanted === NO_CODES) return attributes;
     return this.screen.attrCode(SUBSTITUTES[wanted] ?? wanted, attributes, PLAIN);
   }

@@ -23,7 +23,7 @@ export interface WindowState {
   readonly overlay: Overlay | undefined;
   /** The index of the search result that was last opened. */
   readonly foundAt: number;
-  /** The snapshot of the room that the copy view (F3) shows. It is frozen, because new messages would clear the user's text selection. */
+  /** A frozen copy of the room, shown in the copy view (F3). Drawing new messages would clear the user's text selection. */
   readonly bareRoom: RoomModel | undefined;
   /** The latest cluster status report, for the cluster pane (F2), and when it arrived. */
   readonly servers: { readonly event: ClusterEvent; readonly time: number } | undefined;
@@ -47,7 +47,7 @@ export type WindowEffect =
 
 export type WindowUpdated = Updated<WindowState, WindowEffect>;
 
-/** Returns the editor of a room's draft, synced to the chat model, which owns text and cursor (it may have completed a word). */
+/** Returns a room's line editor, updated with the draft and cursor from the chat model, which changes them on Tab completion. */
 export function editorOf({ chat, editors }: WindowState, { draftId, draft, cursor } = chat.current): Editor {
   const editor = editors.get(draftId);
   return editor ? followDraft(editor, draft, cursor) : editorWith(draft, cursor);

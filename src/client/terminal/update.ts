@@ -135,7 +135,7 @@ function keyHint(chat: ChatModel, event: ClientEvent): string | undefined {
   return isUnseen ? `${event.nick} invites you to #${event.invitation}: Alt-G joins` : undefined;
 }
 
-/** Purges a deleted message from the frozen copy view (F3) and, if the user wrote it, drops the room's input history. */
+/** Removes a deleted message from the copy view (F3). If the user wrote it, also clears the input history, which has its text. */
 function purgeDeleted(state: WindowState, event: RoomEvent): WindowState {
   const { chat, bareRoom } = state;
   const room = findRoom(chat, event.room);

@@ -241,7 +241,7 @@ function write<Content>(file: string, content: Content | undefined, kind: FileKi
   }
 }
 
-/** Updates the file's mtime. A missing file is ignored: nothing was saved, or another window claimed it while this one was suspended. */
+/** Updates the file's mtime. A missing file is no error: nothing may have been saved, or another window may have taken it. */
 function touch(file: string): void {
   const seconds = thisMachine.clock.wallMs() / 1000;
   try {
@@ -261,14 +261,14 @@ function markIn(file: string, name: string): string | undefined {
   return /^([0-9a-f]+-\d+-\d+)\.json(?:\.next)?$/.exec(file.slice(name.length + 1))?.[1];
 }
 
-/** Whether a file may be claimed: its writer is this process, has exited, or cannot be checked and has stopped touching it. */
+/** Whether this window may take over a file: its writer is this process or has exited. If that is unknown, the mtime decides. */
 function isAbandoned(file: string, mark: string): boolean {
   if (mark === processMark(process.pid)) return true;
   const state = stateOfProcess(mark);
   return state === 'gone' || (state === 'unknown' && isStale(file));
 }
 
-/** Whether a file was not touched for `STALE_MS`. With more clock skew than that, one host may claim another's live files. */
+/** Whether a file's mtime is older than `STALE_MS`. If hosts' clocks differ by more than that, a file in use may look stale. */
 function isStale(file: string): boolean {
   const touchedMs = statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   return Math.abs(thisMachine.clock.wallMs() - touchedMs) > STALE_MS;

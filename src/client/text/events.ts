@@ -165,7 +165,7 @@ export function missingText({ room, after, before, missing }: DiscontinuityEvent
   return `${counted(missing, 'message')} of ${roomLabel(room)} ${are} missing ${where}: the servers have ${them}, but did not deliver ${them}`;
 }
 
-/** The headline of search results: their count, and what was not searched. @param shown the count without ignored people */
+/** The headline of search results: their count, and what was not searched. @param shown how many are not from ignored people */
 export function formatFound(
   { room, text, messages, before, indexed }: Omit<FoundEvent, 'type'>,
   shown: number,

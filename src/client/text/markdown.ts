@@ -119,7 +119,7 @@ export function plainOf(text: string): string {
   return blocksOf(text).map(textOfBlock).join(' ').replace(/\s+/g, ' ');
 }
 
-/** Moves code fences onto their own lines, as Slack lets them share a line with text. Only for messages with one code block. */
+/** Moves ``` fences onto their own lines, to accept Slack-style code blocks. Applies only to messages with one code block. */
 function withFencesAlone(text: string): string {
   const [before = '', code = '', after, more] = text.split('```', 4);
   const isOneBlock = after !== undefined && more === undefined && code.includes('\n') && !text.includes('````');
@@ -180,7 +180,7 @@ type Style = Omit<Span, 'text'>;
 
 function spansOf(tokens: readonly Token[]): readonly Span[] {
   const spans: Span[] = [];
-  /** The style inside each open `*`, `_` or link, innermost last. A `*` or `_` kept as literal text repeats the outer style. */
+  /** A stack of styles, with one entry per open `*`, `_` or link. A literal `*` or `_` pushes the enclosing style unchanged. */
   const styles: Style[] = [{}];
   let lastStyle: Style | undefined;
   const add = (text: string, style: Style) => {

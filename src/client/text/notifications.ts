@@ -1,4 +1,4 @@
-/** Builds a message's browser notification. The web app and Web Push share this code, so the browser shows it only once. */
+/** Builds a message's browser notification. Open tabs and Web Push both use this code, so that duplicates can be recognized. */
 import { isConversation, isGroup, nicksIn } from '../../chat/names';
 import { clipped } from '../../chat/text';
 import { linkTo } from '../commands/history-location';

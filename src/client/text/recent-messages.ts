@@ -20,7 +20,7 @@ export class RecentMessages {
   /** The cached messages, oldest first. */
   private messages: RecentMessage[] = [];
 
-  /** The cache holds between the given number of messages and twice as many, over all rooms together. */
+  /** @param max the cache grows to `2 * max` messages across all rooms, and then drops the oldest `max` */
   constructor(private readonly max: number) {}
 
   add(event: MessageEvent | RoomEvent): void {

@@ -8,7 +8,7 @@ const PEER_PROBLEMS: Readonly<Partial<Record<RefusalReason, string>>> = {
   'broken off': 'it closed the connection during the handshake',
 };
 
-/** @param self how the text refers to this process when the other end refuses it */
+/** Explains why a connection was refused. @param self the name to use for the local process in the explanation */
 export function formatRefusal({ address, bound, why }: Refusal, self = 'this process'): string {
   if (bound) return `refused a connection to ${address}: ${PEER_PROBLEMS[why]}`;
   switch (why) {

@@ -1,8 +1,8 @@
 /** Sanitizes untrusted text for a terminal, so that it cannot move the cursor, change colours or reorder a line. */
 
 /**
- * Escape sequences: OSC, DCS, PM, APC and SOS up to their end or the end of the line; CSI; and any other escape with its
- * character.
+ * Matches terminal escape sequences: control strings (OSC, DCS, PM, APC, SOS) up to their terminator or the end of the line,
+ * CSI sequences such as colours and cursor moves, and all other sequences that start with ESC.
  */
 const SEQUENCES =
   // biome-ignore lint/suspicious/noControlCharactersInRegex: escape sequences are what it removes

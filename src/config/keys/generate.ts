@@ -1,4 +1,4 @@
-/** Creates and removes keys: all keys of a new cluster, or that of one holder. */
+/** Creates and removes transport keys: all keys of a new cluster, or the one key of a server, the balancers or the clients. */
 import { existsSync, statSync } from 'node:fs';
 import { mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -54,7 +54,7 @@ export function makeKeyFor(config: ClusterConfig, holder: string): Promise<void>
     if (!holdersOf(config).includes(holder)) {
       throw new ConfigError([`${holder}: not in ${config.file}, so it cannot get a key; allowed: ${HOLDERS}`]);
     }
-    // Other keys may not have been generated yet, so require none, except the balancer's, which the clients' key file contains.
+    // Other keys may not exist yet. Only a client key needs one: its file includes the balancer's public key.
     const keys = new Map(readPublicKeys(config, holder === CLIENT ? [BALANCER] : []));
     await addKey(config, holder, keys);
     await writePublicKeys(config, keys);

@@ -22,13 +22,13 @@ export function serverHolder(id: number): string {
   return `server-${id}`;
 }
 
-/** @returns undefined if this is not the name of a holder */
+/** The role of a key holder, such as `server` for `server-2`; undefined if the name is not valid. */
 export function roleOf(holder: string): Role | undefined {
   const [, ...roles] = HOLDER.exec(holder) ?? [];
   return roles.find((role) => role !== undefined) as Role | undefined;
 }
 
-/** Whether the holder may connect to the ports of a domain. Servers must belong to the cluster. */
+/** Whether a key's owner may connect to the ports for `domain` (servers or clients). A server must be in the configuration. */
 export function isAdmitted(config: ClusterConfig, holder: string, domain: string): boolean {
   const role = roleOf(holder);
   if (!Object.hasOwn(ADMITTED_ROLE, domain) || ADMITTED_ROLE[domain as Domain] !== role) return false;

@@ -17,7 +17,7 @@ const schema = z.strictObject({
   holder: z.string().refine((text) => roleOf(text) !== undefined),
   publicKey: key,
   secretKey: key,
-  /** Only for clients: the address of the first balancer, those of the others if there are any, and their public key. */
+  /** Only in the clients' key file: the balancers' addresses (the first, then any others) and their shared public key. */
   balancer: z.strictObject({ address: z.string(), others: others.optional(), publicKey: key }).optional(),
   /** Only for clients: the public URL of the web app. */
   url: z.string().refine(isWebAppUrl).optional(),

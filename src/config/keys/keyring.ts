@@ -12,7 +12,7 @@ import { type PublicKeys, publicKeysFile, readPublicKeys } from './public-keys';
 /** How often to check whether the list of public keys has changed, milliseconds. */
 const CHECK_MS = 1000;
 
-/** A listening port: the key holder that listens there, and whether it is for servers or for clients. */
+/** A listening port: its owner, such as `server-2` or `balancer`, and whether servers or clients connect to it. */
 interface Port {
   readonly holder: string;
   readonly domain: Domain;
@@ -56,7 +56,7 @@ export class Keyring implements Security {
     this.lastRead = '';
     this.needed = partsOf(config);
     this.config = config;
-    // Keep the old ports too: a server that is just starting may still connect to one that was removed.
+    // Keep the ports of removed servers, because a server that is still starting may try to connect to them.
     this.ports = new Map([...this.ports, ...portsOf(config)]);
   }
 

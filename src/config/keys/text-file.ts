@@ -69,7 +69,7 @@ export function refuseWriters(file: string): void {
   }
 }
 
-/** Parses JSON. @throws ConfigError with the texts `wrong` and `remedy`. It does not quote the file, which may be secret */
+/** Parses and validates JSON. @throws ConfigError built from `wrong` and `remedy`, never quoting the possibly secret content */
 export function parsed<Schema extends z.ZodType>(
   file: string,
   text: string,

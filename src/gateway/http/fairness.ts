@@ -2,7 +2,7 @@
 import { deferred } from '../../lib/deferred';
 import { addTo, removeFrom } from '../../lib/multimap';
 
-/** A shared memory limit. When it is exceeded, the oldest holder (a request or response) of the largest owner is evicted. */
+/** A shared memory limit. When it is exceeded, the owner using the most memory loses its oldest request or response. */
 export class FairBudget<Holder> {
   private bytes = 0;
   private readonly owners = new Map<string, { bytes: number; readonly holders: Map<Holder, number> }>();

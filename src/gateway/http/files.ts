@@ -44,7 +44,7 @@ const CORS_HEADERS = {
 const LOOKUP_RETRY_MS = 250;
 /** The memory limit for download data that is buffered for slow clients, across all downloads. */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
-/** The timeout for receiving one chunk of an upload. It is below the request timeout, so uploads queued behind it survive. */
+/** The timeout for one upload chunk. Shorter than `HOLD_MS`, so a stalled upload fails before those queued behind it do. */
 export const CHUNK_MS = 20_000;
 const CHUNK_TIMEOUT: Problem = { code: 'unavailable', message: `the upload stalled for ${CHUNK_MS / 1000} s` };
 /** The upload requests in progress, by chat session. A session sends its files one at a time. */
@@ -72,8 +72,8 @@ interface RequestedFile {
 }
 
 /**
- * Serves downloads through one client without a session. Reads are scheduled round-robin by file, then by client address. All
- * lookups share one group, because anybody can trigger them with made-up links.
+ * Serves all downloads through one cluster client, which needs no login. Reads are scheduled round-robin by file, then by client
+ * address. Metadata lookups together count as one file, so that requests for made-up links cannot starve real downloads.
  */
 class Downloads {
   /** Created at the first download. */
@@ -170,7 +170,7 @@ async function receive(request: PendingRequest, token: string, { sessionOf, url 
 
 /**
  * Uploads a file to the servers without posting its message. If that fails, or the request is aborted, nothing of it is kept.
- * The request needs a running timeout, which restarts only when an upload of the session makes progress.
+ * The caller must start the request's timeout. Progress on any of the session's uploads restarts it, since they run in turn.
  * @param cancel cancels only the upload; the request continues
  * @returns the file's ID, for the command `share` or `cancel-upload` @throws HttpError
  */

@@ -54,8 +54,8 @@ export class PendingRequest {
   }
 
   /**
-   * Drops the request's references after its handler ends. V8 keeps the old tables of a long-lived Set or Map, with their
-   * entries, until a full GC. That would promote every request's buffers to the old generation, which cost a sixth of the CPU.
+   * Clears the request's references when its handler ends. V8 can keep an object deleted from a long-lived Set or Map alive until
+   * a full garbage collection. Keeping every request's buffers alive in that way cost a sixth of the CPU time.
    */
   release(): void {
     this.bindings = this.send = this.interrupt = this.cancelTimeout = undefined;
@@ -112,7 +112,7 @@ export class PendingRequest {
 
 export class Requests {
   isClosing = false;
-  /** The requests whose handlers still run. A handler outlives its response while its command has no outcome. */
+  /** The requests whose handlers still run. After a timeout response, a handler may still be waiting for the cluster. */
   private readonly running = new Set<PendingRequest>();
   /** Resolves when the last handler ends during a shutdown. */
   private readonly drained = deferred();

@@ -118,7 +118,7 @@ function requestListener(handler: HttpHandler, listener: Listener) {
     for (const [name, value] of HEADERS) outgoing.setHeader(name, value);
     await dispatch(incoming, outgoing);
     if (outgoing.writableLength === 0 || !connection.open.has(outgoing)) return;
-    // All unauthenticated clients share one account in the memory budget, so they are evicted before authenticated ones.
+    // The budget evicts from the owner using the most memory. Unauthenticated clients count as one owner, so tend to go first.
     const owner = connection.isAuthenticated ? clientAddresses.addressOf(socket, headers) : '';
     outgoing.on('close', () => unread.set(owner, outgoing, 0));
     unread.set(owner, outgoing, outgoing.writableLength);
@@ -126,8 +126,8 @@ function requestListener(handler: HttpHandler, listener: Listener) {
 }
 
 /**
- * After `Connection: close`, Node calls `destroySoon` as soon as the response is sent. A client that is still sending its body, such as
- * Python's urllib, would get a TCP reset instead of that response.
+ * Delays closing the socket while the client is still sending its body. After `Connection: close`, Node would close as soon as
+ * the response is sent, and a client such as Python's urllib would see a TCP reset instead of the response.
  */
 function lingerOnClose(incoming: IncomingMessage): void {
   const { socket } = incoming;

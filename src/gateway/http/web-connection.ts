@@ -50,7 +50,7 @@ export class WebConnection implements Handler {
   isGone = false;
   private readonly dealer: Dealer;
   private codec = createClientCodec('');
-  /** The ID of the client's assignment to a server. 0: none at present; undefined: none yet with this balancer. */
+  /** The ID under which the balancer assigned this client to a server. 0 if it has ended; undefined before the first one. */
   private assignment: number | undefined;
   /** The device's public key, from its first `open` request. */
   private key = '';
@@ -120,7 +120,7 @@ export class WebConnection implements Handler {
       payload.length > this.gateway.frameBytes
     )
       return this.onClose();
-    // The balancer has one rate limit for all unassigned clients of this gateway, so one client must not use it up.
+    // Rate-limit requests for a server (`hello`) per client, because the balancer applies one limit to the whole gateway.
     if (frame.type === 'hello' && !this.hellos.take(1, this.gateway.machine.clock.monotonicMs())) return this.onClose();
     if (frame.type === 'hello' && this.hasSentHello) return;
     this.hasSentHello ||= frame.type === 'hello';
@@ -130,7 +130,7 @@ export class WebConnection implements Handler {
     if (passed) this.dealer.send([encodeClient(frame), passed]);
   }
 
-  /** Answers a ping meant for the balancer, since the gateway has one heartbeat for all. Only web app 0.2.0 still sends these. */
+  /** Answers a ping on behalf of the balancer, which the gateway already monitors. Only web app 0.2.0 still sends pings. */
   private onPing(assignment: number): void {
     if (this.isConnected) this.sendUnlessFull(assignment === (this.assignment ?? 0) ? PONG : UNKNOWN);
   }
@@ -173,7 +173,7 @@ export class WebConnection implements Handler {
     // The web app builds invitation links from this fragment. It contains the cluster's client key, so send it only after login.
     const baseLink = this.isAdmitted && this.gateway.baseLink?.();
     if (baseLink) this.output.send(baseLink.slice(baseLink.indexOf('#')));
-    // Ignore `bad-proof`: anybody can present another device's public key, and that must not count against the device.
+    // Do not hold an invalid signature (`bad-proof`) against the device, because anybody can send one with its public key.
     if (message.type === 'welcome' || message.code !== 'bad-proof')
       this.gateway.throttle.onOutcome(this.key, this.address, this.isAdmitted);
   }

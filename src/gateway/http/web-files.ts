@@ -23,7 +23,7 @@ export const webAppFiles = new Hono()
   .get('/version', async (context) => context.text(await version()))
   .get('/:name{[\\w-]+\\.[a-z]+}', (context) => sendFile(context, context.req.param('name')));
 
-/** A hash that the running web app compares with its own to detect upgrades. `main.js` names all other scripts by their hashes. */
+/** A hash by which the web app detects upgrades. It covers all scripts, since `main.js` contains the hashes of the others. */
 async function version(): Promise<string> {
   const files = await Promise.all(['main.js.br', 'style.css.br'].map(read));
   return hashOf(Buffer.concat(files.filter((file) => file !== undefined)));

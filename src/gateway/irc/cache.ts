@@ -28,7 +28,7 @@ export interface ReadTime {
   readonly time: string;
 }
 
-/** For how many people, and rooms per person, MARKREAD timestamps are cached. The fallback is the time of the last message read. */
+/** Limits of the MARKREAD timestamp cache: users, and rooms per user. On a miss, the last read message's time is used. */
 const MAX_READERS = 2000;
 const MAX_READ_TIMES = 32;
 
@@ -148,7 +148,7 @@ export class GatewayCache {
       case 'leave':
       case 'kick':
       case 'quit':
-        // Connections read the log at different speeds, so a faster one may have reported that the person joined again.
+        // Ignore a stale departure: another connection, further ahead in the log, has already reported that the user rejoined.
         if (position < joinedAt) return;
         members?.delete(fold(nick));
         if (event !== 'quit') return;
@@ -186,7 +186,7 @@ function shortKey(name: string): string {
   return sha256(Buffer.from(fold(name)));
 }
 
-/** Renames a key, unless the new key exists: then the nick change was applied before, and the old nick may have a new owner. */
+/** Moves an entry to a new nick. Skipped if that key exists, as a repeated rename could move another user's entry. */
 function move<Value>(map: Map<string, Value>, from: string, to: string): void {
   const value = map.get(from);
   if (value === undefined || map.has(to)) return;

@@ -94,7 +94,8 @@ export class CommandQueue {
     const { connection } = this;
     const entry = findCommand(command);
     if (!connection.isRegistered) {
-      // Block HTTP requests, which any website can make a browser send. `Host:` catches those with an overlong first line.
+      // Any website can make a browser send HTTP to this port, so disconnect on an HTTP request line. Also check for the `Host:`
+      // header, because an overlong request line is discarded before it gets here.
       const isHttp = !entry && (command === 'HOST:' || params.at(-1)?.startsWith('HTTP/'));
       if (isHttp) return connection.end('this port is for IRC, not HTTP');
       if (command === 'JOIN' && params[0] === '') connection.isIrssi = true;

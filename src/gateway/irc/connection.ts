@@ -49,7 +49,7 @@ export class Connection implements Handler, Recipient {
   readonly capabilities = new Set<string>();
   /** The rooms for which the client has been sent a JOIN, by case-folded name. */
   readonly rooms = new Map<string, string>();
-  /** The case-folded names of rooms that the gateway joined for the client. A JOIN for one of them still gets a reply. */
+  /** Case-folded names of the rooms joined automatically. The client may still send JOIN for them, and expects a reply. */
   readonly autoJoined = new Set<string>();
   /** The client's JOIN commands in progress, by case-folded room name, each with its reply. */
   readonly joining = new Map<string, { readonly reply: Reply; readonly onJoined: () => void }>();
@@ -70,7 +70,7 @@ export class Connection implements Handler, Recipient {
   openBatch: OpenBatch | undefined;
   /** The start of the registration timeout (`LOGIN_MS`). */
   sinceMs: number;
-  /** When the client disconnected, or when its latest queued command finished after that. */
+  /** Undefined while connected. Set at disconnect and refreshed as each remaining command finishes, to detect a stuck queue. */
   closedMs: number | undefined;
 
   readonly registration: Registration = new Registration(this);
@@ -228,7 +228,7 @@ export class Connection implements Handler, Recipient {
     this.output.flush();
     const now = this.gateway.machine.clock.monotonicMs();
     if (this.closedMs !== undefined && now - this.closedMs > STUCK_MS) return this.onLost('closed');
-    // While the client's commands are queued, the delay is the gateway's, so it does not count as silence.
+    // A client with queued commands is waiting for the gateway, so do not count this time towards its ping timeout.
     if (this.commands.length > 0) this.lastInputMs = now;
     else if (this.stage === 'new' && now - this.sinceMs > LOGIN_MS) return this.end('registration timed out');
     this.fullSinceMs = this.output.isFull ? (this.fullSinceMs ?? now) : undefined;

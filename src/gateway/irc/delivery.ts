@@ -18,7 +18,7 @@ import { tagsOf } from './tag-messages';
 const AVAILABLE_AGAIN = 'the chat is available again; no messages were lost';
 
 export class Delivery {
-  /** This client's commands, such as NICK or TAGMSG, whose reply is the event that they cause, until that event arrives. */
+  /** Commands, such as NICK or TAGMSG, that are waiting for their chat event. The event is sent as the command's reply. */
   private readonly expected = new Set<{ readonly kind: string; readonly reply: Reply; readonly onSeen: () => void }>();
   /** Live events, by room, that are held back until the client has been sent the messages that it missed. */
   private readonly held = new Map<string, LoggedEvent[]>();
@@ -57,7 +57,7 @@ export class Delivery {
     if (isGroup(room)) await connection.openChannel(room);
     const { events, more } = await readMissed(session, room, cache.lastChange(me, room));
     if (more) connection.notice(`you missed more in ${targetOf(room)}: run synod history to read the earlier messages`);
-    // Messages from this position on are among the held events, or will arrive as live events.
+    // Stop the replay before this log position. The remaining messages are buffered in `held`, or will arrive as live events.
     const end = held[0]?.position ?? session.state.position + 1;
     const missed = events.filter(({ position }) => position < end);
     for (const line of linesOfMissed(connection, room, missed)) connection.write(line);
@@ -169,7 +169,7 @@ export class Delivery {
     const { recent, receipts, output, isLeaving } = this.connection;
     const { room, index } = message;
     recent.add(message);
-    // A leaving client no longer gets other users' messages. A receipt for its own message would mark those as read too.
+    // A closing connection is sent only its own messages. Advancing the read marker would skip other users' undelivered ones.
     if (this.setsOwnReadMarkers || isLeaving) return;
     const token = receipts.onSent();
     output.afterWritten(() => receipts.onWritten(room, index));
@@ -207,7 +207,7 @@ export class Delivery {
     if (kind === 'quit') presence.reportOffline(nick);
     if (kind === 'renamed') this.renameChannel(room, text, event.time);
     if (kind === 'renamed' || kind === 'room-deleted') {
-      // Wait until earlier messages are written, because only then are their receipts recorded under the old room name.
+      // Messages still in the output buffer will be recorded under the old room name, so wait until they are written.
       const newName = kind === 'renamed' ? text : undefined;
       connection.output.afterWritten(() => connection.receipts.onNameFreed(room, newName));
     }

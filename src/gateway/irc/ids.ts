@@ -33,7 +33,8 @@ export function parseId(id: string): HistoryLocation | undefined {
 /** The message index in a `msgid`; undefined if the ID belongs to another room or to a room event. */
 export function indexOfId(room: string, id: string): number | undefined {
   const { index = 0, position } = parseId(id) ?? {};
-  // A msgid begins with a room's 16-digit hash, or a conversation's shorter ID. That ID is unknown here, so check only its length.
+  // A msgid starts with a 16-digit hash of the room name or, for direct messages, with a shorter conversation ID. The expected
+  // conversation ID is not available here, so any shorter prefix is accepted.
   const isHere = isConversation(room) ? id.indexOf('-') < 16 : id === idOfMessage({ room }, index);
   return isHere && position === 0 && index > 0 ? index : undefined;
 }

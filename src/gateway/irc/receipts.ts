@@ -6,15 +6,15 @@
  * which the gateway cannot tell what the client has read.
  */
 
-/** Delay between a message and the PING that confirms it. After half of the delay, the PING is sent along with the next message. */
+/** How long after a message a PING is sent to confirm delivery. After half this time, the PING accompanies any new message. */
 const PING_MS = 5000;
-/** On a busy gateway the PING delay grows to this much per connected client, which caps the rate at 500 PINGs a second. */
+/** The PING delay is at least this value times the number of clients, which limits the gateway to 500 PINGs a second. */
 const PING_PER_CLIENT_MS = 4;
-/** The PING delay for a client that fetches missed messages itself (CHATHISTORY). Its PONG only moves the read marker. */
+/** The PING delay for clients with CHATHISTORY. They fetch missed messages themselves, so confirmation is not urgent. */
 const PING_FETCHER_MS = 60_000;
 /** Delay between a PONG and writing the read marker. */
 const MARK_MS = 60_000;
-/** On a busy gateway the read marker delay grows to this much per connected client: about 40 clients write markers each second. */
+/** The delay before writing read markers is at least this value times the number of clients, to limit writes to the log. */
 const MARK_PER_CLIENT_MS = 30;
 
 /** The index of the last message, by room. */

@@ -21,7 +21,7 @@ const TOO_MANY_TRIES = 'Too many tries to log in from your address; try again in
 export class Registration {
   /** The nick that the client requested, if it is valid. */
   nick = '';
-  /** The requested nick, if it is invalid. The error is sent only if the client does not log in. */
+  /** The requested nick, if it is invalid. The error is deferred, because a login would replace the nick with the account's. */
   invalidNick = '';
   user = '';
   realName = '';
@@ -53,7 +53,7 @@ export class Registration {
   private async complete(): Promise<void> {
     const { connection, nick } = this;
     if (connection.isGone) return;
-    // Reuse the key when the client retries a nick: the servers may have accepted a resent request, and bound the nick to that key.
+    // Keep the same key when the client retries a nick, because the earlier attempt may have registered the nick to that key.
     if (!connection.chat && this.anonymous?.nick !== nick)
       this.anonymous = connection.gateway.authenticator.anonymous(nick, connection.address);
     connection.chat ??= this.openSession(this.anonymous as Credentials);
@@ -112,7 +112,7 @@ export class Registration {
   async logIn(name: string, password: string, reply: Reply, onSuccess?: () => void): Promise<string | undefined> {
     const { connection } = this;
     const { names, failedLogins, authenticator } = connection.gateway;
-    // Failures are counted per name, so reject invalid names before they become keys of that table.
+    // Reject invalid names early, so that a client cannot fill the per-name table of failed logins with arbitrary strings.
     if (nickName(name, names) === undefined) return WRONG_PASSWORD;
     let session: ChatSession | undefined;
     const verdict = await failedLogins.attempt(fold(name), connection.address, async () => {
@@ -120,7 +120,7 @@ export class Registration {
       const credentials = await authenticator.login(name, password);
       session = this.openSession(credentials);
       if ((await this.untilOpened(session)).type !== 'welcome') return 'wrong';
-      // A token or generated password works with any name. Others see the name as the account, so it must match the real nick.
+      // A token or generated password is verified without `name`. To prevent impersonation, require `name` to be its owner's.
       if (credentials.code === undefined || fold(name) === fold(session.nick)) return 'right';
       void session.close();
       return 'wrong';

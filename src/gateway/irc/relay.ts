@@ -23,7 +23,7 @@ export interface Recipient {
   readonly recent: RecentMessages;
 }
 
-/** Tags longer than this are sent only on the first line of a split message. Otherwise one message could grow to a megabyte per recipient. */
+/** Tags longer than this go only on the first line of a split message. Repeating them could cost a megabyte per recipient. */
 const REPEATED_CHARS = 128;
 const LEFT_OUT = '[… too many lines: the terminal client and the web app show all of them]';
 /** How much of the new text an edit notice shows, in UTF-16 units. This much fits into one IRC line. */
@@ -89,7 +89,7 @@ export function linesOfMessage(
   };
   const first = { msgid: idOfMessage(message, message.index), ...shared, ...tags };
   if (invitation !== undefined) {
-    // The inviter has already got RPL_INVITING.
+    // Do not echo an invitation to its sender, whose INVITE command was already confirmed with RPL_INVITING.
     if (message.author === recipient.me.author) return [];
     return [{ tags: first, source, command: 'INVITE', params: [target, `#${invitation}`] }];
   }

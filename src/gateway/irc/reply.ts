@@ -12,7 +12,7 @@ export class Reply {
   /** The ID of the labeled batch; '' until there are several responses. */
   private batch = '';
 
-  /** @param label the command's label, until the reply has ended. With '', each response is written at once */
+  /** @param label the command's `label` tag, cleared when the reply ends. Without a label, responses are not buffered */
   constructor(
     private readonly client: Connection,
     private label = '',

@@ -45,7 +45,10 @@ export class SharedLines {
   }
 }
 
-/** Positions alone do not identify an event: the log may have been replaced, and a lagging client may get a message as deleted. */
+/**
+ * Whether two events can share cached lines. An equal log position is not enough: the log may have been restored from a backup,
+ * or the message may have been deleted before the second client read it.
+ */
 function isSame(one: LoggedEvent, other: LoggedEvent): boolean {
   const isOfSameKind = one.type === other.type && 'deleted' in one === 'deleted' in other;
   return isOfSameKind && one.position === other.position && one.time === other.time && one.text === other.text;

@@ -104,7 +104,7 @@ function serve(socket: Socket, listener: Listener, onClient: OnClient): void {
   });
 }
 
-/** Rejects a connection that begins with the PROXY header of an untrusted proxy, because all its clients would share one address. */
+/** Checks the first line. Rejects a PROXY header from an untrusted proxy, whose clients would all share one rate limit. */
 function beginsIrc(line: string, socket: Socket, clientAddresses: ClientAddresses): boolean {
   if (!line.startsWith('PROXY ')) return true;
   clientAddresses.onUnknownProxy(socket);

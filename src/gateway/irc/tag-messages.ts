@@ -40,7 +40,7 @@ export function tagsOf(event: RoomEvent): Tags | undefined {
   return { ...replyTags(event), [event.on ? REACT : UNREACT]: event.emoji };
 }
 
-/** Keeps the client tags (`+name`), except typing. Names are validated, as they cannot be escaped and the log may contain any text. */
+/** Keeps the client tags (`+name`), except typing. Drops invalid tag names, because IRC has no way to escape a name. */
 export function clientTags(tags: Tags): Tags {
   return filterTags(tags, (name) => name !== TYPING && /^\+[\w./-]+$/.test(name));
 }

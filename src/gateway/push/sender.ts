@@ -44,10 +44,10 @@ export interface SenderOptions {
 const MIN_POLL_INTERVAL_MS = 50;
 /** After this many events without a notification, the sender checkpoints its position in the log anyway. */
 const UNSAVED_EVENTS = 2000;
-/** Backoff when the servers refuse this gateway's key, which they may not have recorded yet: base delay and number of doublings. */
+/** The base delay and maximum doublings for retrying a refused login. The servers may not know this gateway's key yet. */
 const REFUSED_MS = 500;
 const TRIES = 7;
-/** Refusals that mean a wrong gateway key. Retrying stops after `TRIES`, as each attempt writes to the log. Others retry for ever. */
+/** Errors that mean the gateway's key is wrong. Unlike others, they get only `TRIES` attempts, as each writes to the log. */
 const WRONG_KEY_CODES: readonly string[] = ['not-invited', 'not-allowed'];
 const ERROR_RETRY_MS = 5000;
 const CLOSE_TIMEOUT_MS = 1000;
@@ -63,7 +63,7 @@ export class PushSender {
   /** The log position up to which notifications have been added. */
   private after = 0;
   private isQuerying = false;
-  /** Whether the result may have changed since the last poll started. */
+  /** Whether another poll is needed, because something changed after the last poll was sent. */
   private isStale = false;
   private isSending = false;
   private refusals = 0;
@@ -160,7 +160,7 @@ export class PushSender {
     if (sender === 'nobody') return session.post({ type: 'send-pushes', vapid, position: 0 }).then(() => 0);
     for (const push of pushes) void this.push(session, push);
     const posts = notifications.map((notification) => session.post({ type: 'add-notification', ...notification }));
-    // Do not advance past a notification that the log refused, for example because another gateway was briefly the sender.
+    // If a notification was not committed, as when another gateway briefly took over, poll again from the same log position.
     if ((await Promise.all(posts)).some(({ type }) => type !== 'ack')) return 0;
     this.after = through;
     if (notifications.length > 0 || (answer.isInUse && through - saved >= UNSAVED_EVENTS))
@@ -191,7 +191,7 @@ export class PushSender {
   }
 }
 
-/** What the log records about a push. A refused push counts as done, and ends its notification, so that it is not retried. */
+/** The delivery result to record in the log. A push that was rejected for good is recorded as done, to prevent retries. */
 function outcomeOf(result: Delivery['result'], position: number, ended: readonly number[]) {
   if (result === 'taken') return { result: 'done', shown: position, ended } as const;
   if (result === 'refused') return { result: 'done', shown: 0, ended: position > 0 ? [position] : ended } as const;

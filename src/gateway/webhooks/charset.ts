@@ -7,14 +7,14 @@ const BYTE_ORDER_MARKS: Readonly<Record<string, string>> = { '255,254': 'utf-16l
 /** Takes the character set from a byte order mark, else from `contentType`, else assumes UTF-8. @throws HttpError 400, 415 */
 export function decodeText(bytes: Uint8Array, contentType: string): string {
   const declared = /;\s*charset="?([^\s";]{1,40})/i.exec(contentType)?.[1] ?? 'utf-8';
-  // Decode a body declared as ASCII as UTF-8, which such senders often send. TextDecoder would use windows-1252.
+  // Senders that declare ASCII often send UTF-8, so decode it as UTF-8. TextDecoder would treat `ascii` as windows-1252.
   const assumed = /ascii|ansi_x3/i.test(declared) ? 'utf-8' : declared.toLowerCase();
   const charset = BYTE_ORDER_MARKS[`${bytes[0]},${bytes[1]}`] ?? assumed;
   try {
     const decoder = charset === 'utf-8' ? UTF8 : new TextDecoder(charset, { fatal: true });
     // Without `stream`, some versions of Node decode windows-1252 as Latin-1, and lose the euro sign.
     const text = decoder === UTF8 ? UTF8.decode(bytes) : decoder.decode(bytes, { stream: true }) + decoder.decode();
-    // Reject text with nearby NULs: it is binary data or undeclared UTF-16, both of which can be valid UTF-8.
+    // Two NULs at most one character apart indicate binary data or undeclared UTF-16. Both can pass as UTF-8, so reject them.
     if (!/\0.?\0/s.test(text)) return text;
   } catch (error) {
     if ((error as { code?: string }).code === 'ERR_ENCODING_NOT_SUPPORTED')

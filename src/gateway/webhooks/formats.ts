@@ -45,7 +45,7 @@ export function jsonText(json: unknown): string {
   );
 }
 
-/** Whether to hide a field. Apprise sends `type: info` by default. `priority` is hidden only as an object, as Mattermost sends it. */
+/** Whether a field is a delivery setting and not content, such as Apprise's `type: info` or Mattermost's `priority` object. */
 function isSetting(key: string, value: unknown): boolean {
   return (
     SETTINGS.test(key) || (key === 'type' && value === 'info') || (key === 'priority' && typeof value === 'object')
@@ -66,7 +66,7 @@ function embedText({ author, title, url, description, fields, image, footer }: F
   );
 }
 
-/** Formats an Alertmanager payload, whose other fields only repeat the alerts. Grafana adds a full `message`, which is used instead. */
+/** Formats the alerts of an Alertmanager payload. Grafana's variant has a ready-made `message`, which is used instead. */
 function alertsText({ title, message, alerts, truncatedAlerts }: Fields): string {
   if (stringOf(message) !== '') return lines(stringOf(title), stringOf(message));
   const more = truncatedAlerts ? `and ${stringOf(truncatedAlerts)} more` : '';

@@ -86,7 +86,7 @@ function urlEncodedForm(source: string, contentType: string): Record<string, str
   return isForm || payloadOf(fields) !== undefined ? fields : undefined;
 }
 
-/** URL-decodes a value. One with a space or non-ASCII text was never encoded, as in `curl -d 'text=C++ is at 99%'`, and is kept. */
+/** URL-decodes a value, unless a space or non-ASCII text shows that it was never encoded (`curl -d 'text=C++ is at 99%'`). */
 function unescaped(value: string, contentType: string): string {
   if (/[^!-~]/.test(value)) return value;
   const latin1 = value

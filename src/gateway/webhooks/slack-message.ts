@@ -228,7 +228,10 @@ class MessageReader {
     return lines(this.textAndBlocks(attachment.text, blocks), fields, files);
   }
 
-  /** Quotes a forwarded or linked message. Slack previews a link only for those with access, so an unknown channel counts as private. */
+  /**
+   * Quotes a forwarded or linked message, unless its channel is private. A link to an unknown channel is treated as private,
+   * because Slack shows link previews only to readers who have access.
+   */
   private forwarded(one: Fields, source: string): string {
     const channel = stringOf(one.channel_id) || /\/archives\/(\w+)/.exec(source)?.[1];
     const mayQuote = channel === undefined || (this.workspace.mayQuote(channel) ?? Boolean(one.is_share));

@@ -264,8 +264,8 @@ export function refusalEvents(socket: Socket, address: string, bound: boolean, o
 
 function refusalOf(type: EventType, code: string | undefined, socket: Socket): RefusalReason | undefined {
   if (type === 'handshake:error:auth') return 'key';
-  // The other end closed during the handshake, perhaps before we read its greeting. If this socket does not use CURVE, its key
-  // cannot be the reason, so the mechanisms must differ.
+  // The peer closed the connection during the handshake. A socket without CURVE encryption has no key that could be rejected, so
+  // in that case the peer must require a different security mechanism.
   if (type === 'handshake:error:other') return socket.securityMechanism === 'curve' ? 'broken off' : 'mechanism';
   if (type !== 'handshake:error:protocol') return undefined;
   return code === 'ERR_ZMTP_CRYPTOGRAPHIC' ? 'other key' : 'mechanism';

@@ -13,7 +13,7 @@ import { errorCode } from '../../lib/files';
 const SLOW_MS = 1000;
 /** The helper process is killed after being idle for this long, or when a lookup has been pending for this long. */
 const HELPER_TIMEOUT_MS = 60_000;
-/** The helper's thread pool. libuv uses half for lookups, and a cluster has up to 21 names during a membership change. */
+/** The helper's thread count. libuv uses only half for lookups, which must cover the up to 21 host names of a cluster. */
 const THREADS = 64;
 /** The maximum number of addresses kept per name. Any others are ignored. */
 const MAX_ADDRESSES = 16;
@@ -75,7 +75,7 @@ class Helper {
   constructor() {
     this.child = spawn(process.execPath, ['-e', HELPER], {
       stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
-      // A program that uses the library may have a debugger in NODE_OPTIONS, or be Electron.
+      // Clear NODE_OPTIONS so the helper inherits no debugger flags. If the executable is Electron, run it as plain Node.
       env: { ...process.env, NODE_OPTIONS: '', ELECTRON_RUN_AS_NODE: '1', UV_THREADPOOL_SIZE: `${THREADS}` },
     });
     this.child.on('message', ({ name, answer }: { name: string; answer?: LookupResult }) =>

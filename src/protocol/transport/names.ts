@@ -160,7 +160,7 @@ export class AddressSearch {
     }
   }
 
-  /** Probes the current address first, so as not to interrupt a handshake in progress, or last if its handshake failed. */
+  /** Finds a reachable address. Prefers the current one, where a handshake may be under way, unless a handshake failed there. */
   private async choose(addresses: readonly string[], signal: AbortSignal): Promise<string | undefined> {
     const first = Math.max(0, addresses.indexOf(this.host) + (this.hasHandshakeFailed ? 1 : 0));
     const reached = await firstToAccept([...addresses.slice(first), ...addresses.slice(0, first)], this.port, signal);

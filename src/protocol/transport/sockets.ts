@@ -271,7 +271,7 @@ export class ZeroMqRouter implements Router {
 
 /** The delay before retrying a send while the connection is full. */
 const RETRY_MS = 2;
-/** After this many failed sends in a row, retries slow down, because the host name may stay unresolved for days. */
+/** After this many failed sends in a row, retry less often to save CPU: a cause such as a bad host name can last for days. */
 const QUICK_TRIES = 200;
 const LATE_RETRY_MS = 100;
 /** Sent messages are removed from the outbox's array in batches of this size. */

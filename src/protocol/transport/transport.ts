@@ -17,7 +17,7 @@ export type OnRequest = (request: Uint8Array, respond: (payload: Uint8Array) => 
 /** The routing id that a ROUTER gave to a peer, as an opaque key. It is only valid in this process. */
 export type PeerKey = string;
 
-/** Whether a socket's connection is open, as ZeroMQ reports it. This is a hint, not a proof. */
+/** Whether a socket's connection is open, as ZeroMQ reports it. A dead peer stays `up` until its failure is detected. */
 export type ConnectionState = 'up' | 'down';
 
 /** Reports a connection's state. @param refused why the connection was refused or cannot be tried, if known */

@@ -312,7 +312,7 @@ class ZeroMqTransport implements Transport {
     };
   }
 
-  /** Keeps the backoff short: few peers connect to a server, and a restarted server may be needed for a majority at once. */
+  /** Options for connecting to a server. Reconnects are quick, because the cluster may need a restarted server for a quorum. */
   private connectingToServer() {
     return { ...this.common, ...this.connecting, reconnectMaxInterval: 2 * this.connecting.reconnectInterval };
   }

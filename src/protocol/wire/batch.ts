@@ -54,7 +54,7 @@ export function encodeBatch({ time, monotonicTime }: LogTime, commands: readonly
   return bytes;
 }
 
-/** Finds the first entry in a round's value that changes the set of servers and has this generation number. Runs for every round. */
+/** Finds the first membership change with this generation number in a batch. For speed, other entries are not decoded. */
 export function changeIn(value: Uint8Array, generation: number): MemberChange | undefined {
   // Only servers write membership entries, so their layout is fixed: a one-byte array header, then the kind.
   const batch = decodeBatch(value, (start) => value[start + 1] === MEMBERS_KIND);

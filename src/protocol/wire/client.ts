@@ -106,11 +106,11 @@ export const ClientRequest = union(
   /** Searches for the last `limit` matching messages before a position (0: from the end). */
   typed('search', { id: count, ...QUERY_FIELDS, before: count, limit: count }),
   typed('query', { id: count, what: QueryKind, name: text }),
-  /** Queries how an event was agreed on: the message at `index`, else the event at `position`, else (both 0) the last message. */
+  /** Asks for the Paxos round and ballot of an event, given by message `index` or log `position` (both 0: the last message). */
   typed('why', { id: count, room: text, index: count, position: count }),
   /** Queries the status of all servers. */
   typed('cluster', { id: count }),
-  /** Finds a room's last message up to `position` or, if that is 0, its first at or after `time` (epoch milliseconds). */
+  /** Looks up a message index: the room's last message up to log `position`, or if that is 0, the first since `time` (ms). */
   typed('place', { id: count, room: text, time: count, position: count }),
   /** The person has started or stopped typing in a room. Best effort: it has no response and is not stored. */
   typed('typing', { room: Name, on: flag }),
@@ -160,7 +160,7 @@ export const ServerSummary = record({
   clients: count,
   /** The time since the last message from the server. 0 for the answering server. */
   silentMs: count,
-  /** The server has erased from its disk everything that was deleted up to this position. */
+  /** Content that users deleted up to this log position has been physically erased from the server's disk. */
   erased: count,
 });
 export type ServerSummary = Of<typeof ServerSummary>;
@@ -221,7 +221,7 @@ export const ServerMessage = union(
   typed('refused', {
     /** The session that was refused or has ended. The client may have another one by the time that this arrives. */
     session: text,
-    /** The nick from the refused `open`; the client may have sent another `open` since. '' if an open session has ended. */
+    /** The nick of the refused `open`, so the client can tell which attempt failed. '' if an established session has ended. */
     nick: text,
     code: ErrorCode,
     message: text,
@@ -244,8 +244,8 @@ export const ServerMessage = union(
    */
   typed('history', { id: count, room: text, runs: WireRuns, more: flag, later: WireRuns }),
   /**
-   * The response to `search`, newest first. Positions from `before` on were searched; repeat the query with it to continue,
-   * unless it is 0. `indexed` is the percentage of the log, from its start, that the search index covers.
+   * The response to `search`, newest first. To get older results, repeat the query with this `before`; 0 means that none are
+   * left. `indexed` is the percentage of the log, from its start, that the search index covers.
    */
   typed('found', { id: count, runs: WireRuns, before: count, indexed: countTo(100) }),
   QueryAnswer,

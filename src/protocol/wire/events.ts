@@ -13,7 +13,7 @@ import { checked, converted, count, countTo, listOf, type Of, record, SchemaErro
 /** The maximum number of events in one run. */
 export const MAX_RUN = 256 * 1024;
 
-/** A run's first sequence number, position or index. Bounded so that the number of its last event is still a safe integer. */
+/** The first sequence number, position or index of consecutive events. Adding `MAX_RUN` must still give a safe integer. */
 export const runStart = countTo(Number.MAX_SAFE_INTEGER - MAX_RUN);
 
 const EventTexts = textsTo(MAX_RUN);

@@ -32,7 +32,7 @@ import { MAX_FAN_OUT } from './limits';
 
 /** The newest protocol version that this program supports. Servers switch to it once all of them have been upgraded. */
 export const PROTOCOL_VERSION = 18;
-/** The oldest supported protocol version. Routing frames and client messages still declare it, as they remain compatible with it. */
+/** The oldest supported protocol version. Routing frames and client messages carry this number, so old releases accept them. */
 export const OLDEST_VERSION = 17;
 export const SUPPORTED_VERSIONS = versionsUpTo(PROTOCOL_VERSION);
 
@@ -80,7 +80,7 @@ export const FromClient = union(
 /** From a client to the balancer. */
 export type ClientFrame =
   | Of<typeof FromClient>
-  /** The payload is for the server of this assignment. */
+  /** Carries a payload, which the balancer forwards to the server that the client is assigned to. */
   | { readonly type: 'data'; readonly assignment: Assignment };
 
 /** Why a client got a new assignment. */
@@ -192,8 +192,8 @@ export const REFUSAL_TEXTS: Readonly<Record<RefuseReason, string>> = {
 
 export const ToServer = union(
   /**
-   * The balancer's heartbeat. `instance` is new for each balancer process and each registration. Assignments made under another
-   * instance are void.
+   * The balancer's heartbeat. `instance` changes when the balancer restarts or the server registers again. A change tells the
+   * server that its earlier client assignments are no longer valid.
    */
   typed('beat', { instance: Instance, connected: count, needed: count }),
   typed('assign', { assignment: Assignment }),

@@ -42,7 +42,7 @@ export const ServerStatus = record({
   id: ServerId,
   pid: count,
   state: oneOf(SERVER_STATES),
-  /** The progress of fetching the history while the server restores, 0 to 1000. Otherwise 1000. */
+  /** How much of the history a restoring server has fetched, in thousandths. 1000 if the server is not restoring. */
   restored: countTo(1000),
   /** The ballot that the server follows or leads, as `counter.server`. */
   ballot: text,
@@ -84,7 +84,7 @@ const StateDigest = typed('StateDigest', {
   since: count,
   /** For each other server: the latest round at which its state was the same as the sender's. */
   equal: listOf(record({ server: ServerId, round: count }), MAX_SERVERS),
-  /** The sender has erased from its disk everything that was deleted up to this position. */
+  /** Content that users deleted up to this log position has been physically erased from the sender's disk. */
   erased: count,
   /** The free space on the sender's disk, if known. */
   freeBytes: optional(count),
@@ -221,7 +221,7 @@ export type RestoreMessage = Of<typeof FindSnapshot> | LatestSnapshot | FetchChu
 const NoLogId = typed('NoLogId', { disk: textLike(/^([0-9a-f]{16})?$/, 'the name of a folder') });
 export type NoLogId = Of<typeof NoLogId>;
 
-/** The response to any request from a server that is not known to have the same log (server/peers/peer-logs.ts). */
+/** Rejects a request from a server that may have a different log. `isForked`: the two logs are known to have diverged. */
 const Declined = typed('Declined', { isForked: flag });
 export type Declined = Of<typeof Declined>;
 

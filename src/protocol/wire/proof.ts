@@ -1,8 +1,8 @@
 /**
- * Device authentication by challenge and response. Each device has an Ed25519 key (RFC 8032). The server issues a nonce for each
- * assignment of a client. The client signs the nonce together with the balancer's public key, the cluster name and the session
- * ID, so the signature cannot be replayed on another assignment, session or cluster. A fake cluster gains nothing by using the
- * real one's name and relaying its nonce.
+ * Device authentication by challenge and response. Each device has an Ed25519 key (RFC 8032). Whenever a client is assigned to a
+ * server, the server issues a nonce. The client signs it together with the balancer's public key, the cluster name and the
+ * session ID, so the signature cannot be replayed. Including the balancer's key prevents a man-in-the-middle attack, in which a
+ * fake cluster has the client sign the real cluster's nonce.
  */
 
 import { sha256 } from '#crypto';
@@ -24,7 +24,7 @@ export function sessionOf(key: Uint8Array, salt: Uint8Array): SessionId {
   return sha256(Uint8Array.of(...key, ...salt)).slice(0, 16);
 }
 
-/** The hash that the log stores for a code that adds a device to a person. Ignores case and separators in the code. */
+/** Hashes a device's invitation code, so that the log need not store the code itself. Ignores case and separators. */
 export function hashOfCode(code: string): string {
   const plain = code.toUpperCase().replace(/[^0-9A-Z]/g, '');
   return plain && sha256(ENCODER.encode(`synod device ${plain}`)).slice(0, 32);

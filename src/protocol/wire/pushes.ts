@@ -28,7 +28,7 @@ export function unpackBusy(packed: Uint8Array): Busy {
   return new Map(Array.from({ length }, (_, at) => [numberAt(2 * at), numberAt(2 * at + 1)]));
 }
 
-/** A notification that no longer applies. `room` is the name that the person sees. 'quietly' needs no push to the device. */
+/** A notification to dismiss. `room` is named as the recipient sees it. If `why` is 'quietly', the device need not be told. */
 const EndedNotification = record({
   ...NOTIFIED_MESSAGE,
   room: text,
@@ -54,7 +54,7 @@ export const PushesAnswer = typed('pushes', {
   sender: oneOf(['you', 'nobody', 'another']),
   /** Whether any push subscription exists. */
   isInUse: flag,
-  /** New notifications up to log position `through`, for the gateway to write to the log. `saved` is its last checkpoint. */
+  /** New notifications up to log position `through`, for the gateway to commit. `saved`: the last position it checkpointed. */
   notifications: listOf(record(NEW_NOTIFICATION)),
   through: count,
   saved: count,

@@ -47,7 +47,7 @@ export class Balancers {
 
   tick(nowMs: number): void {
     for (const [at, { beatDueMs, reported }] of this.all.entries()) {
-      // Send a heartbeat early if this server's readiness has changed, or, with several balancers, its client count.
+      // Send a heartbeat early if readiness changed. Likewise for the client count, as each balancer sees only its own clients.
       const hasNewCount = this.all.length > 1 && reported.clients !== this.context.clients.size;
       if (nowMs >= beatDueMs || hasNewCount || reported.serving !== this.takesClients(at, nowMs)) this.beat(at, nowMs);
     }
@@ -95,7 +95,7 @@ export class Balancers {
     return !options.servers.includes(options.id) && !hasLeft;
   }
 
-  /** Drops the clients of silent balancers. Called only when another balancer replies, because clients need one to reconnect. */
+  /** Drops the clients of unresponsive balancers. Runs only when another balancer replies, so that they can reconnect there. */
   private abandonSilent(nowMs: number): void {
     for (const [at, balancer] of this.all.entries()) {
       if (balancer.abandoned || nowMs - (balancer.heardMs ?? nowMs) < ABANDONED_MS) continue;

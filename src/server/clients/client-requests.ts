@@ -194,7 +194,7 @@ export class ClientRequests {
       return refuse('bad-request', `one request can have at most ${MAX_SUBMITTED} commands`);
     }
     if (versionNeededBy(group) > this.context.chat.cluster.version) {
-      // The client then resends the group with placeholders instead of the new commands (ADR 26).
+      // On this error the client resends the group, with placeholders for the commands that need the newer version (ADR 26).
       const message =
         'this command is not available until all servers are upgraded; synod members shows their versions';
       return refuse('upgrading', message);
@@ -252,7 +252,7 @@ export class ClientRequests {
     if (!isStarted) done(0);
   }
 
-  /** Repeats the read if deleted messages were erased from disk meanwhile, because `shown` can no longer filter those out. */
+  /** Repeats a read that overlapped an erasure: its result may contain deleted text that the `shown` filter no longer hides. */
   private *afterErasures<Result>(reading: () => Work<Result>): Work<Result> {
     for (;;) {
       const { history } = this.context;
@@ -364,9 +364,9 @@ export class ClientRequests {
   }
 
   /**
-   * Serves a file download. A client with a session must be allowed to read the file's message. A gateway downloads without a
-   * session, for anyone who has the file's URL, which only that message contains. All such downloads share one person's rate
-   * limit.
+   * Serves a file download. A client with a session must be allowed to read the message that the file is attached to. A gateway
+   * needs no session: the file's URL appears only in that message, so knowing the URL is proof of access. All downloads without a
+   * session share one rate limit, the size of one person's.
    */
   private onContent(client: AssignedClient, request: RequestOf<'content'>): void {
     const { id, isPreview } = request;

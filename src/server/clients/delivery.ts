@@ -66,7 +66,7 @@ export function presentViewOf(run: EventRun, reader: PersonKey, chat: ChatState)
 function grouped({ runs, audiences }: Applied, chat: ChatState, clients: AssignedClients): readonly Delivery[] {
   const stretches = stretchesOf(audiences);
   const stretchesFor = new Map<AssignedClient, number[]>();
-  // Cached by audience: when rooms alternate, the same audience recurs in many stretches.
+  // Cache the clients of each recipient list, because the same list recurs when events of several rooms are interleaved.
   const live = new Map<readonly PersonKey[], readonly AssignedClient[]>();
   stretches.forEach(({ audience, from }, number) => {
     const listeners = live.get(audience) ?? readersOf(runs[from] as EventRun, audience, chat, clients);
@@ -120,7 +120,7 @@ function stretchesOf(audiences: Applied['audiences']): readonly Stretch[] {
   return stretches;
 }
 
-/** The live clients that receive an event. Includes people removed later in the same round, as the event may confirm their post. */
+/** The caught-up clients that receive an event. A person removed later in the round still gets it, to confirm their own post. */
 function readersOf(
   { room, position }: EventRun,
   audience: readonly PersonKey[],

@@ -18,7 +18,7 @@ type OpenRequest = Extract<ClientRequest, { readonly type: 'open' }>;
 /** Caps a burst of signature checks at this many milliseconds' worth of `opensPerSecond`, so that other work is not starved. */
 const MAX_AT_ONCE_MS = 20;
 
-/** Rate limit for open attempts per assignment. The burst is for clients that try several nicks because none was chosen. */
+/** Rate limit on a client's attempts to open a session. A burst is allowed, so that it can try nicks until one is free. */
 const OPENS_PER_SECOND = 1;
 const OPENS_AT_ONCE = 12;
 

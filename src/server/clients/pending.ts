@@ -29,7 +29,7 @@ interface PendingGroup {
   readonly bytes: Uint8Array;
   /** Whether the group has been charged to the rate limit. Retries are not charged again. */
   paid: boolean;
-  /** Whether the group has passed the rate limiter. Reset if a full round postpones the group, so that the limit is checked again. */
+  /** Whether the group has passed the rate limiter. Reset when the state machine postpones the group, so it is checked again. */
   admitted: boolean;
   /** Whether the group arrived while its session was being rate limited. */
   readonly slowed: boolean;
@@ -163,8 +163,8 @@ export class Pending {
   }
 
   /**
-   * Later groups of a session reached the log before earlier ones, so all are proposed again. Every group in flight reports the
-   * same gap, so the report is ignored if this was already done after `beforeMs`.
+   * Proposes all of a session's pending commands again, because they reached the log out of order. Each group in flight triggers
+   * this call for the same gap, so the retry is skipped if there has already been one since `beforeMs`.
    */
   overtaken(session: SessionId, expectedSeq: number, beforeMs: number, nowMs: number): void {
     const waiting = this.sessions.get(session);
@@ -216,7 +216,7 @@ export class Pending {
     return true;
   }
 
-  /** Checks the byte limits of the person and their invitation tree. A person's first group is exempt from the tree's limit. */
+  /** Whether `bytes` fit the person's queue limit and, if they have data queued, the one shared with inviters and invitees. */
   private fits({ key, root = '' }: Payer, bytes: number): boolean {
     const max = PERSON_BYTES_FACTOR * this.limits.pendingBytes;
     const [ofPerson, ofTree] = [this.bytesByPayer.get(key) ?? 0, this.bytesByTree.get(root) ?? 0];

@@ -45,7 +45,7 @@ export class PresenceUpdates {
       this.changed.delete(key);
       const updates = this.presenceOf(key, before);
       if (!updates) continue;
-      // Skip rooms joined after the change, since the join already shows the person as online, unless there is an away text.
+      // A room joined after the change needs no update, as the join event implies being online. An away text must still be sent.
       const rooms = [...(chat.people.get(key)?.rooms ?? [])].filter(
         ([, from]) => from <= position || updates.away !== '',
       );

@@ -83,7 +83,7 @@ export class QueryQueue {
     if (!start) return;
     queue.isBusy = true;
     reader.busy += 1;
-    // Charged in advance, so that the members of an invitation tree cannot all start queries at once.
+    // Charge the fixed cost up front, so that people who share a rate limit cannot exceed it by all starting queries at once.
     this.trees.charge(reader.payer, QUERY_BYTES, this.nowMs ?? 0);
     start((bytes) => {
       this.trees.charge(reader.payer, bytes, this.nowMs ?? 0);

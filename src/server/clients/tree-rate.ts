@@ -1,6 +1,6 @@
 /**
- * A rate limit shared by everyone in an invitation tree (chat/budgets.ts), so that a member gains little by inviting extra
- * accounts. It applies in addition to each person's limit. When a tree exhausts it, each member keeps a small guaranteed rate.
+ * A rate limit shared by an invitation tree (a member and everyone they invited, directly or not), so that extra accounts gain
+ * little. It applies in addition to each person's limit. When a tree exhausts it, each member keeps a small guaranteed rate.
  */
 import { GUARANTEED_SHARE, pathToRoot, payerOf } from '../../chat/budgets';
 import type { PersonKey } from '../../chat/ids';
@@ -25,7 +25,7 @@ export function payerFor(chat: ChatState, account: PersonKey): Payer {
 }
 
 export class TreeRate {
-  /** The monotonic time at which each tree's usage, and each person's use of the guaranteed rate, will be paid off. */
+  /** When past usage stops counting against each invitation tree's limit (below: each person's guaranteed rate). Monotonic ms. */
   private readonly trees = new Map<PersonKey, number>();
   private readonly guaranteed = new Map<PersonKey, number>();
 

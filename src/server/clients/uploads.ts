@@ -23,7 +23,7 @@ interface Waiting {
   readonly done: (bytes: number) => void;
 }
 
-/** An uploaded byte costs this many bytes of the query rate limit, which keeps an uploader below the balancer's limit. */
+/** Each uploaded byte counts as this many in the query rate limit, so uploads slow down before the balancer would drop frames. */
 const BYTE_COST = 4;
 /** For how long a server's report of its free disk space stays valid, milliseconds. */
 const DISK_REPORT_TTL_MS = 10_000;

@@ -30,7 +30,7 @@ const KEPT_SNAPSHOTS = 2;
 const MAX_SKIPPED = 4;
 /** While a checkpoint is blocked on a damaged file, only this many later ones keep their snapshot state in memory. */
 const MAX_DUE = 8;
-/** The fraction of a round's work, measured in bytes delivered, that counts toward a checkpoint. Events are smaller on disk. */
+/** Weight of a round's delivered bytes in the size that triggers a checkpoint. Below 1, because events are smaller on disk. */
 const WORK_SHARE = 1 / 2;
 
 /** Delay before trying again to remove files that may still have deleted text. */
@@ -83,7 +83,7 @@ export class Checkpoints {
   private cleanupAtMs = 0;
   /** The last erasure after which unused files were removed. No snapshot from before it is left. */
   cleanedUp = NEVER_ERASED;
-  /** Whether a segment may still contain text deleted by the erasure `cleanedUp`, because it or its replacement is damaged. */
+  /** Whether deleted text may still be on disk after the last cleanup, because a segment or its rewritten copy is damaged. */
   hasUnerased = false;
   /** The round of the last checkpoint, whether it is written yet or not. */
   round: number;
@@ -194,14 +194,14 @@ export class Checkpoints {
     );
   }
 
-  /** Whether this many unwritten checkpoints reach `waitingBytes`. False while a damaged file blocks writing, maybe for days. */
+  /** Whether a backlog of this many checkpoints calls for backpressure. Never while waiting for a repair, which may take days. */
   private areTooMany(checkpoints: number): boolean {
     const { files, options } = this.context;
     const { snapshotBytes, waitingBytes } = options.limits.server;
     return checkpoints > KEPT_SNAPSHOTS && checkpoints * snapshotBytes >= waitingBytes && !files.isBackgroundBlocked;
   }
 
-  /** Drops the snapshots of older queued checkpoints, and restarts the blocked one so that it flushes the events of all of them. */
+  /** Frees memory while a damaged file blocks a checkpoint: skips older queued snapshots, and writes queued events to disk. */
   private saveMemory(): void {
     for (const checkpoint of this.due.slice(1, -MAX_DUE)) checkpoint.walk = undefined;
     this.context.files.restartBackground();

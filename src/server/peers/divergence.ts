@@ -13,7 +13,7 @@
  * The state digest is permanent, so it excludes message texts, which can be erased. A second digest, over the rounds' values,
  * covers those. It is kept only in memory and resets at each checkpoint, after which segment hashes protect the texts (ADR 13).
  *
- * Nothing is compared during an upgrade from 0.2.0, which words refusals differently. The next digest covers the whole state.
+ * Comparison pauses during an upgrade from 0.2.0, whose error texts differ. The first digest afterwards covers the whole state.
  */
 
 import { Digest } from '../../chat/digest';

@@ -245,7 +245,6 @@ export class Sources {
     this.freeAtMs = new Map(peers.map((peer) => [peer, this.freeAtMs.get(peer) ?? 0]));
   }
 
-  /** The number of peers. */
   get count(): number {
     return this.freeAtMs.size;
   }

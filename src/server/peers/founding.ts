@@ -41,7 +41,7 @@ export class Founding {
     private readonly commit: (value: Uint8Array) => void,
   ) {}
 
-  /** Whether Paxos is paused until the restored log has an ID. A single server does not wait: it proposes one as for an empty log. */
+  /** Whether Paxos is paused while servers restored from a backup agree on a new log ID. Never true in a one-server cluster. */
   get isWaiting(): boolean {
     return isRestored(this.context.chat.logId) && this.context.view().servers.length > 1;
   }
@@ -67,7 +67,7 @@ export class Founding {
     if (this.offer !== '') this.maybeFound();
   }
 
-  /** The data folder's ID, to announce to peers. '' unless `synod restore` made the folder: a snapshot from a peer does not qualify. */
+  /** The data folder ID that this server announces to help start a new log; '' unless `synod restore` created the folder. */
   private get offer(): string {
     return this.isWaiting && this.context.view().standing === 'starting' ? (this.disk() ?? '') : '';
   }

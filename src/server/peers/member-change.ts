@@ -2,7 +2,7 @@
  * Coordinates a membership change from outside the cluster: derives the next step from the reports of all servers. `synod
  * members` and the simulator poll it. No server stores a change in progress, so it can be abandoned or resumed at any time.
  *
- *   the new servers catch up ─▶ all future members are connected and have a ticket ─▶ propose ─▶ all of them vote
+ *   the new servers catch up ─▶ all future members connect and report their disk and process IDs ─▶ propose ─▶ all of them vote
  */
 import { areOtherLogs } from '../../chat/log-id';
 import type { Change } from '../../paxos/members';

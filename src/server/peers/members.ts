@@ -94,7 +94,7 @@ export class Members {
     };
   }
 
-  /** Warns if this server is stuck: after a membership change, a server with an empty or outdated folder needs the log from a peer. */
+  /** Warns once if this server's data predates the configured membership, or is empty, and no peer is sending it the log. */
   private warnIfLost(nowMs: number): void {
     const { options, log, view } = this.context;
     const { generation, committed } = view();

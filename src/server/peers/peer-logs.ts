@@ -28,7 +28,7 @@ interface PeerLog {
   isForked: boolean;
   /** The latest ballot in which the peer sent a heartbeat, and when the first such heartbeat arrived. */
   led: { readonly ballot: Heartbeat['ballot']; readonly sinceMs: number } | undefined;
-  /** Whether the peer has been leader for longer than is possible without a majority. */
+  /** Whether the peer has stayed leader for over two election timeouts, which proves that a majority follows it. */
   leads: boolean;
 }
 
@@ -70,7 +70,7 @@ export class PeerLogs {
     if (!hasLogId(logId)) return;
     if (areOtherLogs(logId, this.logId)) return this.maybeLeave(logId);
     const { epochs, position } = this.context.chat;
-    // At least one of two forked servers can detect the fork from where the other's log ends, and says so in `Declined`.
+    // Compare the end of the peer's log with the local history. If that is inconclusive, use the peer's verdict in `Declined`.
     const isForked =
       (tip && epochs.forksFrom(tip, position)) ?? (message.type === 'Declined' && message.isForked ? true : undefined);
     if (isForked && !peerLog.isForked) this.onForked(from);
@@ -120,7 +120,7 @@ export class PeerLogs {
     return peerLog;
   }
 
-  /** Tracks how long the peer has led. A leader without a majority steps down after an election timeout, even after a suspend. */
+  /** Tracks how long the peer has been leader. One that lacks a majority would step down after an election timeout. */
   private noteLeading(peerLog: PeerLog, { ballot }: Heartbeat): void {
     const { clock, limits } = this.context.options;
     const nowMs = clock.monotonicMs();
@@ -139,7 +139,7 @@ export class PeerLogs {
     if (isRestored(chat.logId) && standing === 'starting') return;
     const others = this.peersWith((peerLog) => peerLog.logId !== '' && peerLog.logId !== logId).length;
     const leads = from === leader || (this.peerLogs.get(from)?.leads === true && having >= others);
-    // A voter without a log ID helped to found the cluster when no peer had a log, and has only missed the first round.
+    // If this server can vote but has no log ID, it is a founding member that missed the first round, which sets the ID.
     const isFounder = chat.logId === '' && incarnation > 0 && (standing === 'voter' || standing === 'starting');
     if (isOffered && (leads || (isFounder && others === 0))) return this.choose(logId);
     const [only = '', ...more] = new Set([...this.peerLogs.values()].map((peerLog) => peerLog.logId).filter(Boolean));

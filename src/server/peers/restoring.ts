@@ -79,7 +79,7 @@ export class Restoring {
     return this.job.snapshot ? Math.floor(1000 * this.fetching.share) : 0;
   }
 
-  /** Looks up a file that was fetched but is not in use yet, so that peers can get it: the sender's copy may be damaged by now. */
+  /** Looks up a file that was fetched but is not in use yet. Peers may request it, since it could be the only intact copy. */
   find(name: string): FileInfo | undefined {
     return this.fetched.get(name);
   }
@@ -196,7 +196,7 @@ export class Restoring {
         const refusals = this.active ? [] : snapshot.segments.map(({ name }) => this.damaged.get(name)?.refusedBy);
         if (refusals.includes('all') || refusals.includes('some')) {
           job.file = undefined;
-          // This snapshot also needs the unavailable segment. A peer that did not respond may still have it, so retry later.
+          // The offered snapshot lists the segment that could not be fetched. Retry later, unless every peer denied having it.
           return refusals.includes('all') ? this.onUseless(job, job.offeredBy) : this.backOff(job, job.offeredBy);
         }
         job.snapshot = snapshot;
@@ -229,14 +229,14 @@ export class Restoring {
     if (!this.job) this.findSnapshot(this.begin(undefined));
   }
 
-  /** Whether the snapshot is ahead of this server or, when only replacing a segment, differs from the local one and is no older. */
+  /** Whether to use a peer's snapshot. Catching up needs one ahead of this server; a repair, a different one at least as new. */
   private isUseful({ committed }: Job, round: number, file: FileInfo): boolean {
     if (committed !== undefined) return round > committed;
     const { latest } = this.checkpoints;
     return !latest || (round >= latest.round && file.name !== latest.file.name);
   }
 
-  /** Records that the peer's latest snapshot does not help. If no peer's does, gives up on the files that none of them has. */
+  /** Records that a peer's snapshot does not help. Once that is true of all peers, marks the files that no peer has as lost. */
   private onUseless(job: Job, peer: number): void {
     this.backOff(job, peer);
     job.useless.add(peer);
@@ -263,7 +263,6 @@ export class Restoring {
     this.context.send({ type: 'request', to: peer, message: { type: 'FindSnapshot' } });
   }
 
-  /** Puts the peer in backoff. */
   private backOff(job: Job, peer: number): void {
     job.requested = undefined;
     this.sources.backOff(peer, this.context.nowMs(), this.backoffMs);

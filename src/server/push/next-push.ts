@@ -69,7 +69,7 @@ function activeMs(chat: ChatState, { active }: Subscriber, time: number): number
   return active.on && chat.sessions.get(active.session)?.online ? leftOf(active.at + ACTIVE_MS - time, ACTIVE_MS) : 0;
 }
 
-/** Clamps a remaining wait at 0. A wait above twice its maximum means that the clocks were set back, and counts as over. */
+/** The remaining wait, at least 0. Also 0 if `ms` exceeds 2 * `maxMs`, which means that the clocks were set back. */
 function leftOf(ms: number, maxMs: number): number {
   return ms > 2 * maxMs ? 0 : Math.max(0, Math.ceil(ms));
 }
@@ -82,7 +82,7 @@ function whyOver(
 ): EndedNotification['why'] | undefined {
   const { room, index, time, isShown, isDeleted } = notification;
   const isGone = isLost(chat, key, notification);
-  // The read marker counts only if the person was active after the message: idle windows and most IRC clients advance it too.
+  // Idle windows and most IRC clients mark messages as read automatically, so also require user activity after the message.
   const markers = chat.table(ReadMarkers).of(key);
   const isRead = active.at >= time && markers.some((one) => one.room === room && one.index >= index);
   if (!isShown) return isDeleted || isGone || isRead || active.at > time + ASSUME_SEEN_MS ? 'quietly' : undefined;

@@ -175,8 +175,8 @@ export class PushRequests {
   }
 
   /**
-   * Chooses the next pushes, round robin among people. A push in flight to an ended subscription still counts against its
-   * person's limit. Otherwise somebody who resubscribes repeatedly could take up the sender's whole capacity.
+   * Chooses the next pushes, round robin among people. Each person's pushes in flight are limited, including those to canceled
+   * subscriptions. Otherwise one person could take up the sending gateway's whole capacity by resubscribing repeatedly.
    */
   private choose(people: Set<PersonKey>, busy: Busy): { chosen: readonly Chosen[]; againMs: number } {
     const { chat, logClock } = this.context;

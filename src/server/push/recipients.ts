@@ -15,7 +15,7 @@ import type { Interval, Missed } from '../../store/history/reading';
 
 /** Messages older than this notify nobody. They only come up if no gateway has run since they were posted. */
 const OLDEST_MS = 24 * 60 * 60_000;
-/** Bounds the work for one response: scanning stops at the message that reaches this many subscribers, or UTF-16 units of text. */
+/** Work limits for one response: the scan stops after examining this many subscribers, or `MAX_UNITS` UTF-16 units of text. */
 const MAX_LOOKED_AT = 4096;
 const MAX_UNITS = 128 * 1024;
 
@@ -41,7 +41,7 @@ export function levelOf({ levels }: Person, room: string): Level {
   return levels.find((one) => one.room === room)?.level ?? usualLevel(room);
 }
 
-/** Whether a person may read a room, is in it, and already was when this message was posted. */
+/** Whether a person may be notified of a message: they can read its room, and have been a member since before it was posted. */
 export function mayBePushed(
   chat: ChatState,
   person: Person,

@@ -4,7 +4,7 @@ import type { ServerSummary, SummaryState } from '../../protocol/wire/client';
 import type { ServerStatus } from '../../protocol/wire/peer';
 import type { ServerContext } from '../context';
 
-/** A connected peer counts as silent after this many election timeouts. It is long because servers send little without a leader. */
+/** A connected peer is shown as silent after this many election timeouts. Generous, as peers send little without a leader. */
 const SILENT_TIMEOUTS = 3;
 /**
  * If its connection closed, a server counts as silent after this many heartbeat intervals. Until then, messages that it sent

@@ -22,7 +22,7 @@ import type { ServerContext } from '../context';
 
 /** Events per indexing task, unless `endOfStep` extends it. Kept small because a search waits for the running task. */
 const STEP_EVENTS = 4096;
-/** A block that averages at most this many bytes per message is sent to the index without being decoded and filtered. */
+/** A block with at most this many bytes per message holds little besides messages, so it is sent to the index unfiltered. */
 const DENSE_BYTES = 512;
 /** The pause after the index has caught up, or has failed. Milliseconds. */
 const PAUSE_MS = 5000;
@@ -98,7 +98,7 @@ export class Indexer {
     const then = this.running.get(id);
     this.running.delete(id);
     this.progress = progress;
-    // One check of the file is enough, though each new thread reports it as unchecked. After a failure it is checked again.
+    // Remember that the index file was verified, because a restarted index thread forgets it. Verify again after a failure.
     this.isChecked = failure === undefined && (this.isChecked || isChecked);
     if (failure !== undefined) this.onFailure(failure);
     then?.(result);
@@ -147,7 +147,7 @@ export class Indexer {
       return first?.after === progress.erased ? { type: 'erase', erasure: first.erasure, round: first.round } : clear();
     }
     this.erasures = [];
-    // After a restart the index may be ahead until the server relearns the committed rounds, so clear it only once serving.
+    // Clear a mismatched index only once this server has caught up: just after a restart, a valid index may be ahead of the log.
     if (!this.isOfThisLog(progress)) return this.isServing() && isDue ? clear() : undefined;
     if (!isDue) return undefined;
     if (progress.position < position && hasWork) return this.nextMessages(progress.position, nowMs);
@@ -169,7 +169,7 @@ export class Indexer {
     return { type: 'add', blocks, position, epoch: chat.epochs.at(position), erasures };
   }
 
-  /** A segment's blocks, cached by name; undefined while loading. An erasure renames the segments it rewrites, so none is stale. */
+  /** A segment's blocks; undefined while loading. Caching by file name is safe, because a rewritten segment gets a new name. */
   private blocksOf(info: SegmentInfo): readonly Block[] | undefined {
     if (this.segment?.name === info.name) return this.segment.blocks;
     if (this.isReading) return undefined;
@@ -199,8 +199,8 @@ export class Indexer {
 }
 
 /**
- * The last position of the next task. A task carries whole blocks, and if events alternate between many rooms, each block spans
- * many steps. So the task is extended until it completes half of those blocks by size, and few of them are sent twice.
+ * The event position at which the next indexing task ends. A block that extends past that position must be sent again with the
+ * following task. To limit such repeats, the task grows beyond `STEP_EVENTS` until it fully covers half of its blocks, by size.
  */
 function endOfStep(blocks: readonly Block[], after: number): number {
   const end = after + STEP_EVENTS;

@@ -1,4 +1,4 @@
-/** The steps before and after an index lookup. The index returns only locations: the state grants access, the history has the texts. */
+/** The steps around a search index lookup: choosing the rooms that a person may search, and reading the text of each hit. */
 
 import type { EventRun } from '../../chat/events';
 import type { PersonKey } from '../../chat/ids';

@@ -76,7 +76,7 @@ export async function planRepair(storage: Storage): Promise<Repair | undefined> 
     apply: async () => {
       const written = snapshot && check && !isWhole ? await replace(snapshot, check, storage) : [];
       if (damage !== undefined) await writeLog(log, start, storage);
-      // Keep rewritten files: if a damaged file was fully readable, its replacement has the same name.
+      // Do not delete a file that was just written: names are content hashes, so a full repair reuses the damaged file's name.
       return [...damaged].filter((name) => !written.includes(name));
     },
   };

@@ -30,7 +30,7 @@ const Head = record({
   size: count,
   /** All segments, ordered by position. Together they hold every retained event. */
   segments: listOf(SegmentInfo, ANY_SIZE),
-  /** The segment after this position is not full, so the next checkpoint extends it. */
+  /** The position after which the last, partly filled segment begins. The next snapshot merges new events into that segment. */
   since: count,
   /** Deletions that could not be erased from disk yet, because a segment that they affect is damaged. Usually empty. */
   owed: listOf(StoredErasure, ANY_SIZE),

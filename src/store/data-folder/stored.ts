@@ -39,8 +39,8 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
     lacking.push({ log, snapshot, missing, erased });
   }
   if (log.first === 0) return { log, snapshot: undefined, missing: [] };
-  // A newer snapshot may have come from a peer before all its segments did. Use it only if it lacks no segment beyond those that
-  // the older one lacks. Replaying the log from the older snapshot reaches the same state.
+  // Every usable snapshot has missing segments, perhaps after an interrupted transfer from a peer. Choose an older snapshot if
+  // the newer one is missing additional segments: replaying the log from the older one reaches the same state.
   if (lacking.length > 0) return lacking.reduceRight((older, newer) => (lacksMore(newer, older) ? older : newer));
   const what = `the log begins at round ${log.first}, and no snapshot from there on can be used: ${damage}`;
   throw new StorageError('corrupt', what);

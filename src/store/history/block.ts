@@ -15,7 +15,7 @@ import { Texts } from '../../chat/text';
 import { invariant } from '../../lib/assert';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
 
-/** The event count at which a block is full. Larger blocks take less space, but slow down pages, which read whole blocks. */
+/** The event count at which a block is full. Larger blocks save space, but slow down history queries, which read whole blocks. */
 export const BLOCK_EVENTS = 128;
 /** A block is also full once it reaches this size. */
 export const BLOCK_BYTES = 32 * 1024;

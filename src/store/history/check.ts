@@ -31,7 +31,7 @@ export interface RoomMessages {
   /** The position of the room's last event. */
   readonly lastPosition: number;
   readonly lastTime: number;
-  /** The retention floor: events up to here may be absent. */
+  /** The point up to which the room's events have expired, so their absence is not an error. */
   readonly floor: Floor & Moment;
 }
 
@@ -50,7 +50,7 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
     const { index: messages, position, time } = floors.get(room) ?? NO_FLOOR;
     return reached.get(room) ?? { messages, position, time };
   };
-  /** Records a hole if more messages precede the room's next event than have been seen so far. */
+  /** Records a range of missing messages if the room's next event comes after more messages than have been read so far. */
   const onNext = (room: string, messagesBefore: number, next: Moment) => {
     const after = reachedIn(room);
     if (messagesBefore > after.messages)

@@ -12,7 +12,7 @@ import { CHUNK_BYTES, Events, inOrder, keepSegment, openSegment, type Segment, t
 
 /** An upper bound on the size of a chunk. */
 const MAX_CHUNK_BYTES = 1024 * 1024;
-/** Chunks per read. Each read waits for the event loop, so with fewer, a busy server would erase slower than its log grows. */
+/** Chunks per read. Each read waits for the event loop, so with small reads a busy server would fall behind in purging data. */
 const CHUNKS_AT_ONCE = 64;
 const NOBODY = { session: '0'.repeat(16), nick: '*', author: 0 };
 const TEXT = 'this message is lost, because a disk was damaged';
@@ -23,7 +23,7 @@ export interface Hole {
   /** The indexes of the first and the last missing message. */
   readonly from: number;
   readonly to: number;
-  /** The last readable event before the hole, and the first one after it. */
+  /** The last readable event before the missing messages, and the first one after them. */
   readonly after: Moment;
   readonly before: Moment;
 }
@@ -92,8 +92,8 @@ function lengthsIn(bytes: Uint8Array): readonly number[] {
 
 /**
  * Rewrites a damaged segment with all readable blocks, and a placeholder of kind `lost` for each unreadable message.
- * @param holes the holes of the whole history, all of which lie in damaged segments
- * @returns the new segment, unless it would be empty, and the holes that remain for later damaged segments
+ * @param holes the ranges of missing messages in the whole history; all of them lie in damaged segments
+ * @returns the new segment, unless it would be empty, and the missing ranges that are left for later damaged segments
  */
 export function* withoutDamage(
   info: SegmentInfo,
@@ -102,7 +102,7 @@ export function* withoutDamage(
   const blocks: Block[] = [];
   yield* readBlocks(info, (block) => blocks.push(block));
   const others = holes.flatMap((hole) => {
-    // The original positions are unknown, so use the earliest free ones. The messages fit, because they were there before.
+    // The lost messages' positions are unknown, so give the placeholders the earliest positions in the gap that they left.
     const position = Math.max(hole.after.position, info.after) + 1;
     const end = Math.min(hole.before.position, info.through + 1);
     const messages = Math.min(hole.to - hole.from + 1, end - position);

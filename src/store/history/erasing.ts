@@ -115,7 +115,7 @@ function* touchedBy(
   return touched;
 }
 
-/** The segments that are damaged, or have events of the room at or below its retention floor. */
+/** The segments that hold expired events of the room. Damaged segments are included, because they cannot be checked. */
 function* belowFloor(
   { room, to }: MovedFloor,
   history: History,

@@ -14,9 +14,9 @@ export class History {
   private readonly opened = new Map<string, Segment>();
   /** Events in memory: the batches waiting to be written as segments, and last the batch that receives new events. */
   private unwritten: readonly Events[];
-  /** Pending erasures, whose data may still be in segments, oldest first. The array is replaced, never mutated. */
+  /** Deletions whose data has yet to be purged from the segment files, oldest first. The array is replaced, never mutated. */
   owed: readonly Erasure[];
-  /** Incremented when erasures complete. A read that began under an older value may have returned erased data. */
+  /** Incremented when deleted data is purged from the segments. If it changes during a read, the result may contain such data. */
   edition = 0;
 
   /**

@@ -38,7 +38,10 @@ export function* firstMessage({ room, messages, floor }: RoomSpan, history: Hist
   return high;
 }
 
-/** The position of a message, or the floor's position for the floor's index. Undefined if expired or not yet posted. */
+/**
+ * The position of a message. Undefined if it is not yet posted or has expired, except that `floor.index` (the last expired
+ * message) gives `floor.position`.
+ */
 export function* positionOf({ room, floor }: RoomSpan, history: History, index: number): Work<number | undefined> {
   if (index <= floor.index) return index === floor.index ? floor.position : undefined;
   const block = yield* blockWith(history, room, index);

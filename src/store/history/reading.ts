@@ -1,4 +1,4 @@
-/** Reads pages of the history, from segments and from memory. Reading events in memory yields no file task. */
+/** Reads pages of the history, from segment files and from memory. Events that are still in memory need no disk I/O. */
 
 import { keyOfFile } from '../../chat/attachments';
 import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, sliceRun } from '../../chat/events';
@@ -84,7 +84,7 @@ export function* blocksTo(history: History, room: string, index: number): Work<r
       const found = blocks.findIndex((block) => block.messagesBefore < index && block.messages >= index);
       if (found >= 0) return blocks.slice(0, found + 1);
       if (damage) throw damage;
-      // The room has blocks here but not the message, so it has expired. No blocks would mean a hash collision.
+      // Blocks of this room without the message mean that it has expired. If there are none, this was a hash collision: go on.
       if (blocks.length > 0) return [];
     }
   }
@@ -169,7 +169,7 @@ export function* readPage(history: History, query: PageQuery): Work<Page> {
   let page: Page = { runs: [], more: false };
   try {
     yield* readBelow(history, room, before, (block) => {
-      // Until `page.more` is set, the page holds every useful run read so far, so it can serve as the accumulator.
+      // Blocks arrive newest first, so prepend this one to the events selected so far and select the page again.
       page = lastMessages([...runsOf(block), ...page.runs], query);
       return page.more || block.position <= floor || block.messagesBefore < floorIndex;
     });
@@ -189,7 +189,7 @@ export interface PageWithLater extends Page {
   readonly later: readonly EventRun[];
 }
 
-/** Reads a page and the events that target its messages. Above `MAX_LATER` events, the oldest messages are dropped. */
+/** Reads a page with the edits, reactions and replies to its messages. Drops its oldest messages to stay within `MAX_LATER`. */
 export function* readPageWithLater(history: History, query: PageQuery): Work<PageWithLater> {
   const page = yield* readPage(history, query);
   const messages = page.runs.filter(isMessage);
@@ -210,7 +210,7 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
     }
     after = through;
   }
-  // Leave the message whose events exceed the limit, and older ones, to the next page. Always keep the newest message.
+  // If there are over `MAX_LATER` reactions and replies, move the oldest messages to the next page, but keep at least one.
   const excess = later.sort((a, b) => (b.target ?? 0) - (a.target ?? 0) || b.position - a.position)[MAX_LATER];
   from = Math.max(from, Math.min(to, (excess?.target ?? 0) + 1));
   const kept = later.slice(0, MAX_LATER).filter(({ target = 0 }) => target >= from);
@@ -228,7 +228,10 @@ export function* editedMessage(history: History, room: string, index: number): W
   return run && withEdits([run], yield* readIndex(history, indexKey(room, index), run.position, history.position))[0];
 }
 
-/** Reads the indexed edits, reactions and replies at positions in (after, through]; the latest, if too many. Skips damaged data. */
+/**
+ * Reads the edits, reactions and replies in the index `key`, at positions in (after, through]. If they exceed the index's size
+ * limits, only the latest are returned. Damaged data is skipped.
+ */
 function* readIndex(history: History, key: string, after: number, through: number): Work<readonly EventRun[]> {
   const hash = hashOf(key);
   const runs: EventRun[] = [];
@@ -331,7 +334,7 @@ function* readUp(history: History, { room, from, to }: Interval, max: number, pa
   const { sources } = history;
   const events: ChatEvent[] = [];
   let [blocks, bytes, isFull] = [0, 0, false];
-  // Report progress up to the room's next event, which may be far ahead, so that other rooms are not cut short.
+  // Set `through` as high as possible, just before the room's next event: the caller ends the page at the lowest of all rooms.
   const endBefore = (position: number) => ({ events, through: Math.min(to, position - 1) });
   for (const source of sources.slice(lowest(sources.length, (at) => (sources[at]?.through ?? 0) >= from))) {
     if (source.after >= to) break;

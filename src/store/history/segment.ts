@@ -99,7 +99,10 @@ export class Segment {
     return this.table.length / CHUNK_WORDS - 1;
   }
 
-  /** Finds a room's data in this segment, if its message count reaches `messages`. There are several results only if hashes collide. */
+  /**
+   * Finds a room's data in this segment. Returns nothing if the room had fewer than `messages` messages by the segment's end. The
+   * lookup is by hash, so a collision can give several results.
+   */
   partsOf(room: string, hash: number, messages = 0): readonly RoomPart[] {
     const parts: RoomPart[] = [];
     const hashAt = (number: number) => (this.rooms[ROOM_WORDS * number] as number) >>> 8;
@@ -233,7 +236,7 @@ export class Events {
     return [{ chunks: 1, chunkAt: () => 0, chunkWith: () => 0, startOf: () => this.after, read }];
   }
 
-  /** The blocks with events after `position`, from the rooms that have a searchable event after it. Unordered. */
+  /** The blocks that the search index needs to advance past `position`, unordered. Skips rooms with nothing new to index. */
   searchedAfter(position: number): readonly Block[] {
     return [...this.rooms.values()]
       .filter(({ lastSearched }) => lastSearched > position)
@@ -254,7 +257,7 @@ function blocksOf({ index, blocks, writer }: RoomEvents): readonly Block[] {
   return block ? [...blocks, block] : blocks;
 }
 
-/** Splits a run that exceeds the block limits into runs that fit. */
+/** Splits a run (consecutive events by one author) that is too large for a block into runs that fit. */
 function cut(run: EventRun): readonly EventRun[] {
   const { count: events, bytes } = run.texts;
   if (events === 1 || (events <= BLOCK_EVENTS && bytes.length <= BLOCK_BYTES)) return [run];

@@ -133,7 +133,8 @@ export class KeptFiles {
       const names = (await this.disk.list(kind)).map((each) => `${kind}/${each}`);
       const path = [name + PART, name].find((each) => names.includes(each));
       if (path === undefined) return false;
-      // Avoid a sync per segment during a restore: a file with its final name is durable, unless `keep` just renamed it.
+      // A file that already has its final name is durable, unless a concurrent `keep` has just renamed it. Skipping the sync for
+      // such files speeds up a restore.
       const isDurable = path === name && this.making.size === 0;
       const isWhole = await using(await this.disk.open(path, false), async (file) => {
         if ((await file.size()) !== bytes) return false;

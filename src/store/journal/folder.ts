@@ -19,7 +19,7 @@ import { StorageError, type StorageIdentity } from './storage';
 
 /** The data format version. Increment it when the folder layout or the encoding of log values changes. */
 export const FORMAT = 19;
-/** The oldest format that can be opened. A folder keeps its old format until the log enables the new version. */
+/** The oldest format that can be opened. A folder keeps its old format until the cluster commits the upgrade to its log. */
 export const OLDEST_FORMAT = 18;
 
 export const OWNER = 'owner.json';
@@ -63,7 +63,7 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
   return 'new';
 }
 
-/** Whether a folder entry is server data, unlike set-aside data, the search index, the lock or `lost+found`. */
+/** Whether a folder entry is server data. Quarantined damaged data, the search index, the lock and `lost+found` are not. */
 export function isOfServer(entry: string): boolean {
   return !['lost+found', LOCK, SEARCH, UNFINISHED].includes(entry) && !isAside(entry);
 }
@@ -72,7 +72,7 @@ export function isAside(entry: string): boolean {
   return entry.replace(/-\d+$/, '') === ASIDE;
 }
 
-/** The mark (ID) of the last completed erasure, or ''. @param folder a subfolder, ending in `/` @throws never */
+/** The ID of the last completed purge of deleted content, or ''. @param folder a subfolder, ending in `/` @throws never */
 export async function erasedIn(disk: Disk, folder = ''): Promise<string> {
   try {
     return String(await using(await disk.open(folder + ERASED, false), (file) => file.read(0, MAX_MARK_BYTES)));
@@ -81,7 +81,7 @@ export async function erasedIn(disk: Disk, folder = ''): Promise<string> {
   }
 }
 
-/** Records a completed erasure. Not synced: if the mark is lost, the erasure is just repeated. @throws system errors */
+/** Records the ID of a completed purge of deleted content. Not synced: a purge is safe to repeat. @throws system errors */
 export async function noteErased(disk: Disk, mark: string): Promise<void> {
   await disk.remove(ERASED);
   await using(await disk.open(ERASED, true), (file) => file.write(0, [Buffer.from(mark)]));

@@ -90,7 +90,10 @@ export class Journal {
   private free: Part[] = [];
   private highestName = 0;
   private lastWriteMarker: LastWriteMarker | undefined;
-  /** Rounds uncommitted at the last `rewrite`. They may hold erased text, so replacing one triggers another rewrite. */
+  /**
+   * The rounds that were uncommitted at the last `rewrite`. Their values may contain text that users have deleted, so if one is
+   * replaced, the journal is rewritten again to remove the old value from disk.
+   */
   private uncommittedAtRewrite = new Set<number>();
 
   constructor(

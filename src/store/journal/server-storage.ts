@@ -126,7 +126,7 @@ export async function openDisk(disk: Disk, options: StorageOptions, onClosed?: (
       await Journal.create(disk);
       await writeOwner(disk, place, identity, 'ready');
     }
-    // The previous process may have died before "ready" or a file name was durable. Sync them before relying on them.
+    // The previous process may have died after renaming owner.json or another file, but before syncing the folder. Sync it now.
     for (const folder of ['', JOURNAL, ...KINDS]) await disk.syncFolder(folder);
     return new ServerStorage(disk, place, new Journal(disk, options), onClosed);
   } catch (error) {

@@ -20,7 +20,7 @@ export async function setAside(disk: Disk, place: string, history: boolean): Pro
   try {
     const owner = await ownerOf(disk);
     const folders = [JOURNAL, 'snapshots', ...(history ? ['history'] : [])];
-    // Move the last-write marker first: after a crash midway, the remaining journal then still counts as damaged.
+    // Move the last-write marker first. A journal without it counts as damaged, so a crash cannot leave half a journal in use.
     const entries = await disk.list('');
     const paths: string[] = [LAST_WRITE_MARKER, ERASED].filter((name) => entries.includes(name));
     for (const folder of folders) paths.push(...(await disk.list(folder)).map((name) => `${folder}/${name}`));
@@ -53,7 +53,10 @@ export async function moveAside(
   return aside;
 }
 
-/** Deletes all set-aside folders, except those in which the erasure `mark` was already completed. @throws system errors */
+/**
+ * Deletes the quarantine folders, which may hold deleted content. Keeps those that the purge with the ID `mark` has already
+ * cleaned. @throws system errors
+ */
 export async function eraseAside(disk: Disk, mark: string): Promise<void> {
   for (const name of (await disk.list('')).filter(isAside)) {
     if ((await erasedIn(disk, `${name}/`)) !== mark) await disk.remove(name);

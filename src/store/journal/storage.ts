@@ -60,9 +60,9 @@ export interface Storage {
    * @throws StorageError `failed`
    */
   erase(below: Round, mark: string): Promise<boolean>;
-  /** The mark (ID) of the last completed erasure, or '' if there was none. */
+  /** The ID of the last completed purge of deleted content (the `mark` passed to `erase`), or '' if there was none. */
   erased(): Promise<string>;
-  /** Makes older versions refuse this folder. Called when the log enables a new version. @throws StorageError */
+  /** Makes older versions of Synod refuse this folder. Called once the cluster has committed an upgrade. @throws StorageError */
   raiseFormat(): Promise<void>;
 
   /** The complete files of a kind, ascending by number. */

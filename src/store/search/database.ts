@@ -332,7 +332,7 @@ function hashOf(nick: string): number {
   return new Digest().text(fold(nick)).firstWord >>> 1;
 }
 
-/** The text that FTS5 indexes for a message: its words, and filter tokens whose prefixes no word can start with. */
+/** The text that FTS5 indexes for a message: its words, plus tokens for search filters, prefixed so that they match no word. */
 function indexed({ room, author, nick, file }: Row, text: string): string {
   const marks = `! #${room} =${author} @${nick}${file === null ? '' : ' !file'}${LINK.test(text) ? ' !link' : ''}`;
   return `${wordsOf(searchedText(text, file ?? undefined)).join(' ')} ${marks}`;

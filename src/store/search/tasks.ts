@@ -6,7 +6,7 @@ import type { ParsedQuery } from '../../chat/search-query';
 export interface Progress {
   /** The ID of the log that the index was built from, or '' if there is none. */
   readonly logId: string;
-  /** The index has all events up to this position. `epoch`, the log's epoch there, reveals a later rollback of the log. */
+  /** The index has all events up to this position. `epoch` identifies that part of the log, to detect a restore from backup. */
   readonly position: number;
   readonly epoch: string;
   /** The round of the last erasure applied to the index. */

@@ -48,7 +48,7 @@ export function indexInThread(folder: string | undefined, timers: Timers = syste
 function startThread(folder: string | undefined, onExit: () => void): SearchIndex {
   // Disable V8's optimizing WebAssembly compiler: optimizing SQLite takes 45 MB that are never released.
   setFlagsFromString('--liftoff-only');
-  // This affects only new threads. Without it, the server's own value of this flag would override `resourceLimits`.
+  // Keep the new thread's young heap small. `resourceLimits` is not enough, because the server's own V8 flag overrides it.
   setFlagsFromString('--max-semi-space-size=1');
   const isSource = WORKER.endsWith('.ts');
   const waiting: ((result: IndexResult) => void)[] = [];

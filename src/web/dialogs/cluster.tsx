@@ -56,7 +56,7 @@ export function Servers() {
 }
 
 export function Audit() {
-  // A stack of paging cursors: each is the message index before which a page ends. The last one is the page shown.
+  // The pages visited so far, each stored as the `before` index of its history query. The last one is on screen.
   const [pages, setPages] = useState([0]);
   const page = useAnswer(useDialogContext(), {
     type: 'history',

@@ -23,7 +23,7 @@ interface ConfirmationPrompt {
 /** A prompt that is shown. `onAnswer` gets the entered reason, or undefined if the user cancels. */
 type OpenPrompt = ConfirmationPrompt & { onAnswer(reason?: string): void };
 
-/** Runs a control's action, with confirmation and errors. Render `note` right after the control. `verb` labels the confirm button. */
+/** A hook that runs a control's action. The returned `note` shows its error, or a confirmation with a button labelled `verb`. */
 function useAction(verb: string, details?: ComponentChildren) {
   const { chat, onActionDone } = useDialogContext();
   const [isBusy, setBusy] = useState(false);

@@ -58,7 +58,7 @@ export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {
     setSecret(made);
   };
   const View = typeof dialog === 'string' && VIEWS[dialog];
-  // Remount the view when the current room changes (say, it is deleted), so that input and prompts do not apply to the next room.
+  // Remount the dialog if the current room changes, so that a half-filled form or open prompt cannot act on the wrong room.
   const key = dialog === 'rooms' || dialog === 'new-room' ? 0 : chat.model.current.draftId;
   return (
     <DialogContext.Provider value={{ chat, me: me.current, actionsDone, onActionDone }}>

@@ -23,7 +23,7 @@ export function Invite() {
   const invite = async (nick: string, room: string) => {
     const invited = await requests.invite({ type: 'invite-person', nick }, room || undefined);
     if (invited.type === 'error' || !findRoom(model, room)?.isPrivate) return invited;
-    // The invitation link is already valid, so it is shown even if the invitation to the private room fails.
+    // A private room needs its own invitation. If that fails, still show the link, which is valid for joining the chat.
     const letIn = await requests.post({ type: 'invite-to-room', room, nick });
     if (letIn.type === 'error')
       chat.toasts.add(`${nick} cannot join #${room} yet. ${formatRefusalMessage(letIn.message)}`, true);

@@ -114,7 +114,7 @@ function onShortcut(chat: Chat, event: KeyboardEvent): void {
   }
 }
 
-/** Hides the keys of an IME composition from all other handlers. Safari does not set `isComposing` on the last one, hence `keyCode`. */
+/** Hides input method (IME) keys from other handlers. Checks `keyCode`, as Safari omits `isComposing` on the last key. */
 function leaveToInputMethod(event: KeyboardEvent): void {
   if (event.isComposing || event.keyCode === COMPOSING) event.stopPropagation();
 }
@@ -160,7 +160,7 @@ function statusOf({ connection, troubleSince = 0, time, connecting, current }: C
   if (connecting && current.entries.at(0)?.type === 'past')
     return 'Connecting. Showing saved messages. Your new messages will be sent.';
   if (connection.state === 'online' || time - troubleSince < BANNER_DELAY_MS) return '';
-  // Only a rate limit or a server's refusal is about this user. Details of an outage are in the Servers dialog.
+  // Show the reason only for a rate limit or a server's refusal. An outage gets a generic text; the Servers dialog has details.
   const isAboutUser = connection.state === 'slowed' || (connection.state === 'waiting' && connection.server !== 0);
   return isAboutUser ? sentence(connection.reason) : 'Reconnecting. Your messages will be sent.';
 }

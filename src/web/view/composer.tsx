@@ -19,7 +19,7 @@ import { beginEdit, messageAt } from './message-menu';
 
 const MAX_SHOWN = 6;
 const MAX_WORD_UNITS = 256;
-/** The input gets its height from a hidden copy of its text. The copy is cut at this length, which already gives the maximum height. */
+/** The input is sized by a hidden copy of its text. That copy is truncated to this length, enough to reach the maximum height. */
 const MAX_MEASURED_UNITS = 8192;
 /** Matches a command, mention, room or emoji being typed. These show completions without Tab, which phones do not have. */
 const COMPLETABLE = /^\/\w*$|(?:^|\s)(?:[@#]\S*|:[a-z+-][\w+-]+)$/;
@@ -117,7 +117,7 @@ export class Composer extends Component<{ chat: Chat; kind: ComposerKind }> {
     event.stopPropagation();
   };
 
-  /** Handles a key for the completion list. @returns false if the key keeps its normal function, as Tab does with nothing to complete */
+  /** Handles a key for the completion list. @returns whether the key was consumed; Tab is not if there is nothing to complete */
   private onKeyOfList({ key, shiftKey }: KeyboardEvent): boolean {
     const { menu, list, draft } = this;
     if (shiftKey) return false;

@@ -40,7 +40,7 @@ function keyOf(entry: RoomEntry): number | string {
 export class Conversation extends Component<{ chat: Chat }> {
   private readonly pane = createRef<HTMLElement>();
   private readonly resizing = new ResizeObserver(() => this.restoreScroll());
-  /** The room as last rendered, and for each rendered row its index in the room's list. */
+  /** The room as last rendered. `drawn` maps each rendered row to its index in `room.entries`. */
   private room!: RoomModel;
   private drawn: number[] = [];
   private hasEnd = true;
@@ -140,7 +140,7 @@ export class Conversation extends Component<{ chat: Chat }> {
       const last = this.rows[this.drawn.findLastIndex((at) => at < entries.length - scrolled.below)];
       top = last ? last.offsetTop + last.offsetHeight - element.clientHeight : 0;
     }
-    // Setting `scrollTop` interrupts a swipe, so skip small corrections. Otherwise a slow swipe could never leave the bottom.
+    // Setting `scrollTop` interrupts a swipe. Skip small corrections, or a slow swipe would keep snapping back to the bottom.
     if (Math.abs(element.scrollTop - top) >= (found || scrolled ? 1 : END_PX)) element.scrollTop = top;
     this.placedTop = element.scrollTop;
     if (found) this.report();
@@ -159,7 +159,7 @@ export class Conversation extends Component<{ chat: Chat }> {
     this.element.focus();
   };
 
-  /** Reports the scroll position to the model. The last visible row is found by key, as the model may have gained rows since the render. */
+  /** Reports the scroll position to the model. Rows are matched by key, as their indexes may have shifted since the render. */
   private report(): void {
     const { scrollTop, clientHeight, scrollHeight } = this.element;
     const visible = this.visibleRows();
@@ -220,7 +220,7 @@ export class Conversation extends Component<{ chat: Chat }> {
   }
 }
 
-/** Renders the rows grouped by day, so that each date heading sticks while its rows scroll. @param drawn indexes in the room's list */
+/** Renders the rows in one group per day, each with a sticky date heading. @param drawn indexes into the room's entries */
 function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
   const { model, drafts } = chat;
   const room = model.current;
@@ -264,7 +264,7 @@ function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
   ));
 }
 
-/** The indexes of the rows to render around the viewport. The range stops at a gap of unloaded messages, so that scrolling skips none. */
+/** The indexes of the rows to render. The range ends where messages are not loaded, so that the user cannot scroll past them. */
 function entriesToDraw({ current: room, preferences }: ChatModel, lastEntries = SCREENS_AT_END * screenEntries()) {
   const { entries, scrolled } = room;
   const isShown = (entry: RoomEntry) => !isHidden(entry, preferences);

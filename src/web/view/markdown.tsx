@@ -60,7 +60,7 @@ function Code({ text, language }: { text: string; language: string }) {
 }
 
 function spanOf({ text, bold, italic, code, href }: Span, at: number, all: readonly Span[]): ComponentChildren {
-  // A label with mixed formatting could spell an address across several spans, so its real URL is shown too.
+  // A link label made of several spans could fake a URL without matching `LIKE_ADDRESS`, so always show its real target.
   const isInParts = all[at - 1]?.href === href || all[at + 1]?.href === href;
   const isMasked = href !== undefined && text !== href && (isInParts || LIKE_ADDRESS.test(text));
   let drawn = code ? sanitizeWithTabs(text) : withLinks(text);

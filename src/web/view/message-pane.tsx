@@ -61,7 +61,7 @@ function messageGestures(chat: Chat) {
       if (press && Math.hypot(clientX - press.x, clientY - press.y) > STILL_PX) endPress();
     },
     onTouchEnd(event: TouchEvent) {
-      // Otherwise lifting the finger would count as a tap on the menu that has just opened.
+      // Suppress the click that follows a long press, because it would land on the menu that the press has just opened.
       if (press?.isLong && event.cancelable) event.preventDefault();
       endPress();
     },

@@ -79,7 +79,7 @@ function positionNear({ offsetWidth: width, offsetHeight: height, style }: HTMLE
   style.setProperty('--top', `${Math.max(MARGIN_PX, top)}px`);
 }
 
-/** The toasts. An open modal dialog renders them inside itself, because nothing outside it can be clicked or is announced. */
+/** The toasts. An open modal dialog renders them itself, as content outside it is unclickable and hidden from screen readers. */
 export function ToastList({ chat: { toasts } }: { chat: Chat }) {
   return (
     <div class="toasts" aria-live="polite">

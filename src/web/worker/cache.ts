@@ -7,7 +7,7 @@ declare const WEB_APP: { readonly version: string; readonly files: readonly stri
 const NETWORK_TIMEOUT_MS = 3000;
 const FOLDER = new URL('.', location.href).pathname;
 
-/** The IDs of the tabs that were loaded from the cache. Their scripts and styles come straight from it too, so the versions match. */
+/** The IDs of tabs whose page came from the cache. They get cached scripts and styles too, so that versions are never mixed. */
 const fromCache = new Set<string>();
 
 export async function cacheVersion(): Promise<void> {

@@ -71,7 +71,7 @@ export async function onClick(notification: Notification): Promise<void> {
   else await self.clients.openWindow(address);
 }
 
-/** Asks an open tab to renew the subscription, which the worker cannot send to the servers. Without a tab, notifies the user. */
+/** Asks an open tab to renew the push subscription, as only a tab can reach the servers. If none is open, notifies the user. */
 export async function onSubscriptionChange(): Promise<void> {
   const [tab] = await self.clients.matchAll({ type: 'window' });
   if (tab) return tab.postMessage('renew');

@@ -93,14 +93,14 @@ export function cursorIn({ before }: Editor): number {
   return before.join('').length;
 }
 
-/** Adopts a draft that was changed outside the editor, as one undo step. That draft includes any unconfirmed paste. */
+/** Loads a draft that the chat model changed, as one undo step. Closes any paste prompt, as `draft` includes the pasted text. */
 export function followDraft(editor: Editor, draft: string, cursor: number): Editor {
   if (draft === draftIn(editor) && cursor === cursorIn(editor)) return editor;
   const prompt = editor.prompt?.type === 'paste' ? undefined : editor.prompt;
   return changeDraft({ ...editor, prompt }, draftOf(draft, cursor));
 }
 
-/** The unsent text to save. While a history entry is shown: the stashed draft, plus the entry if it was edited. */
+/** The text to save for the next run. If the user is browsing input history, this is their draft plus any edited entry. */
 export function unsentIn(editor: Editor): string {
   const { history, historyAt, unsent } = editor;
   if (historyAt === history.length) return draftIn(editor);
@@ -221,7 +221,7 @@ export function endAction(editor: Editor): Editor {
 function changeDraft(editor: Editor, { before, after }: Draft, action: LastAction = NO_ACTION): Editor {
   const next = { ...editor, before, after, lastAction: action };
   const mayContinue = action.type === 'typing' || action.type === 'erasing';
-  // If the text is unchanged, keep `lastAction`. Otherwise the next edit would count as a continuation, with no undo step.
+  // A key that changes no text must not start a run of typing or erasing, because that run would then have no undo step.
   if (textOf(next) === textOf(editor)) return mayContinue ? { ...next, lastAction: editor.lastAction } : next;
   const isConsecutive = mayContinue && action.type === editor.lastAction.type;
   return { ...next, undos: isConsecutive ? editor.undos : withStep(editor.undos, editor), redos: [] };
@@ -426,7 +426,7 @@ function answerPaste(editor: Editor, prompt: PastePrompt, key: Key): PromptResul
   switch (chordOf(key) || typedBy(key)) {
     case 'return':
       return { editor: insertPaste(done, prompt.text), messages: [] };
-    // Sending needs Alt-S, because a plain letter typed ahead would send the whole paste by accident.
+    // The key for sending is Alt-S rather than S, so that a user who keeps typing does not send the paste by accident.
     case 'M-s': {
       const messages = pastedMessages(prompt);
       return messages.length > MAX_PASTED_MESSAGES ? { editor, messages: [] } : { editor: done, messages };

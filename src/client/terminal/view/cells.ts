@@ -119,8 +119,8 @@ export function padTo(text: string, width: number): string {
 
 /**
  * Breaks a text into rows of at most `width` cells, between words where possible.
- * @param margin the prefix of each row but the first. Its leading spaces are dropped if rows are narrow; within a link it is
- * blank
+ * @param margin the prefix of each row but the first. It loses its leading spaces if it would fill half the row, and is replaced
+ * with spaces where a link wraps
  * @param isContinued whether the first row is prefixed with the margin too
  */
 export function wrap(text: string, width: number, margin: string, isContinued = false): readonly string[] {

@@ -25,7 +25,7 @@ const LIST_WIDTH = 16;
 const SEPARATOR = 1;
 /** One row for the title, one for the status line. */
 const FIXED_ROWS = 2;
-/** The appearance that is used for counting rows, whose number does not depend on colours or glyphs. */
+/** Placeholder styling for measuring messages. Their height in rows does not depend on colours or glyphs. */
 const UNSTYLED = { glyphs: ASCII_GLYPHS, theme: 'none', nicks: [] } as const;
 
 /** @param inputRows how many rows the input has, if the caller knows it already */

@@ -118,7 +118,7 @@ export function scrollOverlay(state: WindowState, overlay: Overlay, by: number):
   return noEffects({ ...state, overlay: { ...overlay, top } });
 }
 
-/** Closes the overlay after a key that acted on the room below it, so that the result is visible. @param before the state before the key */
+/** Closes an overlay (such as help) that was already open before this shortcut key, so that the user sees the key's effect. */
 export function uncover(before: WindowState, state: WindowState, { name = '', ctrl }: Key): WindowState {
   const isOld = state.overlay !== undefined && state.overlay === before.overlay;
   return isOld && !(ctrl && KEEPING_KEYS.has(name)) ? { ...state, overlay: undefined } : state;

@@ -48,7 +48,6 @@ export interface Pane extends Viewer {
   readonly now: number;
   /** What each message is prefixed with: nothing, the time, or its log position. */
   readonly timestamps: Preferences['timestamps'];
-  /** Whether join and leave events are shown. */
   readonly joins: Preferences['joins'];
   /** The highest log position seen. Positions shown before messages are padded to its width. */
   readonly position: number;
@@ -103,7 +102,7 @@ export function copyViewLines(
   return shown;
 }
 
-/** Renders one entry of the copy view (F3). Only client-generated text is bold or dim, so that a message cannot fake another author. */
+/** Renders one entry of the copy view (F3). Message text is never bold or dim, so that it cannot imitate an author's name. */
 function copyViewEntry(entry: RoomEntry, pane: Pane): readonly string[] {
   if (entry.type === 'outage') return [];
   if (entry.type === 'notice')
@@ -321,7 +320,7 @@ function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly stri
   }
 }
 
-/** Renders a message's badges, such as reactions, with the user's own in brackets. A selected message shows their full titles. */
+/** Renders a message's reactions and other badges, with the user's own in brackets. If selected, describes each in full. */
 function badgeRows(message: MessageEvent, pane: Pane, isSelected: boolean): readonly string[] {
   const badges = badgesFor(message, pane.ignored, pane.person);
   if (badges.length === 0) return [];

@@ -1,4 +1,4 @@
-/** Renders the banner and the status line, which report connection problems and missing messages, or that all is up to date. Pure. */
+/** Renders the banner and the status line, which report connection problems and missing messages. Pure. */
 
 import { counted } from '../../../lib/format';
 import { formatTyping } from '../../model/attention';
@@ -78,7 +78,7 @@ export function statusRow({ chat, size, quitWarned }: WindowState, where: string
   const sending =
     upload && truncate(printableLine(`sending ${formatUpload(upload)} (/cancel)`), Math.floor(0.6 * columns));
   const typing = sending ?? printableLine(formatTyping(chat));
-  // The right end is never blank: some terminals and recordings drop blanks at the end of a row, and their colour with them.
+  // End the row with text: some terminals drop trailing spaces, which would cut the row's background colour short.
   const right = typing || HINT;
   const left = columns - cellsOf(right) - 1;
   if (typing === '' && cellsOf(shown) >= left) return row(SGR.reverse, shown);

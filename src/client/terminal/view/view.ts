@@ -67,7 +67,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
   };
 }
 
-/** The title row: the room and its topic. For a direct message, the other person, marked away or offline if a shared room shows that. */
+/** The title row: the room's name and topic. In a direct conversation, it shows whether the other person is away or offline. */
 function titleOf(chat: ChatModel, glyphs: Glyphs): string {
   const { name, topic, isPrivate, level } = chat.current;
   const everybody = isConversation(name) ? roomsOf(chat).flatMap(({ people }) => people) : [];

@@ -26,7 +26,7 @@ import { tooMany } from './responses';
 export const REQUEST_BYTES = 16 * 1024;
 /** The memory limit for one token's requests, and for all unauthenticated requests together: about 1,000 small ones. */
 const TOKEN_BYTES = 16 * 1024 * 1024;
-/** Above `BUSY_BYTES` in total, each valid token is limited to `SHARE_BYTES`, so that a member with many tokens cannot starve others. */
+/** When all requests together use more than `BUSY_BYTES`, the limit per token drops to `SHARE_BYTES`, to leave room for all. */
 const BUSY_BYTES = 32 * 1024 * 1024;
 const SHARE_BYTES = 10 * REQUEST_BYTES;
 const TOTAL_BYTES = 64 * 1024 * 1024;
@@ -171,7 +171,7 @@ export class Caller {
     if (this.requests.has(request)) this.hold(request, 0);
     this.requests.delete(request);
     this.usedMs = this.connection.machine.clock.monotonicMs();
-    // Without this, sessions for made-up tokens would pile up during an outage.
+    // Drop the idle session of an unverified token. Otherwise sessions for made-up tokens would pile up during an outage.
     if (!this.isValid && this.requests.size === 0) this.session.drop();
   }
 

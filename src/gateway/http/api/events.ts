@@ -73,7 +73,7 @@ async function stream(request: PendingRequest, caller: Caller, after: number | u
   };
   const begin = (position: number) => {
     request.clearTimeout();
-    // The `ready` event has data because npm's eventsource ignores an ID without data, and a name so that `onmessage` skips it.
+    // npm's eventsource ignores the ID of an event without data, so include some. Naming the event hides it from `onmessage`.
     const data = JSON.stringify({ type: 'ready', position });
     outgoing.writeHead(200, HEADERS).write(`retry: 1000\nevent: ready\nid: ${position}\ndata: ${data}\n\n`);
     stopComments = caller.connection.machine.timers.every(COMMENT_MS, comment);

@@ -16,7 +16,7 @@ const MAX_BODY_BYTES = 1024 * 1024;
 const MAX_FORM_BYTES = 10 * 1024 * 1024;
 const FORM_LIMITS = { parts: 64, files: 10, fieldSize: MAX_BODY_BYTES };
 const SLICE_BYTES = 16 * 1024;
-/** Larger bodies are read only after the token is validated. Smaller ones are read at once, because the sender may hang up. */
+/** Larger bodies are read only after the token is validated. Smaller ones are read first, so a disconnect cannot lose them. */
 const EAGER_BYTES = 128 * 1024;
 /** How long a body may take to arrive. */
 export const BODY_MS = 30_000;

@@ -133,7 +133,7 @@ function command(
   };
 }
 
-/** The room index of a posted message. A retry with the same idempotency key may miss the cache, and then queries the server. */
+/** A posted message's index within its room. Asks the server if the index is not cached, as for a retried request. */
 async function indexOf({ indexes, session }: Caller, { room }: Values, position: number): Promise<object> {
   const index = indexes.get(position);
   if (index !== undefined) return { index };
@@ -141,7 +141,7 @@ async function indexOf({ indexes, session }: Caller, { room }: Values, position:
   return place.type === 'place' ? { index: place.index } : {};
 }
 
-/** How many lock claims are remembered per token. A person cannot have more claims at once. */
+/** How many lock requests are remembered per token. A user cannot hold or wait for more locks than this at once. */
 const REMEMBERED_CLAIMS = 100;
 
 const claimKey = ({ name, claim }: Values) => `${(name as string).toLowerCase()} ${claim}`;
@@ -151,7 +151,10 @@ async function forgetClaim({ isLostByClaim }: Caller, values: Values): Promise<o
   return {};
 }
 
-/** Reports whether the caller holds a lock. Refuses a claim made before a rollback, which may have revived a released lock. */
+/**
+ * Reports whether the caller holds a lock. Fails if the cluster was rolled back after the lock was requested, because the older
+ * state may show the caller holding a lock that had been released.
+ */
 async function claimOf({ session, isLostByClaim }: Caller, values: Values): Promise<object> {
   const key = claimKey(values);
   if (isLostByClaim.get(key))
@@ -192,7 +195,7 @@ const COMMANDS = [
 
 const ANSWER_FORMS = [POST, ...['react', 'edit', 'delete', 'topic'].map(formOf)];
 const STEP = { consumer: ConsumerName, from: count, to: count };
-/** Errors that mean the consumer's position did not advance, or may not have. Any other error refuses only one of its answers. */
+/** Errors after which the consumer may not have advanced. With any other, it advanced but a command in `answers` failed. */
 const NOT_MOVED = [
   'consumer-moved',
   'no-such-consumer',

@@ -37,7 +37,7 @@ export async function upload(request: PendingRequest, caller: Caller, url: strin
     const posted = key ? await fileAt(position, room, caller) : { id, name };
     return json({ position, url: posted && urlOfFile(url, posted) });
   } finally {
-    // Frees the quota if the message was refused, or another attempt with this key won. It has no effect on a posted file.
+    // Release the file's storage quota in case no message was posted for it. The servers ignore this for a posted file.
     if (!isRetry) void session.post({ type: 'cancel-upload', file: id });
   }
 }
@@ -58,7 +58,10 @@ async function sourceOf(request: PendingRequest, caller: Caller): Promise<{ quer
   return { query: String(query), content: inMemory(file.content) };
 }
 
-/** Whether the idempotency key was used. Probes with a command that always fails, and so does not use up the key. @throws HttpError */
+/**
+ * Whether the idempotency key was used before. Tests it by sharing a nonexistent file: that fails with `key-reused` if the key
+ * was used, and otherwise fails without consuming the key. @throws HttpError
+ */
 async function isUsed(key: string, request: PendingRequest, caller: Caller) {
   const command = { type: 'share', room: '', file: NONE, name: '', text: '' } as const;
   const outcome = await request.wait(caller.post(command, key, () => NONE));

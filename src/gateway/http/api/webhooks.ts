@@ -54,8 +54,8 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
 }
 
 /**
- * Posts the messages of one request. A text-only fallback is recorded with a different digest, so that a retry can detect it, and
- * does not add some of the files that were left out.
+ * Posts the messages of one request. `isFallback` means that storing the files failed, so only the text is posted. That case
+ * uses a different request hash, so that a retry can recognize it and does not post an incomplete set of files.
  * @returns the acknowledgement of the first message @throws HttpError
  */
 async function postAll(
@@ -68,7 +68,7 @@ async function postAll(
   const postFirst = (asFallback: boolean) =>
     caller.post(commands[0] as PlainCommand, key, () => (asFallback ? caller.hashOf('fallback', digest) : digest));
   const first = await postFirst(isFallback);
-  // With a used key this posts nothing. It succeeds if the earlier request differed only in whether it fell back to text.
+  // The earlier attempt may have used the other hash (with files, or text only). Try that hash to get its acknowledgement.
   if (first.type === 'error' && first.code === 'key-reused') return orThrow(await postFirst(!isFallback));
   if (first.type === 'error') throw new HttpError(first);
   const outcomes = await Promise.all(
@@ -87,7 +87,7 @@ function say(text: string): PlainCommand {
 
 /**
  * @param stored receives a `share` command for each file that was stored
- * @returns one message per file, the first with the text. If a file is refused or late: the text and a note, so no alert is lost
+ * @returns one message per file, the first with the text. If an upload fails or times out, only the text with a note about it
  */
 async function storeFiles(
   request: PendingRequest,

@@ -93,7 +93,10 @@ interface Entry extends HistoryLocation {
   readonly lines: readonly OutgoingMessage[];
 }
 
-/** Selects the entries for a CHATHISTORY query. Reads a few extra, because room events share the index of the preceding message. */
+/**
+ * Selects the entries for a CHATHISTORY query. History is read by message index, but room events have no index of their own, so
+ * this reads a slightly wider range and then filters it.
+ */
 async function select(
   connection: Connection,
   room: string,

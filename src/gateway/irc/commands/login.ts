@@ -64,7 +64,7 @@ async function nick(connection: Connection, { params: [wanted = ''], reply }: Ca
   const limits = connection.gateway.names;
   const name = nickName(wanted, limits);
   const word = wanted.replace(/^:| /g, '_');
-  // Do not reject an invalid nick yet: a login supplies its own nick, and some clients give up at an error before their login.
+  // Defer the error for an invalid nick: a login would replace the nick, and some clients give up at the first error.
   if (!connection.isRegistered) {
     connection.registration.nick = name ?? '';
     connection.registration.invalidNick = name === undefined ? word : '';

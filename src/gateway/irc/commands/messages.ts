@@ -67,7 +67,7 @@ function send(connection: Connection, call: Call, kind: Exclude<MessageKind, 'ac
   // A NOTICE does not count as user activity, because clients send them automatically.
   if (kind === 'message') connection.onActive();
   if (tags.batch !== undefined) return addToBatch(connection, call, kind);
-  // The RFCs forbid replies to a NOTICE, but programs post alerts with it, and a lost alert must not look delivered.
+  // Report errors even for a NOTICE, although the RFCs forbid it: a bot must find out that its alert was not delivered.
   if (listOf(targets).length === 0) return reply.numeric(ERR.NORECIPIENT, 'No recipient given');
   if (text === '') return reply.numeric(ERR.NOTEXTTOSEND, 'No text to send');
   const read = readText(text, kind);
@@ -179,7 +179,7 @@ function batch(connection: Connection, { params, tags, reply }: Call): void {
 function postBatch(connection: Connection, { target, tags, reply, splits, kind, text }: OpenBatch): void {
   if (text.trim() === '') return failBatch(connection, reply, 'MULTILINE_INVALID', 'No text to send');
   const joined = { ...tags, [SPLITS]: splits.join('.') };
-  // Omit the line split offsets if adding them would get the client's own tags rejected.
+  // The tag that records where lines were split is optional. Omit it if the combined tags would be rejected.
   const fits = splits.length > 0 && !refuseTags(formatTags(joined), connection.gateway);
   post(connection, { tags: fits ? joined : tags, reply }, [target], { text, kind });
 }

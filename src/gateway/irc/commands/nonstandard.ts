@@ -45,7 +45,7 @@ async function showQuery(connection: Connection, what: QueryKind, name = ''): Pr
   connection.notice(...(answer.type === 'answer' ? answerLines(answer) : [answer.message]));
 }
 
-/** A password counts as a device, so a user who has only a password can use this command to add a new one and remove the old. */
+/** Manages the user's devices. Passwords are stored as devices, so this is also how an IRC user replaces a password. */
 async function devices(connection: Connection, { params }: Call): Promise<void> {
   const action = parseDevices(params.join(' '));
   if (action.type === 'problem') return connection.notice(action.message);
