@@ -1,6 +1,6 @@
 /** What src/lib/schema.ts describes, in words: for docs/reference/protocol.md. */
 
-import { KINDS, numberOfKind } from '../src/chat/kinds';
+import { KINDS, numberOfKind } from '../src/chat/event-kinds';
 import { STORED_DETAIL_KEYS } from '../src/lib/legacy-names';
 import type { Fields } from '../src/lib/schema';
 import { record, type Schema } from '../src/lib/schema';

@@ -5,7 +5,7 @@ import { ChatMachine } from '../../src/chat/machine';
 import { openFolderOf } from '../../src/cli/folders';
 import type { ClusterConfig, ServerConfig } from '../../src/config/schema';
 import { decodeBatch } from '../../src/protocol/wire/batch';
-import { loadStored, type StoredServer } from '../../src/store/data-folder/stored';
+import { loadStored, type StoredServer } from '../../src/store/data-folder/load';
 import { runsOf } from '../../src/store/history/block';
 import { readSegment } from '../../src/store/history/segment';
 import { finish } from '../../src/store/journal/file-tasks';

@@ -22,8 +22,8 @@ import { decodeBatch, encodeEntry } from '../protocol/wire/batch';
 import { createPeerCodec, type PeerCodec, type PeerEnvelope, type ServerStatus } from '../protocol/wire/peer';
 import { MAX_REQUEST_ID } from '../server/peers/peer-requests';
 import { BACKUP } from '../server/reports/backup-requests';
+import { openStored } from '../store/data-folder/load';
 import { historyOf, type Snapshot } from '../store/data-folder/snapshot-file';
-import { openStored } from '../store/data-folder/stored';
 import type { KeptFile } from '../store/journal/storage';
 import type { Backup } from './folder';
 

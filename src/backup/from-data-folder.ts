@@ -13,8 +13,8 @@ import { EXIT, ExitError } from '../lib/exit';
 import type { StoredState } from '../paxos/effects';
 import { decodeBatch } from '../protocol/wire/batch';
 import { RoundError } from '../server/round-error';
+import { openStored } from '../store/data-folder/load';
 import { historyOf, type Snapshot } from '../store/data-folder/snapshot-file';
-import { openStored } from '../store/data-folder/stored';
 import { isDamagedFile, type KeptFile, type Storage } from '../store/journal/storage';
 import { APPLYING, type Backup, inFolder } from './folder';
 

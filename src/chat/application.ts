@@ -47,7 +47,7 @@ export interface Releasing extends Table {
   release?(request: Request, accounts: ReadonlySet<PersonKey>): void;
 }
 
-/** What `Application` needs to know about the event kinds of all features (kinds.ts). */
+/** What `Application` needs to know about the event kinds of all features (event-kinds.ts). */
 interface EventRules {
   readonly messageKinds: ReadonlySet<EventRun['kind']>;
   encodeDetails(happening: Happening): string | undefined;

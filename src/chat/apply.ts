@@ -3,7 +3,6 @@
 import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
 import type { Application, Request } from './application';
-import { applyAccess, applyOpen, NO_ACCOUNT } from './apply-open';
 import { isExempt, sessionsInPool } from './budgets';
 import { withChange, withVersion } from './cluster';
 import {
@@ -27,12 +26,12 @@ import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
 import { applyActive, applySenderCommand, isSenderCommand } from './features/push';
 import { applyChunk } from './features/uploads';
-import { cancelRescueLinks, forgetOverdue } from './forgetting';
 import { HOST_ADMIN_COMMANDS, NOT_A_MEMBER } from './host-admin';
 import { HOST_ADMIN } from './ids';
 import { endSlowMode } from './legacy-slow-mode';
 import { hasLogId } from './log-id';
 import { isConversation } from './names';
+import { applyAccess, applyOpen, NO_ACCOUNT } from './open-session';
 import { pushOutcome } from './outcomes';
 import { isBot } from './people';
 import type { Refusal } from './refusals';
@@ -40,6 +39,7 @@ import { dueFloor } from './retention';
 import { isAbandoned } from './rooms';
 import { type EditableSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
+import { cancelRescueLinks, forgetOverdue } from './temporary-accounts';
 import { clipped, Texts } from './text';
 
 /** The maximum length of a refusal message, in UTF-16 units. It is bounded because sessions store refusals with their outcomes. */

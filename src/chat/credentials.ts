@@ -1,4 +1,4 @@
-/** Identifies who opens a session, from the device's key and its one-time code. It changes no state; apply-open.ts admits the person. */
+/** Identifies who opens a session, from the device's key and its one-time code. It changes no state; open-session.ts admits the person. */
 
 import type { AccessRules } from './access';
 import type { Open } from './commands';

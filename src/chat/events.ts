@@ -6,7 +6,7 @@ import { Refusal } from './refusals';
 import { Texts } from './text';
 
 /**
- * Extended by kinds.ts, through declaration merging, with `all`: the union of all features' events. This lets the compiler check
+ * Extended by event-kinds.ts, through declaration merging, with `all`: the union of all features' events. This lets the compiler check
  * each emitted event. Importing the union here would be circular, because the features import this file.
  */
 // biome-ignore lint/suspicious/noEmptyInterface: only an interface can be extended by another file
@@ -41,7 +41,7 @@ export interface ChatEvent {
   readonly text: string;
   /** The index of the earlier message in the same room that the event refers to. */
   readonly target?: number | undefined;
-  /** The fields specific to the event's kind, as JSON (kinds.ts). Opaque to the wire protocol and the history. */
+  /** The fields specific to the event's kind, as JSON (event-kinds.ts). Opaque to the wire protocol and the history. */
   readonly details?: string | undefined;
   /** The conversation's number, which is the same for all participants and survives nick changes. Set only in events sent to clients. */
   readonly conversation?: number | undefined;

@@ -12,10 +12,9 @@ import type { Batch } from './commands';
 import { Digest } from './digest';
 import { Epochs } from './epochs';
 import { Erasure } from './erasure';
+import { ALL_MESSAGE_KINDS, encodeDetails } from './event-kinds';
 import { type Applied, type ChatEvent, type EventRun, Outcome } from './events';
-import { isOverdue } from './forgetting';
 import type { PersonKey } from './ids';
-import { ALL_MESSAGE_KINDS, encodeDetails } from './kinds';
 import { PresentLimits } from './limits';
 import type { Edited } from './log-state';
 import { withoutWording } from './outcomes';
@@ -26,6 +25,7 @@ import { SessionFacts } from './sessions';
 import { type ChatImage, SnapshotReader, SnapshotWalk, TABLES } from './snapshot';
 import { ChatState } from './state';
 import type { Table } from './table';
+import { isOverdue } from './temporary-accounts';
 
 /** How far the clocks of two leaders may normally differ, milliseconds. */
 const LEADERS_DIFFER_MS = 1000;

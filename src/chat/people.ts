@@ -7,7 +7,7 @@
 import { converted, count, flag, listOf, type Of, oneOf, record, text, textLike } from '../lib/schema';
 import type { Editable } from './editable';
 import { PersonKey } from './ids';
-import { Level } from './levels';
+import { Level } from './notification-levels';
 import type { Refusal } from './refusals';
 import { clipped } from './text';
 

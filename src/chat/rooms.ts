@@ -174,7 +174,7 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
 /**
  * Whether an empty room is due for removal. A room that ever had a message is never removed, because the history addresses
  * messages by room key and index. The exception is a conversation with a forgotten person, whose key is never reused
- * (forgetting.ts).
+ * (temporary-accounts.ts).
  * @param monotonicTime now, on the log's monotonic clock
  */
 export function isAbandoned({ messages, members, options, lastTime }: Room, monotonicTime: number): boolean {

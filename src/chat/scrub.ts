@@ -1,7 +1,7 @@
 /** Strips erased content from events (ADR 37). */
 import type { Erasure } from './erasure';
+import { ALL_MESSAGE_KINDS, isPostedMessage, outlivesTarget, WITH_ERASED_TEXT } from './event-kinds';
 import { changeMessages, type EventRun, sliceRun } from './events';
-import { ALL_MESSAGE_KINDS, isPostedMessage, outlivesTarget, WITH_ERASED_TEXT } from './kinds';
 import { Texts } from './text';
 
 const BLANK = { kind: 'deleted', texts: Texts.of(['']), details: undefined } as const;

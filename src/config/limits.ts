@@ -1,6 +1,6 @@
 /**
  * All limits and intervals of a cluster. A configuration sets a few of them, and the others are derived from those.
- * `checkRelations` asserts what must hold between the limits. relations.ts checks the values that a user sets.
+ * `checkRelations` asserts what must hold between the limits. conflicts.ts checks the values that a user sets.
  */
 
 import {

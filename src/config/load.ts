@@ -5,10 +5,10 @@ import path from 'node:path';
 import type * as z from 'zod';
 import { translateConfig } from '../lib/legacy-names';
 import { fileProblem } from '../lib/system-errors';
+import { brokenRelations } from './conflicts';
 import { parseJson } from './json';
 import { limitsOf } from './limits';
 import { ConfigError, type KeyPath, showPath, showProblem, showUnknownKey } from './problems';
-import { brokenRelations } from './relations';
 import { BALANCERS, type ClusterConfig, type ClusterFile, clusterSchema } from './schema';
 
 /** The size limit for a configuration file, far above any real one. */

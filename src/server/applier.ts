@@ -4,12 +4,12 @@
  */
 
 import { countOfAll, type Entry } from '../chat/commands';
+import { isPostedMessage } from '../chat/event-kinds';
 import type { Applied, Closed, EventRun, Gap, Opened, Outcome } from '../chat/events';
 import { lastPositionOf } from '../chat/events';
 import { levelRows } from '../chat/features/notifications';
 import { listOwnRooms } from '../chat/features/read-markers';
 import type { PersonKey, SessionId } from '../chat/ids';
-import { isPostedMessage } from '../chat/kinds';
 import { hasDevice } from '../chat/people';
 import { COMMAND_BYTES } from '../chat/work-budget';
 import { invariant } from '../lib/assert';
@@ -21,8 +21,8 @@ import { PROTOCOL_VERSION } from '../protocol/wire/frames';
 import type { Bad } from '../protocol/wire/msgpack';
 import type { AssignedClient } from './clients/assigned';
 import { deliveriesOf, messagesOf } from './clients/delivery';
+import { payerFor } from './clients/invitation-tree-rate';
 import type { PresenceUpdates } from './clients/presence-updates';
-import { payerFor } from './clients/tree-rate';
 import type { ServerContext } from './context';
 import type { Checkpoints } from './disk/checkpoints';
 import type { PushRequests } from './push/push-requests';

@@ -24,7 +24,7 @@ import { unbundled } from '../protocol/wire/bundles';
 import { createClientCodec } from '../protocol/wire/client';
 import { decodeToServer } from '../protocol/wire/frames';
 import { type Checkup, createPeerCodec, type PeerEnvelope } from '../protocol/wire/peer';
-import { loadStored, type StoredServer } from '../store/data-folder/stored';
+import { loadStored, type StoredServer } from '../store/data-folder/load';
 import { HistoryError } from '../store/history/bytes';
 import { executeTask, type FileTask } from '../store/journal/file-tasks';
 import { isDamagedFile, type Storage, StorageError } from '../store/journal/storage';

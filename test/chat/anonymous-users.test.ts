@@ -3,10 +3,10 @@
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { ReadMarkers } from '../../src/chat/features/read-markers';
-import { MAX_ORPHANED } from '../../src/chat/forgetting';
 import type { SessionId } from '../../src/chat/ids';
 import { ChatMachine } from '../../src/chat/machine';
 import { ANONYMOUS_MS } from '../../src/chat/people';
+import { MAX_ORPHANED } from '../../src/chat/temporary-accounts';
 import { missedRanges } from '../../src/chat/visibility';
 import { backupOf, messagesIn } from '../backup/folders';
 import { keyFor } from '../people';

@@ -2,8 +2,8 @@
 
 import fc from 'fast-check';
 import { type Command, countOfAll, type Entry } from '../../src/chat/commands';
+import { ALL_MESSAGE_KINDS, decodeDetails } from '../../src/chat/event-kinds';
 import type { SessionId } from '../../src/chat/ids';
-import { ALL_MESSAGE_KINDS, decodeDetails } from '../../src/chat/kinds';
 import type { ChatMachine } from '../../src/chat/machine';
 import { ANONYMOUS_MS } from '../../src/chat/people';
 import { keyFor } from '../people';

@@ -3,10 +3,10 @@
 import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
 import { type Command, type Entry, type Group, type Open, toGroupCommands } from '../../src/chat/commands';
 import type { Seen } from '../../src/chat/epochs';
+import { decodeDetails } from '../../src/chat/event-kinds';
 import { type Applied, type ChatEvent, type EventRun, eventsOf, type Outcome } from '../../src/chat/events';
 import { MIN_BYTES } from '../../src/chat/features/uploads';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
-import { decodeDetails } from '../../src/chat/kinds';
 import type { ChatLimits } from '../../src/chat/limits';
 import { ChatMachine } from '../../src/chat/machine';
 import { type Retention, retentionText } from '../../src/chat/retention';

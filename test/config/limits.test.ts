@@ -1,6 +1,6 @@
 import fc from 'fast-check';
+import { brokenRelations } from '../../src/config/conflicts';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, defaultLimits, type LimitSettings, limitsOf } from '../../src/config/limits';
-import { brokenRelations } from '../../src/config/relations';
 import { clusterSchema } from '../../src/config/schema';
 import { DEFAULT_PAXOS_LIMITS } from '../../src/paxos/options';
 

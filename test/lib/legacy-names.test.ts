@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { readRecords } from '../../src/backup/export/records';
-import { decodeDetails, encodeDetails } from '../../src/chat/kinds';
+import { decodeDetails, encodeDetails } from '../../src/chat/event-kinds';
 import { QueryKind } from '../../src/chat/queries';
 import { retentionText } from '../../src/chat/retention';
 import { checkConfig } from '../../src/config/load';

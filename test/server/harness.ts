@@ -12,7 +12,7 @@ import type { AckRun, ClientRequest, ServerMessage } from '../../src/protocol/wi
 import { type Addressee, PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import type { ServerEffect } from '../../src/server/context';
 import { ServerCore } from '../../src/server/core';
-import { NOTHING_STORED } from '../../src/store/data-folder/stored';
+import { NOTHING_STORED } from '../../src/store/data-folder/load';
 import { executeTask } from '../../src/store/journal/file-tasks';
 import { MemoryDisk } from '../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../src/store/journal/server-storage';

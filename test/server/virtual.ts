@@ -17,7 +17,7 @@ import { NONCE_BYTES } from '../../src/protocol/wire/proof';
 import type { ServerCoreOptions, ServerEffect } from '../../src/server/context';
 import { ServerCore } from '../../src/server/core';
 import { isToolMessage } from '../../src/server/reports/tool-requests';
-import { loadStored } from '../../src/store/data-folder/stored';
+import { loadStored } from '../../src/store/data-folder/load';
 import { executeTask, type FileTask } from '../../src/store/journal/file-tasks';
 import { KINDS } from '../../src/store/journal/files';
 import { JOURNAL } from '../../src/store/journal/journal';

@@ -6,9 +6,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { treeOf } from '../../src/chat/budgets';
 import { type Batch, countOf } from '../../src/chat/commands';
+import { ALL_MESSAGE_KINDS } from '../../src/chat/event-kinds';
 import { eventsOf } from '../../src/chat/events';
 import type { PersonKey } from '../../src/chat/ids';
-import { ALL_MESSAGE_KINDS } from '../../src/chat/kinds';
 import { ChatMachine } from '../../src/chat/machine';
 import { type Ballot, compareBallots, generationOf, NO_BALLOT, showBallot } from '../../src/paxos/ballot';
 import { checkReplica } from '../../src/paxos/invariants';

@@ -3,8 +3,8 @@
  * and every message that a room keeps can be read on each server, also where a file was damaged.
  */
 import { createHash } from 'node:crypto';
+import { ALL_MESSAGE_KINDS } from '../../src/chat/event-kinds';
 import { eventsOf } from '../../src/chat/events';
-import { ALL_MESSAGE_KINDS } from '../../src/chat/kinds';
 import type { ChatMachine } from '../../src/chat/machine';
 import { withoutErased } from '../../src/chat/scrub';
 import type { ServerContext } from '../../src/server/context';

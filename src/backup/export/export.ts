@@ -2,10 +2,10 @@
 
 import { type Attachment, isOfFile } from '../../chat/attachments';
 import { OwnBudgets } from '../../chat/budgets';
+import { decodeDetails } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
 import { Files, type StoredFile } from '../../chat/features/uploads';
 import { HOST_ADMIN, type PersonKey } from '../../chat/ids';
-import { decodeDetails } from '../../chat/kinds';
 import type { ChatMachine } from '../../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
 import { conversationOf } from '../../chat/rooms';

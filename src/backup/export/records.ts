@@ -1,7 +1,7 @@
 /** The records of an export, one per line of JSON (docs/reference/export.md). A Slack export is converted to the same records. */
 
 import * as z from 'zod';
-import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../../chat/kinds';
+import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../../chat/event-kinds';
 import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../../chat/limits';
 import { MAX_DEVICES } from '../../chat/people';
 import { ROOM_OPTIONS } from '../../chat/rooms';

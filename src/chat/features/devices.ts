@@ -1,11 +1,11 @@
-/** A person's devices, IRC passwords and tokens. A new one registers with a code when it opens its first session (apply-open.ts). */
+/** A person's devices, IRC passwords and tokens. A new one registers with a code when it opens its first session (open-session.ts). */
 import { count, flag, text, type ValuesOf } from '../../lib/schema';
 import { command, feature, internal, listed, query, type Result } from '../feature';
-import { cancelLinksOf } from '../forgetting';
 import { Name, PersonKey } from '../ids';
 import { type Device, freeDeviceName, type Person, refuseDevice, unusedPasswordKey } from '../people';
 import { refuseCode } from '../preconditions';
 import type { ChatState } from '../state';
+import { cancelLinksOf } from '../temporary-accounts';
 
 /** The minimum length of a key prefix that selects a device. */
 const MIN_KEY = 4;

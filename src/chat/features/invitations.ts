@@ -1,7 +1,7 @@
 /**
  * Invitations. An invitee gets an account at once, with a nick but no device. The invitation link contains the one-time code with
- * which their first device joins, like any other device (apply-open.ts). If the link expires unused, the account is deleted
- * (forgetting.ts).
+ * which their first device joins, like any other device (open-session.ts). If the link expires unused, the account is deleted
+ * (temporary-accounts.ts).
  */
 
 import { firstOf } from '../../lib/first-of';
@@ -9,7 +9,6 @@ import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { invitationsLeft, OwnBudgets, pathToRoot, refuseTreeShare } from '../budgets';
 import { command, feature, internal, listed, query, type Result } from '../feature';
-import { cancelLink } from '../forgetting';
 import { syntheticKey } from '../ids';
 import { nickName } from '../names';
 import { refuseNick } from '../nicks';
@@ -17,6 +16,7 @@ import { isBot, newPerson, type Person } from '../people';
 import { refuseCode, refuseMuted, refuseNewPerson } from '../preconditions';
 import type { Refusal } from '../refusals';
 import type { ChatState } from '../state';
+import { cancelLink } from '../temporary-accounts';
 import { excerpt } from '../text';
 
 /** How long an invitation link is valid. */

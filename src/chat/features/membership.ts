@@ -15,7 +15,6 @@ import {
   query,
   type Result,
 } from '../feature';
-import { forget } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { AUDIT_ROOM, badRoom, fold, isConversation, roomLabel, roomName } from '../names';
@@ -35,6 +34,7 @@ import {
 } from '../preconditions';
 import { listenersOf, type Room } from '../rooms';
 import type { ChatState } from '../state';
+import { forget } from '../temporary-accounts';
 import { refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
 

@@ -1,9 +1,9 @@
 /** Notification levels per room, unread counts, and whether mentioned people will see a message. */
 import { count, flag, oneOf, text } from '../../lib/schema';
 import { command, feature, listed, query, type Result } from '../feature';
-import { Level, MAX_LEVELS, usualLevel } from '../levels';
 import { MAX_IN_CONVERSATION } from '../limits';
 import { isConversation, roomLabel } from '../names';
+import { Level, MAX_LEVELS, usualLevel } from '../notification-levels';
 import type { Person } from '../people';
 import { noSuchRoom, notInRoom, readableRoom, roomOrConversation } from '../preconditions';
 import { listenersOf } from '../rooms';

@@ -9,7 +9,6 @@ import { count, flag, listOf, text, withDefault } from '../../lib/schema';
 import { type Request, roomOfKey } from '../application';
 import { isStray, removeStrayBots, watchForMuting } from '../bot-owners';
 import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
-import { dropForgotten } from '../forgetting';
 import type { PersonKey } from '../ids';
 import { isConversation, roomLabel } from '../names';
 import { findPresent } from '../nicks';
@@ -33,6 +32,7 @@ import type { Refusal } from '../refusals';
 import { Retention, retentionText } from '../retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type Room, RoomOption } from '../rooms';
 import type { ChatState } from '../state';
+import { dropForgotten } from '../temporary-accounts';
 import { withReason } from '../text';
 import { formatPerson, MEMBER_ROW, memberRow } from './membership';
 

@@ -68,7 +68,8 @@ export async function init(flags: InitFlags): Promise<string> {
   if (url !== undefined && !isWebAppUrl(url)) throw usageError(`--url ${url}: allowed: ${A_URL.error}`);
   const isHere = flags.hosts === undefined;
   const webUrl = isHere ? url : undefined;
-  if (nick !== undefined && !webUrl) throw usageError(`--nick ${nick}: this option needs --url, and cannot be combined with --hosts`);
+  if (nick !== undefined && !webUrl)
+    throw usageError(`--nick ${nick}: this option needs --url, and cannot be combined with --hosts`);
   const hosts = hostsOf(flags);
   const out = flags.out ?? (url && folderOf(hostOf(url)));
   if (out === undefined) throw usageError('--out: name the folder for the new cluster');
@@ -192,7 +193,10 @@ function configurationOf(
   // Any invalid value came from a flag with the same name as its configuration key, so report the error against that flag.
   const [issue] = clusterSchema.safeParse(config).error?.issues ?? [];
   if (!issue) return config;
-  if (issue.path[0] === 'gateway') throw usageError(`--base-port ${basePort}: too high, as the gateway's two ports would be above ${MAX_PORT}; choose a lower one`);
+  if (issue.path[0] === 'gateway')
+    throw usageError(
+      `--base-port ${basePort}: too high, as the gateway's two ports would be above ${MAX_PORT}; choose a lower one`,
+    );
   const key = issue.path[0] === 'people' ? 'admin' : showPath(issue.path);
   const found = key === 'admin' ? people.firstAdmin : Reflect.get(config, key);
   throw usageError(`--${key} ${found}: allowed: ${issue.message}`);

@@ -1,8 +1,8 @@
 /** Everyday slash commands: join and leave rooms, post, and manage one's own posts. */
 
 import type { Command } from '../../chat/commands';
-import { LEVELS } from '../../chat/levels';
 import { isConversation } from '../../chat/names';
+import { LEVELS } from '../../chat/notification-levels';
 import { count, optional, text } from '../../lib/schema';
 import { emojiOf, withEmoji } from '../text/emoji';
 import {

@@ -2,8 +2,8 @@
 
 import type { Attachment } from '../../chat/attachments';
 import type { AnswerCommand, PublicCommand } from '../../chat/commands';
+import type { DetailedOther, MessageMarks } from '../../chat/event-kinds';
 import type { Happened } from '../../chat/feature';
-import type { DetailedOther, MessageMarks } from '../../chat/kinds';
 import type { QueryKind, RowOf } from '../../chat/queries';
 import type { JsonOf } from '../../lib/schema';
 import type { SynodError } from './error';

@@ -1,10 +1,11 @@
 /** Notification levels of rooms, the inbox, and typing indicators. Pure. */
-import { type Level, usualLevel } from '../../chat/levels';
+
 import { fold, isConversation, nicksIn } from '../../chat/names';
+import { type Level, usualLevel } from '../../chat/notification-levels';
 import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { linkTo } from '../commands/history-location';
 import type { AnswerEvent, InboxEvent, TypingEvent } from '../session/events';
-import { latestOf } from '../session/mentions';
+import { latestOf } from '../session/mention-queries';
 import { isIgnored, isMention, withoutIgnored } from '../text/relevance';
 import { type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';

@@ -3,9 +3,9 @@
  * selected one is inserted into the draft. Pure.
  */
 
-import { LEVELS } from '../../chat/levels';
 import { MAX_NAME_UNITS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
+import { LEVELS } from '../../chat/notification-levels';
 import { PREFERENCE_CHOICES } from '../../config/preferences';
 import { OPTIONS } from '../commands/room-options';
 import { COMMANDS, expandAlias } from '../commands/table';

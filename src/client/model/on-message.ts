@@ -1,8 +1,8 @@
 /** Applies an incoming message or room event to the model. For speed, its room is looked up and replaced only once. Pure. */
 
-import { changesTarget } from '../../chat/kinds';
-import type { Level } from '../../chat/levels';
+import { changesTarget } from '../../chat/event-kinds';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
+import type { Level } from '../../chat/notification-levels';
 import { counted } from '../../lib/format';
 import type { MessageEvent, RoomEvent } from '../session/events';
 import { isIgnored, isOfOthers, NOTIFY_PAUSE_MS, notifies } from '../text/relevance';

@@ -1,6 +1,7 @@
 /** The state of one room or direct conversation (timeline, members, read position, draft), and how events update it. Pure. */
-import { type Level, usualLevel } from '../../chat/levels';
+
 import { fold, isConversation, nicksIn } from '../../chat/names';
+import { type Level, usualLevel } from '../../chat/notification-levels';
 import type { AnswerEvent, HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
 import { eventText, shownText } from '../text/events';

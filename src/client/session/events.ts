@@ -5,7 +5,7 @@
 
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
-import type { DetailedOther, MessageMarks } from '../../chat/kinds';
+import type { DetailedOther, MessageMarks } from '../../chat/event-kinds';
 import type { QueryKind, QueryResult } from '../../chat/queries';
 import type { Range } from '../../chat/search-words';
 import type { ServerSummary } from '../../protocol/wire/client';

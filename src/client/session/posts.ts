@@ -7,8 +7,8 @@
  */
 
 import { Command, type CommandOf, carriedBy, PLACEHOLDER, versionNeededBy } from '../../chat/commands';
+import { isPostedMessage } from '../../chat/event-kinds';
 import type { SessionId } from '../../chat/ids';
-import { isPostedMessage } from '../../chat/kinds';
 import { MAX_STRING_BYTES } from '../../chat/limits';
 import { isService, nicksIn } from '../../chat/names';
 import { isLongerThan, utf8Length } from '../../chat/text';

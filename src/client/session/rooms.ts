@@ -4,8 +4,8 @@
  */
 
 import type { Command } from '../../chat/commands';
+import { ALL_MESSAGE_KINDS, amended, decodeDetails, type EventKind, isPostedMessage } from '../../chat/event-kinds';
 import type { MessageKind } from '../../chat/features/messages';
-import { ALL_MESSAGE_KINDS, amended, decodeDetails, type EventKind, isPostedMessage } from '../../chat/kinds';
 import { fold, isConversation } from '../../chat/names';
 import { MAX_DELAYED_EVENTS, MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { RoomState, WireEvent } from '../../protocol/wire/client';

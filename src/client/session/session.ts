@@ -12,7 +12,7 @@
  */
 
 import { type Command, toGroupCommands } from '../../chat/commands';
-import { changesTarget } from '../../chat/kinds';
+import { changesTarget } from '../../chat/event-kinds';
 import { MAX_WATCHED } from '../../chat/limits';
 import { messageListOf } from '../../chat/queries';
 import { type ClientLimits, isSendableName } from '../../config/client-limits';
@@ -29,7 +29,7 @@ import { Erasures } from './erasures';
 import { isOtherLog, NO_ORIGIN, OTHER_LOG, SESSION_GONE, SESSION_SHARED } from './events';
 import { GapDetector } from './gaps';
 import { Identity, type IdentityOptions } from './identity';
-import { Mentions } from './mentions';
+import { Mentions } from './mention-queries';
 import { Outages } from './outages';
 import { acksIn, Posts } from './posts';
 import { Queries, type Query } from './queries';

@@ -1,7 +1,7 @@
 /** Formats events as text, for the terminal UI and `--plain`. Untrusted text is sanitized for the terminal. */
 
 import type { Attachment } from '../../chat/attachments';
-import { formatEvent } from '../../chat/kinds';
+import { formatEvent } from '../../chat/event-kinds';
 import { isConversation, roomLabel } from '../../chat/names';
 import { formatQueryResult } from '../../chat/queries';
 import { clipped } from '../../chat/text';

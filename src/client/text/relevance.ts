@@ -1,10 +1,10 @@
 /** Classifies messages for a user: their own, those that mention them, and those from people whom they ignore. */
 
+import { badgesOf, type MessageMarks } from '../../chat/event-kinds';
 import type { Badge } from '../../chat/feature';
-import { badgesOf, type MessageMarks } from '../../chat/kinds';
-import type { Level } from '../../chat/levels';
 import { hasWord, isForAllHere } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
+import type { Level } from '../../chat/notification-levels';
 import type { WindowCommand } from '../commands/actions';
 import type { MessageEvent } from '../session/events';
 

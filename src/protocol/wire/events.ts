@@ -4,9 +4,9 @@
  * encoding is independent of chat features: a kind is a number, and its details are a string.
  */
 
+import { ALL_MESSAGE_KINDS, EventKind } from '../../chat/event-kinds';
 import type { ChatEvent } from '../../chat/events';
 import { SessionId } from '../../chat/ids';
-import { ALL_MESSAGE_KINDS, EventKind } from '../../chat/kinds';
 import { Texts, textsTo } from '../../chat/text';
 import { checked, converted, count, countTo, listOf, type Of, record, SchemaError, text } from '../../lib/schema';
 

@@ -48,9 +48,9 @@ import { readFound, searchedRooms } from '../search/results';
 import type { AssignedClient } from './assigned';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { readContent } from './downloads';
+import { payerFor } from './invitation-tree-rate';
 import { MessageChecks } from './message-checks';
-import type { Openings } from './openings';
-import { payerFor } from './tree-rate';
+import type { Openings } from './session-opening';
 import type { TypingUpdates } from './typing-updates';
 import type { Uploads } from './uploads';
 

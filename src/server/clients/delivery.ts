@@ -3,9 +3,9 @@
  * client receives its events in position order: in one message, or in one per room if that is cheaper.
  */
 
+import { ALL_MESSAGE_KINDS } from '../../chat/event-kinds';
 import type { Applied, EventRun, Outcome } from '../../chat/events';
 import type { PersonKey } from '../../chat/ids';
-import { ALL_MESSAGE_KINDS } from '../../chat/kinds';
 import { isConversation } from '../../chat/names';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';

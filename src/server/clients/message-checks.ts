@@ -15,7 +15,7 @@ import { messageAt } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
-import { payerFor } from './tree-rate';
+import { payerFor } from './invitation-tree-rate';
 
 interface Submitted {
   readonly group: Group;

@@ -14,8 +14,8 @@
 import type { PersonKey, SessionId } from '../../chat/ids';
 import type { PendingLimits } from '../../config/server-limits';
 import { addCount } from '../../lib/multimap';
+import { type Payer, TREE_RATE_FACTOR } from './invitation-tree-rate';
 import type { RateLimiter } from './rate-limiter';
-import { type Payer, TREE_RATE_FACTOR } from './tree-rate';
 
 /** The retry backoff doubles at most this many times. */
 const MAX_DOUBLINGS = 4;

@@ -5,7 +5,7 @@
  */
 
 import type { ServerLimits } from '../../config/server-limits';
-import { type Payer, TreeRate } from './tree-rate';
+import { type Payer, TreeRate } from './invitation-tree-rate';
 
 /** The fixed rate-limit cost of a query, added to the bytes of its response. */
 const QUERY_BYTES = 16 * 1024;

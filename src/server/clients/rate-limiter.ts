@@ -3,14 +3,14 @@
  * Some people are exempt.
  *
  * Each session has a bucket, and a person's sessions and bots share a larger one. The shared bucket is also charged for long
- * commands, and later for fan-out (chat/work-budget.ts). The same cost counts against the person's invitation tree (tree-rate.ts).
+ * commands, and later for fan-out (chat/work-budget.ts). The same cost counts against the person's invitation tree (invitation-tree-rate.ts).
  */
 
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { COMMAND_BYTES } from '../../chat/work-budget';
 import type { RateLimits } from '../../config/server-limits';
 import { TokenBucket } from '../../lib/rate';
-import { type Payer, TreeRate } from './tree-rate';
+import { type Payer, TreeRate } from './invitation-tree-rate';
 
 /** A person's rate limit is this multiple of one session's. */
 export const SESSIONS_AT_FULL_RATE = 4;

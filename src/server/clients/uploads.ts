@@ -10,7 +10,7 @@ import { encodeEntry } from '../../protocol/wire/batch';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
-import { type Payer, payerFor, TREE_RATE_FACTOR, TreeRate } from './tree-rate';
+import { type Payer, payerFor, TREE_RATE_FACTOR, TreeRate } from './invitation-tree-rate';
 
 type ChunkRequest = Extract<ClientRequest, { readonly type: 'chunk' }>;
 

@@ -10,7 +10,7 @@
 
 import { type LastErasure, NEVER_ERASED } from '../../chat/erasure';
 import { encodeEntry } from '../../protocol/wire/batch';
-import type { StoredServer } from '../../store/data-folder/stored';
+import type { StoredServer } from '../../store/data-folder/load';
 import { call } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../context';
 import type { Indexer } from '../search/indexer';

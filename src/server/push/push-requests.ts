@@ -2,6 +2,8 @@
  * Serves the gateways that may send push notifications, and records subscribers' activity in the log (ADR 46). There are no
  * timers here: a gateway is sent `pushes-due` when a round may have changed the result of its query.
  */
+
+import { isPostedMessage } from '../../chat/event-kinds';
 import { type Applied, type EventRun, eventsOf, runOf } from '../../chat/events';
 import {
   ACTIVE_MS,
@@ -12,7 +14,6 @@ import {
   type Subscription,
 } from '../../chat/features/push';
 import type { PersonKey } from '../../chat/ids';
-import { isPostedMessage } from '../../chat/kinds';
 import type { Person } from '../../chat/people';
 import { clipped, Texts } from '../../chat/text';
 import { addCount } from '../../lib/multimap';

@@ -1,10 +1,11 @@
 /** Finds the subscriptions to notify of new messages. It applies the rule of client/text/relevance.ts to many people at once. */
+
+import { isPostedMessage } from '../../chat/event-kinds';
 import type { ChatEvent } from '../../chat/events';
 import { MAX_NOTIFICATIONS, MAX_NOTIFIED, Pushes, type Subscription } from '../../chat/features/push';
-import { isPostedMessage } from '../../chat/kinds';
-import { type Level, usualLevel } from '../../chat/levels';
 import { isForAllHere, wordsIn } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
+import { type Level, usualLevel } from '../../chat/notification-levels';
 import { type Person, wasMember } from '../../chat/people';
 import { listenersOf, type Room } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';

@@ -9,8 +9,8 @@
  */
 import { isOfFile } from '../../chat/attachments';
 import type { StoredErasure } from '../../chat/erasure';
+import { SEARCHED } from '../../chat/event-kinds';
 import type { Applied } from '../../chat/events';
-import { SEARCHED } from '../../chat/kinds';
 import { hasLogId } from '../../chat/log-id';
 import { type Block, blocksOfRuns, encodeBlocks, runsOf } from '../../store/history/block';
 import { readBlocks } from '../../store/history/damage';

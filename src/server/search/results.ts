@@ -1,8 +1,8 @@
 /** The steps around a search index lookup: choosing the rooms that a person may search, and reading the text of each hit. */
 
+import { decodeDetails } from '../../chat/event-kinds';
 import type { EventRun } from '../../chat/events';
 import type { PersonKey } from '../../chat/ids';
-import { decodeDetails } from '../../chat/kinds';
 import { AUDIT_ROOM } from '../../chat/names';
 import { placesOf, searchedText, termsOf } from '../../chat/search-words';
 import type { ChatState } from '../../chat/state';

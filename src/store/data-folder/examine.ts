@@ -12,8 +12,8 @@ import { checkHistory, type HistoryCheck } from '../history/check';
 import type { Hole } from '../history/damage';
 import { finish } from '../journal/file-tasks';
 import { type Storage, StorageError } from '../journal/storage';
+import { openStored } from './load';
 import type { Snapshot } from './snapshot-file';
-import { openStored } from './stored';
 
 /** A value that the store has for a round. */
 export interface HeldValue {

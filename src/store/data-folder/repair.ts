@@ -14,8 +14,8 @@ import type { SegmentInfo } from '../history/segment';
 import { finish } from '../journal/file-tasks';
 import { type Storage, StorageError } from '../journal/storage';
 import { checkSegments, type LostMessages, loadLog, lostMessagesOf } from './examine';
+import { openStored } from './load';
 import { type Snapshot, snapshotChunks } from './snapshot-file';
-import { openStored } from './stored';
 
 export interface Repair {
   /** The messages that cannot be recovered. */

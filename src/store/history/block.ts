@@ -9,8 +9,8 @@
  */
 
 import { areUtf8 } from '#utf8';
+import { ALL_MESSAGE_KINDS, BINARY, kindOfNumber, numberOfKind } from '../../chat/event-kinds';
 import type { EventRun } from '../../chat/events';
-import { ALL_MESSAGE_KINDS, BINARY, kindOfNumber, numberOfKind } from '../../chat/kinds';
 import { Texts } from '../../chat/text';
 import { invariant } from '../../lib/assert';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';

@@ -14,8 +14,8 @@
  */
 
 import { Digest } from '../../chat/digest';
+import { SEARCHED } from '../../chat/event-kinds';
 import { type EventRun, lastPositionOf, sliceRun } from '../../chat/events';
-import { SEARCHED } from '../../chat/kinds';
 import { count, type Of, record, text } from '../../lib/schema';
 import { call, type Work } from '../journal/file-tasks';
 import { CHUNK_EXTRA_BYTES } from '../journal/storage';

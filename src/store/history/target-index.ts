@@ -4,8 +4,9 @@
  * is stored like a room, so the segment's directory shows whether it is present. An index holds no messages: a reply is
  * represented by a `reply` event, and all events have the message index 0.
  */
+
+import { ALL_MESSAGE_KINDS, encodeDetails } from '../../chat/event-kinds';
 import { changeMessages, type EventRun } from '../../chat/events';
-import { ALL_MESSAGE_KINDS, encodeDetails } from '../../chat/kinds';
 import { Texts } from '../../chat/text';
 
 /** The number of consecutive messages of a room that one target index covers. */

@@ -1,7 +1,7 @@
 /** The room's header: its name, topic and buttons. */
 
-import type { Level } from '../../chat/levels';
 import { isConversation, isGroup } from '../../chat/names';
+import type { Level } from '../../chat/notification-levels';
 import { countsOf } from '../../client/model/attention';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
 import type { Chat } from '../chat';

@@ -4,10 +4,10 @@
  */
 
 import type { Entry } from '../../../src/chat/commands';
+import { isPostedMessage } from '../../../src/chat/event-kinds';
 import { type ChatEvent, type EventRun, eventsOf, type Opened, type Outcome, runOf } from '../../../src/chat/events';
 import { listOwnRooms } from '../../../src/chat/features/read-markers';
 import type { PersonKey } from '../../../src/chat/ids';
-import { isPostedMessage } from '../../../src/chat/kinds';
 import { ChatMachine } from '../../../src/chat/machine';
 import type { Refusal } from '../../../src/chat/refusals';
 import type { Session } from '../../../src/chat/sessions';

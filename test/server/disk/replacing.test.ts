@@ -1,5 +1,5 @@
 /** A server keeps each segment until it holds the one that replaces it, wherever it is killed. */
-import { loadStored } from '../../../src/store/data-folder/stored';
+import { loadStored } from '../../../src/store/data-folder/load';
 import type { Opened } from '../../sim/checks';
 import { VirtualCluster } from '../virtual';
 

@@ -3,7 +3,7 @@
 import { eventsOf } from '../../../src/chat/events';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../../src/config/limits';
 import { seededRandom } from '../../../src/lib/prng';
-import { loadStored } from '../../../src/store/data-folder/stored';
+import { loadStored } from '../../../src/store/data-folder/load';
 import type { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { VirtualCluster, type VirtualOptions } from '../virtual';
 

@@ -1,7 +1,7 @@
 /** Events as the chat would number them, at random. */
 import fc from 'fast-check';
+import { ALL_MESSAGE_KINDS, type EventKind } from '../../../src/chat/event-kinds';
 import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, runOf } from '../../../src/chat/events';
-import { ALL_MESSAGE_KINDS, type EventKind } from '../../../src/chat/kinds';
 import { Texts } from '../../../src/chat/text';
 import type { Page } from '../../../src/store/history/reading';
 

@@ -3,7 +3,7 @@
  * of client/session/events.ts, and the compiler fails if one is missing here.
  */
 import { Attachment } from '../../../chat/attachments';
-import { KINDS } from '../../../chat/kinds';
+import { KINDS } from '../../../chat/event-kinds';
 import type * as events from '../../../client/session/events';
 import { count, flag, listOf, oneOf, optional, record, text } from '../../../lib/schema';
 import { ServerSummary } from '../../../protocol/wire/client';

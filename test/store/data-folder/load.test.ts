@@ -1,7 +1,7 @@
 /** What a starting server accepts of its store. */
 
+import { loadStored } from '../../../src/store/data-folder/load';
 import { snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
-import { loadStored } from '../../../src/store/data-folder/stored';
 import { History } from '../../../src/store/history/history';
 import { writeSegment } from '../../../src/store/history/segment';
 import { finish } from '../../../src/store/journal/file-tasks';

@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { sentence } from '../../src/web/sentence';
+import { sentence } from '../../src/web/notice-text';
 
 test.each([
   ['you have no such device; /devices lists them', 'You have no such device.'],
