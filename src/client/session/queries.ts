@@ -211,8 +211,10 @@ export class Queries {
     }
     const entry = this.forget(answer.id);
     if (!entry) return;
-    if (answer.type !== REPLY_TYPES[entry.query.type])
-      return entry.onError?.('bad-answer', 'the server sent the wrong type of response; try again');
+    if (answer.type !== REPLY_TYPES[entry.query.type]) {
+      const [code, message] = ['bad-answer', 'the server sent the wrong type of response; try again'];
+      return entry.onError ? entry.onError(code, message) : this.out.emitError(code, message, entry.origin);
+    }
     if (entry.onAnswer) return entry.onAnswer(answer as never);
     const event = this.eventFor(entry.query, answer);
     if (event) this.out.emit(Object.assign({}, event, idOf(entry.origin)));

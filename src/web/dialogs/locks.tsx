@@ -2,6 +2,7 @@
 
 import { useMemo, useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/queries';
+import { pushTo } from '../../lib/multimap';
 import { Avatar } from '../view/avatar';
 import { Filter } from '../view/filter';
 import { Button, Field, Form } from './controls';
@@ -26,7 +27,8 @@ export function Locks() {
   const room = useRoomName() ?? '';
   const locks = useMemo(() => {
     const others = rows?.filter(({ name }) => name.includes(part) && name !== named?.[0]?.name) ?? [];
-    const byName = Map.groupBy([...(named ?? []), ...others], ({ name }) => name);
+    const byName = new Map<string, Claim[]>();
+    for (const claim of [...(named ?? []), ...others]) pushTo(byName, claim.name, claim);
     return Array.from(byName, ([name, claims]) => ({ name, claims }));
   }, [rows, named, part]);
   const take = (name: string, text: string) =>

@@ -16,6 +16,12 @@ describe('queries', () => {
     expect(requestsIn(script.acks(2, 1, 2).look(), 'query')).toEqual([]);
   });
 
+  test('a response of the wrong type fails the query', () => {
+    const script = names(new Script().online());
+    script.says({ type: 'place', id: 1, index: 0, position: 0 });
+    expect(eventsIn(script.look(), 'error')).toMatchObject([{ code: 'bad-answer' }]);
+  });
+
   test('a query does not wait for posts', () => {
     const script = new Script().online().post('a line');
     expect(requestsIn(names(script).look(), 'query')).toHaveLength(1);
