@@ -17,7 +17,7 @@ import { newKey, signerOfKey } from '../../src/lib/secret-keys';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
 import { temporaryFolder } from '../lib/folders';
 import { freePorts } from '../lib/ports';
-import { gatewayCommandOf, type Launch, RealCluster } from '../lib/real-cluster';
+import { gatewayCommandOf, initNamesOf, type Launch, RealCluster } from '../lib/real-cluster';
 import { familyOf } from '../lib/usage';
 import { ircSeat } from './irc-seat';
 import type { Seat, Visitor } from './people';
@@ -53,7 +53,7 @@ export class Synod extends RealCluster implements Chat {
     synod.isOpen = (await synod.command('init', '--help')).includes('--open');
     await synod.init(3, isSupervised ? 2 : 1);
     synod.configure((config) => {
-      config.people = { anonymousUsers: true };
+      config.people = { [initNamesOf(bin).anonymousSetting]: true };
     });
     synod.startAll();
     synod.port = await freePorts(2);

@@ -59,10 +59,7 @@ export const LIMIT_SETTINGS = {
   postBurst: [1, 1_000_000, 200],
   /** The maximum size of the batch of commands in one Paxos round. Capped at `snapshotBytes`. */
   batchBytes: [8192, DEFAULT_PAXOS_LIMITS.batchBytes, DEFAULT_PAXOS_LIMITS.batchBytes],
-  /**
-   * A snapshot is taken after this many bytes of log entries, or sooner if they are costly to apply. The log can grow to twice
-   * this size.
-   */
+  /** Bytes of log entries between two snapshots; fewer if they are costly to apply. The log can grow to twice this size. */
   snapshotBytes: [64 * 1024, 1024 * 1024 * 1024, 8 * 1024 * 1024],
 } as const satisfies Readonly<Record<string, Setting>>;
 
