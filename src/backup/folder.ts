@@ -35,7 +35,7 @@ const LABEL = 'backup.json';
 const NEXT_LABEL = `${LABEL}.new`;
 /** The temporary folder in which an import sorts its messages. */
 export const SCRATCH = 'synod-import.tmp';
-/** The file that names the log round being replayed in an offline backup, so that a round that crashes it can be identified. */
+/** The file that records which log round is being replayed. If that round crashes the backup, the next run can report it. */
 export const APPLYING = 'applying';
 /** The entries that a folder may have before its first backup is complete. */
 const UNFINISHED: readonly string[] = [...KINDS, LOCK, NEXT_LABEL, SCRATCH, APPLYING, 'lost+found'];
@@ -107,7 +107,7 @@ export class Backup {
   }
 
   /**
-   * Guards the existing backup from being overwritten. @throws ExitError if it is of another log, or has data that `chat` lost
+   * Checks that the existing backup may be overwritten. @throws ExitError if it is of another cluster, or has data `chat` lacks
    */
   async protect(chat: ChatMachine, round: number): Promise<void> {
     const label = this.label();

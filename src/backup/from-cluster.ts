@@ -30,11 +30,13 @@ import type { Backup } from './folder';
 const ANSWER_MS = 3000;
 /** Max attempts for one request. A server that has no answer ready sends an empty response, which asks for a retry. */
 const MAX_REPEATS = 10;
-/** The number of passes over all servers, and the pause between passes, which gives them time to elect a leader. */
+/** How many times each server is tried as the source before the backup fails. */
 const PASSES = 4;
+/** The pause after all servers have failed as the backup's source, which gives them time to elect a leader. */
 const PASS_PAUSE_MS = 1000;
-/** The timeout for the backup's no-op marker entry to be committed, and the interval for polling the log for it. */
+/** How long to wait for the commit of the no-op log entry that marks how far the backup must read. */
 const MARK_MS = 5000;
+/** How often the log is polled for the no-op entry that marks how far the backup must read. */
 const POLL_MS = 20;
 
 export interface CopyOptions {
@@ -80,7 +82,7 @@ export async function copyCluster(backup: Backup, options: CopyOptions): Promise
   throw new ExitError(EXIT.unreachable, `no backup was made: ${[...problems.values()].sort().join(', ')}; ${advice}`);
 }
 
-/** Refuses if servers have different logs. Without a majority there is no way to choose: the longer log may be obsolete. */
+/** Fails if the servers have different log IDs. Only a majority could tell which log is current: the longer may be obsolete. */
 function refuseTwoLogs(statuses: readonly ServerStatus[]): void {
   const withLogId = statuses.filter(({ logId }) => hasLogId(logId));
   const agrees = ({ logId, differs }: ServerStatus) =>
@@ -131,7 +133,7 @@ class Copy {
       // Skip undecodable values, as servers do. Most are rounds with an empty value.
       if (!('bad' in batch)) history.onApplied(chat.apply(first + at, batch));
     }
-    // Skip the check during an upgrade from 0.2.0: until it completes, a server's digest depends on when it was upgraded.
+    // Servers being upgraded from 0.2.0 have state digests that depend on when each was upgraded, so those cannot be compared.
     if (!chat.isLegacy && chat.digest() !== digest) {
       throw new SourceError('has a state that differs from what this version computes from its log');
     }
@@ -152,13 +154,13 @@ class Copy {
 
   private async valuesToMark(source: Source, first: number): Promise<Buffer[]> {
     const { machine } = this.options;
-    // The marker refers to a session that does not exist, so applying it changes nothing.
+    // Build a unique no-op entry that marks the current end of the log. It names a nonexistent session, so it changes nothing.
     const assignment = `backup ${hexOf(machine.randomBytes(16))}`;
     const mark = encodeEntry({ type: 'unassign', session: NO_SESSION, assignment });
     await source.sendRequest({ type: 'Forward', serial: 0, commands: [mark] }, 'Taken');
     const dueMs = machine.clock.monotonicMs() + MARK_MS;
     const values: Buffer[] = [];
-    /** Where to stop looking for the marker: the server's applied round at the timeout. This reader may lag behind the server. */
+    /** The round at which to give up looking for `mark`. Set at the timeout, so that rounds committed by then are still read. */
     let end: number | undefined;
     while (end === undefined || first + values.length < end) {
       const page = await this.valuesFrom(source, first + values.length);

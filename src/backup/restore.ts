@@ -95,8 +95,8 @@ function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: 
 }
 
 /**
- * The initial journal record. It marks every server as having already been a voter, so a majority can start without the rest, and
- * a server that starts with an empty disk recovers its state from that majority.
+ * The first journal record of a restored server. It marks all servers as having voted before, so that a majority can start
+ * without the rest. A server that later starts with an empty disk then recovers its state from that majority.
  */
 function firstWrite(round: number, { members }: StorageIdentity): DurableWrite {
   const vector = members.map(() => 1);

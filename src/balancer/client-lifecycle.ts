@@ -52,7 +52,8 @@ export class ClientLifecycle {
 
   onPing(peer: PeerKey, client: Client | undefined, { assignment, token }: Ping): void {
     const hasRead = this.flow.onToken(client?.account ?? this.flow.of(peer), token);
-    // A client that had stopped reading gets no reply: `onRead` may reassign it, and its ping would then be rejected as outdated.
+    // Do not reply to a client that had stopped reading. `onRead` may assign it to a server anew, and the check below would then
+    // reject this ping for carrying the old assignment number.
     const wasStalled = client?.stalled;
     if (hasRead) for (const reader of client ? [client] : this.clients.onConnection(peer)) this.onRead(reader);
     if (wasStalled) return;
@@ -146,7 +147,7 @@ export class ClientLifecycle {
     this.retryAtMs.set(client, nowMs + client.backoffMs);
     client.backoffMs = Math.min(2 * client.backoffMs, LAST_RETRY_MS);
     const { peer, account } = client;
-    // The clients behind a gateway share one connection, so one outstanding `check` covers them all.
+    // The clients behind a gateway share one connection, so one pending request for an acknowledgement covers them all.
     const isRequested = isChannel(peer) && account.checked === account.sent;
     if (!isRequested && !this.flow.hasCaughtUp(account)) this.out.token(peer, 'check');
   }

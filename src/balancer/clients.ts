@@ -21,7 +21,7 @@ export interface Client {
   /** How long the client's last server had been unable to serve when the client was moved off it. */
   unservedMs: number;
   lastHeardMs: number;
-  /** True if the client has stopped reading. It gets no payloads until it is retried. */
+  /** Whether the client has stopped reading. Nothing is forwarded to it until the balancer tries it again after a backoff. */
   stalled: boolean;
   /** The backoff before the next retry if the client stalls. */
   backoffMs: number;

@@ -56,7 +56,7 @@ export interface BalancerFigures extends BalancerInfo {
 export class Balancer {
   private readonly flow: FlowControl;
   private readonly frameLimiter: FrameLimiter;
-  /** Rate limit, per gateway connection, on frames for channels that have no registered client. */
+  /** Rate limit on the frames that each gateway relays for clients that have not registered with `hello`. */
   private readonly newcomers: FrameLimiter;
   private readonly connections = new GatewayConnections();
   private readonly out: EffectQueue;
@@ -123,7 +123,7 @@ export class Balancer {
     const bytes = parcels.reduce((sum, parcel) => sum + bytesOf(parcel), 0);
     const pace = this.frameLimiter.onFrame(connection, bytes, nowMs);
     if (pace !== 'ok') this.onTooFast(connection, 0, 'drop', nowMs);
-    // An empty bundle is a heartbeat. If it has number 1, it starts a new bundle stream.
+    // An empty bundle is a gateway's heartbeat. One with sequence number 1 also restarts the connection's numbering.
     else if (isNext || (number === 1 && parcels.length === 0)) {
       if (!isNext) this.connections.begin(connection, connectionId, nowMs);
       this.out.beat(connection);
@@ -141,9 +141,9 @@ export class Balancer {
     return this.connections.take().map((one) => ({ type: 'toConnection', ...one }));
   }
 
-  /** Handles one message of a bundle. @returns false if it is malformed or exceeds the rate limit for unregistered channels */
+  /** Handles a client message relayed by a gateway. @returns false if it is malformed, or unregistered clients send too fast */
   private onParcel(connection: PeerKey, { routes, payload }: Parcel, nowMs: number): boolean {
-    // A gateway's message has exactly one route. Only the balancer addresses one payload to several channels.
+    // A message from a gateway comes from exactly one client. Only messages to a gateway may name several.
     const [first, second] = routes;
     if (!first || second) return false;
     const peer = channelKey(connection, first.channel);
@@ -151,7 +151,7 @@ export class Balancer {
     if (!client && this.newcomers.onFrame(connection, payload.length, nowMs) !== 'ok') return false;
     const frame = decodeClient(first.route);
     if (client && first.route.length === 0) this.clientLifecycle.forget(client);
-    // Ignore all but `hello` on a channel without a client: the gateway was already notified that the client is gone.
+    // From an unregistered client, accept only `hello`. Its gateway was already told that the client has been dropped.
     else if (client || frame?.type === 'hello') this.onFrame(peer, frame, payload, nowMs);
     return true;
   }
@@ -277,7 +277,7 @@ export class Balancer {
     const elsewhere = Math.max(0, beat.clients - this.clients.occupancy(beat.server));
     this.serverLifecycle.onBeat(peer, beat, nowMs);
     const server = this.servers.ofPeer(peer);
-    // Count the clients that use other balancers. With one balancer there are none, and any difference is only reporting delay.
+    // Record how many clients reach this server through other balancers. With only one balancer, any surplus is a stale count.
     if (server && this.options.hasSiblings) server.clientsElsewhere = elsewhere;
   }
 

@@ -70,7 +70,7 @@ export class EffectQueue {
     this.effects.push({ type: 'toClient', peer: account.peer, frame: { type, token: this.flow.check(account) } });
   }
 
-  /** Sends one payload to all these clients, followed by a flow-control `check` for each connection that is due for one. */
+  /** Sends one payload to all these clients. Then asks for a flow-control acknowledgement on each connection where one is due. */
   payload(readers: readonly (readonly [Client, Addressee])[], payload: Uint8Array): void {
     const to: Recipient[] = [];
     const onConnections = new Map<Account, Parcel['routes'][number][]>();
@@ -99,7 +99,7 @@ export class EffectQueue {
     this.count(account, 0);
   }
 
-  /** Notifies a gateway that its bundle stream has ended, by sending a bundle with the out-of-sequence number 0. */
+  /** Tells a gateway that the balancer has dropped its connection state, by sending a bundle with the invalid number 0. */
   refuseConnection(peer: PeerKey, connectionId: number): void {
     // If the gateway's queue looks full, only request an acknowledgement: it may have read more than it has acknowledged.
     if (this.flow.isFull(this.flow.of(peer))) return this.token(peer, 'check');

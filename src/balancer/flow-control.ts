@@ -23,7 +23,7 @@ export interface Account {
   sent: number;
   /** Total bytes that the peer has acknowledged. */
   read: number;
-  /** The value of `sent` when the last token was sent. */
+  /** The value of `sent` when the peer was last asked to acknowledge what it has read. */
   checked: number;
   /** The tokens that the peer has not returned yet, oldest first, each with the number of bytes sent before it. */
   checks: readonly { readonly token: Token; readonly sent: number }[];
@@ -33,7 +33,7 @@ type FlowLimits = Pick<BalancerLimits, 'clientQueueBytes' | 'allQueuesBytes' | '
 
 /** Counts what each peer was sent and has not read yet. */
 export class FlowControl {
-  /** The accounts by connection, least recently probed first (see `oldest`). */
+  /** The byte counters of each connection. The connection that was least recently probed for liveness comes first. */
   private readonly accounts = new Map<PeerKey, Account>();
   private totalUnread = 0;
   private channels = 0;
@@ -65,14 +65,14 @@ export class FlowControl {
     this.channels += change;
   }
 
-  /** Drops the account of a closed connection. Its unread bytes no longer count, since ZeroMQ has discarded its queue. */
+  /** Drops the byte counters of a closed connection. Its unread bytes no longer count, since ZeroMQ has discarded its queue. */
   remove(peer: PeerKey): void {
     const account = this.accounts.get(peer);
     if (account) this.totalUnread -= account.sent - account.read;
     this.accounts.delete(peer);
   }
 
-  /** Counts a message to the peer. @returns whether it is time to send a token */
+  /** Counts a message sent to the peer. @returns whether it is time to ask the peer to acknowledge what it has read */
   onSent(account: Account, payloadBytes: number): boolean {
     const bytes = payloadBytes + MESSAGE_BYTES;
     account.sent += bytes;
@@ -127,7 +127,7 @@ export class FlowControl {
     return sent - read <= this.limits.checkBytes;
   }
 
-  /** Returns the next `count` accounts round-robin, for probing, and moves them to the end of the order. */
+  /** Returns the byte counters of the next `count` connections to probe for liveness, in round-robin order. */
   oldest(count: number): readonly Account[] {
     const taken: Account[] = [];
     for (const account of this.accounts.values()) {
@@ -180,7 +180,7 @@ export class FrameLimiter {
 
   private limitedPeer(peer: PeerKey, nowMs: number): LimitedPeer {
     if (nowMs - this.sinceMs >= this.fillsInMs) {
-      // After two periods without a rotation, the buckets in `fresh` are full as well and can be evicted.
+      // If two refill periods have passed, all token buckets are full again, so those in `fresh` can be dropped too.
       this.old = nowMs - this.sinceMs >= 2 * this.fillsInMs ? new Map() : this.fresh;
       this.fresh = new Map();
       this.sinceMs = nowMs;

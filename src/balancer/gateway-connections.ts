@@ -6,7 +6,7 @@
 import type { PeerKey } from '../protocol/transport/transport';
 import { type Bundle, inGroups, nextNumber, type Parcel } from '../protocol/wire/bundles';
 
-/** The first character of a channel's peer key. It is above 0xff, so it never occurs in the key of a real connection. */
+/** The first character in the key of a client behind a gateway. It is above 0xff, so no real connection's key contains it. */
 const MARK = 0x100;
 const CHANNEL_CHARS = 3;
 const BUNDLE_BYTES = 256 * 1024;
@@ -23,7 +23,7 @@ export function channelOf(peer: PeerKey): number {
   return 0x10000 * peer.charCodeAt(1) + peer.charCodeAt(2);
 }
 
-/** The key of the gateway connection that carries a channel. Any other peer key is returned unchanged. */
+/** For a client behind a gateway, returns the key of the gateway's connection. Any other key is returned unchanged. */
 export function connectionOf(peer: PeerKey): PeerKey {
   return isChannel(peer) ? peer.slice(CHANNEL_CHARS) : peer;
 }
@@ -54,7 +54,7 @@ export class GatewayConnections {
     return true;
   }
 
-  /** Starts a bundle stream on a connection, once its first bundle has arrived. @param id the stream's ID from that bundle */
+  /** Starts tracking a gateway's sequence numbers when its first bundle arrives. @param id that bundle's `connectionId` */
   begin(connection: PeerKey, id: number, nowMs: number): void {
     this.byConnection.set(connection, { id, received: 1, sent: 0, heardMs: nowMs });
   }

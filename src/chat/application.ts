@@ -43,7 +43,10 @@ export interface Request {
 
 /** A feature's table whose entries, such as locks or uploads, count against the quota of an account. */
 export interface Releasing extends Table {
-  /** Frees the entries of these accounts when they or their owners are removed. Not called in 0.2.0 compatibility mode. */
+  /**
+   * Frees what these accounts hold in the table when they, or a bot's owner, are removed. Skipped in 0.2.0 compatibility
+   * mode.
+   */
   release?(request: Request, accounts: ReadonlySet<PersonKey>): void;
 }
 
@@ -85,7 +88,7 @@ export class Application implements Applied {
     this.addRun(this.state.editRoom(key), author, kind, Texts.of([text]), target, this.events.encodeDetails(happening));
   }
 
-  /** Adds one event per text, with the same result as adding them one by one. Only messages may be batched like this. */
+  /** Adds one event per text, as a single batch. Only message events may have more than one text. */
   addRun(
     room: EditableRoom,
     author: Author,

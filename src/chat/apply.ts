@@ -167,7 +167,7 @@ function applyGroup(application: Application, group: Group, checked: readonly Ch
     session.outcomes.add(outcome);
     pushOutcome(outcomes, outcome);
   }
-  // Drop the outcomes that the client has acknowledged (`settled`), but never beyond the last command that was applied.
+  // Drop the results that the client has acknowledged (`settled`), and any beyond the number that a session keeps for retries.
   session.outcomes.drop(Math.max(Math.min(settled, session.lastSeq), session.lastSeq - state.limits.sessionWindow));
   limitOutcomes(application, session);
 }
@@ -249,8 +249,8 @@ function applyNewCommand(
     const first = runs.length;
     const result = applyCommand(application, session, command, checked);
     work.charge(session.person, runs, first);
-    // If this command closed the session, remember the ID so that a late duplicate cannot reopen it. `removeSession` does so only
-    // for sessions that had sent a command before.
+    // If this command closed the session, remember the ID so that a late duplicate cannot reopen it. `removeSession` normally
+    // does that, but not when `close` is the session's first command.
     if (!state.sessions.has(id)) state.rememberEnded(id);
     if (typeof result === 'number') addOutcome(1, result);
     else addOutcome(1, state.position > position ? position + 1 : position, result);

@@ -48,7 +48,10 @@ export function typeOf(start: Uint8Array): string {
   return SIGNATURES.find(([signature]) => signature.test(head))?.[1] ?? DOWNLOAD;
 }
 
-/** Derives a file ID from the uploader's secret, so that a reader cannot upload other content under the URL of a deleted file. */
+/**
+ * Hashes the uploader's secret into a file ID. Knowing a deleted file's ID is thus not enough to upload new content at its
+ * URL.
+ */
 export function idOfSecret(secret: string): string {
   return sha256(new TextEncoder().encode(secret)).slice(0, 32);
 }

@@ -17,8 +17,9 @@ import { mayOwnerRead, mayRead } from './visibility';
 
 /** When one command removes many bots from rooms, at most this many get a leave event. The others leave silently. */
 export const MAX_BOT_LEAVE_EVENTS = 512;
-/** When a command stops bots: the maximum number of rooms that get a notice, and of bots named in each notice. */
+/** When a command disables bots, at most this many of their rooms get a notice about it. */
 const MAX_ANNOUNCED_ROOMS = 1024;
+/** The maximum number of bots named in one notice about disabled bots. */
 const MAX_ANNOUNCED_BOTS = 4;
 
 /** Whether this bot would let its owner read a private room that they may not enter. */
@@ -68,7 +69,7 @@ export function roomsOfAll(people: readonly Person[]): readonly string[] {
 /**
  * Posts a notice in each room of these bots and webhooks, saying that they have stopped working. Otherwise the room's members
  * would mistake the absence of alerts for good news.
- * @param why completes `The webhook pager has stopped working: …`
+ * @param why the reason, which is appended to a notice such as `The webhook pager has stopped working: `
  * @param roomsOf the keys of the rooms to notify about a bot; by default all rooms that it is in
  */
 export function announceStopped(
@@ -147,7 +148,7 @@ export function removeMembers(
       if (events < maxEvents) application.addAbout(room, member, eventOf(member, room) as Happening);
       events += 1;
     }
-    // Every leaving member receives all of these events, so their membership must end after the last one.
+    // End the memberships only after the last leave event, because each departing member is sent the others' leave events too.
     for (const member of leaving) endMembership(state.editPerson(member.key), key, state.position);
     if (leaving.length > 0) room.members = room.members.filter((one) => state.people.get(one)?.rooms.has(key));
   }

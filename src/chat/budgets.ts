@@ -26,7 +26,7 @@ import type { WorkBudget } from './work-budget';
  */
 export const GUARANTEED_SHARE = 1 / 128;
 
-/** The bots of one owner may together have this many times the room memberships and read markers allowed to one person. */
+/** All bots of one owner share limits on joined rooms and on read markers. Each is this multiple of the limit for one person. */
 export const BOTS_FACTOR = 4;
 /** How many inviters are followed upwards from a person. Only imported data can have longer chains of invitations, or cycles. */
 const MAX_DEPTH = 32;
@@ -87,7 +87,7 @@ export function isExempt(state: ChatState, key: PersonKey): boolean {
   return state.isUnlimited(key) || (!state.isLegacy && state.isUnlimited(payerOf(state, key)));
 }
 
-/** All accounts that share a budget with this one, its holder first. Removed bots are included, as their files and rooms remain. */
+/** All accounts that share a quota with this one, the bots' owner first. Includes removed bots, whose files and rooms remain. */
 export function accountsOf(state: ChatState, key: PersonKey): readonly PersonKey[] {
   if (state.isLegacy) return [key];
   const payer = payerOf(state, key);
@@ -115,7 +115,7 @@ export function totalOf(accounts: readonly PersonKey[], usedBy: UsedBy): number 
   return accounts.reduce((sum, account) => sum + usedBy(account), 0);
 }
 
-/** A person, their inviter, and so on up to the root of their invitation tree. */
+/** The chain of inviters who share a quota with this person: the person, their inviter, that inviter's inviter, and so on. */
 export function pathToRoot(state: ChatState, key: PersonKey): readonly PersonKey[] {
   const path = [key];
   for (let person = state.people.get(key); person && path.length < MAX_DEPTH && isBranch(state, person); ) {
@@ -128,7 +128,7 @@ export function pathToRoot(state: ChatState, key: PersonKey): readonly PersonKey
 
 /**
  * A person and everybody whom they invited, directly or through others, in any order.
- * @param isFollowed returning false skips an invitee's whole branch. By default, invitees who belong to another tree are skipped
+ * @param isFollowed returns false to skip an invitee and all whom they invited. The default skips those with a separate quota
  */
 export function treeOf(
   state: ChatState,
@@ -147,7 +147,7 @@ function isBranch(chat: ChatState, { key, role, state }: Person): boolean {
   return role === 'member' && state !== 'removed' && !chat.table(OwnBudgets).has(key);
 }
 
-/** How many more people this person may invite. An invitee gets half of their inviter's remaining quota, so cannot exhaust it. */
+/** How many more people this person may invite. The allowance halves at each level of invitation, to leave some for inviters. */
 export function invitationsLeft(state: ChatState, key: PersonKey): number {
   let left = state.limits.invitedPerPerson;
   for (const [depth, one] of pathToRoot(state, key).toReversed().entries()) {

@@ -32,7 +32,7 @@ export function withVersion(cluster: ClusterRecord, version: number): ClusterRec
   return { ...cluster, version: Math.max(version, cluster.version) };
 }
 
-/** Applies a membership change. If several are proposed for the same generation, only the first takes effect. */
+/** Changes the set of voting servers. Changes are numbered by `generation`, and only the first with each number takes effect. */
 export function withChange(cluster: ClusterRecord, change: MemberChange): ClusterRecord {
   if (change.generation !== (cluster.change?.generation ?? 0) + 1) return cluster;
   return { ...cluster, change, used: [...new Set([...cluster.used, ...change.tickets.map(({ id }) => id)])] };

@@ -45,7 +45,10 @@ type FeatureCommand = (typeof FEATURES)[number]['commands'][number];
 
 /** A feature's command as clients create it: one `say` per message, not batched. */
 export type PlainCommand = Of<typeof Say> | Exclude<Of<FeatureCommand>, Messages>;
-/** The commands with which a bot may reply inside `advance`, which atomically moves its cursor. Each causes at most one event. */
+/**
+ * The commands allowed inside `advance`, which posts a bot's replies and moves its event cursor in one atomic step. Each of
+ * them causes at most one event.
+ */
 export const ANSWERS = ['say', 'direct', 'react', 'edit', 'delete', 'topic'] as const;
 export type AnswerCommand = Extract<PlainCommand, { readonly type: (typeof ANSWERS)[number] }>;
 
@@ -63,7 +66,7 @@ const Once = describeOnce(
 const Advance = describeAdvance(
   withSay(FEATURE_COMMANDS, (type) => ANSWERS.some((one) => one === type)) as Schema<AnswerCommand>,
 );
-/** `once` and `advance` wrap other commands and belong to no feature. Their wire numbers start here. */
+/** The first wire type number for the commands that wrap other commands (`once` and `advance`), which belong to no feature. */
 const FIRST_WRAPPER_NUMBER = 10_000;
 const COMMANDS = new Map<number, FeatureCommand | typeof Once | typeof Advance>([
   ...FEATURE_COMMANDS,
@@ -152,7 +155,10 @@ const ABOUT_MESSAGE = new Set<string>(
   GroupCommand.members.flatMap((one) => ('isAboutMessage' in one ? [one.type] : [])),
 );
 
-/** Whether the server must first read the command's target message from the history. If so, index 0 ("latest") is not allowed. */
+/**
+ * Whether the server must read the command's target message from disk before proposing the command. Such a command must give
+ * the message's actual index, not the shorthand 0 for "the latest message".
+ */
 export function needsLookup({ type }: { readonly type: string }): boolean {
   return ABOUT_MESSAGE.has(type);
 }
@@ -172,8 +178,8 @@ export function versionNeededBy({ commands }: { readonly commands: readonly (Com
 }
 
 /**
- * A no-op that uses up one sequence number. `pushed` is used because every version decodes it, and refuses it (`not-allowed`)
- * from all senders but gateways.
+ * A no-op that uses up one sequence number. It borrows the `pushed` command (a push gateway's delivery report), which servers of
+ * every version can decode, and which they refuse without side effects when an ordinary client sends it.
  */
 export const PLACEHOLDER: Command = { type: 'pushed', subscription: 0, result: 'done', shown: 0, ended: [] };
 
@@ -190,7 +196,7 @@ const LogIdEntry = typed('log-id', {
  * The purpose of a session that is not for chatting. It decides how an unknown device is treated.
  * - `reading`: it gets no account, and may only read.
  * - `command`: the same, unless it is the device of the first admin.
- * - `passer-by`: it becomes an anonymous user. An open cluster always allows that, as the key file would admit it as a member.
+ * - `passer-by`: it becomes an anonymous user. Always allowed in access mode `open`, where it could join as a member anyway.
  */
 export const Visit = oneOf(['reading', 'command', 'passer-by']);
 export type Visit = Of<typeof Visit>;

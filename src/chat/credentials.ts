@@ -47,7 +47,7 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
     : { kind: 'new', role: isAnonymous(open) ? 'anonymous' : 'member' };
 }
 
-/** Whether the client asked for this person, or for nobody in particular. A former nick matches too, unless somebody else has it now. */
+/** Whether the nick that the client wants to log in as, if any, is this person's. A former nick counts unless it was taken. */
 export function isRequestedPerson({ nicks }: ChatState, { key, formerNicks }: Person, { named, nick }: Open): boolean {
   const holder = nicks.holderOf(nick);
   return !named || (holder === undefined ? formerNicks.some((one) => fold(one) === fold(nick)) : holder === key);

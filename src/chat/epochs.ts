@@ -13,7 +13,10 @@ import { Name } from './ids';
 export const seen = {
   /** The position of the last event that the client saw; 0 for none. */
   position: count,
-  /** The epoch of that position; '' if the client does not know it. */
+  /**
+   * The ID of the epoch (the span of the log since a server start) that contains `position`, to detect rollbacks; '' if
+   * unknown.
+   */
   epoch: Name,
   /** The client has acknowledgements for all its commands up to this sequence number. */
   settled: count,
@@ -61,9 +64,9 @@ export class Epochs {
   }
 
   /**
-   * Whether another log with the same log ID has diverged from this one, judging by its tip.
+   * Whether another server's copy of this log has diverged from ours, judging by that copy's last position and its epoch.
    * @param end this log's last position
-   * @returns undefined if this side cannot decide. The other side then can, from this log's tip
+   * @returns undefined if we lack the epochs to decide, such as when our log is behind. The other server can then decide instead
    */
   forksFrom({ position, epoch }: Tip, end: number): boolean | undefined {
     const common = Math.min(position, end);

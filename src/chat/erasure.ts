@@ -12,7 +12,7 @@ import { MAX_UNERASED } from './limits';
 const Floor = record({ position: count, index: count });
 export type Floor = Of<typeof Floor>;
 
-/** `by`: the number of the person who deleted the message. */
+/** A deleted message whose text must still be erased from disk. `by` is the numeric ID of the person who deleted it. */
 const DeletedMessage = record({ room: text, index: count, position: count, by: count });
 type DeletedMessage = Of<typeof DeletedMessage>;
 const MovedFloor = record({ room: text, from: Floor, to: Floor });

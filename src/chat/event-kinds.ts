@@ -50,7 +50,7 @@ function kindsThat(is: (one: Description) => boolean): ReadonlySet<EventKind> {
   return new Set([...KINDS.values()].filter(is).map(({ kind }) => kind));
 }
 
-/** Whether this is a message posted by a person. Its author receives it too, which acknowledges the command. */
+/** Whether a user, not the system, posted this message. The author's client treats its own copy as the acknowledgement. */
 export function isPostedMessage({ kind }: { readonly kind: EventKind }): boolean {
   return POSTED.has(kind);
 }

@@ -73,7 +73,10 @@ export const Outcome = record({
 });
 export type Outcome = Of<typeof Outcome>;
 
-/** A message as looked up in the history. `room`: the room's key. `author`: 0 for nobody. `isText`: a message, action or notice. */
+/**
+ * What a server read from disk about the message that a command refers to. `room` is the room's key, `author` is 0 if there
+ * is no account, and `isText` is true for the kinds `message`, `action` and `notice`.
+ */
 export const CheckedMessage = record({
   room: text,
   index: count,
@@ -114,13 +117,13 @@ export interface Applied {
   readonly round: number;
   readonly time: number;
   readonly runs: readonly EventRun[];
-  /** For each item of `runs`, the people to deliver it to. Consecutive items with the same recipients share one array. */
+  /** The recipients of each batch of events: `audiences[i]` receive `runs[i]`. Consecutive equal lists share one array. */
   readonly audiences: readonly (readonly PersonKey[])[];
   readonly outcomes: readonly Outcome[];
   readonly gaps: readonly Gap[];
-  /** Sessions whose commands exceeded the round's work budget. Those commands have no outcome yet. */
+  /** Sessions with commands that were postponed to a later round, because this round had reached its limit of work. */
   readonly deferred: ReadonlySet<SessionId>;
-  /** Sessions with commands whose target messages must be looked up again. They have no outcome yet, and the client resends them. */
+  /** Sessions whose clients must resend commands, because the messages that those commands refer to may have been erased. */
   readonly stale: ReadonlySet<SessionId>;
   readonly work: { readonly total: number; readonly fanOut: ReadonlyMap<PersonKey, number> };
   readonly opened: readonly Opened[];

@@ -25,7 +25,7 @@ import type { Refusal } from './refusals';
 import type { ChatState } from './state';
 import type { Table, TableFormat } from './table';
 
-/** A hash keyed with a secret of the sender, so that nobody can use it to guess an erased text. */
+/** A hash of user input, keyed with the sender's secret so that nobody can recover a deleted message by hashing guesses. */
 const Hash = textLike(/^[0-9a-f]{32}$/, '32 hexadecimal digits');
 const ONCE = { key: Hash, alias: optional(Hash), request: Hash, keepMs: countFrom(1, MAX_KEEP_MS) };
 const ADVANCE = { consumer: ConsumerName, from: count, to: count };
@@ -40,8 +40,8 @@ export function describeOnce<Inner>(command: Schema<Inner>) {
 }
 
 /**
- * Atomically moves a consumer from `from` to `to` and applies its replies to the events in between. If the consumer is not at
- * `from`, nothing happens. A refused reply is skipped: the consumer still moves, and the outcome is the first refusal.
+ * Atomically moves a bot's event cursor (consumer) from `from` to `to` and applies the bot's replies. If the cursor is not at
+ * `from`, nothing happens. A refused reply is skipped: the cursor still moves, and the outcome is the first refusal.
  */
 export function describeAdvance<Inner>(answer: Schema<Inner>) {
   const fields = { ...ADVANCE, answers: listOf(answer, MAX_ANSWERS) };
@@ -60,7 +60,7 @@ export function applyOnce<Inner>(
     usedKeys.get(person.key, key, application.monotonicTime) ??
     usedKeys.get(person.key, alias, application.monotonicTime);
   if (used) {
-    // The original may have been erased, and this duplicate has put its text into the log again, so another erasure is needed.
+    // This retry wrote the text to the log again. The message may have been erased from disk since, so schedule another erasure.
     if (used.position <= state.lastErasure.position) state.unerased.hasCopies = true;
     return used.request === request ? used.position : KEY_REUSED;
   }
@@ -131,7 +131,10 @@ export function setConsumers(state: ChatState, person: EditablePerson, consumers
 
 // ---- The keys that were used --------------------------------------------------------------------------------------
 
-/** `owner`: whose budget the key counts against. `position`: of the command's outcome. `until`: expiry, on the log's monotonic clock. */
+/**
+ * A stored idempotency key. It counts against the quota of `owner`, and expires at `until` on the log's monotonic clock.
+ * `position` is the event position of the first execution, which is returned to retries.
+ */
 export const UsedKey = record({
   person: PersonKey,
   owner: PersonKey,
@@ -148,7 +151,7 @@ export const MAX_KEYS_OF_PERSON = 10_000;
 export const MAX_USED_KEYS = 100_000;
 /** Limits in 0.2.0: once a person and their bots hold `ofOwner` idempotency keys, each account is capped at `share`. */
 const LEGACY = { ofOwner: 30_000, share: 100 };
-/** Expired keys trigger a clean-up of the state only after this delay, to keep clean-ups rare. Near a limit there is no delay. */
+/** How long an idempotency key must be expired before it triggers a clean-up, to keep those rare. Ignored near the key limits. */
 const SWEEP_AFTER_MS = 3_600_000;
 
 /** The idempotency keys that were used. Each person's keys are in the order of use, also after restoring a snapshot. */

@@ -67,7 +67,10 @@ export function internal<Type extends string, Described extends Fields>(
   return { ...described, isPublic: false };
 }
 
-/** Marks a command that needs a message's author. The state machine cannot read the history, so `Request.checked` supplies it. */
+/**
+ * Marks a command that refers to an earlier message. The state machine cannot read stored messages, so the server looks the
+ * message up before proposing the command, and the handler finds the result in `Request.checked`.
+ */
 export function aboutMessage<Described extends object>(described: Described): Described {
   return { ...described, isAboutMessage: true };
 }

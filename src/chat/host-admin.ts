@@ -13,7 +13,10 @@ import type { ChatState } from './state';
 /** The lifetime of a host admin token. Without expiry, a token would still grant access after the server key was replaced. */
 export const HOST_TOKEN_MS = 15 * 60_000;
 
-/** The commands that the host admin may send. Any other could add that account to a room or a list. */
+/**
+ * The commands allowed to an operator who authenticates with a server's key. They run under a hidden built-in account, which
+ * other commands, such as `join`, could make visible to users as a room member or moderator.
+ */
 export const HOST_ADMIN_COMMANDS: ReadonlySet<string> = new Set([
   'invite-person',
   'uninvite',

@@ -24,7 +24,7 @@ export function withoutCommand(nick: string, number = 0) {
 export const PersonKey = textLike(PERSON_KEY, "a person's key");
 export type PersonKey = string;
 
-/** Generates an ID in the form of a key, which no device owns. @param step distinguishes IDs from the same session and round */
+/** Generates an account ID shaped like a public key, with no private key. @param step tells apart a session's IDs in one round */
 export function syntheticKey(
   kind: typeof ANONYMOUS_KEY_KIND | 'link' | 'read' | 'bot' | 'host',
   session: SessionId,

@@ -17,8 +17,9 @@ export const MAX_GROUP_COMMANDS = 4096;
 export const PEOPLE_ROWS = 1000;
 /** How many people one session may watch for presence changes. */
 export const MAX_WATCHED = 100;
-/** How many deleted messages may await erasure from disk: per deleting person (with their bots), and in total. */
+/** How many messages deleted by one person and their bots may be waiting to be erased from disk. */
 export const MAX_UNERASED_OF_ONE = 2048;
+/** How many deleted messages in the whole cluster may be waiting to be erased from disk. */
 export const MAX_UNERASED = 65_536;
 /** The maximum number of sessions that a server reports as connected in one log entry. */
 export const MAX_TOUCH_SESSIONS = 4096;
@@ -61,11 +62,13 @@ export const CHAT_BOUNDS = {
   people: [1, 10_000_000],
   /** How many command results are kept per session to answer retries. A client never has more unacknowledged commands. */
   sessionWindow: [2048, 65_536],
-  /** How many outcomes all sessions of one person may keep. Beyond that, the session with the most is ended. */
+  /** How many unacknowledged command results one person's sessions may hold. Beyond that, the session with the most is ended. */
   outcomesPerPerson: [64, 10_000_000],
-  /** Bytes of one file; of all files of one person and their bots; and of all files. */
+  /** The size of one uploaded file, in bytes. */
   fileBytes: [0, 2 ** 32],
+  /** The total bytes of the files of one person and their bots. */
   fileQuotaPerPerson: [0, 2 ** 38],
+  /** The total bytes of all files in the cluster. */
   fileQuota: [0, 2 ** 38],
   /** The chunk size of new uploads, in bytes. */
   fileChunkBytes: [64, MAX_STRING_BYTES],

@@ -42,7 +42,7 @@ export abstract class LogState {
 
   /** How many batches this instance has applied. Used as the version for copy-on-write. */
   protected edition = 0;
-  /** The `edition` (batch counter) at the last snapshot. Objects unchanged since are shared with it, so are copied on write. */
+  /** The batch counter at the last snapshot. The snapshot still references objects unchanged since then, so edits copy them. */
   protected frozen = -1;
   /** What the present batch has changed. */
   protected edited: Edited = { people: [], sessions: [], rooms: [], notes: [] };
@@ -80,8 +80,8 @@ export abstract class LogState {
   }
 
   /**
-   * Allocates a unique, increasing ID. It is at least the current time, so a cluster restored from an old backup reuses none
-   * unless a clock was wrong.
+   * Allocates a unique, increasing ID. IDs are never below the current timestamp, so a cluster restored from an old backup does
+   * not reissue IDs that were allocated after the backup, provided that the clocks are right.
    */
   newNumber(): number {
     this.lastNumber = Math.max(this.lastNumber + 1, this.time);
@@ -89,7 +89,7 @@ export abstract class LogState {
   }
 
   /**
-   * Begins an epoch if this server process is new to the log.
+   * Records the log position at which a server process first appears. Clients use these records to detect a rolled-back log.
    * @param id of the process
    */
   beginEpoch(id: string): void {

@@ -106,8 +106,8 @@ export class ChatMachine extends ChatState {
   }
 
   /**
-   * Restarts the hash chain from a digest of the full state, at the end of an upgrade from 0.2.0. The two releases word refusals
-   * differently, so servers' chains may differ harmlessly. The wording is stripped first; real divergence is still detected.
+   * Resets the running hash by which servers compare states, after an upgrade from 0.2.0. That release words errors differently,
+   * so hashes may differ harmlessly. The new hash covers the full state except error texts, so real divergence is still found.
    */
   private restartChain(): void {
     for (const { id, outcomes } of this.sessions.values()) this.edit(id).outcomes = withoutWording(outcomes);
@@ -197,7 +197,7 @@ function nextChain(
     const { members, marks, recentPosts, moderators, quiet, speakers, invited } = room;
     digest.row(toRow(RoomFacts, room)).row([members.length, marks.length, recentPosts.length, room.formerNames.length]);
     digest.row([moderators, quiet, speakers, invited]);
-    // Hash only the newest recent post: each earlier one was hashed in the batch that added it.
+    // Hash only the last entry of the room's slow-mode list of recent posts. Earlier batches have hashed the older entries.
     const last = recentPosts.at(-1);
     if (last) digest.row([last.key, last.time]);
   }
@@ -205,7 +205,10 @@ function nextChain(
   return digest.row(notes).hex();
 }
 
-/** Texts are not hashed: the chain is kept forever, and must not let anybody guess an erased text (ADR 13). */
+/**
+ * Hashes events without their texts. The hash is kept forever, and could be used to confirm a guess at a deleted text (ADR
+ * 13).
+ */
 function addRun(digest: Digest, { kind, room, index, session, nick, author, seq, texts, target = 0 }: EventRun): void {
   digest.text(kind).text(room).text(session).text(nick);
   digest.number(index).number(author).number(seq).number(texts.count).number(target);

@@ -16,7 +16,7 @@ const WORD_AFTER = /^\.?[\p{L}\p{N}\p{M}_-]/u;
 /** How many UTF-16 units before and after a match are examined for a word boundary. */
 const NEAR_UNITS = 3;
 
-/** Matches a whole word. As above, a dot between word characters is part of the word. */
+/** Matches a whole word. A dot between word characters is part of the word, as in `bob.smith`. */
 const WORD = /[\p{L}\p{N}\p{M}_-]+(?:\.[\p{L}\p{N}\p{M}_-]+)*/gu;
 
 /** Whether a text has one of these words outside of code. Ignores upper and lower case. */

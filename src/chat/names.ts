@@ -21,7 +21,7 @@ const ASCII = /^[\0-\x7f]*$/;
 const GOOD_START = /^[\p{L}\p{N}]/u;
 /** Matches invalid combining marks: one that follows punctuation, the same one twice, or more than four in a row (UTS #39, 5.4). */
 const BAD_MARKS = /[_.-]\p{M}|(\p{Mn})\1|\p{Mn}{5}/u;
-/** The dot above `i` and `j`: names that differ only in it look alike. */
+/** Matches a combining dot above `i` or `j`, where it is invisible. By this step, `i` has been mapped to its lookalike `l`. */
 const DOT_OF_I_AND_J = /(?<=[lj]\p{M}*)\u0307/gu;
 
 /** Longer texts, in UTF-16 units, cannot be names and are not folded: that would take too long. */
@@ -203,7 +203,7 @@ function badCharacter(text: string, isBad: (character: string) => boolean): Verd
   return { problem: `cannot contain ${shown}; use letters, digits, "-", "_" or "."` };
 }
 
-/** Whether a text can be folded deterministically. Other texts are not names, and their normal form may depend on the Node version. */
+/** Whether every Node version case-folds this text the same way, as replicas must. A text that fails cannot be a valid name. */
 function isComparable(name: string): boolean {
   return name.length <= MAX_COMPARED_UNITS && STABLE.test(name);
 }

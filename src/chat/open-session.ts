@@ -74,7 +74,7 @@ export function applyOpen(application: Application, open: Open): void {
   session.read = Math.max(session.read, open.position);
   application.comeOnline(session);
   if (state.people.has(person)) forgetPast(state, state.editPerson(person));
-  // A client that retries the `open` of a new session missed the first reply, and still needs all events since the first open.
+  // For a new session, send events from its creation on: this may be a retry by a client that never got the first reply.
   opened.push({ session: id, server, assignment, nick, position: resume ? before : session.since });
 }
 
@@ -112,7 +112,7 @@ function refuseSession(application: Application, open: Open, identity: Identity)
   const { sessions, limits } = state;
   const person = identity.kind === 'known' ? identity.person : undefined;
   const key = person?.key ?? open.key;
-  // One user can open any number of anonymous or read-only sessions, so these are refused once half of all sessions are in use.
+  // Anybody can open many anonymous or read-only sessions, so they are refused once the cluster is at half its session limit.
   const isTemporary =
     identity.kind === 'reader' || (identity.kind === 'new' ? identity : identity.person).role === 'anonymous';
   if (isTemporary && !isGateway(state, open) && sessions.size >= limits.sessions / 2) {

@@ -61,7 +61,10 @@ const facts = {
   codeBy: text,
   /** The key of whoever invited the person, or owns the bot; '' for nobody. */
   inviter: text,
-  /** The kind of session that created the account. With `command` (the CLI), the first chat session may still set the nick. */
+  /**
+   * How the account was created. If by a one-off CLI command (`command`), the first interactive session may still set the
+   * nick.
+   */
   cameAs: oneOf(['chat', 'command', 'passer-by']),
   /** A numeric ID that identifies the person in events, and is never reused. 0 until `ChatState.addPerson` assigns it. */
   number: count,
@@ -77,7 +80,10 @@ export const Person = record({
   // These lists are replaced, never changed in place.
   /** The person's devices, in the order in which they were added. */
   devices: listOf(Device),
-  /** The keys of removed devices, newest last. Kept so they cannot rejoin as new people; trimmed only by account recovery. */
+  /**
+   * The keys of removed devices, newest last. Kept so that those devices cannot sign up again. Account recovery trims the
+   * list.
+   */
   revoked: listOf(PersonKey),
   /** The rooms that the person is in, by key, in the order of joining, each with the position of the join. */
   rooms: converted(

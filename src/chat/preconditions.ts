@@ -82,7 +82,10 @@ export function nameTaken(name: string): Refusal {
   return { code: 'room-exists', message: `the name #${name} is taken; choose another one` };
 }
 
-/** Refuses to reuse a former name of the room `holder`, unless the person may rename `holder`: scripts may still post to it. */
+/**
+ * Only somebody who may rename the room `holder` may give its former name to another room, as scripts may still use that
+ * name.
+ */
 export function refuseTakeover(state: ChatState, holder: Room, key: PersonKey, name: string): Refusal | undefined {
   return requireLifecycleRight(state, holder, key, '') && nameTaken(name);
 }
@@ -105,7 +108,7 @@ export function refuseRoom(application: Application, key: string, founder: Perso
     const message = `${who} have created ${limits.foundedPerPerson} rooms and direct messages, the most allowed; ${raise}`;
     return { code: 'too-many-rooms', message };
   }
-  // Anonymous accounts are free to create, so they get only half the capacity. Admins must always be able to message people.
+  // Anonymous users may fill only half the room limit, as anybody can become one. Admins can always start a direct conversation.
   const max = founder.role === 'anonymous' ? Math.floor(limits.rooms / 2) : limits.rooms;
   if (roomsByKey.size >= max && !state.isAdmin(founder.key))
     return {
@@ -208,14 +211,14 @@ export function requireVoice(state: ChatState, room: Room, key: PersonKey): Refu
   };
 }
 
-/** Refuses a post if the person is muted in the whole chat, or has to wait in one of these rooms. */
+/** Refuses a post if the person is muted in the whole chat, or if slow mode makes them wait in one of these rooms. */
 export function refusePosting(application: Application, key: PersonKey, rooms: Iterable<string>): Refusal | undefined {
   return refuseMuted(application.state, key) ?? refuseInSlowMode(application, key, rooms);
 }
 
 /**
  * Refuses everybody who is not an admin.
- * @param what the action, which completes the refusal's `… may`
+ * @param what the attempted action, as a verb phrase for the error message
  */
 export function requireAdmin(state: ChatState, key: PersonKey, what: string): Refusal | undefined {
   if (state.isAdmin(key)) return undefined;

@@ -58,10 +58,13 @@ export const NO_MARK: Mark = { position: 0, index: 0, time: 0, bytes: 0, nextTim
 
 /** The bytes counted for an event besides its text. */
 export const EVENT_BYTES = 64;
-/** The maximum number of retention checkpoints per room. Dropping one merges two gaps, so a precision of 1/32 needs 64. */
+/**
+ * The maximum number of checkpoints per room. Old history is deleted only up to a checkpoint, so this sets the precision:
+ * with 64, a room exceeds its size or age limit by about 1/32 at most.
+ */
 export const MAX_MARKS = 64;
 
-/** The minimum distance between marks in a room that has no retention limit and already has `MAX_MARKS` marks. */
+/** The minimum distance between retention checkpoints in a room that keeps everything and already has `MAX_MARKS` of them. */
 const SPACING: Retention = { ageMs: 60_000, count: 64, bytes: 16 * 1024 };
 /** When choosing a retention checkpoint to drop, time gaps much shorter than this count as negligible. */
 const SHORT_MS = 3_600_000;
@@ -77,7 +80,7 @@ export function keepsLess(one: Retention, other: Retention): boolean {
 }
 
 /**
- * Call just before adding an event. Adds a retention mark if the previous mark is far enough back.
+ * Call before adding an event. Adds a checkpoint up to which history can later be deleted, unless the last one is too close.
  * @param time of the event @param size the event's bytes @param isNeeded forces a mark
  */
 export function markBefore(room: Growing, time: number, size: number, isNeeded: boolean): void {
@@ -157,7 +160,7 @@ function isExpired({ retention, messages, bytes }: RetainedRoom, mark: Mark, tim
   );
 }
 
-/** The index of the mark to drop when thinning out: the one whose neighbours are closest together. Never the last mark. */
+/** The index of the retention checkpoint whose removal leaves the smallest gap. The newest checkpoint is never chosen. */
 function leastUsefulMark(room: RetainedRoom, marks: readonly Mark[]): number {
   const hasLimit = isLimited(room.retention);
   let found = 0;
@@ -173,7 +176,10 @@ function leastUsefulMark(room: RetainedRoom, marks: readonly Mark[]): number {
   return found;
 }
 
-/** The size of the gap between two marks, relative to the room's retention limits. */
+/**
+ * The amount of history between two checkpoints, as a fraction of each of the room's retention limits, summed over the
+ * limits.
+ */
 function gapByLimits({ retention: { count, bytes, ageMs } }: RetainedRoom, from: Mark, to: Mark): number {
   return (
     (count > 0 ? (to.index - from.index) / count : 0) +

@@ -53,7 +53,7 @@ const facts = {
   /** The bytes of all events so far, as retention counts them. */
   bytes: count,
   retention: Retention,
-  /** The retention floor: all events up to this mark are deleted. */
+  /** The point in the room's history up to which all events have been deleted. */
   floor: Mark,
   isDeleted: flag,
   /** Slow mode's minimum time between a person's posts. Only release 0.2.0 has slow mode, so this is 0 after an upgrade. */

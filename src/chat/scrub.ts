@@ -8,7 +8,7 @@ const BLANK = { kind: 'deleted', texts: Texts.of(['']), details: undefined } as 
 
 /**
  * Applies an erasure to a run of events. A deleted message becomes a tombstone without text. Its edits and reactions are dropped.
- * @param room the room's key; needed if the run comes from an index of the history, and so has that index's key
+ * @param room the room's key. Pass it for events read through a secondary index, whose `run.room` is the index's key instead
  * @returns a list with just the original run if nothing changes
  */
 export function scrub(erasure: Erasure, run: EventRun, room = run.room): readonly EventRun[] {

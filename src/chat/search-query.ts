@@ -3,7 +3,7 @@ import { toDate } from '../lib/format';
 import { count, flag, text, textTo, type ValuesOf } from '../lib/schema';
 import { termsOf } from './search-words';
 
-/** The longest search, in UTF-16 units, and the most words in it. */
+/** The maximum length of a search query, in UTF-16 units. */
 export const MAX_QUERY_UNITS = 512;
 const MAX_WORDS = 32;
 

@@ -12,7 +12,6 @@ export const SESSION_GONE: Refusal = { code: 'session-gone', message: 'the sessi
 
 const facts = {
   id: SessionId,
-  /** The person whose session it is. */
   person: PersonKey,
   /** The key of the device that opened it. */
   device: PersonKey,

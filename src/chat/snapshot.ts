@@ -76,7 +76,7 @@ export const LISTS: readonly ListFormat[] = [
   { name: 'rooms', row: StoredRoom, check: (row: Of<typeof StoredRoom>, snapshot) => snapshot.addRoom(row) },
   ...FORMATS,
 ];
-/** The number of lists in a 0.2.0 snapshot. The header omits trailing newer lists that are empty, to match 0.2.0 exactly. */
+/** How many lists a 0.2.0 snapshot has. Empty lists at the end beyond this count are omitted, so 0.2.0 can read the snapshot. */
 const FIRST_LISTS = LISTS.filter(({ since }) => since === undefined).length;
 
 /**

@@ -135,7 +135,10 @@ export class ChatState extends PeopleState {
     this.indexRoom(room);
   }
 
-  /** A deleted room stays in the state, because the history uses its key. A private room's names stay reserved until explicitly reused. */
+  /**
+   * Marks a room as deleted. Its record stays, so that no new room gets the key under which its events were stored. The
+   * names of a private room stay reserved until somebody explicitly asks to reuse them.
+   */
   markDeleted(room: EditableRoom): void {
     this.unindexRoom(room);
     const last = { name: room.name, until: this.position, isHeld: true };

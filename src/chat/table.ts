@@ -11,7 +11,10 @@ import type { ChatLimits } from './limits';
 import type { Person } from './people';
 import type { Mark } from './retention';
 
-/** The callbacks identify rooms by key. For a callback that needs to emit events, see `Releasing` in application.ts. */
+/**
+ * One feature's replicated state. Its callbacks take room keys, not names, and cannot emit events (for that, see
+ * `Releasing`).
+ */
 export interface Table<Row = unknown> {
   /** The rows for a snapshot, in a new list. Restoring them must give a table that behaves the same, including its order. */
   rows(): readonly Row[];
@@ -81,6 +84,6 @@ export interface SnapshotCheck {
   isPerson(key: PersonKey): boolean;
   /** How many messages a room has; 0 if it does not exist. */
   messagesOf(room: string): number;
-  /** Checks uniqueness. @param what completes `the snapshot has a … twice` @throws SchemaError on a second call with the same arguments */
+  /** Rejects duplicates. @param what the kind of item, such as "nick" @throws SchemaError if this `key` was seen for that kind */
   once(what: string, key: string): void;
 }

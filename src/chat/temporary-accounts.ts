@@ -10,7 +10,7 @@ import type { Refusal } from './refusals';
 import { partnersIn } from './rooms';
 import type { ChatState } from './state';
 
-/** How many conversations a person keeps in which all other accounts were deleted. Beyond this, the oldest are removed. */
+/** How many direct conversations a person keeps whose other participants have all been deleted. The oldest are removed first. */
 export const MAX_ORPHANED = 256;
 /** The maximum number of expired accounts that one periodic clean-up deletes. */
 const MAX_FORGOTTEN = 2000;
@@ -33,7 +33,10 @@ export function forgetOverdue(application: Application): void {
   }
 }
 
-/** Cancels the person's invitation link or one-time code. A person who exists only through that unused link is forgotten. */
+/**
+ * Cancels the person's invitation link or one-time code. If that unused invitation created the account, the account is
+ * deleted.
+ */
 export function cancelLink(application: Application, person: EditablePerson): void {
   if (person.until > 0) forget(application, person, '');
   else application.state.endCode(person);

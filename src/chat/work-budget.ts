@@ -16,11 +16,11 @@ const UNIT_BYTES = 3;
 const TARGET_BYTES = 256;
 /** The cost of a command that causes no event. */
 const OUTCOME_BYTES = 64;
-/** This many bytes of work count as one command against a person's rate limit. */
+/** Converts work, measured in bytes of output, for rate limiting: this many bytes count as one command. */
 export const COMMAND_BYTES = 2048;
 /** The cost of scanning one table entry. */
 const SCAN_BYTES = 16;
-/** One person's commands with several events, such as nick changes, may use at most 1 / `SHARES` of a round's budget. */
+/** A person's commands wait for a later round once their extra events and table scans cost 1 / `SHARES` of the round's budget. */
 const SHARES = 64;
 
 export class WorkBudget {
@@ -54,7 +54,7 @@ export class WorkBudget {
     this.total += OUTCOME_BYTES * count;
   }
 
-  /** Charges a person for one command's fan-out. @param runs all runs of the round @param first the index of the command's first run */
+  /** Charges a person for the extra events of a command that caused several. @param first where its events start in `runs` */
   charge(person: PersonKey, runs: readonly EventRun[], first: number): void {
     if (runs.length <= first + 1) return;
     const bytes = runs.slice(first + 1).reduce((sum, run) => sum + workOf(run), 0);

@@ -16,7 +16,7 @@ import { usageError } from './errors';
 const LOOPBACK = /^tcp:\/\/(?:127(?:\.(?:\d|[1-9]\d|1\d\d|2[0-4]\d|25[0-5])){3}|\[::1\]):\d+$/;
 /** A logger that discards everything, because clients do not log key changes. */
 const SILENT = { info: () => {}, warn: () => {} };
-/** How long to wait for a concurrent key change to finish, and how often to check. */
+/** How long to wait for another process to finish changing the key files. */
 const CHANGE_MS = 3000;
 const RETRY_MS = 50;
 /** The warning for --insecure, shown both on standard error and in the chat window. */

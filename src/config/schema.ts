@@ -167,7 +167,7 @@ function areMembers(ids: readonly number[]): boolean {
 export const clusterSchema = object('an object with cluster, servers and balancers', {
   cluster: z.string(A_NAME).regex(/^[\w.-]{1,64}$/, A_NAME),
   servers: z.array(server, SIZES).max(MAX_SERVERS, SIZES),
-  // `synod members` writes `founders`, `generation` and `members`. The last two are ignored without `founders`.
+  // Membership history, written by `synod members`. `generation` and `members` are ignored unless `founders` is set.
   founders: z.array(wholeNumber(1, MAX_ID), SIZES).refine(areMembers, SIZES).optional(),
   generation: wholeNumber(0, MAX_ID).default(0),
   members: z.array(wholeNumber(1, MAX_ID), SIZES).refine(areMembers, SIZES).optional(),
@@ -212,7 +212,7 @@ export interface ClusterConfig {
   readonly founders: readonly number[];
   /** The number of completed membership changes; undefined if none was ever started. */
   readonly generation?: number | undefined;
-  /** The members after the last completed membership change; undefined if none was started. Other `servers` are joining. */
+  /** The IDs of the voting servers after the last completed membership change; undefined if no change was ever started. */
   readonly members?: readonly number[] | undefined;
   /** The balancers, in the order in which the file lists them. */
   readonly balancers: readonly [BalancerConfig, ...BalancerConfig[]];

@@ -15,7 +15,7 @@ import { setBounded } from './bounded-map';
 
 /** The scrypt parameters: 16 MB and some tens of milliseconds per attempt. */
 const COST = { N: 2 ** 14, r: 8, p: 1 };
-/** The last job of each queue of scrypt jobs. There is one queue per two cores (at most 3), so mass logins leave CPU for chat. */
+/** Promise chains that each run one password hash at a time. One per two cores (at most 3), so logins cannot use all CPUs. */
 const hashQueues: Promise<unknown>[] = Array.from(
   { length: Math.min(3, Math.ceil(availableParallelism() / 2)) },
   async () => {},
@@ -56,7 +56,10 @@ export class FailedLogins {
   private readonly known = new Map<string, true>();
   /** Attempts in progress, by the same keys as `failures`. */
   private readonly running = new Map<string, Set<Promise<unknown>>>();
-  /** Who has a login attempt waiting in backoff: the account and address if that pair is in `known`, otherwise the address. */
+  /**
+   * The clients that have a login attempt waiting out its backoff delay. A client is identified by its IP address, plus the
+   * account name if that account has logged in from the address before.
+   */
   private readonly waiting = new Set<string>();
 
   constructor(private readonly machine: Pick<Machine, 'clock' | 'timers'>) {}

@@ -58,10 +58,11 @@ export type OpenHandler = (address: string, output: Output) => Handler;
 export const MAX_CONNECTIONS = 20_000;
 /** Sockets truncate IRC lines to this length. It exceeds IRC's limit with tags (4,608 bytes), so a truncated line is rejected. */
 export const IRC_LINE_BYTES = 4624;
-/** Reading from a client pauses when this many of its lines are unprocessed, or after a line of at least `LONG_LINE_BYTES`. */
+/** Reading from a client pauses when this many of its lines are waiting to be processed. */
 const MAX_PENDING_LINES = 64;
+/** Reading from a client pauses after a single line of at least this size, to bound the memory of unprocessed input. */
 const LONG_LINE_BYTES = 8192;
-/** Reading resumes this long after a client's backlog has fallen to half the limit, so that a flood cannot starve other clients. */
+/** The delay before reading resumes from a client that was paused for sending too fast, so that it cannot starve others. */
 const FLOOD_PAUSE_MS = 20;
 /** Ticks are spread over this many slots per second, so that the connections do not all act at the same moment. */
 const SLOTS = 20;

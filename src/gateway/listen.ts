@@ -22,7 +22,7 @@ export type OnClient = (socket: ClientSocket) => SocketHandlers;
 
 /** The maximum number of connections that have not logged in. */
 const MAX_UNAUTHENTICATED = 4096;
-/** The maximum time that `startTogether` holds a new connection while it accepts others. */
+/** The longest time that a newly accepted connection waits for others, so that their logins can be processed as one batch. */
 const GATHER_MS = 100;
 /** How long a closing socket may take to flush. */
 const FLUSH_MS = 2000;
@@ -46,7 +46,7 @@ export class Listener {
     this.clientAddresses = new ClientAddresses(address.proxies ?? [], warn);
     this.closed = new Promise((resolve) => server.once('close', resolve));
     server.maxConnections = MAX_CONNECTIONS;
-    // Take over the server's own listeners, because it must not read from a socket before any PROXY header is removed.
+    // Call the server's `connection` listeners ourselves, so that it reads a socket only after any PROXY header is consumed.
     const serverListeners = server.listeners('connection');
     const start = (socket: Socket) =>
       this.clientAddresses.admit(socket, address.tls !== undefined, () => {

@@ -2,7 +2,7 @@
 import { TokenBucket } from '../lib/rate';
 import { setBounded } from './bounded-map';
 
-/** Failed logins allowed per address. Limited because each attempt writes to the log, and could guess an invitation code. */
+/** The rate limit for failed logins per IP address. Each attempt writes to the log, and may be a guess at an invitation code. */
 const TRIES_PER_SECOND = 5;
 const TRIES_BURST = 200;
 

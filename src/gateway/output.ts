@@ -4,7 +4,7 @@
 const FULL_CHARS = 256 * 1024;
 
 export class Output {
-  /** The batch being filled. Allocated on demand, since a long-lived empty batch could be freed only by a costly full GC. */
+  /** The lines for the next socket write. Allocated on demand, because short-lived objects are cheaper to garbage-collect. */
   private next: Batch | undefined;
   /** The batches passed to the socket that the kernel has not accepted yet, oldest first. */
   private readonly unwritten: Pick<Batch, 'chars' | 'afterWritten'>[] = [];

@@ -16,7 +16,7 @@ const TEXT = /^PROXY (?:UNKNOWN.*|TCP([46]) (\S+) \S+ \d{1,5} \d{1,5})$/;
 const BINARY_START = Buffer.from('0d0a0d0a000d0a515549540a', 'hex');
 /** The fixed part of a version 2 header: signature, version and command, address family, and the length of the rest. */
 const HEAD_BYTES = 16;
-/** The format allows more, but proxies add only a few short fields to the addresses. */
+/** The largest version 2 PROXY header accepted. The format allows 64 KiB, but real proxies send far less. */
 const MAX_BINARY_BYTES = 4096;
 const [LOCAL, PROXY] = [0x20, 0x21];
 /** The size of an address, by family code (1: IPv4, 2: IPv6). */

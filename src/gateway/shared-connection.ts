@@ -11,10 +11,11 @@ import { decodeBundle, encodeBundle, inGroups, nextNumber, type Parcel } from '.
 import { decodeToClient, encodeClient } from '../protocol/wire/frames';
 
 const EMPTY = new Uint8Array(0);
-/** The target size of a bundle. It is below the balancer's frame limit. */
+/** The target size of a batch of client messages sent to the balancer. It is below the balancer's maximum frame size. */
 const BUNDLE_BYTES = 64 * 1024;
-/** Queue limits for clients that are not reading: per client, and in total. A client fetches dropped data again later. */
+/** The most bytes queued for one client that is not reading. Older data is dropped, and the client fetches it again later. */
 const WAITING_BYTES = 1024 * 1024;
+/** The most bytes queued for all clients that are not reading, taken together. */
 const ALL_WAITING_BYTES = 64 * 1024 * 1024;
 /** A slow client's queue keeps this many of the balancer's latest control messages, even when it is over its memory limit. */
 const MIN_WAITING = 4;
@@ -38,14 +39,14 @@ export class GatewayConnection implements SharedConnection {
   private dealer: Dealer | undefined;
   private stopHeartbeats: Cancel = () => {};
   private isConnected = false;
-  /** The connection state last reported to the channels. */
+  /** The state of the connection to the balancer, as last reported to the clients that share it. */
   private state: Parameters<OnConnectionChange> = ['down'];
   private id = 0;
-  /** The sequence numbers of the last bundles sent and received. */
+  /** The sequence number of the last bundle (batch of client messages) sent to the balancer. */
   private sent = 0;
   private received = 0;
   private outgoing: Parcel[] = [];
-  /** Silence is counted in heartbeats and not in time, so that a pause of this process does not cause a timeout. */
+  /** Heartbeats since the balancer last sent anything. Elapsed time would cause a false timeout if this process were paused. */
   private silentBeats = 0;
   private waitingBytes = 0;
 
@@ -143,7 +144,7 @@ export class GatewayConnection implements SharedConnection {
     this.dealer?.send(encodeBundle({ connectionId: this.id, number: this.sent, parcels }));
   }
 
-  /** Dispatches incoming frames to the channels. It never waits, so a slow client cannot block the others. */
+  /** Passes frames from the balancer to the clients they are for. Never waits, so a slow client cannot block the others. */
   private onFrames(frames: Frames): void {
     this.silentBeats = 0;
     const bundle = decodeBundle(frames);
@@ -158,7 +159,7 @@ export class GatewayConnection implements SharedConnection {
       for (const { channel: number, route } of routes) {
         const channel = this.channels.get(number);
         if (channel?.waiting) {
-          // Copy the payload, because a view would keep the whole bundle in memory.
+          // Copy the payload, because a slice would keep the whole received buffer, with other clients' messages, in memory.
           copy ??= Buffer.from(payload);
           this.enqueue(channel, channel.waiting, [Buffer.from(route), copy]);
         } else {

@@ -59,7 +59,7 @@ const AUDIT_TERMS = {
   webhook: 'hook',
 } as const;
 
-/** A term's spelling in the audit log: the old one while servers may still run 0.2.0, so that all replicas stay identical. */
+/** The word to use in the audit log. While any server may run 0.2.0, it is the old word, so that all replicas write the same. */
 export function auditTerm({ isLegacy }: { readonly isLegacy: boolean }, term: keyof typeof AUDIT_TERMS): string {
   return isLegacy ? AUDIT_TERMS[term] : term;
 }
@@ -69,7 +69,7 @@ export function auditTerm({ isLegacy }: { readonly isLegacy: boolean }, term: ke
 /** The storage key of the web app's offline copy in 0.2.0. The web app deletes that copy. */
 export const LEGACY_LAST_SEEN = 'last seen 1';
 
-/** Translates a configuration. Commands that edit the file keep its old names, because 0.2.0 may still read it. */
+/** Renames a configuration's 0.2.0 keys, in memory only. The file keeps them, because version 0.2.0 may still read it. */
 export function translateConfig(content: unknown): unknown {
   if (!isObject(content)) return content;
   const config = renameKeys(content, { door: 'gateway' });
@@ -82,7 +82,7 @@ export function translateConfig(content: unknown): unknown {
   return config;
 }
 
-/** Translates one record of an export. */
+/** Converts a record that `synod export` wrote in version 0.2.0 to the current names. */
 export function translateRecord(record: unknown): unknown {
   if (!isObject(record)) return record;
   if (record.type === 'line') return { ...record, type: 'message' };
@@ -93,12 +93,12 @@ export function translateRecord(record: unknown): unknown {
   return record;
 }
 
-/** Translates the `backup.json` of a backup. */
+/** Converts a `backup.json` written by version 0.2.0 to the current names. */
 export function translateBackupLabel(label: unknown): unknown {
   return isObject(label) ? renameKeys(label, { birth: 'logId' }) : label;
 }
 
-/** Renames old keys to new ones. If both are present, keeps both, so that validation fails instead of a value being lost. */
+/** Renames an object's keys. A key whose new name exists too is left as it is, so that validation reports the conflict. */
 function renameKeys(value: object, names: Readonly<Record<string, string>>): Record<string, unknown> {
   const renamed = new Map(Object.entries(names).filter(([, name]) => !(name in value)));
   return Object.fromEntries(Object.entries(value).map(([key, one]) => [renamed.get(key) ?? key, one]));

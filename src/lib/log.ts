@@ -95,7 +95,7 @@ export class LineOutput {
 
   /** @param lines how many lines are lost if this text cannot be written */
   private send(text: string, lines: number): void {
-    // Node writes to a terminal synchronously, so Ctrl-S would stop the whole process. Set it each time, because
+    // Make writes non-blocking, or Ctrl-S in the terminal would freeze the process. Repeat this before each write, because
     // another process that shares the pipe may have made it blocking again.
     this.output._handle?.setBlocking?.(false);
     this.output.write(text, (error) => {

@@ -97,7 +97,7 @@ function readOrEmpty(read: () => string): string {
   }
 }
 
-/** The command to show in hints: `npx synod`, or `synod` if installed globally, where npx would fetch an unrelated package. */
+/** How hints spell this program: `npx synod`, or `synod` after a global install (npx would then fetch an unrelated package). */
 export function ownName(): string {
   return path.basename(process.argv[1] ?? '') === 'synod' && !process.env.npm_command ? 'synod' : 'npx synod';
 }

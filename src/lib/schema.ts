@@ -25,13 +25,13 @@ export class SchemaError extends Error {
 }
 
 export interface Schema<Value> {
-  /** How many elements of a row a value of this schema occupies. */
+  /** How many array elements a value occupies when it is serialized. */
   readonly width: number;
   readonly holds: Holds;
   write(value: Value, row: unknown[]): void;
   /** Reads and validates the value that starts at index `at`. @param name the field's name, for errors @throws SchemaError */
   read(row: readonly unknown[], at: number, name: string): Value;
-  /** Defined only if the JSON form differs from the row form. `value` is undefined for an absent field. @throws SchemaError */
+  /** Reads a value whose JSON form differs from its array form. `value` is undefined for an absent field. @throws SchemaError */
   readJson?(value: unknown, name: string): Value;
 }
 
@@ -76,21 +76,25 @@ export type JsonOf<Described> = Described extends Fields
   : never;
 export type Typed<Type extends string, Described extends Fields> = Flat<{ readonly type: Type } & ValuesOf<Described>>;
 
-/** The fields of a value as a row. */
+/** Serializes a value as a row: a flat array of its fields' values, without their names. */
 export function toRow<Value>(schema: Schema<Value>, value: Value): unknown[] {
   const row: unknown[] = [];
   schema.write(value, row);
   return row;
 }
 
-/** @param name what the row is, for error messages @throws SchemaError also if the row is too long or too short */
+/** Deserializes and validates an array written by `toRow`. @param name names the value in errors @throws SchemaError */
 export function fromRow<Value>(schema: Schema<Value>, row: unknown, name: string): Value {
   if (!Array.isArray(row)) throw new SchemaError(`${name}: not a list`);
   if (row.length !== schema.width) throw new SchemaError(`${name}: ${row.length} values, not ${schema.width}`);
   return schema.read(row, 0, name);
 }
 
-/** Reads and validates the given fields of a JSON object, and ignores others. Each must have width 1. @throws SchemaError */
+/**
+ * Reads and validates `fields` from a JSON object, and ignores other keys.
+ * Supports only fields that serialize to a single array element.
+ * @throws SchemaError
+ */
 export function fromJson<Described extends Fields>(fields: Described, object: object): ValuesOf<Described> {
   const values = Object.entries(fields).map(([name, schema]) => {
     return [name, jsonValue(schema, (object as Record<string, unknown>)[name], name)] as const;
@@ -133,7 +137,7 @@ export function countTo(max: number): Schema<number> {
 
 export const count = countFrom(0);
 
-/** A text of any length. The decoder of the bytes limits the length. */
+/** A string. Its length is not checked here, because the binary decoder already limits it. */
 export const text: Schema<string> = leaf({ kind: 'text' }, (value, name) => {
   if (typeof value === 'string') return value;
   throw new SchemaError(`${name}: not a text`);
@@ -231,7 +235,7 @@ export function record<const Described extends Fields>(fields: Described): Schem
   return recordWith(fields) as Schema<ValuesOf<Described>>;
 }
 
-/** A record that is a nested object in JSON. In a row it is flattened like any record. */
+/** A record that is a nested object in JSON. When serialized as an array, its fields are inlined like any record's. */
 export function nested<const Described extends Fields>(fields: Described): Schema<ValuesOf<Described>> {
   return { ...record(fields), readJson: (value) => fromJson(fields, Object(value)) };
 }
@@ -317,7 +321,7 @@ export function optional<Value>(schema: Schema<Value>): Schema<Value | undefined
   return { ...inList, readJson: (value, name) => (value === undefined ? undefined : jsonValue(schema, value, name)) };
 }
 
-/** A field that takes `fallback` if it is absent in JSON. In a row it is always present. */
+/** A field that defaults to `fallback` if it is absent in JSON. The array form always includes the field. */
 export function withDefault<Value>(
   schema: Schema<Value>,
   fallback: Value,

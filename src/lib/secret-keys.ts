@@ -22,7 +22,7 @@ export function newKey(): string {
   return `${d}.${x}`;
 }
 
-/** A signer for a secret key. Uses the stored public key, as deriving it is ten times slower and would delay mass reconnects. */
+/** Creates a signer. Reads the public key from `key`: deriving it is ten times slower, which matters in mass reconnects. */
 export function signerOfKey(key: string): Signer {
   const [d = '', x = ''] = key.split('.');
   const secret = createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x }, format: 'jwk' });

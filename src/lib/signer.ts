@@ -14,7 +14,6 @@ export interface Signer {
   sign(bytes: Uint8Array): Uint8Array;
 }
 
-/** A signer for an Ed25519 key pair. */
 export function signerOf(privateKey: KeyObject, publicKey: KeyObject): Signer {
   const key = publicKey.export({ format: 'der', type: 'spki' }).subarray(-KEY_BYTES);
   return { key, sign: (bytes) => sign(null, bytes, privateKey) };

@@ -49,7 +49,7 @@ export type Finding = Verdict & { readonly subject: string };
 
 type Checked = Checkup & Pick<Host, 'name' | 'isServer'>;
 
-/** All findings, ordered so that causes come before their effects. Subjects without data are omitted. */
+/** Lists the results of all checks, likely root causes first. Checks for which no data were collected are omitted. */
 export function diagnose({ hosts, ports, problems, electionTimeoutMs, gateway }: Examination): readonly Finding[] {
   const checked = hosts.flatMap(({ name, isServer, checkup }) =>
     typeof checkup === 'string' ? [] : [{ name, isServer, ...checkup }],
@@ -197,7 +197,7 @@ function ofCluster(problems: readonly string[], hosts: readonly Host[]): readonl
 
 function ofWebApp({ url, status }: NonNullable<GatewayCheck['webApp']>): Verdict {
   if (status === 101) return ok(`${url} answers, and WebSockets get through`);
-  // Only a warning: some networks do not let a host reach its own public address.
+  // An unreachable web app is only a warning: some networks do not let a host reach its own public address.
   if (typeof status === 'string')
     return warning(
       `this host cannot reach ${url}: ${status}`,

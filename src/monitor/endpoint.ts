@@ -7,7 +7,7 @@ import { type Metric as Collector, collectDefaultMetrics, type OpenMetricsConten
 import { EXIT, ExitError } from '../lib/exit';
 import type { Metric, Watched } from './metrics';
 
-/** Beyond this, the oldest connection is closed, so idle ones can neither exhaust file descriptors nor block health probes. */
+/** The connection limit. A new connection evicts the oldest, so idle ones cannot use up descriptors or block health probes. */
 const MAX_CONNECTIONS = 64;
 const ADDRESS = /^(?:(\[[\da-f:.]+\]|[\w.-]+):)?([1-9]\d{0,4})$/i;
 /** prom-client's default gauges whose names end in `_total`, which OpenMetrics reserves for counters. They are removed. */
@@ -101,7 +101,7 @@ function nodeMetrics(): Registry {
 
 async function exposition(nodeRegistry: Registry, metrics: readonly Metric[]): Promise<HttpReply> {
   const all = Registry.merge([nodeRegistry]);
-  // Our metrics are already aggregated, but prom-client's histograms take only raw values. The registry needs only `get`.
+  // Register stubs that have only `get`, since prom-client's own histograms cannot be filled from existing bucket counts.
   for (const metric of metrics) all.registerMetric({ name: metric.name, get: () => metric } as unknown as Collector);
   return { status: 200, text: await all.metrics(), headers: { 'content-type': all.contentType } };
 }

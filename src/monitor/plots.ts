@@ -15,7 +15,7 @@ export interface StatusSample {
   readonly lags: ReadonlyMap<number, number | undefined>;
 }
 
-/** The rates between two consecutive samples. Unknown ones are omitted. */
+/** Throughput and commit latency between two consecutive status samples. A field is absent if it is unknown. */
 export interface Rates {
   readonly postsPerSec?: number;
   /** The mean time from proposal to commit of the rounds in the interval. */

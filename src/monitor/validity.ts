@@ -9,8 +9,8 @@ export interface Validity {
 
 const SOON_MS = 14 * 86_400_000;
 /**
- * Warn only when less than this fraction of a certificate's lifetime remains. ACME clients renew with a third left, so renewal is
- * overdue by then. A fixed period alone would not suit certificates that last only hours.
+ * Warn only when less than this fraction of a certificate's lifetime remains. Automatic renewal (ACME) happens with a third left,
+ * so it is overdue by then. A fixed number of days alone would not suit certificates that last only hours.
  */
 const SOON_SHARE = 1 / 5;
 

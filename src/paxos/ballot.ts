@@ -36,12 +36,12 @@ export function sameBallot(a: Ballot, b: Ballot): boolean {
  */
 const GENERATION_SPAN = 2 ** 32;
 
-/** The generation of members to which a ballot counter or an incarnation number belongs. */
+/** The generation (the number of membership changes so far) in which a ballot counter or incarnation number was issued. */
 export function generationOf(counter: number): number {
   return Math.floor(counter / GENERATION_SPAN);
 }
 
-/** A ballot below all real ballots of a generation, and above those of earlier ones. NO_BALLOT for generation 0. */
+/** A placeholder ballot that sorts between the ballots used before and after membership change number `generation`. */
 export function floorOf(generation: number): Ballot {
   return { counter: generation * GENERATION_SPAN, server: 0 };
 }

@@ -107,7 +107,7 @@ export class PhaseOne {
     return this.promises.reached;
   }
 
-  /** Handles one page of a granted promise. The caller has already merged the message's crash vector. */
+  /** Handles one page of a promise. The caller must first merge `promise.vector`, which shows which servers have lost state. */
   onPromise(from: ServerId, promise: PromiseMessage): void {
     const awaited = this.awaited.get(from);
     if (awaited?.from !== promise.from) return this.context.ignore('late answer');

@@ -18,7 +18,7 @@ export class CatchUp {
   private requested: { readonly peer: ServerId; readonly from: Round; readonly sinceMs: number } | undefined;
   /** Consecutive requests that made no progress. Selects the peer to try next. */
   private failures = 0;
-  /** The last `behind` effect, to avoid repeating it: the peer that had truncated its log, the first missing round, and when. */
+  /** The last request for a snapshot, made because `peer` had truncated the round `missing`. Kept to avoid duplicate requests. */
   private cutOff: { readonly peer: ServerId; readonly missing: Round; readonly atMs: number } | undefined;
 
   constructor(

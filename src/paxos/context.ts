@@ -65,7 +65,7 @@ export class ReplicaContext {
     return this.options.limits;
   }
 
-  /** The highest known incarnation of a server; 0: none is known. */
+  /** The highest known incarnation number of a server, which increases whenever it loses its state. 0 if unknown. */
   incarnationOf(server: number): number {
     return this.memory.vector[this.membership.position(server)] ?? 0;
   }
@@ -109,7 +109,7 @@ export class Outbox {
     this.waiting.push(effect);
   }
 
-  /** Ends the call. @returns its effects, with a write if there is something to write or to wait for */
+  /** Ends the current call to the replica. @returns its effects, including a `persist` if a write is due or awaited */
   take(memory: Memory): Effect[] {
     const effects = this.effects;
     this.effects = [];

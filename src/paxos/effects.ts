@@ -17,7 +17,7 @@ export interface HardState {
   readonly promised: Ballot;
   /** Every round below this is chosen, and its value is in the log. It is written lazily, so it may lag the commit position. */
   readonly committed: Round;
-  /** This server's incarnation number (identity.ts); 0 if it has none yet. */
+  /** This server's incarnation number, which increases each time it loses its stored state. 0 until one is assigned. */
   readonly incarnation: number;
   readonly standing: VoterStanding;
   readonly vector: CrashVector;
@@ -99,7 +99,7 @@ export type Effect =
    * Commands that are not committed yet may be lost: when there is a leader, propose them again.
    */
   | { readonly type: 'role'; readonly role: Role; readonly leader: Ballot; readonly reason: RoleReason }
-  /** The answer to `issueTicket`. */
+  /** The result of `issueTicket`: the IDs of this server's disk and process, to include in a membership change. */
   | { readonly type: 'ticket'; readonly ticket: Ticket }
   /** The membership changed: these servers vote from the next round on. Any other server only fetches and serves committed rounds. */
   | { readonly type: 'members'; readonly servers: readonly ServerId[] }

@@ -38,8 +38,9 @@ export class Election {
   /** The highest counter seen in any ballot. */
   private highestCounter = 0;
   private leaderHeardMs = Number.NEGATIVE_INFINITY;
-  /** The election deadline, at which a follower becomes a candidate or a candidate gives up, and the reason to report then. */
+  /** The election deadline, at which a follower becomes a candidate or a candidate gives up. */
   private dueMs = 0;
+  /** The reason to report for the role change when the election deadline passes. */
   private dueReason: RoleReason = 'no heartbeat for an election timeout';
   private reported: { readonly role: Role; readonly leader: Ballot } = { role: 'follower', leader: NO_BALLOT };
 
@@ -79,7 +80,7 @@ export class Election {
     else this.stand(this.dueReason);
   }
 
-  /** Steps down if this server has promised a higher ballot (storing a value from one does that too), or may no longer vote. */
+  /** Steps down if this server has promised a higher ballot, stored a value from a higher ballot, or may no longer vote. */
   stepDownIfDeposed(): void {
     const { memory } = this.context;
     if (this.role === 'follower') return;
@@ -96,7 +97,7 @@ export class Election {
     if (this.role !== 'follower') this.becomeFollower('a snapshot was installed', NO_BALLOT, RETRY_SHARE);
   }
 
-  /** Resends election requests to a peer that has just applied the latest membership change, and ignored them until then. */
+  /** Resends election requests to a peer that ignored them because it had not yet applied the latest membership change. */
   onArrived(peer: ServerId): void {
     this.preVotes?.requestAgain(peer);
     this.phaseOne?.onRefused(peer);
@@ -268,7 +269,7 @@ export class Election {
     if (this.phaseOne.won) this.becomeLeader(this.phaseOne);
   }
 
-  /** Handles a reply to Prepare. The caller has already merged the reply's crash vector. */
+  /** Handles a reply to Prepare. The caller must first merge `promise.vector`, which shows which servers have lost state. */
   onPromise(from: ServerId, promise: PromiseMessage): void {
     this.note(promise.promised);
     if (!this.phaseOne || !sameBallot(promise.ballot, this.ballot)) return this.context.ignore('late answer');
@@ -297,8 +298,8 @@ export class Election {
   onAlive(from: ServerId, { ballot, beat }: Alive): void {
     this.note(ballot);
     if (this.role !== 'leader') return;
-    // A peer has promised, or follows, a higher ballot. The pre-votes show whether that ballot has a leader. If not,
-    // this server leads again in a ballot above it, in which the peer can vote.
+    // The peer has moved to a higher ballot, so it can no longer vote for this leader's values. Start a new election: this
+    // server either discovers that ballot's leader, or is re-elected with an even higher ballot.
     if (compareBallots(ballot, this.ballot) > 0) return this.stand('a higher ballot was seen');
     if (!sameBallot(ballot, this.ballot)) return;
     this.heartbeats.onAlive(from, beat);

@@ -39,7 +39,7 @@ interface PeerReport {
 export class Identity {
   private requests: RecoveryRequests;
   private readonly answers = new Map<ServerId, PeerReport>();
-  /** After a loss of state: the voting status that this server takes once its peers' replies give it a new incarnation number. */
+  /** How this server lost its state: an old disk (`outdated`) or an empty one (`recovering`). Set while it queries its peers. */
   private becoming: 'outdated' | 'recovering' | undefined;
   /** Set while this server has a new incarnation number, but still needs its peers' replies before it may vote. */
   private recovery: Recovery | undefined;
@@ -87,7 +87,7 @@ export class Identity {
     else this.onReachable(peer);
   }
 
-  /** Handles a RecoverReply. The caller has already merged the reply's crash vector. */
+  /** Handles a RecoverReply. The caller must first merge `reply.vector`, which shows which servers have lost state. */
   onReply(from: ServerId, reply: RecoverReply): void {
     if (!this.openRequests.isAnswer(from, reply)) return this.context.ignore('late answer');
     if (this.hasForgotten(reply)) return this.beginAnew();
@@ -178,7 +178,7 @@ export class Identity {
     return remembering.length + 1 >= membership.majority && nowMs - this.startedMs >= limits.requestTimeoutMs;
   }
 
-  /** Called when this server has lost state. Stops voting, and asks the peers for its highest earlier incarnation. */
+  /** Stops voting after a loss of state. Asks the peers for this server's last incarnation number, to choose a higher one. */
   private beginAnew(): void {
     const { memory } = this.context;
     const { standing, incarnation } = memory;

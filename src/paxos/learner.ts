@@ -44,9 +44,9 @@ export class Learner {
     }
   }
 
-  /** Counts one server's votes. The caller has already merged the message's crash vector. */
+  /** Counts one server's votes. The caller must first merge `vector`, which shows which servers have lost state. */
   onAccepted(from: ServerId, { ballot, rounds, vector, votes }: Accepted): void {
-    // Until this server has an incarnation number, it does not track which peers lost state, so it cannot detect stale votes.
+    // A server that started with an empty disk does not yet know which peers lost state, so it cannot tell which votes are stale.
     if (this.context.memory.incarnation === 0) return this.context.ignore('not a voter');
     const position = this.context.membership.position(from);
     const incarnation = vector[position] ?? 0;
@@ -94,7 +94,9 @@ export class Learner {
     for (const tally of this.tallies.values()) tally.voters.discardStale(vector);
   }
 
-  /** All rounds below this are known to be chosen: `committed`, plus one if the next round has a quorum but its value is missing. */
+  /**
+   * The first round not known to be chosen. Exceeds `committed` by one if a majority voted for a value that this server lacks.
+   */
   get chosen(): Round {
     const { committed } = this.context.memory;
     return this.tallies.get(committed)?.voters.reached ? committed + 1 : committed;

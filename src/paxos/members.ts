@@ -39,7 +39,7 @@ export function standingOnEntry(named: Ticket | undefined, disk: string, thisPro
   return named.process === thisProcess ? 'voter' : 'starting';
 }
 
-/** The generation of members that the sender is in; undefined if the message is valid in every generation. */
+/** How many membership changes the sender has applied; undefined if the message is valid regardless of membership. */
 export function senderGeneration(message: PaxosMessage): number | undefined {
   if ('promised' in message) return generationOf(message.promised.counter);
   if ('ballot' in message) return generationOf(message.ballot.counter);

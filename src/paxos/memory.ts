@@ -28,7 +28,7 @@ export class Memory {
   private ownIncarnation = 0;
   private ownStanding: VoterStanding = 'new';
   private incarnations: CrashVector;
-  /** Each server's highest ballot and vote count, in crash vector order. This server's own entry counts its own votes. */
+  /** Each member's highest ballot and number of accepted values, in order of server ID. Includes this server. */
   private voteSummary: VoteSummary[];
   private members: HardState['members'];
 
@@ -39,7 +39,7 @@ export class Memory {
   /** True if there are changes that can wait for the next write: the commit position, or what the peers reported. */
   private hintsChanged = false;
 
-  /** @param position this server's index in the crash vector; -1 if it is not a member */
+  /** @param position this server's index in the sorted list of members; -1 if it is not a member */
   constructor(
     private position: number,
     servers: number,
@@ -56,7 +56,7 @@ export class Memory {
     return this.highestPromise;
   }
 
-  /** This server's incarnation number (identity.ts); 0 if it has none yet. */
+  /** This server's incarnation number, which increases each time it loses its stored state. 0 until one is assigned. */
   get incarnation(): number {
     return this.ownIncarnation;
   }
@@ -175,7 +175,7 @@ export class Memory {
     return raised;
   }
 
-  /** Raises one server's entry in the crash vector. @returns whether `incarnation` was higher than the known one */
+  /** Records the incarnation number of the member at index `position`, if it is higher than before. @returns whether it was */
   noteIncarnation(position: number, incarnation: number): boolean {
     if (position >= this.incarnations.length || incarnation <= (this.incarnations[position] ?? 0)) return false;
     this.incarnations = this.incarnations.with(position, incarnation);
@@ -184,7 +184,7 @@ export class Memory {
     return true;
   }
 
-  /** Records that a server, in its current incarnation, promised or voted in `ballot` and has accepted `votes` values. */
+  /** Records that a member has promised or voted in `ballot`, and has accepted `votes` values since it last lost its state. */
   noteVoteSummary(position: number, ballot: Ballot, votes: number): void {
     const before = this.voteSummaryOf(position);
     const highest = compareBallots(ballot, before.ballot) > 0 ? ballot : before.ballot;

@@ -36,7 +36,8 @@ export const VoteSummary = record({
   /** The highest ballot that the server promised or voted in. */
   ballot: Ballot,
   /**
-   * How many values the server has accepted. A count reveals any lost vote; the highest round would hide one in a lower round.
+   * How many values the server has accepted. Unlike the highest accepted round, a count also reveals a lost vote in a lower
+   * round.
    */
   votes: count,
 });
@@ -68,7 +69,7 @@ export const Accepted = typed('Accepted', {
   ballot: Ballot,
   rounds: listOf(RoundRange),
   vector: CrashVector,
-  /** How many values the sender has accepted in its incarnation, these included. */
+  /** How many values the sender has accepted, these included, since it last lost its state or the membership changed. */
   votes: count,
 });
 export type Accepted = Of<typeof Accepted>;
@@ -202,7 +203,7 @@ export const RecoverReply = typed('RecoverReply', {
   incarnation: count,
   /** The requester's highest incarnation that the sender knew before this request; 0 if none. */
   known: count,
-  /** The highest ballot and the vote count that the sender has recorded for the requester's latest incarnation. */
+  /** The requester's highest ballot and vote count, as recorded by the sender. Lets the requester detect an outdated disk. */
   voteSummary: VoteSummary,
   /** The sender's voting status. */
   standing: VoterStanding,

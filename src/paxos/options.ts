@@ -16,11 +16,11 @@ export interface PaxosLimits {
   readonly requestTimeoutMs: number;
   /** The maximum number of rounds that a leader has proposed and not yet committed. */
   readonly windowRounds: number;
-  /** With fewer rounds than this in flight, commands are proposed soon. Otherwise they wait and form larger batches. */
+  /** Once this many rounds are proposed but uncommitted, the leader holds back new commands to form larger batches. */
   readonly pipelineRounds: number;
   /** The largest batch, in bytes of commands. A full batch does not wait for `pipelineRounds`. */
   readonly batchBytes: number;
-  /** The largest page of a Promise, Values or RecoverReply. A single larger value is a page of its own. */
+  /** The size limit of the log values in one reply to a peer. A single value that exceeds the limit is sent alone. */
   readonly pageBytes: number;
   readonly pageRounds: number;
   /** Backpressure threshold: a server's new commands are taken only while its queued commands total fewer bytes than this. */

@@ -25,11 +25,12 @@ const MAX_TIMEOUTS = 4;
 const TRIP_SHARE = 1 / 8;
 
 /**
- * Bounds on the pause between two rounds under load. A round costs a dozen messages whatever its size, so while commands arrive
- * faster than rounds commit, the leader pauses to batch them: for PAUSE_TRIPS round trips, within these bounds.
+ * The minimum pause between two batches under load. A round costs a dozen messages whatever its size, so while commands arrive
+ * faster than rounds commit, the leader pauses to collect larger batches.
  */
 const SHORTEST_PAUSE_MS = 3;
 const LONGEST_PAUSE_MS = 15;
+/** The pause between two batches under load, as a multiple of the average time from Accept to commit. */
 const PAUSE_TRIPS = 1.5;
 
 /** A round that is proposed and not committed: when its Accept was last sent, and how often it was repeated. */
@@ -109,7 +110,7 @@ export class Proposer {
     return false;
   }
 
-  /** Proposes as much as the window allows. */
+  /** Proposes pending values, as long as fewer than `windowRounds` rounds are uncommitted. */
   pump(): void {
     const { memory, limits } = this.context;
     // A leader that gets a value of a higher ballot promises that ballot, and steps down. Otherwise it could announce a

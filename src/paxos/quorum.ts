@@ -8,7 +8,7 @@ import { invariant } from '../lib/assert';
 import type { ServerId } from './ballot';
 import type { CrashVector } from './messages';
 
-/** The members of a generation, seen from one server. */
+/** The cluster's members between two membership changes, as seen from one server. */
 export class Membership {
   /** Every server but this one, ascending. */
   readonly peers: readonly ServerId[];
@@ -23,7 +23,7 @@ export class Membership {
     this.majority = majorityOf(servers.length);
   }
 
-  /** A server's index in the crash vector. Throws if the server is not a member. */
+  /** A server's index in the sorted list of members. Throws if the server is not a member. */
   position(id: ServerId): number {
     const position = this.servers.indexOf(id);
     invariant(position >= 0, `server ${id} is not in the cluster`);
@@ -41,7 +41,7 @@ export function majorityOf(servers: number): number {
  * answer is removed again, because the server may have forgotten it.
  */
 export class Quorum {
-  /** The incarnation in which each server answered, in crash vector order; 0 if it has not answered. */
+  /** Each member's incarnation number at the time of its answer, in order of server ID; 0 if it has not answered. */
   private readonly incarnations: number[];
   private answered = 0;
 

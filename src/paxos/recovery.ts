@@ -27,7 +27,7 @@ import { ROUNDS_AHEAD } from './options';
 interface Report {
   readonly standing: VoterStanding;
   readonly incarnation: number;
-  /** Whether the peer has recorded this server's new incarnation. */
+  /** Whether the peer has recorded this server's new incarnation number, and so will disregard votes from earlier ones. */
   readonly noted: boolean;
   /** Whether the peer has reported its promise and all its accepted values, and its voting status has not changed since. */
   readonly complete: boolean;
@@ -44,7 +44,7 @@ export class Recovery {
   private readonly accepted = new Map<Round, AcceptedValue>();
   /** The peers that have replied since the last check in `haltIfUnrecoverable`. */
   private readonly heard = new Set<ServerId>();
-  /** The peers that had lost their state at the last check, if that made recovery impossible; otherwise ''. */
+  /** The peers that had lost their state at the last check, as JSON. '' unless there were too many for recovery to succeed. */
   private lostAtLastCheck = '';
   private halted = false;
 
@@ -74,7 +74,8 @@ export class Recovery {
     this.heard.add(from);
     if (tooFar) return this.context.ignore('too far ahead');
     this.collect(reply);
-    // If this server is far behind, let catch-up run first: it fetches committed rounds from one peer, but recovery asks all.
+    // If this server is far behind, delay the next page: catch-up gets the same rounds more cheaply, from one peer instead of
+    // all.
     if (!isLast) this.requests.turnPage(from, reply.next, this.behind() <= limits.pageRounds);
   }
 
@@ -170,7 +171,7 @@ export class RecoveryRequests {
     for (const peer of this.context.membership.peers) this.sendRequest(peer);
   }
 
-  /** Sends a request once this server's incarnation is durable. It skips the rounds that are committed here. */
+  /** Asks a peer about the rounds not committed here. The request waits until this server's incarnation number is on disk. */
   sendRequest(to: ServerId): void {
     const { memory, outbox, nowMs } = this.context;
     const requested = this.requested.get(to);
@@ -228,7 +229,7 @@ export class RecoveryRequests {
 export function replyTo(context: ReplicaContext, from: ServerId, { incarnation, from: start }: Recover): RecoverReply {
   const { memory, membership } = context;
   const known = context.incarnationOf(from);
-  // Record the requester's number only once this server has its own. Until then, peers could not detect a loss of this disk.
+  // A server without an incarnation number must not record the requester's: it could lose the record without any peer noticing.
   if (incarnation > 0 && memory.incarnation > 0) memory.noteIncarnation(membership.position(from), incarnation);
   const includesValues = incarnation > 0 && remembersAll(memory.standing);
   return {
@@ -255,7 +256,7 @@ function pageFrom({ memory, limits }: ReplicaContext, start: Round): Page {
   return start < first ? { accepted: [], next: first } : memory.log.page(start, limits);
 }
 
-/** Whether recovery can use a server's promises and votes. An `outdated` server qualifies: its disk is old, but has no gaps. */
+/** Whether a recovering peer may rely on this server's promises and votes. An old disk copy (`outdated`) is still usable. */
 function remembersAll(standing: VoterStanding): boolean {
   return standing === 'voter' || standing === 'outdated';
 }

@@ -48,12 +48,13 @@ export class Replica {
   /** @internal */ identity!: Identity;
   private forwarder!: Forwarder;
   private readonly catchUp: CatchUp;
-  /** The last seen leader and crash vector (each server's incarnation number), kept to detect when either changes. */
+  /** The leader's ballot at the last check, kept to detect a change of leader. */
   private followed: Ballot = NO_BALLOT;
+  /** Each server's incarnation number at the last check. An increase means that the server has lost its state. */
   private knownVector: CrashVector = [];
   /** The unique ID of this process, as passed to `issueTicket` to prepare a membership change; '' until then. */
   private process = '';
-  /** The members that this server has not heard from since they applied the latest membership change. */
+  /** The members that have not yet sent this server a message showing that they applied the latest membership change. */
   private awaited = new Set<ServerId>();
   private announceDueMs = 0;
   private lastWriteMs = 0;
@@ -241,7 +242,7 @@ export class Replica {
     this.knownVector = this.context.memory.vector;
   }
 
-  /** Switches to the generation that a membership change begins. All earlier rounds must be committed on this server. */
+  /** Applies a membership change and restarts the Paxos roles. All earlier rounds must be committed on this server. */
   private enter({ generation, tickets }: Change): void {
     const { memory, outbox, me } = this.context;
     const servers = tickets.map(({ id }) => id);
@@ -280,7 +281,7 @@ export class Replica {
     return this.context.takesPart && this.context.membership.peers.includes(peer);
   }
 
-  /** Handles a message from a non-member or from another generation. The two servers only exchange their commit positions. */
+  /** Handles a message from a server that is not in the same membership as this one. Only commit positions are exchanged. */
   private onOutsider(from: ServerId, message: PaxosMessage, requestId: RequestId | undefined): void {
     const { memory, outbox } = this.context;
     const { committed, log } = memory;
@@ -306,7 +307,7 @@ export class Replica {
     if (!isCatchUp && !(isAlike && this.votesWith(from))) return this.onOutsider(from, message, requestId);
     if (generation !== undefined && this.awaited.delete(from)) {
       this.election.onArrived(from);
-      // Ask the peer whether this server has lost state: this machine may have been restored to before the membership change.
+      // Check this server's state against the peer's records, in case this machine was rolled back and has forgotten votes.
       this.identity.onConnectionUp(from);
     }
     if (isBroadcast(message)) this.onBroadcast(from, message);

@@ -166,8 +166,8 @@ export class Applier {
   }
 
   /**
-   * Acknowledges commands, with one message per client and round. A live client gets no acknowledgement for its own posts,
-   * because their delivery confirms them.
+   * Acknowledges commands, with one message per client and round. A client that receives events in real time gets no
+   * acknowledgement for its own posts, because receiving a post already confirms it.
    */
   private acknowledge({ outcomes, runs }: Applied): void {
     const now = this.context.nowMs();
@@ -223,7 +223,7 @@ export class Applier {
     // The session may have been reopened in the same round.
     if (!client || client.opening || this.context.chat.sessions.has(session)) return;
     this.context.sendTo(client, { type: 'refused', session, nick: '', ...refusal });
-    // The client stays assigned, but can only open another session.
+    // The client stays connected to this server, so that it can open another session.
     this.context.clients.release(client);
   }
 }

@@ -64,7 +64,7 @@ export interface ServerContext {
   readonly rateLimiter: RateLimiter;
   readonly counters: Counters;
   readonly logClock: LogClock;
-  /** Reads the monotonic clock. `startedAtMs` is its value when the server started. */
+  /** Reads the monotonic clock. */
   readonly nowMs: () => number;
   readonly startedAtMs: number;
   /** Adds an effect to those that the core returns next. */
@@ -81,7 +81,7 @@ export interface ServerContext {
   /** Proposes commands to Paxos. They may be lost, so the caller has to propose them again until they are committed. */
   readonly propose: (commands: readonly Uint8Array[]) => void;
   readonly view: () => ReplicaView;
-  /** Whether this server accepts no rounds for now, because its disk is too far behind (checkpoints.ts). */
+  /** Whether this server refuses new Paxos rounds for now, because too much history is waiting to be written to its disk. */
   readonly isOverloaded: () => boolean;
   /** Whether this server holds back its clients' posts until its disk catches up. */
   readonly isFarBehind: () => boolean;

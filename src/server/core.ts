@@ -66,8 +66,9 @@ const CATCHING_UP: readonly MessageOfServer['type'][] = ['Values', 'LatestSnapsh
 
 /** The messages that servers exchange even when idle. They do not count as activity. */
 const IDLE_MESSAGES: readonly MessageOfServer['type'][] = ['Heartbeat', 'Alive', 'Forward', 'Taken', 'StateDigest'];
-/** The tick interval while active, and the upper bound on the leader's tick interval while idle. Milliseconds. */
+/** The interval between ticks while the server is active. */
 const TICK_MS = 10;
+/** The longest interval between ticks on an idle leader. */
 const IDLE_TICK_MS = 100;
 /** A server goes idle, and ticks less often, after this long without activity. */
 const IDLE_AFTER_MS = 1000;
@@ -98,13 +99,13 @@ export class ServerCore {
   private readonly logs: PeerLogs;
   private readonly founding: Founding;
   private readonly divergence: Divergence;
-  /** Messages held back until this server knows which replicated log it joins: the latest of each type from each peer. */
+  /** The latest message of each type from each peer, buffered until this server knows which peers have its cluster's log. */
   private readonly held = new Map<string, { readonly from: number; readonly message: MessageOfServer }>();
   private out: ServerEffect[] = [];
   private paxosEffects: Effect[] = [];
   private draining = false;
   private retryDueMs = 0;
-  /** Whether there has been activity since the last tick, and when a tick last saw activity. */
+  /** Whether there has been activity since the last tick. */
   private isActive = true;
   private lastActiveMs = 0;
   private idleTickMs = 0;
@@ -488,7 +489,7 @@ export class ServerCore {
     for (const { from, message } of held) if (this.accepts(from, message)) this.onAdmitted(from, message);
   }
 
-  /** Whether to process a peer's message. After a restore from backup, only catch-up data is accepted until the log has an ID. */
+  /** Whether to process a peer's message. A server restored from backup accepts only catch-up data until it joins a cluster. */
   private accepts(from: number, { type }: MessageOfServer): boolean {
     if (!this.founding.isWaiting)
       return this.logs.admits(from) || (type === 'RequestValue' && this.logs.isBehind(from));

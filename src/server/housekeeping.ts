@@ -25,7 +25,7 @@ export class Housekeeping {
   /** The problem that the clients were told about; '' if there is none. */
   private outage = '';
   private lostMajorityAtMs: number | undefined;
-  /** Sessions whose client disconnected, by open ID, and when each is marked offline unless the client reconnects. */
+  /** Sessions whose client disconnected, and when to mark each one offline. Keyed by the ID of the log entry that opened it. */
   private readonly disconnected = new Map<string, { readonly session: string; readonly dueMs: number }>();
 
   /** When each client was first noticed to be disconnected although the log shows its session as online, by assignment. */

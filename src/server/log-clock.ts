@@ -18,23 +18,23 @@ const RECENT_MS = 60_000;
 const JUMP_MS = 1000;
 /** A clock that is this far from the median is reported as wrong, milliseconds. */
 const WRONG_MS = 10_000;
-/** Cluster downtime is added to the log's monotonic time only after a leader has seen it persist for this long, milliseconds. */
+/** How long a new leader waits before it adds cluster downtime to the log's clock, in case the clocks were wrong at startup. */
 const CONFIRM_MS = 3_600_000;
 
 /** A server's clock that is far from the median. */
 interface WrongClock {
   readonly aheadMs: number;
-  /** Set only on the second comparison, because a delayed message makes a correct clock look wrong for a moment. */
+  /** Whether a warning was logged. That takes two bad readings, because one delayed message makes a correct clock look wrong. */
   readonly isReported: boolean;
 }
 
 export class LogClock {
   private time = 0;
   private monotonicTime = 0;
-  /** When the two log times above were last set. This and all times below are on the local monotonic clock. */
+  /** When `time` and `monotonicTime` were last set, on this server's monotonic clock. */
   private atMs = 0;
   private compareDueMs = 0;
-  /** Whether `time` was taken from the last batch, and the clocks have not been compared since. */
+  /** Whether `time` was copied from the last applied batch, and has not been checked against the servers' clocks since. */
   private isFromLog = false;
   private leads = false;
   private leadsSinceMs = 0;
@@ -86,7 +86,7 @@ export class LogClock {
     this.heard.set(peer, { offsetMs: wallMs - this.nowMs, atMs: this.nowMs });
   }
 
-  /** Call after each applied batch. A follower adopts its timestamps. The leader keeps its own clock, which normally produced them. */
+  /** Call after each applied batch. A follower sets this clock to the batch's timestamps. The leader never sets it back. */
   onApplied({ time, monotonicTime }: LogTime): void {
     // If an earlier leader's batch is ahead, skip forward. Otherwise the log's monotonic time would stall until this clock caught
     // up.

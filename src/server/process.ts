@@ -320,7 +320,7 @@ class ServerProcess implements RunningServer {
     this.onAnswer(to, answer, requestId);
   }
 
-  /** A retried request keeps its number, because the peer may have the response ready by now (peer-requests.ts). */
+  /** The number to send a request under. A retry reuses its number, so that the peer can return the reply that it has cached. */
   private numberOf(key: string, message: PeerMessage): number {
     const previous = this.unanswered.get(key);
     if (previous && isDeepStrictEqual(previous.message, message)) return previous.requestId;

@@ -112,7 +112,7 @@ export class Chat {
     };
     const { model, effects } = opening(initial, systemClock.wallMs());
     this.model = { ...model, notices: [] };
-    // Only a new session can redeem an invitation code. With a code, use the last outbox: it is new, so it resumes no session.
+    // Only a new session can redeem an invitation code. So with a code, take the last outbox, which has no saved session.
     const outbox = options.outboxes.at(code === '' ? 0 : -1) as Outbox;
     this.orphanedOutboxes = options.outboxes.filter((other) => other !== outbox && other.saved);
     this.client = this.connect(options.socket, outbox, code, (event) => this.onEvent(event));
@@ -326,7 +326,7 @@ export class Chat {
     if (id !== undefined) return this.requests.settle(id, event);
     this.offlineCopy.onEvent(event);
     const { model: before } = this;
-    // An outage that lost and duplicated no messages is not shown to the user.
+    // Tell the user about an outage only if messages were lost or duplicated.
     if (event.type === 'outage' && event.lost + event.doubled === 0) return;
     this.act((model) => {
       if (event.type === 'answer' && event.what === 'similar') {

@@ -47,7 +47,7 @@ export class Drafts {
     this.chat.redraw();
   }
 
-  /** The input in which the message with this index is replied to or edited. */
+  /** Which message input, the room's or the thread panel's, to use for replying to or editing the message with this index. */
   composerFor(index: number): ComposerKind {
     return this.chat.threads.has(index) ? 'thread' : 'room';
   }

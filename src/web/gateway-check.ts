@@ -1,6 +1,6 @@
 /** Fetches the web app's version from the gateway, to detect an update, and networks that pass HTTP but block WebSockets. */
 
-/** The maximum random delay before the version check, because all browsers reconnect at once after an update. Milliseconds. */
+/** Max random delay before the version check. It spreads the load when all browsers reconnect at once after an update. */
 const SPREAD_MS = 3000;
 /** WebSockets count as blocked after this many failures in a row while HTTP works. One failure may just be a gateway starting up. */
 const FAILURES = 2;

@@ -6,8 +6,9 @@ import type { Cancel, Timers } from '../lib/machine';
 
 /** How long a request may go without any sign of life before the gateway is pinged, milliseconds. */
 const PROBE_AFTER_MS = 1000;
-/** The initial and the maximum timeout for a connection attempt or a ping. Milliseconds. */
+/** The initial timeout for a connection attempt or a ping. */
 const FIRST_TIMEOUT_MS = 4000;
+/** The upper limit for the connection and ping timeout, which grows each time it expires. */
 const MAX_TIMEOUT_MS = 20_000;
 
 export class Heartbeat {

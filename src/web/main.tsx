@@ -11,7 +11,7 @@ import { deviceKey, load, save, takeOutboxes } from './storage';
 import { App } from './view/app';
 import { Ending, Joining, Waiting } from './view/welcome';
 
-/** After a render, wait this multiple of its duration before the next, so that typing stays responsive in a flood of messages. */
+/** The pause between renders, as a multiple of the last render's duration. It keeps typing responsive in a message flood. */
 const PAUSE_FACTOR = 2;
 
 async function start(): Promise<void> {

@@ -14,7 +14,7 @@ export interface ShownList {
   /** Why the last query failed. */
   error?: string | undefined;
   isLoading?: boolean;
-  /** Whether the room has changed since the pending query was sent. Its response is then dropped, and the query repeated. */
+  /** Whether an event, such as a pin or an edit, may have outdated the pending query's response. If so, the query is repeated. */
   isStale?: boolean;
 }
 

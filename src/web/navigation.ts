@@ -24,7 +24,7 @@ export type Overlay =
 
 export type Layer = Panel | Overlay;
 
-/** A history step: a switch away from `room`. Panels and overlays opened before it stay hidden until the user presses Back. */
+/** Records that the user navigated away from `room`. Back returns there, and restores any panel hidden by that navigation. */
 type Left = { readonly type: 'left'; readonly room: string };
 type Step = Layer | Left;
 
@@ -76,12 +76,12 @@ export class Navigation {
     return this.steps.some((step) => step.type === type);
   }
 
-  /** Opens a layer. An overlay goes on top, and a panel replaces all open layers. */
+  /** Opens an overlay on top of whatever is open, or opens a panel in place of all open panels and overlays. */
   open(layer: Layer): void {
     this.change(isPanel(layer) ? [layer] : [...this.layers, layer]);
   }
 
-  /** Closes the top layer. */
+  /** Closes the topmost panel or overlay. */
   close(): void {
     this.change(this.layers.slice(0, -1));
   }
@@ -90,7 +90,7 @@ export class Navigation {
     if (this.layers.some(which)) this.change(this.layers.filter((layer) => !which(layer)));
   }
 
-  /** Closes the layers that hide the room, except dialogs, which close themselves when they are done. */
+  /** Closes the panels and overlays that hide the room. Dialogs stay open, because they close themselves when done. */
   uncover(): void {
     this.closeAll((layer) => (isPanel(layer) ? screenSize() !== 'wide' : layer.type !== 'dialog'));
   }
@@ -132,12 +132,15 @@ export class Navigation {
 
   private change(layers: readonly Layer[], earlier = this.earlier): void {
     this.steps = [...earlier, ...layers].slice(-MAX_STEPS);
-    // Deferred, because often one layer closes and another opens at once, which needs no change to the history.
+    // Update the browser history later: often one overlay closes and another opens at once, and the two changes cancel out.
     queueMicrotask(() => this.syncHistory());
     this.onChange();
   }
 
-  /** Keeps one browser history entry per step. Waits until the URL's fragment is cleared, or Back would reopen the link in it. */
+  /**
+   * Keeps one browser history entry for each open panel, open overlay and room switch, so that Back undoes them in turn.
+   * Does nothing while the URL's fragment holds a link, because Back would follow that link again.
+   */
   private syncHistory(): void {
     if (this.isRewinding || location.hash !== '') return;
     const { length } = this.steps;

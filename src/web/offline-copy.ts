@@ -9,8 +9,9 @@ import type { ChatModel } from '../client/model/model';
 import { asPast, isJoined, type RoomModel } from '../client/model/room';
 import { changeRoom, changeRooms, findRoom, inOrder, roomsOf } from '../client/model/rooms';
 
-/** Limits of the copy: messages per room, and UTF-16 units in total. They leave space in browser storage for unsent posts. */
+/** Max messages per room that are saved for offline display. */
 const MAX_MESSAGES = 30;
+/** Max total size of the messages saved for offline display, in UTF-16 units. It leaves browser storage for unsent posts. */
 const MAX_UNITS = 400_000;
 /** The estimated size of a stored message without its text, in UTF-16 units. */
 const MESSAGE_UNITS = 100;

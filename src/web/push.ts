@@ -106,7 +106,7 @@ async function subscribe(chat: Chat): Promise<string> {
   return '';
 }
 
-/** Reuses or recreates the browser's subscription. @param isKnown whether the servers still have it; they drop expired ones */
+/** Reuses or recreates the push subscription. @param isKnown false if the servers lack it, which may mean that it expired */
 async function subscriptionFor(vapid: string, isKnown: boolean): Promise<PushSubscription> {
   const { pushManager } = await navigator.serviceWorker.ready;
   const present = await pushManager.getSubscription();
@@ -123,7 +123,7 @@ export async function showMessage(chat: Chat, message: MessageEvent): Promise<vo
   (await navigator.serviceWorker.ready).active?.postMessage(noteOf(message, chat.model.nick));
 }
 
-/** Closes the notification of a deleted message. Closes all if the event has no target, as when a person's messages are erased. */
+/** Closes a deleted message's notification. After a bulk deletion, which names no single message, closes all notifications. */
 export function closeDeleted({ room, target }: RoomEvent): Promise<void> {
   return closeNotifications(
     (note) => target === undefined || (note.index === target && fold(note.room) === fold(room)),

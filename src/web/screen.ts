@@ -1,6 +1,11 @@
 /** Measures the screen, and exposes the result to the style sheets as `data-screen`, `--screen` and `--screen-top`. */
 
-/** `narrow`: the sidebar is a drawer, and a panel covers the room. `medium`: a panel still covers it. `wide`: all fit side by side. */
+/**
+ * The screen's width class.
+ * - `narrow`: the sidebar is a drawer, and a side panel covers the messages.
+ * - `medium`: the sidebar is always visible, but a side panel covers the messages.
+ * - `wide`: the sidebar, the messages and a side panel fit side by side.
+ */
 type Size = 'narrow' | 'medium' | 'wide';
 
 /** The breakpoints are in rem, so that a screen with large text counts as narrower. */

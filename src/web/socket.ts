@@ -112,7 +112,7 @@ export class GatewaySocket implements ClientTransport {
     }
     if (!line.startsWith('{')) return void this.onMessage(line.split(' ').map(fromBase64));
     const greeting: Greeting = JSON.parse(line);
-    // A second greeting means that the gateway switched to another balancer, so report it as a reconnection.
+    // The gateway sends its greeting again when it switches to another load balancer. Report that as a reconnection.
     if (this.greeting) this.onConnectionChange('down');
     this.greeting = greeting;
     this.pauseMs = FIRST_PAUSE_MS;

@@ -68,7 +68,7 @@ export function save(name: string, value: unknown): string {
   }
 }
 
-/** Returns the outboxes (stores of unconfirmed posts) left by closed tabs, then a new one. Each is locked for this tab's use. */
+/** Locks and returns the outboxes (stores of unconfirmed posts) that closed tabs left behind, followed by a new empty one. */
 export async function takeOutboxes(): Promise<Outbox[]> {
   const files = [...Object.keys(localStorage).filter((name) => name.startsWith(OUTBOX)), OUTBOX + crypto.randomUUID()];
   const isTaken = await Promise.all(files.map(lock));

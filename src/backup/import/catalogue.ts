@@ -82,7 +82,7 @@ export class Catalogue {
   }
 
   /**
-   * Finds the person that `--me` names. In handwritten JSON Lines, this also turns an author without a record into a person.
+   * Finds the person named by the `--me` option. In handwritten input this may be any message author, who then gets an account.
    * @throws ExitError
    */
   claim(me: string): PersonEntry {

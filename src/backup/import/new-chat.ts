@@ -50,8 +50,8 @@ export class NewChat {
   /** The nicks assigned to authors who get no account. */
   private readonly authors = new Map<PersonEntry, string>();
   /**
-   * All assigned nicks. Look-alike nicks conflict unless they have the same owner, so nicks taken unchanged from a Synod export
-   * share a dummy owner, which saves them from being renamed.
+   * The nicks assigned so far. `Nicks` reports look-alike nicks of different owners as conflicts. Nicks from a Synod export are
+   * therefore all registered under one dummy owner, so that existing look-alikes are not renamed.
    */
   private readonly assignedNicks = new Nicks();
   /** The key assigned to each imported room. */
@@ -81,7 +81,7 @@ export class NewChat {
     if (importer) this.addImporter(this.people.get(importer) as PersonKey);
     const privateNames = new Set(rooms.filter(isPrivate).map(({ name }) => fold(name)));
     for (const entry of this.naming.inOrder('room', rooms)) {
-      // An undeclared room whose name differs only in case from a private room's may be the same room, so make it private too.
+      // A room that is mentioned but never defined may be a private room spelled in another case. Make it private to be safe.
       this.addRoom(entry, privateNames.has(fold(entry.name)));
     }
     state.setAccess(access);

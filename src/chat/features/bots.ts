@@ -65,7 +65,7 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
       refuseOwner(state, owner) ??
       (renew ? refuseRenewal(existing, role, nick) : refuseNew(request, existing, nick)) ??
       (isRoomWanted ? (room ? refuseLettingIn(state, owner, room) : refuseMissingRoom(owner, name)) : undefined) ??
-      // An imported account may already have the generated key. In that case, pass an invalid code ('') to refuse the command.
+      // If an imported account already has the key generated for the new bot, force a refusal by passing an invalid code ('').
       refuseCode(state, !existing && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
     if (existing?.state === 'removed' && !state.isLegacy) state.table(OwnBudgets).set(key, false);
@@ -102,8 +102,8 @@ function secretOf({ role }: Person): string {
 }
 
 /**
- * Makes an admin the owner of a bot or webhook, keeping its token or URL. A webhook URL that was revoked with its owner's devices
- * works again. A revoked bot token does not, because the former owner could use it to read what was said since.
+ * Makes an admin the owner of a bot or webhook, keeping its token or URL. If the former owner's removal or recovery revoked it,
+ * a webhook's URL works again. A bot's token stays revoked, because the former owner knows it and could read messages with it.
  */
 const takeOver = adminCommand(
   'take-over-bot',

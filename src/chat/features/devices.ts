@@ -20,7 +20,7 @@ const invite = command('invite', { code: text }, ({ application, state, person }
   return refusal;
 });
 
-/** Adds an IRC password or an HTTP token, whose hash is `code`. It works like a device code that does not expire before first use. */
+/** Declares a command that adds an IRC password or HTTP token to the sender's account. `code` is the hash of the secret. */
 function addSecret<const Type extends string>(type: Type, defaultName: string) {
   return command(type, { name: Name, code: text }, ({ application, state, person }, { name, code }): Result => {
     const refusal = refuseDevice(person, person.code === '' ? 0 : 1) ?? refuseCode(state, code);

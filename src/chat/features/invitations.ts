@@ -21,7 +21,7 @@ import { excerpt } from '../text';
 
 /** How long an invitation link is valid. */
 export const LINK_MS = 7 * 24 * 3600 * 1000;
-/** A member may use this many times `invitedPerPerson` bot names. Removed bots count, because their names stay reserved. */
+/** A member may create this multiple of `invitedPerPerson` bots in total. Removed bots count, as their names stay reserved. */
 const BOT_NAMES_FACTOR = 4;
 
 /** Creates an account that the one-time code with hash `code` can claim. For an invitee who has not joined yet, replaces their link. */
@@ -34,7 +34,7 @@ const invitePerson = command('invite-person', { nick: text, code: text }, (reque
     (known
       ? refuseNewLink(state, inviter, known)
       : (refuseOneMore(request) ?? refuseByTree(state, inviter) ?? refuseNick(state, nick, ''))) ??
-    // An imported account may already have the generated key. In that case, pass an invalid code ('') to refuse the command.
+    // If an imported account already has the key generated for the invitee, force a refusal by passing an invalid code ('').
     refuseCode(state, !known && state.people.has(key) ? '' : code);
   if (refusal) return refusal;
   const until = application.monotonicTime + LINK_MS;
@@ -100,7 +100,7 @@ function refuseInviter(state: ChatState, { key, role }: Person): Refusal | undef
   };
 }
 
-/** Non-admins may renew a link only for a non-admin whom they invited, as a link's creator could use it to take the account. */
+/** A member may reissue an invitation link only for their own non-admin invitee: whoever has the link can take the account. */
 function refuseNewLink(
   state: ChatState,
   inviter: Person,

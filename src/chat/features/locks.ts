@@ -35,8 +35,9 @@ import type { Table, TableFormat } from '../table';
 import { excerpt, refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
 
-/** How many locks a person and their bots may together hold or wait for, and how many places they may have in one lock's queue. */
+/** How many locks a person and their bots may together hold or wait for. */
 export const MAX_CLAIMS = 100;
+/** How many places a person and their bots may together take in the queue of one lock. */
 export const SHARE_OF_QUEUE = 50;
 /** The maximum number of locks. Admins can always take one more. */
 export const MAX_LOCKS = 1000;
@@ -53,7 +54,7 @@ export const MAX_QUEUE = 200;
 /** Lock names are lower case and global, not per room, because a resource such as `staging` exists only once. */
 export const LOCK_NAME = /^[a-z0-9][a-z0-9_.:/-]{0,63}$/;
 export const LockName = textLike(LOCK_NAME, "a lock's name");
-/** Distinguishes the claims of one account. A program generates its own ID; a claim made by hand has ''. */
+/** Tells apart the lock requests of one account. Each program generates its own ID, and a request typed by a user has ''. */
 export const ClaimId = textLike(/^[\w-]{0,64}$/, 'up to 64 letters, digits, _ and -');
 
 /** A claim on a lock: its person either holds the lock or waits for it. */
@@ -73,7 +74,7 @@ export const Claim = record({
   leaseMs: count,
   /** The round in which the claim was made or last renewed. */
   round: count,
-  /** Whether the claim was revoked. Its program may still be running, so it stays until its lease expires, but cannot be renewed. */
+  /** Whether the lease was revoked. It cannot be renewed, but is kept until it expires, as its program may still be running. */
   isRevoked: flag,
 });
 export type Claim = Of<typeof Claim>;
@@ -123,7 +124,7 @@ export class Locks implements Table<Lock>, Releasing {
     endClaimsOf(application, accounts);
   }
 
-  /** Locks outlive the room in which they were requested. Clears each such claim's reason and room key, as keys can be reused. */
+  /** Locks outlive the room where they were requested. Clears their reason and room key, since a new room may reuse the key. */
   onRoomRemoved(room: string): void {
     for (const { name, claims } of this.ofRoom(room))
       this.set({ name, claims: claims.map((one) => (one.room === room ? { ...one, room: '', why: '' } : one)) });
@@ -345,7 +346,7 @@ function revoke(application: Application, { name, claims }: Lock, claim: Claim, 
   if (claim.leaseMs === 0 || claim.fence === 0) return drop(application, { name, claims }, claim, 'ended', by);
   if (claim.isRevoked) return undefined;
   announce(application, { name, claims }, claim, { kind: 'unlocked', lock: name, how: 'stopping', by });
-  // Clear the reason now, because the claim's person may be erased before the lease expires.
+  // Clear the user-written reason now: its author's data may have to be erased before the lease expires.
   const revoked = { ...claim, why: '', isRevoked: true };
   application.state.table(Locks).set({ name, claims: claims.map((one) => (one === claim ? revoked : one)) });
 }
@@ -461,7 +462,10 @@ function mayEnd({ state, person: { key } }: Request, claim: Claim): boolean {
   return room !== undefined && !requireStrictModerator(state, room, key, '');
 }
 
-/** One row per claim, the holder first. `claim` is shown only to its person; `room` and `text` also to those who may read the room. */
+/**
+ * One holder or waiter of a lock. The `claim` ID is shown only to that person. `room` and `text` (the reason) are also shown
+ * to anybody who may read the room where the lock was requested.
+ */
 const CLAIM_ROW = {
   name: text,
   nick: text,

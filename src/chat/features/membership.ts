@@ -38,7 +38,7 @@ import { forget } from '../temporary-accounts';
 import { refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
 
-/** Member lists should be complete, so this is as many rows as fit in a network message with the longest nicks and away texts. */
+/** The maximum length of a member list: as many rows of the largest possible size as fit in one network message. */
 const MAX_MEMBER_ROWS = 7000;
 
 /**

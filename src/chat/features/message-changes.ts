@@ -23,7 +23,7 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
   if (!room) return notInRoom(name);
   const found = checkedMessage(request, room, name, index);
   if ('code' in found) {
-    // The refused edit has put text into the log that probably resembles the deleted message, so another erasure is needed.
+    // Even a refused edit stays in the log, and its text probably resembles the deleted message, so schedule a disk erasure.
     if (request.checked.some((one) => one.room === room.key && one.index === index)) state.unerased.hasCopies = true;
     return found;
   }

@@ -23,14 +23,14 @@ export type MessageKind = Of<typeof MessageKind>;
 const tags = optional(textTo(MAX_TAGS_BYTES));
 /** The index of the message replied to, even a deleted one. An invalid index is refused, or ignored if IRC `tags` are set. */
 const target = optional(countFrom(1));
-/** `edited`: set only when read from the history, which then returns the latest text. `bot`: posted by a bot or webhook. */
+/** Extra fields of a message. `edited` marks a stored message returned with its latest text, and `bot` a bot or webhook post. */
 const DETAILS = { tags, edited: optional(flag), bot: optional(flag) };
 
 /** The client-side form of a message to a room. On the wire, consecutive ones are batched into one command. */
 export const Say = typed('say', { room: text, text, kind: MessageKind, tags, target });
 
 const MESSAGES_FIELDS = { room: text, texts: textsTo(MAX_GROUP_COMMANDS), kind: MessageKind, tags, target };
-/** A batch of messages. Each text counts as one command with its own outcome, so the core applies it instead of a feature handler. */
+/** A batch of messages. Each text has its own sequence number and result, so apply.ts handles this command specially. */
 const Messages = checked(
   { ...typed('messages', MESSAGES_FIELDS), type: 'messages', isPublic: false } as const,
   (sent) => (sent.tags ?? sent.target) === undefined || sent.texts.count === 1,

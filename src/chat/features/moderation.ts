@@ -97,7 +97,7 @@ const mute = adminCommand(
   },
 );
 
-/** Only clients of 0.2.0 send this command. It must stay in the list, because the list index is its wire number in the log. */
+/** Sets slow mode. Only 0.2.0 clients send this command, but it must stay so that logs that contain it can be decoded. */
 const legacySlow = internal(
   adminCommand('slow', { room: text, ...PAUSE }, (request, { room: name, pauseMs }): AdminResult => {
     const room = anyRoom(request.state, name);

@@ -94,7 +94,7 @@ const setRole = adminCommand(
   },
 );
 
-/** Gives each invitee of a demoted or removed admin their own quota. Otherwise all would share that of one ordinary member. */
+/** Gives each invitee of a demoted or removed admin their own quota, because the invitees of a non-admin share a single one. */
 function disownInvitees(state: ChatState, admin: Person): void {
   if (!state.isLegacy)
     for (const key of [...state.inviteesOf(admin.key)].sort()) state.table(OwnBudgets).set(key, true);
@@ -345,12 +345,12 @@ function recoverPerson(
   const message = `${who} has recovered the account of ${nick}, so this device no longer works; use the new link`;
   announceOwnerGone(application, author, person, 'had their account recovered');
   lockOut(application, person, { code: 'device-removed', message });
-  // Somebody who found a lost device may have added devices up to `MAX_DEVICES_EVER`. Drop old revoked keys to make room.
+  // A thief may have used up the account's lifetime limit of devices. Drop old revoked keys so that the owner can add one.
   state.trimRevoked(person, MAX_DEVICES_EVER / 2);
   state.setCode(person, code, monotonicTime + LINK_MS, by?.key ?? '');
   if (person.until > 0) person.until = person.codeUntil;
   if (before === 'invited') {
-    // Change the inviter, so that the previous one cannot create another link to this account.
+    // Replace the recorded inviter, who could otherwise issue another login link and take over this account.
     state.setInviter(person, by?.key ?? '');
     return `invited ${nick}`;
   }
@@ -359,7 +359,7 @@ function recoverPerson(
   for (const { room, wasPrivate } of person.formerRooms) {
     if (isPrivate(state, room) && !wasPrivate) continue;
     const found = state.roomsByKey.get(room);
-    // An empty room may have been removed meanwhile, and a new room may have reused its key.
+    // Rejoin only a room created before the person left. A newer one is a different room that has reused the key.
     if (found && !found.isDeleted && found.since < leftAt) application.enter(person, state.editRoom(room));
   }
   person.formerRooms = [];
@@ -397,7 +397,7 @@ function refuseNonMember({ nick, role }: Person): Refusal | undefined {
 }
 
 function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusal | undefined {
-  // Count only other admins who have a device. One without may depend on a login link from this admin, about to be cancelled.
+  // Count only other admins who have a device. The rest may need a login link from this admin, which this change would cancel.
   const canTakeOver = (other: string) => other !== key && state.people.get(other)?.devices.length !== 0;
   if (!state.isAdmin(key) || [...state.admins].some(canTakeOver)) return undefined;
   return { code: 'last-admin', message: `${nick} is the last admin; give somebody else that role first` };
@@ -416,7 +416,10 @@ function refusePromotion(state: ChatState, { nick, state: now, codeBy }: Person)
 
 // ---- Who is who ---------------------------------------------------------------------------------------------------
 
-/** `inviter`: a nick; '' for nobody. `lastUse`: of any device; 0 if never. `linkUntil`: expiry of an unused link or code; 0 if none. */
+/**
+ * One account in a listing. `inviter` is a nick, `lastUse` is when any of its devices was last used, and `linkUntil` is when
+ * its unused login link or code expires. Each is '' or 0 if there is none.
+ */
 const ACCOUNT_ROW = {
   name: text,
   person: count,

@@ -30,9 +30,11 @@ import { maxRoomKeyUnits, type Room } from '../rooms';
 import type { ChatState } from '../state';
 import type { ImportedEvent, ImportedMessage, Table, TableFormat } from '../table';
 
-/** The maximum number of pins in one room, of one person with their bots, and in the cluster. */
+/** The maximum number of pinned messages in one room. */
 export const MAX_PINS_IN_ROOM = 50;
+/** How many pins a person and their bots may have together. */
 export const MAX_PINS_OF_ONE = 1000;
+/** The maximum number of pins in the cluster. */
 const MAX_PINS = 100_000;
 
 /** `room`: the room's key. `author` and `by`: the numbers of the people who wrote and pinned the message; 0 for no account. */

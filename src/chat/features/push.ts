@@ -27,8 +27,9 @@ import type { Table, TableFormat } from '../table';
 
 /** The maximum length of a push service's endpoint URL. */
 const MAX_ENDPOINT_UNITS = 1024;
-/** How many nicks a subscription may ignore, and the maximum length of each. */
+/** How many nicks a push subscription may exclude from notifications. */
 export const MAX_IGNORED = 64;
+/** The maximum length of an ignored nick, in UTF-16 units. */
 export const MAX_IGNORED_UNITS = 64;
 /** How many notifications a subscription keeps that are waiting to be pushed, or to be dismissed from the device's screen. */
 export const MAX_NOTIFICATIONS = 32;
@@ -41,7 +42,7 @@ export const DESTINATION = {
   /** The keys of RFC 8291, in base64url. */
   p256dh: textTo(87),
   auth: textTo(22),
-  /** `irc-redact`: for an IRC client that understands REDACT. */
+  /** The payload format: for the web app, for an IRC client, or for an IRC client that supports message deletion (REDACT). */
   form: oneOf(['web', 'irc', 'irc-redact']),
 };
 /** Nicks whose messages are not pushed. */
@@ -80,7 +81,7 @@ const Subscription = record({
   device: PersonKey,
   ...DESTINATION,
   ignored: Ignored,
-  /** Notifications up to this position are ignored as duplicates, so a new sending gateway can safely process messages again. */
+  /** The position of the last message queued for this subscription. Prevents duplicates when a new gateway rereads the log. */
   through: count,
   /** The number of consecutive failed pushes. */
   failures: count,
@@ -221,8 +222,8 @@ export class Pushes implements Table<Subscriber> {
   }
 
   /**
-   * Records that the person used a device (`on`) or stopped using it. A stop is ignored unless this session was recently active,
-   * so that a late screen timeout does not count as activity.
+   * Records that the person used a device (`on`) or stopped using it. A stop is ignored unless this session was recently active:
+   * otherwise a screen that turns off long after its last use would update the time of the person's last activity.
    */
   setActive({ id: session, person, device }: Session, on: boolean, at: number): void {
     const known = this.of(person);
@@ -277,7 +278,7 @@ const unsubscribe = command('unsubscribe', { endpoint: DESTINATION.endpoint }, (
   return undefined;
 });
 
-/** The handler for gateway-only commands when a person sends them. From a gateway, they go to `applySenderCommand` instead. */
+/** Refuses a push-delivery command sent by a user. Only gateways may send these, and `applySenderCommand` handles theirs. */
 const refusePerson = (): Result => ({ code: 'not-allowed', message: 'only a gateway may send push notifications' });
 
 /**
@@ -286,7 +287,10 @@ const refusePerson = (): Result => ({ code: 'not-allowed', message: 'only a gate
  */
 const sendPushes = command('send-pushes', { vapid: textTo(87), position: count }, refusePerson);
 const addNotification = command('add-notification', NEW_NOTIFICATION, refusePerson);
-/** Reports a push's result. `shown`: the position of the message shown, or 0. `ended`: the positions of notifications now finished. */
+/**
+ * A gateway's report on one push attempt. `shown` is the notification now on the device's screen (0 for none), and `ended`
+ * lists those to remove from the queue. Notifications are identified by the log positions of their messages.
+ */
 const pushed = command(
   'pushed',
   {

@@ -6,10 +6,11 @@ import { refuseText } from '../text';
 
 /** The maximum length of a reaction. It fits the longest emoji, and the names of custom emoji from Slack. */
 export const MAX_EMOJI_UNITS = 64;
-/** How many reactions one person may have on one message. A further one replaces one of them. */
+/** How many reactions one person may have on one message. At the limit, a new reaction replaces one of their earlier ones. */
 const MAX_OF_PERSON = 8;
-/** How many different reactions are shown below a message, and how many people are named for each. */
+/** How many different reactions are shown below a message. */
 const MAX_SHOWN = 24;
+/** How many of the people who reacted are named in a reaction's tooltip. */
 const MAX_NAMED = 10;
 
 export interface Reaction {

@@ -115,7 +115,7 @@ const read = command('read', { room: text, index: count }, ({ state, person }, {
   state.table(ReadMarkers).advance(person.key, { room: room.key, index }, maxMarkersOf(state, person.key));
 });
 
-/** An account's limit of read markers. Once the bots of one owner have too many in total, a bot's new marker evicts its oldest. */
+/** How many read markers an account may keep. If an owner's bots are at their shared limit, a bot can only replace old ones. */
 function maxMarkersOf(state: ChatState, key: PersonKey): number {
   const countOf = (account: PersonKey) => state.table(ReadMarkers).of(account).length;
   const isFull =

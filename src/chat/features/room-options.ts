@@ -40,13 +40,13 @@ import { formatPerson, MEMBER_ROW, memberRow } from './membership';
 const MAX_LISTED = 64;
 /** How many invitations into an invite-only room can be open at a time. */
 const MAX_INVITED = 500;
-/** The cost of checking whether a bot may post, expressed as a number of scanned table entries. */
+/** For rate limiting, checking whether one bot may post costs as much as scanning this many table entries. */
 const VOICE_CHECK_ENTRIES = 8;
 const on = withDefault(flag, true);
 
 /**
- * For each command, the room's list that it changes. `name`: the list's name in refusals. `what`: the action, which completes the
- * refusal's `… may`. `kinds`: the events for adding and for removing a person.
+ * The commands that edit a room's lists of moderators, muted people and speakers. `name` and `what` describe the list and the
+ * action in error messages. `kinds` are the events emitted when a person is added and removed.
  */
 const LISTS = {
   'set-moderator': {
@@ -121,7 +121,7 @@ function refuseOption(state: ChatState, room: Room, key: PersonKey, option: Room
   return (option === 'archived' ? requireLifecycleRight : requireModerator)(state, room, key, 'change its options');
 }
 
-/** An auto-join room cannot be archived or private. If private, any member could let people in by inviting them to the chat. */
+/** New members start in auto-join rooms, so those cannot be archived, nor private: any member's invitee would get in. */
 function refuseAutoJoin(state: ChatState, room: Room, options: readonly RoomOption[]): Result {
   if (!options.includes('auto-join')) return undefined;
   if (options.includes('invite-only') || options.includes('archived')) {

@@ -319,7 +319,7 @@ export function applyChunk(
 ): void {
   const { state, monotonicTime } = application;
   const file = state.table(Files).get(id);
-  // The file may have been erased, and this late chunk has put its bytes into the log again, so another erasure is needed.
+  // This chunk arrived after its file was deleted, but its bytes are now in the log, so schedule another erasure from disk.
   if (file?.number !== number) state.unerased.hasCopies = true;
   else if (index === file.chunks + 1 && bytes.length > 0 && bytes.length === lengthOfChunk(file, index)) {
     const type = index === 1 ? typeOf(bytes) : file.type;

@@ -11,7 +11,7 @@ import { rescue } from '../maintain/rescue';
 import { type Target, targetOf } from './target';
 import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 
-/** A paging cursor that sorts after every nick. Listing accounts from here returns no rows, so it only tests for admin rights. */
+/** A paging cursor past the last nick. Only admins may list accounts, so listing from here tests for that role at no cost. */
 const AFTER_ALL_NICKS = '\uffff';
 
 type Work = (user: UserSession) => Promise<void>;
@@ -45,7 +45,7 @@ async function withRole(
     hasRole ||= (await inTime(session.query('accounts', AFTER_ALL_NICKS))) !== undefined;
     if (hasRole) await work(user);
   };
-  // Try the user's own account only if a key file exists. A new key would have no account, and may be impossible to save.
+  // A user without a key file has no account. Logging in would only create a useless key, or fail to save it.
   if (existsSync(identityFile()))
     await withUserSession(target, flags, visit, asUser).catch((error) => {
       const isRefused = !hasRole && error instanceof ExitError && error.status === EXIT.failure;

@@ -65,7 +65,7 @@ const NICK_ADVICE =
 const HELP = 'F1 or /help: commands and keys';
 
 /**
- * @param demoGreeting the first lines to show in `synod demo`. Its cluster ends with the chat, so drafts and outbox are not saved
+ * @param demoGreeting the first lines to show in `synod demo`. If given, drafts and unsent messages are not saved
  * @returns the exit status
  */
 export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): Promise<number> {

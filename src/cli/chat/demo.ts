@@ -71,7 +71,7 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
 /** Invites a second user for the browser. @returns the invitation link, which works once the cluster has started */
 function inviteBrowser(config: string, webPort: number, ownNick: string): string {
   const nick = fold(ownNick) === 'web' ? 'www' : 'web';
-  // Use a short code, so that the link fits in one terminal row. The gateway rate-limits guesses.
+  // A short invitation code keeps the link on one terminal row. It is safe because the gateway rate-limits guesses.
   const code = newCode('invite', thisMachine);
   // A failure is ignored here, because the chat window reports what is wrong with the cluster.
   rescue(configOf({ config }), {}, { nick, code }).catch(() => {});

@@ -32,7 +32,7 @@ export function signersFor(
   return {
     signer: signerFor(flags),
     otherSigner: () => readOrMakeIdentity(identityFile(fold(nick))),
-    // After a nick change, make the same key available under the new nick's file name.
+    // The key file is named after the nick, so after a nick change, link the file under the new name too.
     onOtherNick: (before, after) => shareIdentity(identityFile(fold(before)), identityFile(fold(after))),
   };
 }

@@ -16,7 +16,7 @@ import { synod } from '../run/supervise';
 
 /** The longest time between SIGTERM and SIGKILL. */
 const GRACE_MS = 10_000;
-/** How often to poll whether the command's processes have exited, and for how long to repeat SIGKILL. */
+/** How often to check whether the command's processes have exited. */
 const POLL_MS = 25;
 const KILLING_MS = 1000;
 
@@ -69,7 +69,7 @@ export class Guard {
 
   /** Tells the guard when to stop the command, in `systemClock` time. @param pid the command's process, once it has started */
   watch({ termMs, killMs }: Deadline, pid = this.pid): void {
-    // Read the clocks in this order: a pause between the two readings then makes the deadline earlier, never later.
+    // Read the shared clock first, so that a pause between the two readings can only stop the command early, never late.
     const aheadMs = sharedNowMs() - systemClock.monotonicMs();
     this.pid = pid;
     this.killMs = killMs + aheadMs;
@@ -131,7 +131,7 @@ class ProcessTree {
     return this.known.size === 0;
   }
 
-  /** @param killMs the latest time for SIGKILL, on the shared clock */
+  /** Sends SIGTERM, then SIGKILL after a grace period. @param killMs the latest time for SIGKILL, in `sharedNowMs` time */
   async stop(killMs: number): Promise<void> {
     const graceEndMs = Math.min(killMs, sharedNowMs() + GRACE_MS);
     // SIGCONT is needed because a suspended process handles SIGTERM only after it is resumed.

@@ -30,7 +30,7 @@ export interface LockFlags extends SessionFlags {
 const KILL_SHARE = 1 / 6;
 /** How long to wait for the release to be confirmed. If it is not, the lock is freed when its lease expires. */
 const RELEASE_MS = 5000;
-/** Exit statuses for a command that cannot be executed or is not found, as in a shell. */
+/** The exit status for a command that exists but cannot be executed, as in a shell. */
 const CANNOT_RUN = 126;
 const NOT_FOUND = 127;
 /** Signals that are forwarded to the command, in addition to SIGINT, SIGTERM and SIGHUP. */
@@ -116,14 +116,14 @@ class LockedRun {
     const child = spawn(program, args, { stdio: 'inherit', env });
     this.child = child;
     this.watch();
-    // Kill the command here too, in case the guard exited before it received the command's pid.
+    // If the watchdog process exits, kill the command from here: the watchdog may never have received the command's PID.
     void guard.ended.then(() => child.kill('SIGKILL'));
     const end = await new Promise<number | NodeJS.Signals | NodeJS.ErrnoException>((resolve) => {
       child.once('exit', (status, signal) => resolve(signal ?? status ?? 0));
       child.on('error', (error) => child.pid === undefined && resolve(error));
     });
     const { lost } = this;
-    // Stop what an interrupted command left running. After a normal exit, leave it: the command may have started a service.
+    // Stop leftover child processes only if the command was interrupted. Otherwise they may be daemons started on purpose.
     if (this.ending || typeof end === 'string') guard.stopCommand();
     else guard.dismiss();
     const guarded = await guard.ended;

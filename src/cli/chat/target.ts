@@ -69,7 +69,11 @@ export function chatTargetOf(
   return { ...targetOf(flags, token.clientKey), byToken: identityOfToken(token.secret) };
 }
 
-/** @param linked the client key from a link or token; ignored with --config, --key or --insecure @throws ConfigError, ExitError */
+/**
+ * Finds the cluster to connect to.
+ * @param linked the client key from an invitation link or token; ignored with --config, --key or --insecure
+ * @throws ConfigError, ExitError
+ */
 export function targetOf(flags: TargetFlags, linked?: KeyFile): Target {
   const { config, connect, url } = flags;
   if (url !== undefined && !isWebAppUrl(url)) throw usageError(`--url ${url}: allowed: ${A_URL.error}`);

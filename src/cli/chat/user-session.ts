@@ -17,7 +17,7 @@ import type { Target, TargetFlags } from './target';
 const ANSWER_S = 10;
 /** How long to wait until the session has ended, milliseconds. */
 const CLOSE_MS = 2000;
-/** The error for a user without an account on a server's host. Such a user is the operator, and can invite themselves. */
+/** The error for a user who has no account but is on a server's host, where they can create their own invitation. */
 const NO_ACCOUNT =
   'this device has no account; get a link with synod invite NICK on this host, and run synod chat LINK';
 
@@ -31,7 +31,7 @@ export interface UserSession {
   listen(listener: (event: ClientEvent) => void): void;
   /** Awaits `answer` with a timeout, by default `ANSWER_S`. @throws ExitError on timeout */
   inTime<Result>(answer: Promise<Result>, seconds?: number): Promise<Result>;
-  /** Like `inTime`, but also rejects an error outcome. @throws ExitError */
+  /** Awaits a command's result with a timeout. @throws ExitError on timeout, or if the result is an error */
   done<Event extends ClientEvent>(outcome: Promise<Event>, seconds?: number): Promise<Exclude<Event, ErrorEvent>>;
 }
 

@@ -22,8 +22,8 @@ import { isOnThisHost } from '../maintain/verify';
 import { serverKeys } from '../security';
 
 /**
- * A restore warns if the last fencing number of a lock is more than this far ahead of the clock. Fencing numbers are timestamps,
- * but a burst of lock grants can push them slightly ahead.
+ * A restore warns if the last fencing token (the increasing number issued with each lock) is this far ahead of the clock.
+ * The tokens are timestamps, but a burst of lock grants can push them slightly ahead.
  */
 const CLOCK_SLACK_MS = 60_000;
 
@@ -141,7 +141,7 @@ function lockAdvice(lastNumber: number): readonly string[] {
   ];
 }
 
-/** Finds this host's servers. If exactly one server's secret key is here, returns that server, since host names may not match. */
+/** Finds this host's servers: the only one whose secret key is here, or else those whose data folder or address is local. */
 function serversHere(config: ClusterConfig): readonly ServerConfig[] {
   const withKey = config.servers.filter(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
   if (withKey.length === 1) return withKey;

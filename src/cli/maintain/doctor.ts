@@ -19,7 +19,7 @@ import { fetchReport, problemsOf } from './status';
 
 /** How many times each server's clock is sampled. The sample with the shortest round trip is used. */
 const CLOCK_READINGS = 5;
-/** The interval and the maximum number of polls for the result of a server's host checks. */
+/** The interval at which a server is polled for the result of its host checks. */
 const POLL_MS = 200;
 const POLLS = 60;
 
@@ -28,7 +28,7 @@ export async function doctor(flags: ReportFlags): Promise<number> {
   const config = configOf(flags);
   const keys = serverKeys(config, flags);
   const { limits } = config;
-  // This transport does not log refused connections, because they are reported as findings.
+  // Do not log refused connections: `synod doctor` lists them in its report instead.
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security: keys.security });
   const ports = portsOf(config);
   const withKey = ports.filter(({ domain }) => domain === 'servers' || keys.balancer);

@@ -218,7 +218,7 @@ function refuseOlderFile({ file, servers, generation = 0 }: ClusterConfig, repor
   ]);
 }
 
-/** Returns the configuration with `host` in place of its loopback addresses; undefined if it has other addresses. @throws ExitError */
+/** Replaces the configuration's loopback addresses with `host`. Undefined if a server is not on loopback. @throws ExitError */
 async function movedTo(host: string, config: ClusterConfig) {
   if (!isAddress(`tcp://${host}:1`) || isLoopbackHost(host))
     throw usageError(`--this-host ${host}: allowed: a name or an IP address that the other hosts know`);
@@ -285,7 +285,7 @@ function readRawConfig({ file }: ClusterConfig): Pick<ClusterConfig, 'servers'> 
   return JSON.parse(readFileSync(file, 'utf8'));
 }
 
-/** Returns the file's content with `edit` applied. Keeps its member list if a concurrent command wrote a newer one. */
+/** Returns the configuration with `edit` applied to its servers. Records the `agreed` membership unless the file's is newer. */
 function edited(config: ClusterConfig, edit: Edit, agreed?: Agreed): unknown {
   const { founders } = config;
   const now = readRawConfig(config);

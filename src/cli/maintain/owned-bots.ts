@@ -21,7 +21,7 @@ const DONE: Readonly<Record<BotsChoice, string>> = {
   remove: 'is removed',
 };
 
-/** The choice that was applied to one bot or webhook. `secret` is its new token or URL after `rotate`. */
+/** What was done with a bot or webhook whose owner lost access. `secret` is its new token or URL, if one was issued. */
 export interface HandledBot {
   readonly nick: string;
   readonly choice: BotsChoice;
@@ -29,7 +29,7 @@ export interface HandledBot {
 }
 
 /**
- * Applies the admin's choice to each working bot and webhook of `owner`. Nothing is changed until all choices are made.
+ * Takes over, re-keys or removes each active bot and webhook of `owner`. Changes nothing until the admin has decided on all.
  * @param chosen the choice for all of them; undefined prompts for each at the terminal
  * @throws ExitError if a prompt is needed and standard input is not a terminal
  */
@@ -38,7 +38,7 @@ export async function handleBotsOf(
   owner: string,
   chosen: BotsChoice | undefined,
 ): Promise<readonly HandledBot[]> {
-  // No result means that the caller is not an admin. The servers will refuse the removal or recovery, so keep the bots.
+  // Only admins get a result. Anyone else will not be allowed to remove or recover `owner`, so leave the bots unchanged.
   if ((await inTime(session.query('account', owner))) === undefined) return [];
   const rows = ((await inTime(session.query('owned-bots', owner))) ?? []).filter(({ hasToken }) => hasToken);
   if (rows.length > 0 && fold(owner) === fold(session.nick))

@@ -99,7 +99,7 @@ function removeWithInvitees(nick: string, text: string, flags: RemovalFlags): Pr
   });
 }
 
-/** Dry run: sends the command unconfirmed, and returns the servers' description of its effect. @throws ExitError if it is refused */
+/** Asks the servers what a command would do, by sending it without confirmation. @throws ExitError if they refuse it */
 async function consequencesOf({ session, inTime }: UserSession, unconfirmed: Command): Promise<string> {
   const outcome = await inTime(session.post(unconfirmed));
   if (outcome.type === 'error' && !needsConfirmation(outcome.code)) throw new ExitError(EXIT.failure, outcome.message);
@@ -133,7 +133,7 @@ export function recover(nick: string, flags: RemovalFlags): Promise<void> {
   });
 }
 
-/** Recovers an account and makes it an admin, authorized by a server key. For when no admin can log in. */
+/** Recovers an account and makes it an admin. Authenticates with a server's secret key, so it works when no admin can log in. */
 async function recoverByServerKey(nick: string, flags: SessionFlags): Promise<void> {
   const [config, { baseLink }] = [configOf(flags), targetOf(flags)];
   const code = newCode('recover', thisMachine);

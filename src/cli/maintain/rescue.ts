@@ -10,7 +10,7 @@ import type { ConfigFlags } from '../context';
 import { serverKeys } from '../security';
 import { requestFrom } from './server-requests';
 
-/** The timeout for the servers to commit the request, and the interval at which it is retried. */
+/** How long to wait for the servers to commit the request for admin access. */
 const RESCUE_MS = 10_000;
 const RETRY_MS = 200;
 

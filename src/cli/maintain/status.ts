@@ -124,13 +124,13 @@ async function membersOf(config: ClusterConfig, servers: readonly ServerReport[]
   return latest && latest.generation >= (config.generation ?? 0) ? latest.members : servers.map(({ id }) => id);
 }
 
-/** The IDs of the members that currently vote, excluding any that hold a different replicated log than most servers. */
+/** The IDs of the members that currently vote. A server whose log ID differs from that of most servers does not count. */
 export function votersOf({ servers, members }: ClusterReport): readonly number[] {
   const voting = ofCommonLog(servers).filter(votes);
   return members.filter((id) => voting.some((server) => server.id === id));
 }
 
-/** The servers that answered, excluding any that hold a different replicated log (by log ID) than most of them. */
+/** The servers that answered, except those whose log ID is not the most common one: they hold an unrelated history. */
 function ofCommonLog(servers: readonly ServerReport[]): readonly ServerStatus[] {
   const answered = servers.filter((server) => 'pid' in server);
   const having = (logId: string) => answered.filter((server) => server.logId === logId).length;

@@ -38,7 +38,7 @@ export async function startBalancer(flags: BalancerFlags, config: ClusterConfig)
   }
   if (flags.keygen) await keygen({ config: config.file });
   const log = logOf(balancers.length === 1 ? 'balancer' : `balancer ${self.id}`);
-  // For a balancer, a membership mismatch is only a warning: it stores no data that depend on the set of servers.
+  // Only warn if the data folders belong to a different set of servers than is configured: a balancer does not use them.
   const problem = await otherMembers(config);
   if (problem !== undefined) log.warn(problem);
   const security = await securityOf(config, BALANCER, flags, log);

@@ -37,7 +37,7 @@ export function followServers(
     if (text === used) return;
     try {
       const loaded = loadConfig(config.file);
-      // A joining server's address changes if it was removed and re-added to fix a typo. Drop its old entry first.
+      // A server that is not yet a member may get a corrected address. Treat that as removing the server and adding it again.
       const kept = config.servers.filter((server) => !isMovedNewcomer(server, loaded));
       const next = withServersOf(loaded, { ...config, servers: kept }, log);
       if (kept.length < config.servers.length) {

@@ -18,7 +18,7 @@ export type HostPart = { readonly name: string } & (
   | { readonly kind: 'gateway'; readonly flags: GatewayFlags }
 );
 
-/** Each kind's index is the offset of its metrics port from `--metrics`. Extra processes of a kind get the ports after these. */
+/** Metrics ports are assigned in this order, counting up from `--metrics`. Further servers or balancers get the next ports. */
 const KINDS = ['server', 'balancer', 'gateway'] as const;
 
 /** Lists the parts to run on this host. The gateway runs on the first balancer's host. @throws ConfigError if there are none */

@@ -75,7 +75,7 @@ export async function init(flags: InitFlags): Promise<string> {
   if (out === undefined) throw usageError('--out: name the folder for the new cluster');
   const balancers = balancersOf(flags, hosts.length);
   const ports = `${flags.basePort} to ${lastPortOf(flags, hosts.length + balancers)}`;
-  // With --url, init usually runs as root or in a container, so the admin gets an invitation link instead of using this user's key.
+  // With --url, do not make this user the admin: init then usually runs as root or in a container. The admin is invited later.
   const admin = flags.admin ?? (webUrl && flags.identity === undefined ? undefined : keyText(signerFor(flags).key));
   const secret = newGatewaySecret();
   const people = {

@@ -12,7 +12,7 @@ import { groupOf, hasVariable } from '../../lib/processes';
 
 const MIB = 1024 * 1024;
 /**
- * The memory limit grows with the number of clients. After clients disconnect, the number used for the limit decays by this
+ * The memory limit includes an allowance for each client. When clients disconnect, the total allowance shrinks only by this
  * factor at each check, because ZeroMQ is slow to free their memory.
  */
 const LEFT_CLIENTS_SHARE = 0.999;
@@ -105,7 +105,7 @@ function nativeMemory(): number {
 const FOREMAN_VARIABLES = ['FOREMAN_WORKER_NAME', 'PS'];
 /** How often to check whether foreman still runs, milliseconds. */
 const FOREMAN_CHECK_MS = 500;
-/** Delay before checking for the terminal after SIGHUP, as a shell may forward the signal before the terminal is detached. */
+/** How long to wait after SIGHUP before testing whether the terminal has closed. The signal can arrive before it closes. */
 const HANG_UP_MS = 250;
 const ENDING_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 

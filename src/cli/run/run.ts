@@ -148,7 +148,7 @@ class Host {
     await this.until(() => parts.every(({ isReady }) => isReady), READY_MS);
   }
 
-  /** Starts a child. @param isNeeded whether its permanent failure stops all others; false for a child added by a reload */
+  /** Starts a child process. @param isNeeded whether to stop all other children if this one fails and is not restarted */
   private add(name: string, command: readonly string[], isNeeded = true): void {
     const part = new Part(name, command);
     this.parts.set(name, part);
@@ -161,7 +161,7 @@ class Host {
   }
 
   private continuesWithout(name: string, status: number, isNeeded: boolean): boolean {
-    // The all-in-one process exited because its server was removed from the cluster. Restart its balancer and gateway.
+    // The server was removed from the cluster, which also ended the balancer and gateway in its process. Restart those two.
     if (name === ALL && status === EXIT.removed) this.addEach(this.wanted.filter(({ kind }) => kind !== 'server'));
     const continues = (status === EXIT.removed || !isNeeded) && this.parts.size > 0;
     if (continues) log.warn(`continuing without ${name === ALL ? 'its server' : name}`);
@@ -200,7 +200,7 @@ class Part {
   /** True if this all-in-one process is being replaced with separate server, balancer and gateway processes. */
   isSplit = false;
   private child: ChildProcess | undefined;
-  /** The number of checks since the last healthy report. Undefined during startup, which may take long. */
+  /** The number of hang checks since the child's last health report. Undefined during startup, when hangs are not detected. */
   private silentPolls: number | undefined;
 
   constructor(
@@ -230,7 +230,7 @@ class Part {
 
   private onReport({ isReady, isServerReady }: Report): void {
     this.isReady = isReady;
-    // Replaying a long journal may block a server, so hang detection starts only after it has been ready once.
+    // Start hang detection only once the child has been ready: a server that replays a long journal would look hung.
     if (isReady || isServerReady || this.silentPolls !== undefined) this.silentPolls = 0;
   }
 

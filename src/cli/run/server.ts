@@ -103,7 +103,7 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
   });
 }
 
-/** Does for --keygen what `synod init` normally does: defaults the first admin to this user, and creates the gateway secret. */
+/** The access settings for --keygen. Unless configured, this user becomes the first admin and a gateway secret is created. */
 function accessWithLocalKeys(config: ClusterConfig): ClusterConfig['access'] {
   const { firstAdmin = userKey(), gatewayKey } = config.access;
   if (gatewayKey !== undefined) return { ...config.access, firstAdmin };
@@ -116,7 +116,7 @@ function userKey(): string | undefined {
   try {
     return keyText(signerFor({}).key);
   } catch (error) {
-    // A service account may have no home folder for a key. The first admin is then created with a server key.
+    // A service account may have no home folder to store a key in. Start without an admin; the operator can invite one later.
     if (error instanceof ConfigError) return undefined;
     throw error;
   }
@@ -124,7 +124,7 @@ function userKey(): string | undefined {
 
 /**
  * Starts a server, and restarts it whenever its data turn out to be damaged, at startup or later.
- * @param start receives the error if the data are damaged, and must then not use them
+ * @param start starts the server. After corruption it is passed the error, and must not reuse the damaged data
  */
 async function startRepairing(start: (damage?: Error) => Promise<Running>): Promise<Running> {
   let running = await start().catch((error) => {

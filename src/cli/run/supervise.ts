@@ -4,7 +4,7 @@
  * back while the others continue.
  *
  * The child has a process group of its own, so that Ctrl-C in a terminal reaches only the supervisor, which passes it
- * on once. It also has a channel to the supervisor. When the channel closes, the supervisor is gone, for whatever
+ * on once. The child also has an IPC channel to the supervisor. When it closes, the supervisor is gone, for whatever
  * reason, and the child ends as well.
  */
 import { type ChildProcess, spawn } from 'node:child_process';

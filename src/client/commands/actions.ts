@@ -36,11 +36,11 @@ export type WindowCommand =
   | { readonly type: 'found' }
   /** Uploads a file to the current room. `path` is as the user typed it. */
   | { readonly type: 'upload'; readonly path: string }
-  /** Saves a message's file. `index` 0: the selected message, or the last with a file. `path` '': the downloads folder. */
+  /** Saves a message's attachment. Index 0 means the selected or latest attachment. An empty path means the downloads folder. */
   | { readonly type: 'save'; readonly index: number; readonly path: string }
   /** Jumps to a message in the history. `place` is as the user typed it. */
   | { readonly type: 'goto'; readonly place: string }
-  /** Opens a link in the current room. `back` counts links backwards, from 1. */
+  /** Opens a link posted in the current room. `back` is 1 for the latest link, 2 for the one before it, and so on. */
   | { readonly type: 'open'; readonly back: number }
   /** Copies a message, or expands or collapses a long one. `index` 0: the selected message, or the last suitable one. */
   | { readonly type: 'copy' | 'fold'; readonly index: number };

@@ -13,11 +13,13 @@ import type { Answers, Chat, ChatEvent, ConsumeOptions } from './chat';
 import { errorOf, SynodError } from './error';
 import { EventQueue } from './event-queue';
 
-/** If events get no answers, the position is committed lazily: after this delay, or once this many events are uncommitted. */
+/** Max delay before the consumer's position is committed, if the program posts nothing in response to the events. */
 const LAZY_MS = 500;
+/** The consumer's position is committed at once when this many handled events are uncommitted. */
 const MAX_UNCOMMITTED = 1000;
-/** A standby instance polls the position at this interval, and takes over after this many polls without progress. */
+/** How often a standby instance of a consumer polls the stored position, to check that the active instance makes progress. */
 const POLL_MS = 500;
+/** A standby instance takes over after this many consecutive polls in which the stored position has not advanced. */
 const STALLED_POLLS = 4;
 
 /** The operations of the chat connection that a consumer uses. */
@@ -95,7 +97,7 @@ export class Consumer {
     if (!isDue) this.lazyCommit.within(LAZY_MS);
     const error = isDue ? await this.advance(buffer.answers) : undefined;
     if (error && error.code !== 'consumer-moved') {
-      // A refused answer still advances the stored position. If the position did not advance, the whole command failed.
+      // If the servers refused only a reply of the program, they still stored the new position. Otherwise the commit failed.
       if ((await this.storedPosition()) < event.position) throw errorOf(error);
       this.onCommitted(event.position);
       this.isOvertaken = false;

@@ -44,8 +44,9 @@ export interface OpenOptions
   readonly signal: AbortSignal | undefined;
 }
 
-/** Timeouts of `close`, in milliseconds: with pending posts, and without any. */
+/** How long `close` waits for the servers while posts are still unconfirmed. */
 const CLOSE_MS = 10_000;
+/** How long `close` waits for the servers if no post is pending. */
 const IDLE_CLOSE_MS = 1000;
 
 const CLOSED: ErrorEvent = { type: 'error', code: 'closed', message: 'the connection to the chat is closed' };

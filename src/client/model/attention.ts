@@ -35,8 +35,9 @@ export const NO_ATTENTION: Attention = {
   typed: undefined,
 };
 
-/** Limits on how many people are tracked as typing, and on how many of them the typing indicator lists by name. */
+/** Max people who are tracked as typing at the same time. */
 const MAX_TYPISTS = 32;
+/** Max people whom the typing indicator lists by name. */
 const MAX_NAMED = 2;
 /** The ID of the automatic query for notification levels, whose answer is not printed. */
 export const LEVELS_ID = 'levels';
@@ -75,7 +76,7 @@ export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'
 /** A direct conversation with unread messages, or a message that mentions the user. */
 export type InboxItem = InboxEvent['conversations'][number] | InboxEvent['messages'][number];
 
-/** Stores the server's inbox, adding loaded messages with `@here` or a highlight word: the server matches only the nick. */
+/** Stores the inbox. The server finds only mentions by nick, so add loaded messages with `@here` or the user's keywords. */
 export function onInbox(model: ChatModel, { conversations, messages: found }: InboxEvent): ChatModel {
   const viewer = viewerOf(model);
   const rooms = roomsOf(model).filter(({ name, level }) => !isConversation(name) && level !== 'muted');

@@ -19,7 +19,7 @@ export interface Connection {
   readonly connecting: FirstConnection | undefined;
   /** When the client next tries to reconnect, in milliseconds since the epoch; undefined if no retry is scheduled. */
   readonly nextTry: number | undefined;
-  /** The latest report of messages that were skipped in delivery; undefined if there was none, or the user dismissed it. */
+  /** The latest warning that messages failed to reach this client; undefined if there was none, or the user dismissed it. */
   readonly alarm: DiscontinuityEvent | undefined;
 }
 
@@ -61,7 +61,7 @@ export function onStatus(model: ChatModel, connection: StatusEvent): Updated {
   return model.connecting ? andThen(updated, fetchLastMessages) : updated;
 }
 
-/** Refreshes members, topics and notification levels after a reconnect, as changes of presence and levels are not replayed. */
+/** Refetches members, topics and notification levels after a reconnect, as the server does not replay all missed changes. */
 function refreshJoinedRooms(model: ChatModel): Updated {
   const joined = roomsOf(model).filter((room) => isJoined(room) && !isConversation(room.name));
   return { model, effects: [QUERY_LEVELS, ...joined.flatMap(({ name }) => queriesAbout(name))] };

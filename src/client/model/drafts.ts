@@ -23,8 +23,9 @@ export interface RoomDraft {
 /** Drafts in the order of the rooms. Those of rooms that are not open yet come last. */
 export type Drafts = readonly RoomDraft[];
 
-/** Limits on the number of saved drafts, and on their total length in UTF-16 units. */
+/** Max drafts that are saved for the next run. */
 export const MAX_DRAFTS = 256;
+/** Max total length of the saved drafts, in UTF-16 units. */
 const MAX_UNITS = 1024 * 1024;
 
 /** Sets a room's draft and cursor, and closes the completion menu. */

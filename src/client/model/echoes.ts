@@ -40,7 +40,7 @@ export function addEcho(room: RoomModel, id: string, nick: string, command: Post
   return { ...room, echoes: [...room.echoes, echo] };
 }
 
-/** Updates a room's echoes after posts were sent, acknowledged or cancelled. Posts of other rooms are ignored. */
+/** Updates a room's pending posts (local echoes) when they are sent, acknowledged or cancelled. Ignores other rooms' posts. */
 export function afterPostUpdate(room: RoomModel, event: SentEvent | AckEvent | CancelledEvent): RoomModel {
   if (room.echoes.length === 0) return room;
   switch (event.type) {
@@ -55,7 +55,7 @@ export function afterPostUpdate(room: RoomModel, event: SentEvent | AckEvent | C
   }
 }
 
-/** Removes the echo of a message that has arrived from the log. @param isOwn whether this session posted the message */
+/** Removes a post's pending copy once the real message arrives. @param isOwn whether this session posted the message */
 export function withoutEchoOf(
   echoes: readonly Echo[],
   { position, text }: MessageEvent,
@@ -66,7 +66,7 @@ export function withoutEchoOf(
   return at < 0 ? echoes : echoes.filter((_, index) => index !== at);
 }
 
-/** Turns the echo of a post that was refused, or whose outcome is unknown, into a failed entry in the timeline. */
+/** Turns a pending post into a failed entry in the timeline, because it was refused or its outcome is unknown. */
 export function failEcho(room: RoomModel, echo: Echo, reason: string, time: number): RoomModel {
   const { id, state, position, ...message } = echo;
   const entry: FailedEntry = { type: 'failed', ...message, reason, time };
@@ -74,7 +74,7 @@ export function failEcho(room: RoomModel, echo: Echo, reason: string, time: numb
   return { ...next, failed: [...room.failed, entry].slice(-MAX_FAILED) };
 }
 
-/** Removes the failed entries that are being retried, and scrolls to the end of the room, where their new echoes appear. */
+/** Removes failed posts that are being retried, and scrolls to the end of the room, where they reappear as pending. */
 export function withoutFailed(room: RoomModel, retried: readonly FailedEntry[]): RoomModel {
   const isLeft = (entry: RoomEntry) => entry.type !== 'failed' || !retried.includes(entry);
   return {

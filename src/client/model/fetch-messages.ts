@@ -17,8 +17,9 @@ import type { ChatModel } from './model';
 import { afterHistory, earlierId, earlierMessages, type RoomModel, type Scrolled } from './room';
 import { changeCurrent, changeRoom, errorNotice, findRoom, NO_ROOM, replaceRoom, roomsOf, viewerOf } from './rooms';
 
-/** Page sizes, in messages, for older history and for filling gaps. */
+/** How many messages one query for older history fetches. */
 const HISTORY_MESSAGES = 100;
+/** How many messages one query fetches to fill a gap between loaded messages. */
 const GAP_MESSAGES = 500;
 /** A gap (messages missing between two loaded ones) of at most this size is fetched without the user requesting it. */
 const MAX_AUTO_FETCHED_GAP = 1000;

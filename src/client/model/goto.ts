@@ -42,13 +42,14 @@ export interface Destination {
   readonly remark: string;
 }
 
-/** How many messages are fetched around the destination, and how many of them precede it. */
+/** How many messages are fetched when jumping to a message that is not loaded. */
 const MESSAGES_AROUND = 100;
+/** How many of the messages fetched for a jump precede its destination. */
 const MESSAGES_BEFORE = 40;
 
 const GOTO = 'goto ';
 
-/** Shows the first unread message. If all are read, shows the first one after the divider, or else the end of the room. */
+/** Jumps to the first unread message. If there is none, jumps to the "new messages" divider, or else to the end of the room. */
 export function goToFirstUnread(model: ChatModel): Updated {
   const room = model.current;
   const { name, divider, unread, readThrough } = room;
@@ -117,7 +118,7 @@ export function onGotoError(model: ChatModel, id: string, message: string): Chat
 
 /** The notice to show if the server resolved the jump to a different message than the user requested; '' otherwise. */
 function remarkOn({ destination }: ChatModel, event: PlaceEvent): string {
-  // A stored remark says that the requested message was deleted. Complete it with the index of the oldest remaining message.
+  // `finishJump` left an unfinished notice, "... was deleted: the oldest one left is". Append that message's number.
   if (destination && destination.remark !== '') return `${destination.remark} #${event.index}`;
   const position = destination?.position;
   if (event.position === undefined || position === undefined || event.position >= position) return '';
@@ -179,7 +180,7 @@ export function finishJump(model: ChatModel, event: HistoryEvent): Updated {
     return noEffects(notice(arrived, `${roomLabel(name)} has no ${what}`));
   }
   if (entry.index === index) return reveal(arrived, room, at);
-  // The page may have been truncated before the destination, because its messages are long or have many reactions.
+  // A page of history has a size limit, so large messages may have crowded out the one that the user wants.
   const isCut = event.more && event.messages.some((one) => one.index > index);
   if (isCut) return continueWith(model, { type: 'history', room: name, before: index + 1, limit: MESSAGES_BEFORE }, id);
   const remark = `message #${index} of ${roomLabel(name)} was deleted: the oldest one left is`;
@@ -202,7 +203,7 @@ export function recountAfterJump(before: ChatModel, seen: ChatModel): ChatModel 
   if (!room || viewer.seesEnd) return model;
   const counted = recountUnread(room, viewer);
   const { unread, divider } = before.rooms.get(uncounted) ?? room;
-  // If the room had unread messages before the jump, keep the divider where it was.
+  // If the room had unread messages before the jump, keep the "new messages" divider where it was.
   return replaceRoom(model, room, unread > 0 && counted.unread > 0 ? { ...counted, divider } : counted);
 }
 

@@ -80,7 +80,7 @@ function closeStaleRooms(model: ChatModel, joined: readonly string[]): ChatModel
   return { ...kept, assumedRooms: [] };
 }
 
-/** Sorts rooms in join order, followed by direct conversations, so that a room has the same number in every view. */
+/** Sorts rooms in join order, then direct conversations, so that the room list is numbered alike in all the user's clients. */
 function inJoinedOrder(model: ChatModel, joined: readonly string[]): ChatModel {
   const all = [...new Set([...joined.flatMap((name) => findRoom(model, name) ?? []), ...model.rooms.values()])];
   const isRoom = ({ name }: RoomModel) => !isConversation(name);

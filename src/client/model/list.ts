@@ -31,7 +31,7 @@ export class List<T> implements Iterable<T> {
 
   /** Returns this list with one more item at the end. */
   with(item: T): List<T> {
-    // If this list has been appended to before, the slot after its end is taken, so copy the items.
+    // A longer list already uses the next slot of the shared array, so append to a copy instead.
     if (this.end < this.shared.length) return new List([...this.shared.slice(this.start, this.end), item]);
     this.shared.push(item);
     return new List(this.shared, this.start);

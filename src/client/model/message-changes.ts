@@ -23,8 +23,9 @@ import type { RoomModel } from './room';
 import { changeCurrent, changeRooms, findRoom, replaceRoom, roomsOf, viewerOf } from './rooms';
 import { recountUnread } from './unread';
 
-/** Limits for quoting in replies: how many quoted messages a room caches, and how many entries are scanned for replies. */
+/** Max messages that a room caches in order to quote them above their replies. */
 const MAX_QUOTED = 256;
+/** How many timeline entries, upward from the bottom of the view, are scanned for replies whose parent must be fetched. */
 const QUOTING_ENTRIES = 64;
 /** Max queries for quoted messages in flight per room. */
 const MAX_REQUESTED = 4;
@@ -60,7 +61,7 @@ function changeTexts(room: RoomModel, event: RoomEvent, model: ChatModel): RoomM
   const quoted = new Map(
     Array.from(room.quoted, ([index, one]) => [index, typeof one === 'string' ? one : afterLater(one, event)]),
   );
-  // Recount, because the change may have added or removed a mention.
+  // Recount the unread mentions, because editing or deleting a message may add or remove one.
   return room.unread > 0 ? recountUnread({ ...changed, quoted }, viewerOf(model, room)) : { ...changed, quoted };
 }
 

@@ -175,7 +175,7 @@ export function appendEntry(room: RoomModel, entry: RoomEntry): RoomModel {
   return dropOldest({ ...room, entries, scrolled: below }, maxEntries(entries, MAX_ENTRIES_SCROLLED));
 }
 
-/** How many entries to keep. If the last message is very long, the memory budget may allow fewer than `usual`. */
+/** How many timeline entries to keep: `usual`, or fewer if very long messages would take too much memory. */
 function maxEntries(entries: List<RoomEntry>, usual: number): number {
   const unitsAt = (at: number) => {
     const entry = entries.at(at);

@@ -105,7 +105,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
   }
 }
 
-/** Shows the unconfirmed posts that the previous run saved as pending messages. They are sent before any new post. */
+/** Shows as pending the posts that were still unconfirmed when the client last exited. They are sent before any new post. */
 function onRestored(model: ChatModel, { posts }: RestoredEvent): ChatModel {
   const next = posts.reduce((changed, { id, command, sent }) => {
     const state = sent ? 'sent' : 'queued';

@@ -29,7 +29,7 @@ import {
   viewerOf,
 } from './rooms';
 
-/** Anybody can start a conversation, so the number of open ones is limited. */
+/** Max open direct conversations. Anybody can open one by messaging the user, so the list could otherwise grow unbounded. */
 const MAX_CONVERSATIONS = 100;
 /** The longest notification, in characters. It is only a hint, not the whole message. */
 const MAX_NOTIFICATION_CHARS = 120;
@@ -60,7 +60,7 @@ function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Up
   return { model, effects };
 }
 
-/** Resets a direct conversation if its nick now belongs to somebody else, which shows as message indexes restarting at 1. */
+/** Resets a direct conversation if a new person has taken the partner's nick. The sign is that message numbers restart at 1. */
 function resetReusedConversation(model: ChatModel, { room: name, index, position, earlier }: MessageEvent): ChatModel {
   if (index !== 1 || earlier || !isConversation(name)) return model;
   const unmarked = { ...model, readMarkers: model.readMarkers && new Map(model.readMarkers).set(fold(name), 0) };

@@ -78,7 +78,7 @@ export function onMarkers(model: ChatModel, { markers }: MarkersEvent): ChatMode
     const index = readMarkers.get(room.key);
     return index === undefined ? room : applyReadMarker(room, index, isFirst, room === model.current, viewer);
   });
-  // No read marker is sent before the servers' first answer. After that answer, check every room for a marker to send.
+  // Sending read markers was held back until this first answer from the servers, so check every room for an unsent one.
   return isFirst ? { ...marked, newlyRead: roomsOf(marked) } : marked;
 }
 
@@ -93,7 +93,7 @@ export function markVisibleRead(model: ChatModel, visible: VisibleMessages): Cha
   if (!scrolled) return changeCurrent(model, markAllRead);
   const [first, through] = visible(model, scrolled) ?? [0, 0];
   if (through <= readThrough) return model;
-  // If the user jumped ahead, they have not read the messages in between.
+  // Mark nothing as read if the user skipped unread messages above the view, because those would be marked too.
   const viewer = viewerOf(model);
   const follows = first <= firstUnreadAfter(room, readThrough, viewer);
   return follows ? changeCurrent(model, (same) => markReadTo(same, through, viewer)) : model;

@@ -54,14 +54,15 @@ export interface RoomModel {
   readonly divider: number | undefined;
   /** Messages up to this index are known to be deleted. */
   readonly deletedThrough: number;
-  /** While messages missing from the timeline are being fetched: the message index at which that range ends (exclusive). */
+  /** The end (exclusive message index) of the range of missing messages being fetched; undefined if no such fetch is pending. */
   readonly gapRequested: number | undefined;
   /** The index of the message that the user selected, or that the last `/goto` found. */
   readonly highlighted: number | undefined;
   /** Cache of the parents of replies that are not in the timeline, by index. `requested`: being fetched. `gone`: unavailable. */
   readonly quoted: ReadonlyMap<number, MessageEvent | 'requested' | 'gone'>;
-  /** Whether the timeline has ever held a reply, or a notice that lists messages. These flags avoid needless timeline scans. */
+  /** Whether the timeline has ever held a reply. If not, scanning it for replies is skipped. */
   readonly hasReplies: boolean;
+  /** Whether the timeline has ever held a notice that lists messages, such as a thread. If not, scanning for one is skipped. */
   readonly hasListing: boolean;
   /** The scroll position; undefined if the room is scrolled to its latest message. */
   readonly scrolled: Scrolled | undefined;
@@ -83,7 +84,7 @@ export interface Scrolled {
   readonly below: number;
   /** How much of the last visible entry is cut off, in a unit that the view chooses. The model only stores it. */
   readonly hidden: number;
-  /** Texts of the notices added since the last scroll. The view shows them separately, as their timeline entries are off screen. */
+  /** Notices that arrived while scrolled up. The UI shows them separately, because the end of the timeline is off screen. */
   readonly notices: readonly string[];
 }
 
@@ -105,7 +106,7 @@ export interface RoomViewer extends Viewer {
   readonly seesEnd: boolean;
 }
 
-/** The largest number of nick colours that any view has. */
+/** The size of the largest palette for nicks in any UI. At most this many people can get distinct colours. */
 const MAX_COLOURS = 20;
 
 /** The initial values of the room fields that must be reset if the cluster is recreated or restored from a backup. */
@@ -152,7 +153,7 @@ export function afterMessage(before: RoomModel, event: MessageEvent, viewer: Roo
   const echoes = withoutEchoOf(room.echoes, event, event.session === viewer.session);
   const longer = event.earlier ? addEarlierEntry(room, event) : addNewEntry(room, event);
   if (longer === room) return { ...room, echoes };
-  // A message that arrives out of order was already counted as unread while missing. Recount, so that it is not counted twice.
+  // A late message was already counted as unread from the gap in message numbers. Recount to avoid counting it twice.
   const isInserted = !event.earlier && lastLoggedEntry(longer) !== event;
   if (isInserted) return recountUnread({ ...longer, echoes }, viewer);
   // History from before the join does not count as seen, because the user was not in the room when it was posted.

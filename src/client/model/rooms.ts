@@ -18,7 +18,7 @@ export function findRoom({ rooms }: ChatModel, name: string): RoomModel | undefi
   return rooms.get(fold(name));
 }
 
-/** Builds the model of a room that is not open yet, with its saved draft, read marker and level. `replaceRoom` opens it. */
+/** Builds a room's initial state from its saved draft, read marker and notification level. Does not add it to the model. */
 export function roomToOpen({ current, drafts, draftIds, readMarkers, levels }: ChatModel, name: string): RoomModel {
   const room = newRoom(name, draftIds);
   if (room.key === current.key) return current;

@@ -167,7 +167,7 @@ function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly
   const index = command.index || targetMessageIndex(model.current);
   if (!index) return noEffects(errorNotice(model, NO_MESSAGE));
   const text = command.type === 'edit' && { text: withEmoji(command.text) };
-  // Clear the selection after the command. A click on a reaction names its own message, so it leaves the selection alone.
+  // Deselect the selected message, unless the user clicked a reaction: a click does not act on the selection.
   const isClick = command.type === 'react' && command.index > 0;
   return post(isClick ? model : pick(model, undefined), { ...command, index, ...text });
 }
@@ -246,7 +246,7 @@ function confirmFirst(
   return post({ ...model, confirmation }, { ...command, confirmed });
 }
 
-/** Executes an action. If it would disable somebody's bots, lists those bots instead, and the user must enter it again. */
+/** Executes an action. One that would disable somebody's bots only lists them at first, and runs when entered again. */
 function runAfterReview(model: ChatModel, action: Action, typed: string): Updated {
   const review = model.confirmation?.typed === typed ? undefined : reviewBefore(action);
   if (!review) return run({ ...model, confirmation: undefined }, action, typed);
@@ -323,7 +323,11 @@ function cancel(model: ChatModel, which: string): Updated {
   return noEffects(notice(model, `/cancel: ${chosen || none}`));
 }
 
-/** Picks items by `which`: '' (the last), `all`, or n (nth from the end). @returns a usage hint if invalid; '' if no items */
+/**
+ * Selects items from the end of a list.
+ * @param which '' for the last item, a number n for the nth from the end, or `all`
+ * @returns the selected items; a usage hint if `which` is invalid; '' if the list is empty
+ */
 function choose<Item>(items: readonly Item[], which: string): readonly Item[] | string {
   if (items.length === 0) return '';
   if (which === 'all') return items;

@@ -115,7 +115,7 @@ export function afterChange(
   const mayLackMessages =
     connection.state === 'online' && (current.name !== before.current.name || before.connection.state !== 'online');
   const fetched = mayLackMessages ? fetchFirstMessages(changed) : noEffects(changed);
-  // On joining a room, its recent history arrives first, one message at a time. Mark nothing as read until that is over.
+  // Mark nothing as read while a newly joined room's recent history is still arriving, one message at a time.
   const isJoinHistory = cause?.type === 'message' && cause.earlier === true;
   const quoted = andThen(fetched, (model) => fetchQuoted(before, model));
   const typing = andThen(quoted, (model) => (cause ? noEffects(model) : tellTyping(before, model)));

@@ -17,7 +17,7 @@ import { type BalancerInfo, decodeToClient, encodeClient } from '../../protocol/
 
 /** Silence is measured in ticks, so that a pause of this process does not count. The timer stops while no reply is expected. */
 const TICK_MS = 250;
-/** Ticks of silence before the current balancer is probed. Probes involve no server, so a slow server causes no failover. */
+/** Timer ticks without a reply before the balancer is probed. It answers probes itself, so a slow server causes no failover. */
 const PROBE_AFTER_TICKS = 2;
 /** Ticks of silence before the other balancers are probed. Doubles with each failover, as the client's own network may be slow. */
 const TIMEOUT_TICKS = 4;
@@ -80,8 +80,9 @@ class Failover implements Dealer {
   private reportedState: ConnectionState | 'nothing' = 'nothing';
   /** The client's first `hello` frame, buffered until a connection opens. */
   private hello: Frames | undefined;
-  /** When the client last switched balancers, and the ticks since then. */
+  /** When the client last switched balancers. */
   private movedMs = 0;
+  /** Timer ticks since the client last switched balancers. */
   private ticks = 0;
   /** How many ticks the balancer has left the client without a reply; undefined if no reply is awaited. */
   private silentTicks: number | undefined;

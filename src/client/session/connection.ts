@@ -44,7 +44,7 @@ export class Connection {
   /** When this process was last seen running. */
   private awakeMs = 0;
   private pingedMs = 0;
-  /** The last flow-control token from the balancer. The next ping echoes it, to show how far this client has read. */
+  /** A value from the balancer that the next ping echoes, so that the balancer knows how far this client has read. */
   private token: Token = 0;
   private helloMs = 0;
   /** The socket's last reported state. While it is `down`, a `hello` frame would only wait in the socket's queue. */
@@ -104,7 +104,7 @@ export class Connection {
   }
 
   /**
-   * Restarts the balancer's timeout. Called for each frame, and while the client pauses reading, since no frame can arrive then.
+   * Restarts the timer that detects a dead balancer. Called per frame, and while reading is paused, when silence is expected.
    */
   onHeard(nowMs: number): void {
     this.heardMs = nowMs;
@@ -112,7 +112,7 @@ export class Connection {
     this.unansweredMs = undefined;
   }
 
-  /** Keeps the balancer's flow-control token for the next ping. A `check` frame asks for that ping at once. */
+  /** Stores the token that the next ping echoes to show how far this client has read. Pings at once for a `check` frame. */
   onToken({ type, token }: FrameOf<'pong' | 'check'>, nowMs: number): void {
     this.token = token;
     if (type === 'check') this.ping(nowMs);
@@ -171,7 +171,7 @@ export class Connection {
 
   /** Asks for a server again, because the balancer has forgotten this client. @returns false if that is already under way */
   onUnknown(nowMs: number): boolean {
-    // A hello is already in flight, so this frame is a stale reply to an earlier one.
+    // The client is already asking for a server, so this `unknown` frame answers something that it sent before.
     if (this.phase === 'connecting') return false;
     this.unassign('connecting');
     this.hello(nowMs);

@@ -249,12 +249,14 @@ export interface FoundEvent extends Reply {
 /** The progress of an upload. The line-oriented terminal modes do not use this event. */
 export interface UploadEvent {
   readonly type: 'upload';
-  /** `id` identifies the upload and is repeated in its `ack` or `error`. `file` is the ID of the file. */
+  /** The ID of the upload, which is repeated in its `ack` or `error` event. */
   readonly id: string;
+  /** The ID of the file. */
   readonly file: string;
   readonly name: string;
-  /** `sent`: bytes stored on a majority of the servers. `bytes`: the file's size. */
+  /** How many bytes a majority of the servers has stored so far. */
   readonly sent: number;
+  /** The size of the file. */
   readonly bytes: number;
   /** Marks the last progress event. The `ack` or `error` follows. */
   readonly isOver?: true;
@@ -291,8 +293,9 @@ export interface TypingEvent {
 export interface ErasedEvent {
   readonly type: 'erased';
   readonly position: number;
-  /** `erased`: how many servers no longer have the data in any file. `servers`: how many servers there are. */
+  /** How many servers no longer have the deleted data in any file. */
   readonly erased: number;
+  /** How many servers the cluster has. */
   readonly servers: number;
 }
 

@@ -20,7 +20,7 @@ export class GapDetector {
   private readonly queryIds = new Set<number>();
   /** The highest sequence number seen on this session's own messages, which arrive in sequence order. */
   private lastPostSeq = 0;
-  /** The Paxos round of `lastPostSeq`. One command can post several messages, so a sequence number may repeat within a round. */
+  /** The Paxos round of this session's last message. A sequence number repeated in one round is one command, not a duplicate. */
   private lastPostRound = 0;
   /** How many messages exist but were not delivered. */
   missing = 0;

@@ -54,7 +54,7 @@ export class Identity {
   /** The log position as of which the server's last `welcome` message reported `latestNick`. */
   private welcomePosition = 0;
   /**
-   * The single-use invitation code's state. A restored session withholds it (`spare`) unless its device was removed (`needed`).
+   * Whether the invitation code is unused (`spare`), must be sent to re-add this removed device (`needed`), or is spent (`used`).
    */
   private codeState: 'spare' | 'needed' | 'used' = 'spare';
 
@@ -143,7 +143,7 @@ export class Identity {
     return before === this.latestNick ? undefined : before;
   }
 
-  /** Starts another session of the same person. @param sameLog whether it goes on reading the same log */
+  /** Starts a new session for the same user. @param sameLog false if the cluster was restored or recreated */
   replace(sameLog: boolean): void {
     this.salt = this.options.newSalt();
     this.session = sessionOf(this.signer.key, this.salt);

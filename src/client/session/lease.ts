@@ -9,8 +9,9 @@ import type { ChatSession } from './chat-session';
 import { type ClientEvent, type ErrorEvent, isOtherLog } from './events';
 
 export const DEFAULT_LEASE_MS = 30_000;
-/** Fractions of the lease, counted from the last confirmed renewal: when to renew, and when the work must stop. */
+/** A lease is renewed once this fraction of its duration has passed since the last confirmed renewal was sent. */
 const RENEW_SHARE = 1 / 6;
+/** Work under the lock must stop once this fraction of the lease has passed without a renewal. The rest is a safety margin. */
 const STOP_SHARE = 2 / 3;
 const ID_BYTES = 12;
 
@@ -132,7 +133,7 @@ export class Lease {
       const [holder] = rows ?? [];
       const ownClaim = rows?.find(({ claim }) => claim === this.claim);
       if (this.isOver || (rows && !ownClaim)) return;
-      // Do not start the work on a lease whose renewal is long overdue. Renew it first.
+      // If the lock is ours but its renewal is long overdue, renew before reporting it as held, since it may expire soon.
       if (ownClaim?.holds && this.leftUntilRenewalMs > -RENEW_SHARE * this.options.leaseMs)
         return this.hold(ownClaim.fence);
       if (holder && holder !== ownClaim && holder.fence !== this.holderFence) {

@@ -16,8 +16,9 @@ const AT_NICK = /(?<![\p{L}\p{N}/_.-])@([\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,127})
 /** Min interval between two warnings that the same mentioned person is absent from a room, in milliseconds. */
 const WARNING_INTERVAL_MS = 5 * 60_000;
 const MAX_REMEMBERED = 64;
-/** Max search results scanned to build the inbox, and max messages in the inbox. */
+/** Max search results that are scanned for mentions of the user when the inbox is built. */
 const INBOX_FOUND = 400;
+/** Max messages in the inbox. */
 const INBOX_MESSAGES = 50;
 
 export class Mentions {

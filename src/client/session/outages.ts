@@ -60,7 +60,7 @@ export class Outages {
     if (this.outage) {
       this.outage.end = undefined;
       this.outage.sentThrough = this.outstanding.everSent;
-      // After a reconnect the balancer treats this client as new, so it cannot give a reason.
+      // After a reconnect the balancer has no record of this client and cannot explain the outage, so blame the connection.
       if (balancerGoneMs !== undefined) this.outage.fallbackReason = 'connection';
       return;
     }
@@ -110,7 +110,7 @@ export class Outages {
     this.outage.resent.clear();
   }
 
-  /** The cluster's log was replaced. The losses cannot be counted, so the outage is dropped without a summary. */
+  /** Called when the cluster was restored or recreated. Lost messages cannot be counted then, so the outage is not reported. */
   onOtherLog(): void {
     this.outage = undefined;
   }

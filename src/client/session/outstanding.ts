@@ -16,8 +16,9 @@ export interface OutstandingCommand {
   /** The input line number that the command came from, from 1; 0 for none. */
   readonly line: number;
   readonly command: Command;
-  /** The approximate size of the command on the wire, and the sum of the sizes of all commands up to this one. */
+  /** The approximate size of the command on the wire. */
   readonly bytes: number;
+  /** The running total of `bytes`, up to and including this command. */
   bytesThrough: number;
   /** When the command was posted; undefined if an earlier process posted it. */
   readonly postedMs: number | undefined;
@@ -38,7 +39,7 @@ export interface EarlierSend {
 /** The saved form of the pending commands, from which the next process resumes. */
 export type SavedCommands = Pick<SavedSession, 'settled' | 'sent' | 'done' | 'commands' | 'earlier'>;
 
-/** Min number of finished commands before the list is compacted, which is slow. They must also make up over half the list. */
+/** Finished commands are removed from the list in bulk, once there are more than this many, because removal copies the list. */
 const COMPACT_AFTER = 1024;
 
 export class Outstanding {
@@ -113,7 +114,7 @@ export class Outstanding {
     return this.remove((each) => each.seq > this.everSent && each.id === id && !each.before);
   }
 
-  /** Whether an earlier session may already have committed some of the commands. Nothing is sent until that is resolved. */
+  /** Whether an ended session may have committed pending commands. Sending waits until that is known, to avoid duplicates. */
   get isUncertain(): boolean {
     return this.uncertain > 0;
   }

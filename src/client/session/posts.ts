@@ -80,7 +80,7 @@ export class Posts {
   closing: CommandOf<'close' | 'depart'> | undefined;
   /** Whether the command that ends the session has been queued. */
   hasClosed = false;
-  /** The sequence number of the last command that is neither a post nor a read marker. Queries wait for its outcome. */
+  /** The sequence number of the last command that may change query results, such as a join. Queries wait for its outcome. */
   lastChange = 0;
   /** How many posted messages have no outcome, including those abandoned when the session ended. */
   unconfirmed = 0;
@@ -89,7 +89,7 @@ export class Posts {
 
   /**
    * @param isSaved whether commands without an outcome are saved for the next process
-   * @param submit sends a group. All commands up to `settled` have an outcome
+   * @param submit sends a batch of commands. `settled` is the sequence number up to which all were confirmed or refused
    */
   constructor(
     private readonly limits: ClientLimits,
@@ -428,7 +428,7 @@ export function refusalOf(command: Command, textBytes: number): Refusal | undefi
     const code = 'room' in command ? 'bad-room' : 'bad-nick';
     return { code, message: `${name.slice(0, 32).toWellFormed()}… is not a valid name` };
   }
-  // A message to NickServ or the like may contain a password, and even refused commands stay in the log. Never send it.
+  // IRC users send passwords to services such as NickServ. Refuse here, as even a command that servers refuse stays in the log.
   if (command.type === 'direct' && nicksIn(`@${command.nick}`).some(isService)) return NO_SERVICES;
   for (const text of textsIn(command)) {
     if (isLongerThan(text, textBytes)) {

@@ -2,8 +2,9 @@
 import { MAX_READ_MARKERS, READ_MARKER_MS, READ_MARKERS_AT_ONCE } from '../../config/client-limits';
 
 export class ReadMarkers {
-  /** Index of the last message read, by room: markers still to send, and markers already sent. Oldest entries first. */
+  /** Read markers still to send: the index of the last message read, by room. Oldest entries first. */
   private readonly unsent = new Map<string, number>();
+  /** Read markers already sent, by room. Kept so that a new session can send them again. */
   private readonly sent = new Map<string, number>();
   private lastMs = Number.NEGATIVE_INFINITY;
 
@@ -43,7 +44,7 @@ export class ReadMarkers {
 
   /**
    * Queues all known markers again for a new session that does not inherit the old one's commands. Markers are idempotent.
-   * @param sameLog false drops the markers, because their indexes are meaningless in a different log
+   * @param sameLog false if the cluster was restored or recreated. The markers are then dropped, as their indexes are invalid
    */
   restart(sameLog: boolean): void {
     const known = sameLog ? [...this.sent, ...this.unsent] : [];

@@ -70,9 +70,9 @@ export class LogReader {
   }
 
   /**
-   * Handles a page, which holds all events in (after, through]. If `live` is set, the server pushes all later events. A push that
-   * arrived ahead of the page was dropped, so a late page must be followed by another read. Only a page that advances the
-   * position triggers the next read; otherwise a duplicate page would cause two.
+   * Handles a page of the log: all events in (after, through]. `live` means that the server pushes later events from now on.
+   * Reading continues if the page is not `live`, or if it is late, because pushed events that overtook it were discarded.
+   * A duplicate page requests nothing, or every following page would be fetched twice.
    * @param isLate whether the page arrived out of order, after a message that the server sent later
    */
   onPage({ after, through, live, epoch, runs }: Page, isLate: boolean, nowMs: number): void {

@@ -58,8 +58,9 @@ function sharedEventOf(event: WireEvent): MessageEvent | RoomEvent | undefined {
 export class Rooms {
   /** The rooms that the person is in. */
   private readonly joined = new Set<string>();
-  /** `requested`: the rooms that this client was told to join, by `keyOf`. `entered`: those of them that it has joined. */
+  /** The rooms that this client was told to join, with names normalized by `keyOf`. */
   private readonly requested = new Set<string>();
+  /** The requested rooms that this client has joined so far. */
   private readonly entered = new Set<string>();
   /** How many messages each room is known to have. */
   private readonly messages = new Map<string, number>();
@@ -67,7 +68,7 @@ export class Rooms {
   private position = 0;
   /** Rooms whose join was acknowledged but not yet read from the log, each with an upper bound on the join's log position. */
   private readonly joining = new Map<string, number>();
-  /** Rooms of which the user was already a member, and for which `enter` still has to emit a synthetic join. */
+  /** Rooms that this client opened while the user was already a member. The log has no join event, so `enter` must emit one. */
   private entering: string[] = [];
   /** The index of the last message shown in each room, including rooms that were left. */
   private readonly shown = new Map<string, number>();
@@ -75,7 +76,7 @@ export class Rooms {
   private readonly rejoining = new Set<string>();
   private isReplaced = false;
   /**
-   * Rooms in `rejoining` where the user was still a member. Their join event was already emitted, so the ack must not emit it.
+   * Rooms that the user was still in after a cluster restore. Tracked so that rejoining them does not emit a second join event.
    */
   private readonly rejoined = new Set<string>();
   /** The log's time of the last event shown, milliseconds since the epoch. */
@@ -236,7 +237,7 @@ export class Rooms {
   private historyToFetch({ kind, room, index }: WireEvent | SyntheticJoin): number {
     const unseen = Math.max(0, index - (this.shown.get(room) ?? 0));
     const max = this.rejoining.has(room) ? MAX_PAGE_MESSAGES : this.options.history;
-    // Keep the room in `rejoining` until the log has its join event, so that all messages posted before that event are fetched.
+    // A room rejoined after a cluster restore gets a full page of history. Only a join read from the log ends that special case.
     if (kind === 'join') this.rejoining.delete(room);
     return Math.min(unseen, max);
   }

@@ -82,8 +82,9 @@ export interface Outbox {
  * Saves the session: immediately before sending anything that a restarted process must know about, otherwise every few seconds.
  */
 export class SessionSaver {
-  /** Fingerprints of the saved state. A change in `urgent` must be saved before the next send; a change in `other` can wait. */
+  /** A fingerprint of the saved session ID, log ID and commands. A change to these must be saved before the next send. */
   private urgent = '';
+  /** A fingerprint of the saved read position and pending command count. A change to these can wait for the periodic save. */
   private other = '';
   private savedMs = Number.NEGATIVE_INFINITY;
   private isDone = false;

@@ -48,7 +48,7 @@ export function findMessages(
     if (before > 0 && messages.length < query.limit) queryBefore(before);
     else then({ messages, before, ...(indexed < 100 && { indexed }) });
   };
-  // Only the first request waits for the command numbered `after`. That number may be stale by the time of later requests.
+  // Only the first page waits for the user's earlier commands (up to sequence number `after`), as they may be renumbered later.
   const queryBefore = (before: number, after = 0) =>
     queries.sendQuery(
       { type: 'search', ...query, before, limit: query.limit - messages.length },

@@ -66,7 +66,7 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
 
 /** The time between two ticks while the session waits for something. */
 const TICK_MS = 100;
-/** Min interval between two activity reports, and max age of one that is still sent after a reconnect. */
+/** Min interval between two reports to the server that the user is active on this device. */
 const ACTIVE_PAUSE_MS = 2000;
 const ACTIVE_WAIT_MS = 30_000;
 
@@ -81,7 +81,7 @@ export class ClientSession {
   /** Whether the session was restored from an earlier process and no server has accepted it since. */
   private isRestored: boolean;
   private readonly spareNicks: string[];
-  /** The log position to replay from (`options.after`). Used only once, as a later restore from backup would invalidate it. */
+  /** The log position to replay events from. Used only once, because it is invalid if the cluster is later restored. */
   private after: number;
   private watched: string | undefined;
   /** When the user was last active on this device; -Infinity if they have left the app. */
@@ -295,7 +295,7 @@ export class ClientSession {
   /** Sends a query. The answer, or an error, is emitted as an event with the ID of `origin`. */
   sendQuery(query: Query, nowMs: number, origin = NO_ORIGIN): Effects {
     this.nowMs = nowMs;
-    // A query for read markers waits for all sent commands, as those restored from an earlier process may update markers.
+    // Commands saved by an earlier process may move read markers, so a query for the markers waits for all sent commands.
     const markers = query.type === 'query' && query.what === 'markers' ? this.outstanding.everSent : 0;
     const options = { after: Math.max(this.posts.lastChange, markers), origin };
     if (query.type === 'search') search(this.queries, this.out, query, options);
@@ -417,7 +417,7 @@ export class ClientSession {
     return this.out.take();
   }
 
-  /** Handles the balancer's rate limit by slowing down commands. If none are pending, queries caused it: emits an error. */
+  /** Called when the balancer rate-limits this client. Slows down commands, or emits an error if only queries were being sent. */
   private onThrottled(framesPerSec: number): void {
     if (this.outstanding.size > 0) return this.posts.slowDown(framesPerSec, this.nowMs);
     const message = `more than ${framesPerSec} requests a second were sent, so some were dropped; send more slowly`;
@@ -492,10 +492,10 @@ export class ClientSession {
       );
     }
     if ((code === 'device-removed' || code === 'removed') && this.identity.useCode()) return this.open();
-    // The login signature covers the balancer's key, so it fails if only one side has seen a key change. It is retried later.
+    // The login signature includes the balancer's key, so it can be rejected while that key is being rotated. Wait and retry.
     if (code === 'bad-proof') return this.out.emitStatus('waiting', this.server, message);
     if (!isGone) return this.fail(code, message);
-    // A refusal may arrive twice. Ignore the second one, which finds the session already replaced and not yet open.
+    // The server may report the end of a session twice. The second report must not replace the new, unopened session too.
     const { isOpened, logId } = this.identity;
     if (isOpened || (isOtherLog(code) && logId !== '')) this.replaceSession(code, message);
   }
@@ -621,7 +621,7 @@ export class ClientSession {
     this.queries.onSettled(this.outstanding.settledThrough);
     this.outages.onProgress();
     this.reader.onAcknowledged(position, this.nowMs);
-    // The queue of posts has drained, so clear a possible `slowed` status.
+    // No posts are pending, so report `online` again, in case the status still says that posts are rate-limited.
     if (this.outstanding.size === 0 && this.reader.live) this.connection.emitOnline();
     this.sendPosts();
   }
@@ -668,7 +668,7 @@ export class ClientSession {
   /** Handles presence updates: people who came online, went offline or marked themselves away. */
   private onPresence(presence: MessageOf<'presence'>): void {
     const { position, people } = presence;
-    // Duplicates occur only if a batch of updates spans several messages. That is rare, so the set is built lazily.
+    // A person can be listed twice only if one update spans several messages, so build the deduplication set only in that case.
     if (this.presence?.first.edition !== presence.edition) this.presence = { first: presence };
     else this.presence.reported ??= new Set(this.presence.first.people.map(({ before }) => before));
     const { reported } = this.presence;

@@ -13,7 +13,7 @@ import type { QueryReply, QuietQuery } from './queries';
 export interface FileToSend {
   /** The destination: a room, or people such as `@bob`. '' only stores the file; a `share` command can post it within an hour. */
   readonly room: string;
-  /** Check that the file may be sent to `room`, but post no message yet, as if `room` were ''. */
+  /** If set, the file is only stored, and no message is posted yet. The permission to send it to `room` is still checked. */
   readonly isUnposted?: true;
   readonly name: string;
   readonly bytes: number;
@@ -169,7 +169,7 @@ export class Transfers {
       }
       const [first] = open as [(typeof open)[number]];
       let { chunks } = await first.answer;
-      // The server may have answered before the previous chunk was stored. Resend this one to get a current chunk count.
+      // The reply does not count this chunk as stored, perhaps because an earlier chunk was still pending. Resend it and recheck.
       if (chunks <= stored) ({ chunks } = await send(stored + 1, first.bytes));
       if (chunks < stored)
         throw new TransferError(

@@ -26,7 +26,7 @@ interface Internals {
   leave(): void;
   enter(): void;
   alloc(): void;
-  /** The desired screen content (`lines`), and what was last drawn (`olines`). */
+  /** The screen content to draw next. Blessed compares it with `olines`, the content that it last drew. */
   readonly lines: Cells[];
   readonly olines: Cells[];
   readonly tput: { brokenACS: boolean };
@@ -82,7 +82,10 @@ export class Painter {
   /** The title that was set for the terminal's window; '' for none. */
   private title = '';
   private hasMouse = false;
-  /** The last output of the copy view (F3), kept to skip identical repaints. `CLEAR` forces one; undefined in the normal view. */
+  /**
+   * The last output of the plain view for copying text (F3); undefined while the normal view is shown.
+   * A repaint with the same output is skipped. Set this to `CLEAR` to force the next repaint.
+   */
   private bare: string | undefined;
   /** The OSC 8 sequence that opens each link on the screen, indexed by link number. */
   private links: string[] = [];

@@ -47,7 +47,7 @@ export type WindowEffect =
 
 export type WindowUpdated = Updated<WindowState, WindowEffect>;
 
-/** Returns a room's line editor, updated with the draft and cursor from the chat model, which changes them on Tab completion. */
+/** Returns a room's line editor, synced with the chat model's draft and cursor, which Tab completion may have changed. */
 export function editorOf({ chat, editors }: WindowState, { draftId, draft, cursor } = chat.current): Editor {
   const editor = editors.get(draftId);
   return editor ? followDraft(editor, draft, cursor) : editorWith(draft, cursor);

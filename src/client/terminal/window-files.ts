@@ -26,8 +26,9 @@ import { MAX_DRAFT_UNITS } from './input/draft';
 /** The version of the file format. Files of other versions are not read. */
 const VERSION = 4;
 const FILE_MODE = 0o600;
-/** How often a window touches its files as a heartbeat, and after how long without one another window may claim them. */
+/** How often a chat window updates its files' mtime, to show other hosts that the files are still in use. */
 export const TOUCH_MS = 5000;
+/** A file with an mtime older than this counts as abandoned, if there is no way to check whether its writer is running. */
 const STALE_MS = 30_000;
 /** The suffix of the temporary file that is written and then renamed. */
 const UNFINISHED = '.next';
@@ -255,13 +256,13 @@ function notSaved(file: string, { warnings }: Pick<FileKind<unknown>, 'warnings'
 
 // ---- Which process a file belongs to ------------------------------------------------------------------------------
 
-/** Extracts the process identifier from a file name; undefined if the name does not start with this kind and owner. */
+/** Extracts the writer's process identifier from a file name; undefined if the file is of another kind or another user. */
 function markIn(file: string, name: string): string | undefined {
   if (!file.startsWith(`${name}-`)) return undefined;
   return /^([0-9a-f]+-\d+-\d+)\.json(?:\.next)?$/.exec(file.slice(name.length + 1))?.[1];
 }
 
-/** Whether this window may take over a file: its writer is this process or has exited. If that is unknown, the mtime decides. */
+/** Whether this window may take over a file: the writer is this process, has exited, or cannot be checked and looks idle. */
 function isAbandoned(file: string, mark: string): boolean {
   if (mark === processMark(process.pid)) return true;
   const state = stateOfProcess(mark);

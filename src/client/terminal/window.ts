@@ -130,7 +130,7 @@ class ChatWindow {
     this.client = parts.connect(
       (event) => {
         this.handle({ type: 'client', event, time: parts.wallMs() });
-        // Remember the error for the exit message. Skip `UNCONFIRMED`, which is only a consequence of an earlier error.
+        // Remember the error for the exit message. Skip `UNCONFIRMED`, which would hide the earlier error that caused it.
         if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = event.message;
         if (event.type === 'ended') this.exitStatus.resolve(this.signalStatus ?? event.status);
       },

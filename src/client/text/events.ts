@@ -28,8 +28,9 @@ import { sanitizeLine, sanitizeWithTabs } from './sanitize';
 
 /** The longest quotation, in UTF-16 units. */
 const QUOTED_UNITS = 60;
-/** Length of a search result's excerpt, and how much of it precedes the first match, in UTF-16 units. */
+/** The length of a search result's excerpt, in UTF-16 units. */
 const EXCERPT_UNITS = 240;
+/** How much context an excerpt shows before the first match, in UTF-16 units. */
 const EXCERPT_BEFORE = 60;
 
 /** The notice after a reconnect: how long the outage lasted, its cause, and whether messages were lost or resent. */
@@ -158,14 +159,14 @@ export function invitationLines(invited: InvitedEvent): readonly string[] {
   return [formatInvitation(invited), link, ...(what === 'invite' ? [`or, with a key file: ${byCode}`] : [])];
 }
 
-/** The error text for messages that were skipped in delivery. */
+/** The error text for messages that should have reached this client but did not. */
 export function missingText({ room, after, before, missing }: DiscontinuityEvent): string {
   const [are, them] = missing === 1 ? ['is', 'it'] : ['are', 'them'];
   const where = `between messages ${after} and ${before}`;
   return `${counted(missing, 'message')} of ${roomLabel(room)} ${are} missing ${where}: the servers have ${them}, but did not deliver ${them}`;
 }
 
-/** The headline of search results: their count, and what was not searched. @param shown how many are not from ignored people */
+/** The heading of search results: their count, and what was not searched. @param shown the count without ignored authors */
 export function formatFound(
   { room, text, messages, before, indexed }: Omit<FoundEvent, 'type'>,
   shown: number,

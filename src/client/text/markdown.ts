@@ -31,7 +31,7 @@ type Parser = InstanceType<typeof MarkdownIt>;
 
 /** The parser drops content nested deeper than this, so such a text is parsed again without quotations and lists. */
 const MAX_DEPTH = 12;
-/** A longer text is parsed without quotations and lists, and emphasis and links are parsed only up to this many UTF-16 units. */
+/** Bounds parsing time: a text over this many UTF-16 units gets no quotations or lists, and inline formatting stops there. */
 const MAX_RICH_UNITS = 16_384;
 /** A quick test that lets most messages, which contain no Markdown, skip the parser. */
 const MAY_BE_MARKED = /[*_`[]|^[ \t]*(?:[>+-]|\d+[.)])/m;
@@ -71,7 +71,7 @@ function newParser(more: readonly string[]): Parser {
   parser.normalizeLink = (address) => address;
   parser.validateLink = (address) =>
     !/\s/.test(address) && linksIn(address).length === 1 && /^(https?|synod|mailto):/i.test(address);
-  // Disable Markdown's lazy continuation: a line without `>` or a list's indent ends the block, as it is usually a reply to it.
+  // Unlike standard Markdown, end a quotation or list at a line without `>` or indent: in a chat, that is usually a reply.
   parser.block.ruler.before(
     'paragraph',
     'unmarked',
@@ -180,7 +180,7 @@ type Style = Omit<Span, 'text'>;
 
 function spansOf(tokens: readonly Token[]): readonly Span[] {
   const spans: Span[] = [];
-  /** A stack of styles, with one entry per open `*`, `_` or link. A literal `*` or `_` pushes the enclosing style unchanged. */
+  /** The styles of the open `*`, `_` and links, innermost last. A `*` or `_` kept as plain text repeats the previous entry. */
   const styles: Style[] = [{}];
   let lastStyle: Style | undefined;
   const add = (text: string, style: Style) => {

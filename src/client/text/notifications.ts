@@ -6,7 +6,7 @@ import type { MessageEvent } from '../session/events';
 import { plainOf } from './markdown';
 import { sanitizeLine } from './sanitize';
 
-/** Length limits in UTF-16 units. They keep a push payload below 4,096 bytes, even at 3 bytes per unit and with the longest names. */
+/** Length limits for a notification's fields, in UTF-16 units. They keep the payload within Web Push's 4,096 bytes. */
 const BODY_UNITS = 300;
 const TITLE_UNITS = 100;
 const LINK_UNITS = 2000;
@@ -34,7 +34,7 @@ export function isSafariEndpoint(endpoint: string): boolean {
   return /^https:\/\/[\w.-]+\.push\.apple\.com\//.test(endpoint);
 }
 
-/** The tag that identifies a message's notification. It includes the time, because a restored log reuses positions. */
+/** A notification's ID. It includes the time, because log positions are reused after the cluster is restored from a backup. */
 export function tagOf({ position, time }: Pick<MessageEvent, 'position' | 'time'>): string {
   return `${position}-${time}`;
 }

@@ -102,7 +102,7 @@ export function formatIgnored(ignored: readonly string[]): string {
   return ignored.length === 0 ? 'nobody is ignored' : `ignored: ${ignored.join(', ')}`;
 }
 
-/** The badges, such as reactions, shown below a message. @param person the user's ID, to mark their own; 0 to mark none */
+/** The badges, such as reactions, below a message. @param person the ID of the user whose reactions are flagged; 0 for none */
 export function badgesFor(message: MessageMarks, ignored: readonly string[], person = 0): readonly Badge[] {
   return badgesOf(message, { person, ignores: (nick) => isIgnored(ignored, nick) });
 }

@@ -53,7 +53,7 @@ export function gatewayKeyOf(secret: Uint8Array): string {
 /** The VAPID key pair (P-256, RFC 8292) with which gateways sign Web Push requests, in base64url. */
 export function vapidKeysOf(secret: Uint8Array): { readonly publicKey: string; readonly privateKey: string } {
   const key = derived(secret, 'synod vapid');
-  // Clear the top bit, because the private key must be below the order of the curve.
+  // A P-256 private key must be less than the curve's order, which is just below 2^256. Clearing the top bit ensures that.
   key[0] = (key[0] as number) & 0x7f;
   const curve = createECDH('prime256v1');
   curve.setPrivateKey(key);

@@ -45,8 +45,8 @@ export async function makeKeys(config: ClusterConfig): Promise<boolean> {
 }
 
 /**
- * Creates a new key for one holder, and replaces an older one. Running processes read it from the list of public keys;
- * only the holder itself has to be restarted.
+ * Creates or replaces the key of `holder`, such as `server-2`. Only processes that use the secret key need a restart:
+ * the others reload the public key from public.json.
  * @throws ConfigError
  */
 export function makeKeyFor(config: ClusterConfig, holder: string): Promise<void> {
@@ -54,7 +54,7 @@ export function makeKeyFor(config: ClusterConfig, holder: string): Promise<void>
     if (!holdersOf(config).includes(holder)) {
       throw new ConfigError([`${holder}: not in ${config.file}, so it cannot get a key; allowed: ${HOLDERS}`]);
     }
-    // Other keys may not exist yet. Only a client key needs one: its file includes the balancer's public key.
+    // Tolerate missing keys, except that a client key file cannot be written without the balancer's public key.
     const keys = new Map(readPublicKeys(config, holder === CLIENT ? [BALANCER] : []));
     await addKey(config, holder, keys);
     await writePublicKeys(config, keys);
@@ -98,7 +98,7 @@ async function locked(config: ClusterConfig, change: () => Promise<void>): Promi
   }
 }
 
-/** Writes a new key file, and adds its public key to `keys`. For the clients' file, `keys` must have the balancer's already. */
+/** Writes a new key file, and adds its public key to `keys`. For a client key, `keys` must already contain the balancer's key. */
 async function addKey(config: ClusterConfig, holder: string, keys: Map<string, string>): Promise<void> {
   const file = { cluster: config.cluster, holder, ...newKeyPair() };
   await writeKeyFile(keyFileOf(config, holder), holder === CLIENT ? { ...file, ...clientFields(config, keys) } : file);

@@ -8,7 +8,7 @@ import type { ClusterConfig } from '../schema';
 
 export type Role = 'balancer' | 'server' | 'client';
 
-/** The holder name of the one key that all balancers share. */
+/** The name under which the key that all balancers share is stored. */
 export const BALANCER = 'balancer';
 export const CLIENT = 'client';
 
@@ -35,22 +35,22 @@ export function isAdmitted(config: ClusterConfig, holder: string, domain: string
   return role !== 'server' || holdersOf(config).includes(holder);
 }
 
-/** The holders that run the cluster: the balancer and all servers. */
+/** The names of the keys that the cluster's own processes use: `balancer`, and `server-N` for each server. */
 export function partsOf({ servers }: ClusterConfig): readonly string[] {
   return [BALANCER, ...servers.map(({ id }) => serverHolder(id))];
 }
 
-/** The holders to which `holder` connects, and whose public keys it therefore needs. */
+/** The names of the public keys that `holder` (such as `server-2`) needs to authenticate the processes it connects to. */
 export function neededBy(config: ClusterConfig, holder: string): readonly string[] {
   return roleOf(holder) === 'server' ? partsOf(config) : [BALANCER];
 }
 
-/** The holders for whom `synod init` creates keys. */
+/** The names of all keys that `synod init` creates. */
 export function holdersOf(config: ClusterConfig): readonly string[] {
   return [...partsOf(config), CLIENT];
 }
 
-/** The file with the secret key of a holder. */
+/** The path of a secret key file. @param holder the key's owner: `balancer`, `server-N` or `client` */
 export function keyFileOf({ keys }: Pick<ClusterConfig, 'keys'>, holder: string): string {
   return path.join(keys, `${holder}.key`);
 }

@@ -26,9 +26,9 @@ export class Keyring implements Security {
   private lastRead = '';
 
   /**
-   * @param known the public keys of all holders
-   * @param keyPairs this process's key pairs, for the domains in which it listens or connects
-   * @param needed holders that a reloaded list of public keys must contain; a list without one of them is rejected
+   * @param known the public keys of the servers, balancers and clients
+   * @param keyPairs this process's key pair for each kind of port that it uses: ports for servers, ports for clients
+   * @param needed names such as `server-2`. A reloaded public.json is rejected unless it has a key for each of them
    */
   constructor(
     private config: ClusterConfig,

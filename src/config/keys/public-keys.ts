@@ -19,7 +19,7 @@ const schema = z.strictObject({
   keys: z.record(z.string(), z.string().refine(isZ85Key)),
 });
 
-/** The key of each holder, in Z85. */
+/** Maps the name of a key's owner, such as `server-2`, to the public key in ZeroMQ's Z85 text encoding. */
 export type PublicKeys = ReadonlyMap<string, string>;
 
 export function publicKeysFile({ keys }: ClusterConfig): string {
@@ -37,7 +37,7 @@ export function keysAreChanging(config: ClusterConfig): boolean {
 }
 
 /**
- * @param needed holders that must have a key. By default the balancer and all servers
+ * @param needed the key owners that must be listed, such as `server-2`. By default the balancer and all servers
  * @throws ConfigError if one of them has none, or if two holders have the same key
  */
 export function readPublicKeys(config: ClusterConfig, needed: readonly string[] = partsOf(config)): PublicKeys {

@@ -69,7 +69,7 @@ export function refuseWriters(file: string): void {
   }
 }
 
-/** Parses and validates JSON. @throws ConfigError built from `wrong` and `remedy`, never quoting the possibly secret content */
+/** Parses and validates JSON. @throws ConfigError "FILE: `wrong`; `remedy`". It omits the content, which may be secret */
 export function parsed<Schema extends z.ZodType>(
   file: string,
   text: string,
@@ -125,7 +125,7 @@ export async function writeAtomically(file: string, content: unknown, mode: numb
   await syncDirectory(path.dirname(file));
 }
 
-/** When root writes a file, gives it the owner of the file it replaces, or of the folder, so the servers can still read it. */
+/** If run as root, gives a new file to the owner of the old file (or of the folder), so that the servers can still read it. */
 async function keepOwner(opened: FileHandle, file: string): Promise<void> {
   const folder = statSync(path.dirname(file));
   // Any user can create a file in a sticky folder, so the existing file's owner cannot be trusted.

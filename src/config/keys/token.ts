@@ -3,7 +3,7 @@
  *
  *   synod_SECRET.LINK
  *
- * SECRET is a code that admits a device, and that device's key is derived from it. LINK says how to reach the cluster: an
+ * SECRET is a code that adds a device to an account; the device's key is derived from it. LINK says how to reach the cluster: an
  * invitation link without a code, in base64url. The HTTP API needs no LINK, and a webhook's URL contains only the SECRET.
  */
 import { createHash } from 'node:crypto';

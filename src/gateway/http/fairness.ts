@@ -13,7 +13,7 @@ export class FairBudget<Holder> {
     private readonly evict: (holder: Holder) => void,
   ) {}
 
-  /** Sets the bytes charged to a holder; 0 releases it. May evict any holder, including this one. */
+  /** Sets the bytes used by a request or response (`holder`); 0 removes it. Over the limit, even this one may be evicted. */
   set(owner: string, holder: Holder, bytes: number): void {
     const share = this.owners.get(owner) ?? { bytes: 0, holders: new Map<Holder, number>() };
     const change = bytes - (share.holders.get(holder) ?? 0);

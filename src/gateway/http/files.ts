@@ -44,7 +44,10 @@ const CORS_HEADERS = {
 const LOOKUP_RETRY_MS = 250;
 /** The memory limit for download data that is buffered for slow clients, across all downloads. */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
-/** The timeout for one upload chunk. Shorter than `HOLD_MS`, so a stalled upload fails before those queued behind it do. */
+/**
+ * How long a client may take to send one chunk of an upload. It is shorter than the request timeout (`HOLD_MS`), so that a
+ * stalled upload is aborted before the uploads queued behind it time out.
+ */
 export const CHUNK_MS = 20_000;
 const CHUNK_TIMEOUT: Problem = { code: 'unavailable', message: `the upload stalled for ${CHUNK_MS / 1000} s` };
 /** The upload requests in progress, by chat session. A session sends its files one at a time. */

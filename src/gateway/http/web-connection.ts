@@ -27,12 +27,13 @@ export interface WebGateway extends ClusterConnection {
 
 /** The web app is disconnected after this long without a session, without sending, or without reading. It reconnects by itself. */
 const IDLE_TIMEOUT_MS = 60_000;
-/** The web app is pinged after this many silent ticks of one second, and disconnected after `PONG_TICKS` more. */
+/** The gateway pings the web app after this many seconds without input from it. */
 const HEARTBEAT_TICKS = 15;
+/** The web app is disconnected if it does not answer a ping within this many seconds. */
 const PONG_TICKS = 20;
 const HELLOS_PER_SECOND = 1;
 const HELLO_BURST = 8;
-/** The overhead that a bundle adds to a payload (protocol/wire/bundles.ts), plus a margin. */
+/** The bytes reserved for the headers that the gateway adds when it forwards a payload to the balancer (wire/bundles.ts). */
 const BUNDLING_BYTES = 64;
 const EMPTY = new Uint8Array(0);
 const PONG = `${toBase64(encodeToClient({ type: 'pong', token: 0 }))} `;
@@ -50,15 +51,15 @@ export class WebConnection implements Handler {
   isGone = false;
   private readonly dealer: Dealer;
   private codec = createClientCodec('');
-  /** The ID under which the balancer assigned this client to a server. 0 if it has ended; undefined before the first one. */
+  /** The ID of this client's assignment to a server by the balancer. 0 once the assignment ends; undefined before the first. */
   private assignment: number | undefined;
   /** The device's public key, from its first `open` request. */
   private key = '';
   private isOpening = false;
-  /** A line with an `open` request that the login throttle has delayed. It is retried at the next tick. */
+  /** The client's login request (`open`), if the login rate limit has delayed it. It is retried at the next tick. */
   private throttledLine: string | undefined;
   private isConnected = false;
-  /** Whether a `hello` sent since the last tick is still unanswered. */
+  /** Whether a request for a server (`hello`) was sent to the balancer since the last tick, and is still unanswered. */
   private hasSentHello = false;
   private silentTicks = 0;
   private lastActiveMs: number;
@@ -173,7 +174,8 @@ export class WebConnection implements Handler {
     // The web app builds invitation links from this fragment. It contains the cluster's client key, so send it only after login.
     const baseLink = this.isAdmitted && this.gateway.baseLink?.();
     if (baseLink) this.output.send(baseLink.slice(baseLink.indexOf('#')));
-    // Do not hold an invalid signature (`bad-proof`) against the device, because anybody can send one with its public key.
+    // A failed login ends a device's exemption from the login rate limit. Do not count an invalid signature (`bad-proof`),
+    // because anybody who knows the device's public key can send one.
     if (message.type === 'welcome' || message.code !== 'bad-proof')
       this.gateway.throttle.onOutcome(this.key, this.address, this.isAdmitted);
   }

@@ -28,8 +28,9 @@ export interface ReadTime {
   readonly time: string;
 }
 
-/** Limits of the MARKREAD timestamp cache: users, and rooms per user. On a miss, the last read message's time is used. */
+/** For how many users MARKREAD timestamps are cached. On a cache miss, the time of the last read message is reported. */
 const MAX_READERS = 2000;
+/** For how many rooms per user MARKREAD timestamps are cached. */
 const MAX_READ_TIMES = 32;
 
 /** A person as a message or event identifies them. Nicks can change owners, so `author` is the stable identity. */
@@ -186,7 +187,10 @@ function shortKey(name: string): string {
   return sha256(Buffer.from(fold(name)));
 }
 
-/** Moves an entry to a new nick. Skipped if that key exists, as a repeated rename could move another user's entry. */
+/**
+ * Moves a map entry from a user's old nick to the new one, unless the new nick has an entry already. Several connections report
+ * the same nick change, and by the time of a later report the old nick may belong to another user.
+ */
 function move<Value>(map: Map<string, Value>, from: string, to: string): void {
   const value = map.get(from);
   if (value === undefined || map.has(to)) return;

@@ -86,7 +86,7 @@ export class CommandQueue {
     // USER need not be UTF-8: old clients send the real name in their local encoding, and must still be able to register.
     else if (isUtf8 || message.command === 'USER') await this.dispatch(message, reply);
     else reply.fail(message.command, 'INVALID_UTF8', 'The line is not valid UTF-8, and was ignored');
-    // The reply to a post, or to an opening BATCH, is ended later, when the outcome arrives.
+    // End the reply now, unless the command posted a message or opened a BATCH. Those replies wait for the servers' answer.
     if (!this.posts.has(reply) && connection.openBatch?.reply !== reply) reply.end();
   }
 

@@ -24,7 +24,7 @@ import { lineOfJoin, type Recipient, targetOf, timeText } from './relay';
 import { Reply } from './reply';
 import type { Gateway } from './service';
 
-/** How many recent messages are cached per client, for quotations and corrections. */
+/** How many recent messages are cached per client, to find the message that a reply quotes or that the user wants to edit. */
 const RECENT_MESSAGES = 32;
 /** The timeout for registration (NICK and USER). */
 const LOGIN_MS = 60_000;
@@ -34,7 +34,10 @@ const SILENCE_MS = 40_000;
 const PONG_MS = 140_000;
 /** The timeout for steps that may be skipped, such as waiting for the confirmation that a session has closed. */
 const SHORT_TIMEOUT_MS = 2000;
-/** The timeout for a client that has stopped reading, and for the queued commands of a client that has disconnected. */
+/**
+ * How long a client may leave its output buffer full before it is dropped. The same timeout applies to a command that is still
+ * running after its client has disconnected.
+ */
 const STUCK_MS = 120_000;
 
 /** The token of the PING that a client gets when the gateway shuts down. */
@@ -70,7 +73,7 @@ export class Connection implements Handler, Recipient {
   openBatch: OpenBatch | undefined;
   /** The start of the registration timeout (`LOGIN_MS`). */
   sinceMs: number;
-  /** Undefined while connected. Set at disconnect and refreshed as each remaining command finishes, to detect a stuck queue. */
+  /** When the client disconnected, or when one of its queued commands last finished after that. Undefined while connected. */
   closedMs: number | undefined;
 
   readonly registration: Registration = new Registration(this);

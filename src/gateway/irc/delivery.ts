@@ -82,7 +82,7 @@ export class Delivery {
   onEvent(event: ClientEvent): void {
     const { connection } = this;
     if (!connection.isRegistered) {
-      // Note a conversation that starts between opening the session and completing registration, so that it is replayed.
+      // A direct message cannot be sent before IRC registration completes. Remember its conversation, to replay it afterwards.
       if (event.type === 'message' && isConversation(event.room)) this.held.set(event.room, []);
       return;
     }
@@ -169,7 +169,8 @@ export class Delivery {
     const { recent, receipts, output, isLeaving } = this.connection;
     const { room, index } = message;
     recent.add(message);
-    // A closing connection is sent only its own messages. Advancing the read marker would skip other users' undelivered ones.
+    // Do not mark the room as read while the connection is closing. Other users' messages are no longer delivered then, and they
+    // must stay unread to be replayed when the client reconnects.
     if (this.setsOwnReadMarkers || isLeaving) return;
     const token = receipts.onSent();
     output.afterWritten(() => receipts.onWritten(room, index));
@@ -207,7 +208,7 @@ export class Delivery {
     if (kind === 'quit') presence.reportOffline(nick);
     if (kind === 'renamed') this.renameChannel(room, text, event.time);
     if (kind === 'renamed' || kind === 'room-deleted') {
-      // Messages still in the output buffer will be recorded under the old room name, so wait until they are written.
+      // Update the delivery receipts after the output is written, because buffered messages still add receipts for the old name.
       const newName = kind === 'renamed' ? text : undefined;
       connection.output.afterWritten(() => connection.receipts.onNameFreed(room, newName));
     }

@@ -51,7 +51,7 @@ export async function readMissed(session: ChatSession, room: string, lastChange:
   const markers = await session.query('markers');
   // Joining a room sets a read marker, so without a marker every message is unread.
   const read = markers?.find((marker) => marker.room === room)?.index ?? 0;
-  // Include the last read message, because room events, such as edits, are stored under the index of the preceding message.
+  // Start at the last read message: newer room events, such as edits, are stored under the index of the message before them.
   const found = await readEvents(session, room, { after: read - 1, limit: MAX_MISSED + 1 });
   const isMissed = (event: LoggedEvent) => {
     if (event.type === 'message') return event.index > read;

@@ -21,7 +21,8 @@ export function ircMessage(push: DuePush, server: string): PushMessage {
   if (message) return { payload: payloadOf(message, nick), ended: [] };
   const isReportable = ({ why }: EndedNotification) => why === 'read' || (why === 'deleted' && form === 'irc-redact');
   const last = ended.findLast(isReportable);
-  // A push is one IRC line: a REDACT for one message, or a MARKREAD for one room. Other dismissals wait for a later push.
+  // Select the notifications that this push dismisses. A push holds only one IRC line (a REDACT for one message, or a MARKREAD
+  // for one room), so notifications that need another line wait for a later push.
   const isCovered = (one: EndedNotification) =>
     !isReportable(one) || one === last || (one.why === 'read' && last?.why === 'read' && one.room === last.room);
   const positions = ended.filter(isCovered).map(({ position }) => position);

@@ -6,13 +6,16 @@
  * which the gateway cannot tell what the client has read.
  */
 
-/** How long after a message a PING is sent to confirm delivery. After half this time, the PING accompanies any new message. */
+/**
+ * The delay between sending a message and sending the PING whose PONG confirms its delivery. If another message is sent in the
+ * second half of this delay, the PING is sent early, together with that message.
+ */
 const PING_MS = 5000;
 /** The PING delay is at least this value times the number of clients, which limits the gateway to 500 PINGs a second. */
 const PING_PER_CLIENT_MS = 4;
 /** The PING delay for clients with CHATHISTORY. They fetch missed messages themselves, so confirmation is not urgent. */
 const PING_FETCHER_MS = 60_000;
-/** Delay between a PONG and writing the read marker. */
+/** How long after a client confirms messages (with a PONG) they are marked as read in the log. The delay batches the writes. */
 const MARK_MS = 60_000;
 /** The delay before writing read markers is at least this value times the number of clients, to limit writes to the log. */
 const MARK_PER_CLIENT_MS = 30;
@@ -54,7 +57,7 @@ export class Receipts {
     raise(this.written, room, index);
   }
 
-  /** Moves or drops a room's receipts, because another room may reuse its name. @param next the new name; undefined if deleted */
+  /** Updates the delivery records of a renamed or deleted room. @param next the room's new name; undefined if it was deleted */
   onNameFreed(room: string, next?: string): void {
     for (const indexes of [this.confirmed, this.written, this.pendingPing?.indexes]) {
       const index = indexes?.get(room);

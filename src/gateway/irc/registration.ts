@@ -79,7 +79,7 @@ export class Registration {
     const { connection } = this;
     connection.chat = undefined;
     connection.stage = 'new';
-    // Ignore the refusal if a login is queued, because registration is tried again after that login.
+    // Do not report the refused session if the client has already sent login commands: registration is retried after them.
     if (connection.commands.queuedLogins > 0) return;
     const nick = this.nick || this.invalidNick;
     this.nick = this.invalidNick = '';
@@ -120,7 +120,8 @@ export class Registration {
       const credentials = await authenticator.login(name, password);
       session = this.openSession(credentials);
       if ((await this.untilOpened(session)).type !== 'welcome') return 'wrong';
-      // A token or generated password is verified without `name`. To prevent impersonation, require `name` to be its owner's.
+      // A token or generated password is valid whatever `name` the client sent. Check that `name` is the nick of the account that
+      // was opened, so that the client cannot appear under another user's account name.
       if (credentials.code === undefined || fold(name) === fold(session.nick)) return 'right';
       void session.close();
       return 'wrong';

@@ -23,7 +23,7 @@ export interface Recipient {
   readonly recent: RecentMessages;
 }
 
-/** Tags longer than this go only on the first line of a split message. Repeating them could cost a megabyte per recipient. */
+/** If a message's tags exceed this length, only its first IRC line carries them. Repeating them could add a megabyte. */
 const REPEATED_CHARS = 128;
 const LEFT_OUT = '[… too many lines: the terminal client and the web app show all of them]';
 /** How much of the new text an edit notice shows, in UTF-16 units. This much fits into one IRC line. */

@@ -7,7 +7,7 @@ import { bytesLeft, type OutgoingMessage, type Tags } from './message';
 import { joinWithin } from './text';
 
 export class Reply {
-  /** The first response, held back until it is known whether more follow. */
+  /** The command's first response. It is held back because it must be wrapped in an IRC batch if a second one follows. */
   private first: OutgoingMessage | undefined;
   /** The ID of the labeled batch; '' until there are several responses. */
   private batch = '';

@@ -22,7 +22,7 @@ interface Shared {
 
 /** Whether a room message yields the same IRC lines for all clients with these capabilities, except its author. */
 export function isSameForAllClients(message: MessageEvent, capabilities: ReadonlySet<string>): boolean {
-  // A quotation depends on the recent messages of each client.
+  // Two things differ per client: a reply's quotation comes from the client's own cache, and an @here notice has its nick.
   return !needsQuotation(message, capabilities) && !isForAllHere(message.text);
 }
 

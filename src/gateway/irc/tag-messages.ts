@@ -10,7 +10,7 @@ import { filterTags, formatTags, parseTags, type Tags } from './message';
 export const TYPING = '+typing';
 const REACT = '+draft/react';
 const UNREACT = '+draft/unreact';
-/** Clients use either of these tags for the `msgid` that they reply to. */
+/** The two names of the IRC tag that marks a message as a reply. Its value is the `msgid` of the original message. */
 const REPLY = ['+reply', '+draft/reply'];
 
 /** Converts a TAGMSG to a reaction, or else to a generic `tags` command. @param room a room name, or `@nick` */

@@ -42,12 +42,13 @@ export interface SenderOptions {
 
 /** The minimum interval between polls, so that the events of a busy chat are handled in batches. */
 const MIN_POLL_INTERVAL_MS = 50;
-/** After this many events without a notification, the sender checkpoints its position in the log anyway. */
+/** After this many events that notify nobody, the gateway saves its log position, so that a successor need not rescan them. */
 const UNSAVED_EVENTS = 2000;
-/** The base delay and maximum doublings for retrying a refused login. The servers may not know this gateway's key yet. */
+/** The base of the exponential backoff after a refused login. It is retried as the servers may not know the gateway's key yet. */
 const REFUSED_MS = 500;
+/** After this many refused logins, the retry delay stops doubling. */
 const TRIES = 7;
-/** Errors that mean the gateway's key is wrong. Unlike others, they get only `TRIES` attempts, as each writes to the log. */
+/** Login errors that mean the gateway's key is wrong. It gives up after `TRIES` attempts, since each one writes to the log. */
 const WRONG_KEY_CODES: readonly string[] = ['not-invited', 'not-allowed'];
 const ERROR_RETRY_MS = 5000;
 const CLOSE_TIMEOUT_MS = 1000;
@@ -60,7 +61,7 @@ export class PushSender {
   private connection: { readonly session: ChatSession; readonly client: Client } | undefined;
   private readonly alarm: Alarm;
   private readonly inFlight = new Map<number, number>();
-  /** The log position up to which notifications have been added. */
+  /** The log position up to which chat events have been checked for notifications to send. */
   private after = 0;
   private isQuerying = false;
   /** Whether another poll is needed, because something changed after the last poll was sent. */

@@ -17,7 +17,7 @@ const MEANT_AS_JSON = /^(?:\[\s*)?\{\s*(?:["'\\]|$)/;
 const JSON_LIST = /^\s*\[(?:[\s[]*["{]|[^\]]*$|[\s\d.,[\]-]*$)/;
 /** What is left of JSON when a shell has removed its quotes. */
 const UNQUOTED_JSON = /^\{\s*\w+\s*:/;
-/** `curl -d 'payload={…}'` does not encode the JSON, which may contain `&`. */
+/** Matches the start of a form whose `payload` is JSON without URL encoding, as from `curl -d`. It must not be split at `&`. */
 const RAW_PAYLOAD = /^(?:\w+=[^&\s]*&){0,16}payload(?:_json)?=(?=\{)/;
 /** The start of a multipart form whose sender has replaced its Content-Type, for example by that of JSON. */
 const MULTIPART = /^--\S+\r\ncontent-[\w-]+:/i;

@@ -68,7 +68,7 @@ export class Binding {
 
 // ---- Connecting -----------------------------------------------------------------------------------------------------
 
-/** The monitor events for a lost connection. After each, ZeroMQ either reports a retry or has silently given up. */
+/** Socket events after which ZeroMQ may stop reconnecting without saying so. Each one therefore starts our own retry timer. */
 const RETRY_NEEDED: readonly EventType[] = [
   'disconnect',
   'handshake:error:auth',

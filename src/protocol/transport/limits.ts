@@ -28,7 +28,8 @@ export interface TransportLimits {
    * the peer advertises a zero window.
    */
   readonly unreadMs: number;
-  /** ZMTP heartbeats. If a host disappears without closing its connections, that is noticed after `zmtpTimeoutMs`. */
+  /** The interval of ZeroMQ's own (ZMTP) heartbeats, which detect a host that vanished without closing its connections. */
   readonly zmtpHeartbeatMs: number;
+  /** A connection is closed if the peer does not answer a ZeroMQ heartbeat within this time. */
   readonly zmtpTimeoutMs: number;
 }

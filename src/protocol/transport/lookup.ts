@@ -13,7 +13,7 @@ import { errorCode } from '../../lib/files';
 const SLOW_MS = 1000;
 /** The helper process is killed after being idle for this long, or when a lookup has been pending for this long. */
 const HELPER_TIMEOUT_MS = 60_000;
-/** The helper's thread count. libuv uses only half for lookups, which must cover the up to 21 host names of a cluster. */
+/** The thread pool size of the DNS helper process. libuv uses half for lookups: enough for all (up to 21) hosts at once. */
 const THREADS = 64;
 /** The maximum number of addresses kept per name. Any others are ignored. */
 const MAX_ADDRESSES = 16;

@@ -10,8 +10,9 @@ import type { LookupFailure } from './security';
 const FRESH_MS = 1000;
 /** How often a disconnected socket checks for a better address. */
 const SEARCH_MS = 250;
-/** The delay between connection attempts to successive addresses (RFC 8305), and the timeout for all attempts together. */
+/** The delay before also trying a host's next IP address while an earlier attempt is pending (Happy Eyeballs, RFC 8305). */
 const HEAD_START_MS = 250;
+/** The total time allowed for finding an IP address of the host that accepts a connection. */
 const PROBE_MS = 5000;
 
 export interface HostAndPort {
@@ -160,7 +161,7 @@ export class AddressSearch {
     }
   }
 
-  /** Finds a reachable address. Prefers the current one, where a handshake may be under way, unless a handshake failed there. */
+  /** Picks a reachable IP address. Prefers the current one, so as not to interrupt a handshake, unless one failed there. */
   private async choose(addresses: readonly string[], signal: AbortSignal): Promise<string | undefined> {
     const first = Math.max(0, addresses.indexOf(this.host) + (this.hasHandshakeFailed ? 1 : 0));
     const reached = await firstToAccept([...addresses.slice(first), ...addresses.slice(0, first)], this.port, signal);

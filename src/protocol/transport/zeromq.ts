@@ -40,7 +40,7 @@ import type {
 const BACKLOG = 4096;
 /** How long to wait for ZeroMQ to release a closed socket. It usually takes one millisecond. */
 const RELEASE_MS = 1000;
-/** The largest frame that a publisher accepts, bytes. Our subscriptions have one byte, but a handshake needs more. */
+/** The largest frame that a PUB socket accepts. Subscribers send only one-byte subscriptions, but their handshake is larger. */
 const SUBSCRIPTION_BYTES = 4096;
 /** The delay before reconnecting after a refused handshake, as a multiple of `limits.reconnectMaxMs`. */
 const REFUSED_BACKOFF_FACTOR = 2;
@@ -218,7 +218,7 @@ class ZeroMqTransport implements Transport {
     (await this.zap)?.close();
   }
 
-  /** Closes a socket after flushing its outbox and then ZeroMQ's own queue, both until the deadline at most. */
+  /** Closes a socket after flushing our send queue and then ZeroMQ's. Messages still unsent at the deadline are dropped. */
   private async closeOne({ socket, wrapper, ended }: OpenSocket, deadlineMs: number): Promise<void> {
     await wrapper.flushed?.(leftUntil(deadlineMs));
     if (!socket.closed) socket.linger = leftUntil(deadlineMs);

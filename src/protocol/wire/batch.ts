@@ -54,7 +54,7 @@ export function encodeBatch({ time, monotonicTime }: LogTime, commands: readonly
   return bytes;
 }
 
-/** Finds the first membership change with this generation number in a batch. For speed, other entries are not decoded. */
+/** Finds the first entry in a batch that changes the cluster's membership to version `generation`. Decodes no chat entries. */
 export function changeIn(value: Uint8Array, generation: number): MemberChange | undefined {
   // Only servers write membership entries, so their layout is fixed: a one-byte array header, then the kind.
   const batch = decodeBatch(value, (start) => value[start + 1] === MEMBERS_KIND);

@@ -11,7 +11,7 @@
  */
 import { readU32, writeU32 } from './bytes';
 
-/** A payload and the channels that it belongs to, each with its own routing frame (frames.ts). */
+/** A payload, and the gateway's clients (channels) that send or receive it, each with its own routing header (frames.ts). */
 export interface Parcel {
   readonly routes: readonly { readonly channel: number; readonly route: Uint8Array }[];
   readonly payload: Uint8Array;
@@ -25,7 +25,7 @@ export interface Bundle {
   readonly parcels: readonly Parcel[];
 }
 
-/** The first byte of a bundle's header. No routing frame begins with it, so the two can be distinguished. */
+/** The first byte of a bundle (a batch of messages). No single message starts with it, so a receiver can tell them apart. */
 const KIND = 32;
 const HEADER_BYTES = 9;
 const PARCEL_BYTES = 8;

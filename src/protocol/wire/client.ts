@@ -88,16 +88,18 @@ export const ClientRequest = union(
     named: flag,
     /** Whether a new person is an anonymous user, who is forgotten soon after leaving. */
     anonymous: flag,
-    /** `position`, `epoch` and `settled` say how far the client has read the log, so that a rollback is detected (chat/epochs.ts). */
+    /** The log position of the last event that the client saw, or 0. The server uses it to detect a rollback of the log. */
     position: count,
+    /** A random ID of the stretch of log that contains `position`. It differs if a rollback replaced it (chat/epochs.ts). */
     epoch: Name,
+    /** The client has acknowledgements for all its commands up to this sequence number. */
     settled: count,
     /** The ID of the log in which the client saw `position`, or '' if it has seen no log. */
     logId: LogId,
     resume: flag,
     visit: optional(Visit),
   }),
-  /** `group` is an encoded Group (batch.ts) of the client's own session. Its bytes go into the log unchanged. */
+  /** Submits commands. `group` is an encoded list of this session's commands (batch.ts), and goes into the log unchanged. */
   typed('submit', { group: bytes }),
   /** Requests the person's events after a position. Also subscribes to the presence of the comma-separated `watched` nicks. */
   typed('read', { after: count, watched: optional(text) }),
@@ -110,7 +112,7 @@ export const ClientRequest = union(
   typed('why', { id: count, room: text, index: count, position: count }),
   /** Queries the status of all servers. */
   typed('cluster', { id: count }),
-  /** Looks up a message index: the room's last message up to log `position`, or if that is 0, the first since `time` (ms). */
+  /** Asks for the index of a room's last message up to log `position`. If `position` is 0: of its first message since `time`. */
   typed('place', { id: count, room: text, time: count, position: count }),
   /** The person has started or stopped typing in a room. Best effort: it has no response and is not stored. */
   typed('typing', { room: Name, on: flag }),
@@ -132,12 +134,13 @@ const Agreement = record({
   round: count,
   /** The log's time of the event, milliseconds since the epoch. */
   time: count,
-  /** The id of the answering server, and the number of servers in the cluster. */
+  /** The ID of the answering server. */
   server: ServerId,
+  /** The number of servers in the cluster. */
   servers: countTo(MAX_SERVERS),
   /** The ballot in which the round was chosen; counter and server are 0 if that is no longer known. */
   ballot: Ballot,
-  // Release 0.2.0 sends a timeline of the round here, and its clients require the fields. This version ignores them.
+  // The next three fields are unused. They remain because clients of release 0.2.0 cannot decode the message without them.
   accepted: listOf(ServerId, MAX_SERVERS),
   repeats: count,
   steps: listOf(record({ what: count, server: ServerId, timeUs: count }), 6 + MAX_SERVERS),
@@ -200,7 +203,7 @@ export const TOO_MANY_QUERIES = 'too-many-queries';
 
 /** Add new messages at the end, because a message's type is encoded as its index. */
 export const ServerMessage = union(
-  /** The client signs the nonce to open a session. The nonce is valid only for the current assignment. */
+  /** A nonce that the client must sign to open a session. It expires when the balancer assigns the client to a server anew. */
   typed('challenge', { nonce: bytesOf(NONCE_BYTES) }),
   typed('welcome', {
     session: SessionId,
@@ -221,7 +224,7 @@ export const ServerMessage = union(
   typed('refused', {
     /** The session that was refused or has ended. The client may have another one by the time that this arrives. */
     session: text,
-    /** The nick of the refused `open`, so the client can tell which attempt failed. '' if an established session has ended. */
+    /** The nick in the refused login request, so the client can tell which attempt failed. '' if an open session has ended. */
     nick: text,
     code: ErrorCode,
     message: text,

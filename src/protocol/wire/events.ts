@@ -10,10 +10,10 @@ import { SessionId } from '../../chat/ids';
 import { Texts, textsTo } from '../../chat/text';
 import { checked, converted, count, countTo, listOf, type Of, record, SchemaError, text } from '../../lib/schema';
 
-/** The maximum number of events in one run. */
+/** The maximum number of events in a run: consecutive events that are encoded together because only their texts differ. */
 export const MAX_RUN = 256 * 1024;
 
-/** The first sequence number, position or index of consecutive events. Adding `MAX_RUN` must still give a safe integer. */
+/** The number of the first event in a consecutive range. Bounded so that the last event's number is still a safe integer. */
 export const runStart = countTo(Number.MAX_SAFE_INTEGER - MAX_RUN);
 
 const EventTexts = textsTo(MAX_RUN);
@@ -22,12 +22,13 @@ const NOT_MESSAGES = 'only messages may be grouped into a run of several events'
 /** An event as one reader sees it. The room of a conversation is `@` + the other person's nick. */
 export type WireEvent = ChatEvent;
 
-/** Optional fields of a run, which most runs lack. On the wire, 0 or '' stands for undefined. */
+/** An optional number. Undefined is encoded as 0. */
 const maybeCount = converted(
   count,
   (value) => value || undefined,
   (value) => value ?? 0,
 );
+/** An optional string. Undefined is encoded as ''. */
 const maybeText = converted(
   text,
   (value) => value || undefined,
@@ -61,7 +62,7 @@ const WireRun = checked(
 );
 export type WireRun = Of<typeof WireRun>;
 
-/** A hand-written `WireRun.read` that takes a quarter less time. It matters because clients decode very many runs. */
+/** Decodes a run (consecutive events with shared fields). This hot path takes a quarter less time than `WireRun.read`. */
 function readRun(row: readonly unknown[], at: number, name: string): WireRun {
   const kind = EventKind.read(row, at, 'kind');
   const texts = EventTexts.read(row, at + 9, 'texts');
@@ -85,7 +86,7 @@ function readRun(row: readonly unknown[], at: number, name: string): WireRun {
   };
 }
 
-/** A list of runs. Encoding it merges adjacent runs where the second continues the first. */
+/** A list of events, grouped into runs that store their shared fields once. Encoding merges adjacent runs where it can. */
 export const WireRuns = converted(listOf({ ...WireRun, read: readRun }), (runs) => runs, mergeRuns);
 
 /** Merges adjacent runs that have consecutive numbers and otherwise equal fields. */

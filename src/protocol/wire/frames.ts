@@ -70,7 +70,7 @@ export interface Addressee {
 export const FromClient = union(
   /** Requests a server. `previous` is the client's last server, or 0. `cluster` is the expected name, or '' for any. */
   typed('hello', { version, cluster: ClusterName, previous: ServerId }),
-  /** A keepalive. `token` is the last token received, or 0. It proves that the client has read everything before it. */
+  /** A keepalive. It echoes the balancer's last flow-control token (0 if none), which proves how far the client has read. */
   typed('ping', { assignment: Assignment, token: Token }),
   typed('bye', { assignment: Assignment }),
   /** Requests the balancer's status. Needs no prior `hello`. */
@@ -96,7 +96,7 @@ const AssignReason = oneOf([
   /** The previous server shut down cleanly. */
   'left',
   'cannot-serve',
-  /** The previous server's history differed from that of the others. */
+  /** The previous server's chat history had diverged from that of the other servers. */
   'differed',
 ]);
 export type AssignReason = Of<typeof AssignReason>;
@@ -165,7 +165,7 @@ export const FromServer = union(
     established: flag,
     clients: count,
   }),
-  /** The server has ended this assignment. The client has to send `hello` again. */
+  /** The server has stopped serving this client, which must ask the balancer for a server again (`hello`). */
   typed('unassign', { assignment: Assignment }),
   /** Asks the balancer to move this server's clients: it is shutting down, or its history differs from the majority's. */
   typed('leaving', { differs: flag }),

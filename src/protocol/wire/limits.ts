@@ -3,7 +3,7 @@
  * (chat/limits.ts).
  */
 
-/** The maximum size of a payload. The largest real one is a page of the log with the largest configurable batches. */
+/** The maximum size of a message payload. The largest legitimate one carries log entries at the maximum batch size. */
 export const MAX_PAYLOAD_BYTES = 8 * 1024 * 1024;
 /** The maximum size of a payload from a client: enough for a full group of commands or the longest text. */
 export const MAX_REQUEST_BYTES = 128 * 1024;

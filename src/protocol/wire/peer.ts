@@ -52,8 +52,9 @@ export const ServerStatus = record({
   clients: count,
   uptimeMs: count,
   logId: LogId,
-  /** The last applied position, and a digest of the chat state there. Both are equal on all servers at the same round. */
+  /** The log position of the last event that the server has applied. */
   position: count,
+  /** A hash of the chat state at `position`. Servers that have applied the same Paxos rounds must have the same hash. */
   digest: text,
   /** The servers whose chat state differed from this server's when they were last compared. */
   differs: listOf(ServerId, MAX_SERVERS),
@@ -66,7 +67,7 @@ export const ServerStatus = record({
 });
 export type ServerStatus = Of<typeof ServerStatus>;
 
-/** Sent by `synod status`, with `from` 0. */
+/** Asks a server for its status. Sent by the `synod status` command, which is not a server and so uses the sender ID 0. */
 const StatusRequest = typed('StatusRequest', {});
 
 const StatusReply = typed('StatusReply', { status: ServerStatus });
@@ -79,7 +80,7 @@ const StateDigest = typed('StateDigest', {
   /** The digest is of the state after all rounds below this one. */
   round: count,
   digest: text,
-  /** A digest of the log values from round `since` on, including all their texts. It is not persisted. */
+  /** A hash of the log's content, including message texts, from Paxos round `since` on. It is kept only in memory. */
   values: text,
   since: count,
   /** For each other server: the latest round at which its state was the same as the sender's. */
@@ -134,7 +135,7 @@ const Checkup = record({
 });
 export type Checkup = Of<typeof Checkup>;
 
-/** A checkup takes seconds, so the first request starts it, and later requests poll for the result. */
+/** Runs the host checks of `synod doctor`. They take seconds, so one request starts them and later ones poll for the result. */
 const CheckupRequest = typed('CheckupRequest', { begin: flag });
 
 const CheckupReply = typed('CheckupReply', { checkup: optional(Checkup) });
@@ -145,8 +146,9 @@ const Ids = listOf(ServerId, MAX_SERVERS);
 
 const MemberReport = record({
   id: ServerId,
-  /** The newest protocol version that the server supports, and the version that its log has enabled. */
+  /** The newest protocol version that the server supports. */
   speaks: count,
+  /** The protocol version that the cluster has enabled, according to this server's log. */
   version: count,
   logId: LogId,
   generation: count,
@@ -164,12 +166,12 @@ const MemberReport = record({
 });
 export type MemberReport = Of<typeof MemberReport>;
 
-/** Sent by `synod members`, with `from` 0. If it has a change, the server proposes it. */
+/** Sent by the `synod members` command to query the membership. If `change` is set, the server proposes it to the cluster. */
 const MembersRequest = typed('MembersRequest', { change: optional(MemberChange) });
 
 const MembersReply = typed('MembersReply', { report: MemberReport });
 
-/** Asks the server to give somebody admin access, on the authority of a server's key. For recovery when admins are locked out. */
+/** Asks a server to give somebody admin access when all admins are locked out. Only holders of a server's key can send it. */
 const RescueRequest = typed('RescueRequest', { rescue: Rescue });
 
 /** `refusal` is the reason why the rescue is not possible, or '' if it is. */
@@ -192,7 +194,7 @@ const FindSnapshot = typed('FindSnapshot', {});
 const LatestSnapshot = typed('LatestSnapshot', {
   /** The snapshot includes all rounds below this one. 0 if there is no snapshot. */
   round: snapshotRound,
-  /** The sender can send all values from this round on. */
+  /** The first Paxos round that the sender can still supply from its log. */
   logFrom: snapshotRound,
   file: optional(FileInfo),
 });

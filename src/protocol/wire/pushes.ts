@@ -10,7 +10,7 @@ export const MAX_IN_FLIGHT = 512;
 export const PushesRequest = typed('pushes', { id: count, after: count, busy: bytes });
 export type PushesRequest = Of<typeof PushesRequest>;
 
-/** Maps each subscription with a push in flight to the number of the person who owns it. */
+/** The push subscriptions to which a notification is being sent right now. Maps the subscription's ID to its user's ID. */
 export type Busy = ReadonlyMap<number, number>;
 const NUMBER_BYTES = 8;
 
@@ -37,7 +37,7 @@ const EndedNotification = record({
 });
 export type EndedNotification = Of<typeof EndedNotification>;
 
-/** The next push for a subscription: either one message or a list of ended notifications. `person` is the owner's number. */
+/** The next push for a device: either a chat message to announce, or earlier notifications to dismiss (`ended`). */
 const DuePush = record({
   subscription: count,
   ...DESTINATION,
@@ -50,13 +50,14 @@ export type DuePush = Of<typeof DuePush>;
 
 export const PushesAnswer = typed('pushes', {
   id: count,
-  /** Which gateway is the push sender. Notifications and pushes are included only if it is `you`. */
+  /** Which gateway is in charge of sending pushes. `you` is the one that asked, and only it gets notifications and pushes. */
   sender: oneOf(['you', 'nobody', 'another']),
   /** Whether any push subscription exists. */
   isInUse: flag,
-  /** New notifications up to log position `through`, for the gateway to commit. `saved`: the last position it checkpointed. */
+  /** The new notifications caused by events up to log position `through`. The gateway must write them to the log. */
   notifications: listOf(record(NEW_NOTIFICATION)),
   through: count,
+  /** The last checkpoint: the log position up to which events are recorded as checked for notifications. */
   saved: count,
   pushes: listOf(DuePush),
   /** The delay before the next poll, unless `pushes-due` arrives earlier. */

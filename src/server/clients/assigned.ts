@@ -4,7 +4,7 @@ import { addTo, removeFrom } from '../../lib/multimap';
 import type { TokenBucket } from '../../lib/rate';
 import type { Addressee, Assignment } from '../../protocol/wire/frames';
 
-/** Each balancer numbers its assignments independently, below this bound. */
+/** An upper bound on the numbers that one balancer gives to its client-to-server assignments. */
 const PER_BALANCER = 2 ** 32;
 
 /** Combines a balancer's index (from 0) and its assignment number into a number that is unique within this server. */
@@ -45,7 +45,7 @@ export interface AssignedClient {
   sent: number;
 }
 
-/** The address of the client's next message. Call exactly once per message: it increments the sequence number. */
+/** Returns the routing header for the next message to a client. Call once per message: it increments the sequence number. */
 export function address(client: AssignedClient): Addressee {
   client.sent = (client.sent + 1) >>> 0;
   return { assignment: client.assignment, number: client.sent };

@@ -47,7 +47,8 @@ export class Balancers {
 
   tick(nowMs: number): void {
     for (const [at, { beatDueMs, reported }] of this.all.entries()) {
-      // Send a heartbeat early if readiness changed. Likewise for the client count, as each balancer sees only its own clients.
+      // Send a heartbeat early if this server's readiness changed. With several balancers, do so also if its client count
+      // changed, because they need the total to spread the load.
       const hasNewCount = this.all.length > 1 && reported.clients !== this.context.clients.size;
       if (nowMs >= beatDueMs || hasNewCount || reported.serving !== this.takesClients(at, nowMs)) this.beat(at, nowMs);
     }

@@ -68,11 +68,13 @@ const SCAN_BYTES = 64;
 
 /** The maximum number of results in one search response. */
 const MAX_FOUND = 100;
-/** Rate-limit cost of each millisecond of a search, up to `MAX_PAID_MS`. One person can keep the index busy half of the time. */
+/** Each millisecond of a search counts as this many bytes against the rate limit, so that nobody can monopolize the index. */
 const INDEX_BYTES_PER_MS = 32 * 1024;
+/** A search is charged to the rate limit for at most this much of its duration. */
 const MAX_PAID_MS = 250;
-/** Bytes of text matched per search response. Matching is slow, so each byte is charged as `MATCHING_COST` bytes read. */
+/** About how many bytes of message text are compared with the search terms for one response. */
 const MATCHED_BYTES = 32 * 1024;
+/** Matching text is slow, so each byte matched counts as this many against the rate limit. */
 const MATCHING_COST = 64;
 const NO_FILE = 'there is no such file; it may have been deleted';
 
@@ -252,7 +254,9 @@ export class ClientRequests {
     if (!isStarted) done(0);
   }
 
-  /** Repeats a read that overlapped an erasure: its result may contain deleted text that the `shown` filter no longer hides. */
+  /**
+   * Runs a read, and repeats it if deleted text was erased meanwhile: the result may hold text that is no longer filtered out.
+   */
   private *afterErasures<Result>(reading: () => Work<Result>): Work<Result> {
     for (;;) {
       const { history } = this.context;
@@ -276,7 +280,7 @@ export class ClientRequests {
     // If some events did not fit, the page ends at the last one that did, and the next page continues from there.
     const through = runs.length < events.length ? (runs.at(-1)?.position ?? after) : missed.through;
     const live = through >= chat.position;
-    // Never turn live delivery off here: a live client reads only to fill a gap, or its request is a late duplicate.
+    // A client that already gets events in real time keeps getting them: its read only fills a gap, or is a late duplicate.
     client.live ||= live && !chat.isWebhook(client.person);
     this.context.sendTo(client, {
       type: 'page',
@@ -302,7 +306,7 @@ export class ClientRequests {
     };
     const reading = () => readPageWithLater(this.context.history, query);
     this.read(client, id, done, reading, (page) => {
-      // Events other than messages fill at most half a page. A page with no message would look like the start of the room.
+      // Limit other events to half the page, to leave room for messages. A page without any would look like the room's beginning.
       const all = this.shown(page.runs);
       const others = all.filter((run) => !isMessage(run));
       const runs = thinned(all, this.fitting(others.toReversed(), 1 / 2).length);
@@ -430,7 +434,7 @@ export class ClientRequests {
     return runs.map((run) => presentViewOf(run, person, this.context.chat));
   }
 
-  /** The longest prefix of `runs` that fits in `share` of a page, but at least one run. */
+  /** The leading events that fit in a response page, or in the fraction `share` of one. Always includes the first of `runs`. */
   private fitting(runs: readonly EventRun[], share = 1): readonly EventRun[] {
     const { pageBytes } = this.context.options.limits.server;
     let bytes = 0;

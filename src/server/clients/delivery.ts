@@ -120,7 +120,7 @@ function stretchesOf(audiences: Applied['audiences']): readonly Stretch[] {
   return stretches;
 }
 
-/** The caught-up clients that receive an event. A person removed later in the round still gets it, to confirm their own post. */
+/** The clients to deliver an event to. Includes accounts removed later in the same round, so that their posts are confirmed. */
 function readersOf(
   { room, position }: EventRun,
   audience: readonly PersonKey[],

@@ -6,15 +6,15 @@ import { GUARANTEED_SHARE, pathToRoot, payerOf } from '../../chat/budgets';
 import type { PersonKey } from '../../chat/ids';
 import type { ChatState } from '../../chat/state';
 
-/** A tree's rate limit is this multiple of one person's, so a single member can never throttle the others. */
+/** A member and all their invitees share this multiple of one person's rate limit, so that none of them can use it up alone. */
 export const TREE_RATE_FACTOR = 2;
-/** For how long a person's unused guaranteed rate accumulates as a burst, milliseconds. */
+/** Each person keeps a minimum rate even when their shared limit is used up. They may save it up for a burst for this long. */
 const GUARANTEED_BURST_MS = 10_000;
 
 /** The person whose rate limit a request is charged to. */
 export interface Payer {
   readonly key: PersonKey;
-  /** The root of the person's invitation tree; undefined if no tree limit applies, as when they are its only member. */
+  /** The first inviter in the person's chain of invitations, whose invitees share a rate limit; undefined if none is shared. */
   readonly root?: PersonKey | undefined;
 }
 
@@ -25,8 +25,9 @@ export function payerFor(chat: ChatState, account: PersonKey): Payer {
 }
 
 export class TreeRate {
-  /** When past usage stops counting against each invitation tree's limit (below: each person's guaranteed rate). Monotonic ms. */
+  /** For each group of accounts linked by invitations, when its shared rate limit is fully replenished (monotonic clock). */
   private readonly trees = new Map<PersonKey, number>();
+  /** For each person, when their guaranteed minimum allowance is fully replenished (monotonic clock). */
   private readonly guaranteed = new Map<PersonKey, number>();
 
   /** @param perSecond the rate of one person, in any unit @param burst what one person may use at once */

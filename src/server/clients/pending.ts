@@ -29,7 +29,9 @@ interface PendingGroup {
   readonly bytes: Uint8Array;
   /** Whether the group has been charged to the rate limit. Retries are not charged again. */
   paid: boolean;
-  /** Whether the group has passed the rate limiter. Reset when the state machine postpones the group, so it is checked again. */
+  /**
+   * Whether these commands have passed the rate limiter. Reset if a full round postpones them, so that they are checked again.
+   */
   admitted: boolean;
   /** Whether the group arrived while its session was being rate limited. */
   readonly slowed: boolean;
@@ -38,11 +40,11 @@ interface PendingGroup {
 interface PendingSession {
   /** Whose rate limit the session is charged to; undefined if it is exempt. */
   readonly payer: Payer | undefined;
-  /** In sequence order and without gaps. Their sequence ranges may overlap. */
+  /** The session's uncommitted batches of commands, in sequence order. Their sequence numbers may overlap, but have no gaps. */
   groups: PendingGroup[];
   commands: number;
   bytes: number;
-  /** How many groups are proposed. These are always the first ones. */
+  /** How many entries at the start of `groups` have been proposed to Paxos. */
   proposed: number;
   /** When a group of this session was last committed, or its oldest group was proposed. On the monotonic clock. */
   progressAtMs: number;
@@ -106,7 +108,7 @@ export class Pending {
     while (this.turns.size > 0 && replica.capacityBytes > 0) propose(this.take(replica.capacityBytes, nowMs));
   }
 
-  /** Takes about this many bytes of groups to propose, one group of each session in turn. */
+  /** Returns about `maxBytes` of queued commands to propose, taking one batch from each session in turn. */
   take(maxBytes: number, nowMs: number): readonly Uint8Array[] {
     const taken: Uint8Array[] = [];
     let bytes = 0;
@@ -216,7 +218,10 @@ export class Pending {
     return true;
   }
 
-  /** Whether `bytes` fit the person's queue limit and, if they have data queued, the one shared with inviters and invitees. */
+  /**
+   * Whether this person may queue `bytes` more. Accounts linked by invitations also share a limit. That limit does not apply
+   * to a person with nothing queued, so that the other accounts cannot lock them out.
+   */
   private fits({ key, root = '' }: Payer, bytes: number): boolean {
     const max = PERSON_BYTES_FACTOR * this.limits.pendingBytes;
     const [ofPerson, ofTree] = [this.bytesByPayer.get(key) ?? 0, this.bytesByTree.get(root) ?? 0];
@@ -230,7 +235,7 @@ export class Pending {
     if (payer?.root) addCount(this.bytesByTree, payer.root, bytes);
   }
 
-  /** Schedules the session, unless it is being rate limited and its next group has not been admitted yet. */
+  /** Gives the session a turn to propose, unless its next commands are waiting for the rate limiter. */
   private schedule(session: SessionId, { groups, proposed }: PendingSession): void {
     if (groups[proposed]?.admitted || !this.rateLimiter.isWaiting(session)) this.turns.add(session);
   }

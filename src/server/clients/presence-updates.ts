@@ -45,7 +45,8 @@ export class PresenceUpdates {
       this.changed.delete(key);
       const updates = this.presenceOf(key, before);
       if (!updates) continue;
-      // A room joined after the change needs no update, as the join event implies being online. An away text must still be sent.
+      // Skip rooms that the person joined after this change: the join already showed them as online. A join does not carry the
+      // away text, so no room is skipped if there is one.
       const rooms = [...(chat.people.get(key)?.rooms ?? [])].filter(
         ([, from]) => from <= position || updates.away !== '',
       );

@@ -23,7 +23,10 @@ interface Waiting {
   readonly done: (bytes: number) => void;
 }
 
-/** Each uploaded byte counts as this many in the query rate limit, so uploads slow down before the balancer would drop frames. */
+/**
+ * Each uploaded byte counts as this many against the rate limit. This keeps uploads below the rate at which the balancer
+ * drops a client's messages.
+ */
 const BYTE_COST = 4;
 /** For how long a server's report of its free disk space stays valid, milliseconds. */
 const DISK_REPORT_TTL_MS = 10_000;

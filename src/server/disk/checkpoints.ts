@@ -30,7 +30,7 @@ const KEPT_SNAPSHOTS = 2;
 const MAX_SKIPPED = 4;
 /** While a checkpoint is blocked on a damaged file, only this many later ones keep their snapshot state in memory. */
 const MAX_DUE = 8;
-/** Weight of a round's delivered bytes in the size that triggers a checkpoint. Below 1, because events are smaller on disk. */
+/** Each byte delivered to clients counts this much toward the next checkpoint. Below 1, because events are smaller on disk. */
 const WORK_SHARE = 1 / 2;
 
 /** Delay before trying again to remove files that may still have deleted text. */
@@ -77,11 +77,11 @@ export class Checkpoints {
   private since: number;
   /** The round of the last checkpoint that rewrote segments. */
   private rewrittenAt = 0;
-  /** How many checkpoints are being written. One superseded by a peer's snapshot counts until its work aborts. */
+  /** How many checkpoints are being written, including any that a peer's snapshot made obsolete but that are still running. */
   private writing = 0;
   private isCleaningUp = false;
   private cleanupAtMs = 0;
-  /** The last erasure after which unused files were removed. No snapshot from before it is left. */
+  /** The latest erasure of deleted text whose cleanup is done, meaning that all older snapshots have been removed. */
   cleanedUp = NEVER_ERASED;
   /** Whether deleted text may still be on disk after the last cleanup, because a segment or its rewritten copy is damaged. */
   hasUnerased = false;
@@ -126,7 +126,10 @@ export class Checkpoints {
     return [...this.kept.map(({ file }) => file), ...this.usedSegments()].find((file) => file.name === name);
   }
 
-  /** Call after each applied round, with its value's size, its work (chat/work-budget.ts) and its erasure. Starts a checkpoint if one is due. */
+  /**
+   * Call after each applied round. Starts a checkpoint if the log has grown enough, or if the round erases deleted text.
+   * @param work the cost of applying and delivering the round, in bytes (chat/work-budget.ts)
+   */
   onApplied(round: number, bytes: number, work: number, erasure?: Erasure): void {
     const { snapshotBytes, snapshotRounds } = this.context.options.limits.server;
     const before = this.size;
@@ -194,7 +197,9 @@ export class Checkpoints {
     );
   }
 
-  /** Whether a backlog of this many checkpoints calls for backpressure. Never while waiting for a repair, which may take days. */
+  /**
+   * Whether this many unwritten checkpoints call for backpressure. False while a damaged file blocks them, which may take days.
+   */
   private areTooMany(checkpoints: number): boolean {
     const { files, options } = this.context;
     const { snapshotBytes, waitingBytes } = options.limits.server;
@@ -294,7 +299,9 @@ export class Checkpoints {
     this.hasUnerased = !latest.isErased || unreplaced.length > 0;
   }
 
-  /** The unused segments whose replacement is missing or damaged. Starts the repair of each such replacement. */
+  /**
+   * The old history files that must be kept because their rewritten copy is missing or damaged. Starts repairing those copies.
+   */
   private *unreplacedSegments(): Work<readonly string[]> {
     const { history, files } = this.context;
     const stored = yield* call('names', 'history');

@@ -54,7 +54,7 @@ export class Eraser {
     if (isErased && this.indexer.hasErased(finished.round)) this.onErased(context.options.id, finished.position);
   }
 
-  /** On the leader, proposes `erase`. Waits until its own previous erasure is written, so that erasures cannot outpace the disk. */
+  /** On the leader, proposes to erase deleted text from disk. Waits for the previous erasure, so that they cannot pile up. */
   private maybePropose(nowMs: number): void {
     const { chat, logClock, options, view, propose } = this.context;
     const { erasePauseMs, retryMs } = options.limits.server;

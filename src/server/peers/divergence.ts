@@ -69,7 +69,8 @@ export class Divergence {
     this.sendDueMs = nowMs + DIGEST_INTERVAL_MS;
     const equal = [...this.equalAt].map(([server, round]) => ({ server, round }));
     const { chain, isLegacy } = this.context.chat;
-    // Just after loading a snapshot there is no digest of values. During an upgrade, send round 0, which no peer compares.
+    // No digests are recorded just after loading a snapshot, so send only the state's digest. During an upgrade from 0.2.0,
+    // digests are not comparable: send round 0, which peers ignore.
     const local = this.at(applied) ?? { round: isLegacy ? 0 : applied, digest: chain, values: '', since: applied };
     const erased = this.context.erasedOn(this.context.options.id);
     const freeBytes = this.context.freeBytes();

@@ -189,7 +189,7 @@ export class Fetching {
     this.onGone(file, without.size === this.sources.count);
   }
 
-  /** Handles a timeout or a busy reply. Releases the peer if it has sent nothing yet, or the transfer has stalled for too long. */
+  /** Handles a timeout or a busy reply. Lets another peer take over if this one has sent nothing yet, or nothing for too long. */
   private onNoData(transfer: Transfer): void {
     const isStuck = transfer.progressAtMs <= this.context.nowMs() - this.timeouts(STALL_TIMEOUTS);
     if (transfer.offset === 0 || isStuck) this.restart(transfer);

@@ -35,7 +35,7 @@ export class FileSender {
     this.context.send({ type: 'reply', to: from, requestId, message: { type: 'LatestSnapshot', ...message } });
   }
 
-  /** Replies without waiting, if need be with only a retry delay, because the peer's other requests queue behind this one. */
+  /** Sends a peer a file chunk. If busy, tells it to retry later, because waiting would block the peer's other requests. */
   onFetchChunk(from: number, { name, offset }: FetchChunk, requestId: RequestId): void {
     const reply = (bytes: Uint8Array, waitMs: number) => {
       const message = { type: 'FileChunk', name, offset, bytes, waitMs } as const;
@@ -68,7 +68,7 @@ export class FileSender {
     );
   }
 
-  /** Milliseconds until the next chunk may be read without exceeding `restoreShare`. */
+  /** Milliseconds to wait before the next chunk, so that serving files takes at most `restoreShare` of this server's time. */
   private pauseMs(): number {
     return Math.max(0, Math.ceil(this.freeAtMs - this.context.nowMs()));
   }

@@ -92,7 +92,7 @@ export class Founding {
     const founders = servers.filter((id) => id === options.id || (isFresh(id) && this.logs.isBehind(id)));
     const disks = founders.map((id) => this.offers.get(id)?.disk as string);
     if (disks.join() !== this.ready.disks) this.ready = { disks: disks.join(), sinceMs: nowMs };
-    // Wait until the set is stable, so that servers that start together discover each other and only one founds a log.
+    // Wait until no more restored servers appear. Otherwise servers that start together might each create a log of their own.
     const isSettled = nowMs - this.ready.sinceMs >= 2 * requestTimeoutMs;
     if (founders[0] !== options.id || 2 * founders.length <= servers.length || !isSettled) return;
     const id = chat.logId + new Digest().row(disks).hex();

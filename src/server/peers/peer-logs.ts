@@ -35,7 +35,7 @@ interface PeerLog {
 export class PeerLogs {
   private readonly peerLogs = new Map<number, PeerLog>();
   private peers: readonly number[];
-  /** The ID of the log that this server has chosen to join, used until its own log ID is complete; '' if none yet. */
+  /** The ID of the replicated log that this new or restored server has chosen to fetch from its peers; '' if none yet. */
   private chosen = '';
 
   /** @param onForked called when a peer turns out to have a forked history, so that its earlier messages can be disregarded */
@@ -70,7 +70,7 @@ export class PeerLogs {
     if (!hasLogId(logId)) return;
     if (areOtherLogs(logId, this.logId)) return this.maybeLeave(logId);
     const { epochs, position } = this.context.chat;
-    // Compare the end of the peer's log with the local history. If that is inconclusive, use the peer's verdict in `Declined`.
+    // Detect a fork by comparing the end of the peer's log with ours. If that is inconclusive, rely on the peer's own comparison.
     const isForked =
       (tip && epochs.forksFrom(tip, position)) ?? (message.type === 'Declined' && message.isForked ? true : undefined);
     if (isForked && !peerLog.isForked) this.onForked(from);
@@ -98,7 +98,7 @@ export class PeerLogs {
     return isRestored(logId) && continues(this.logId, logId);
   }
 
-  /** The peers whose log has a complete ID and continues this server's log. */
+  /** The peers that this server can catch up from: their log ID is final, and equals or extends this server's. */
   get ahead(): readonly number[] {
     return this.peersWith(({ logId }) => hasLogId(logId) && continues(logId, this.logId));
   }
@@ -135,7 +135,7 @@ export class PeerLogs {
     const having = this.peersWith((peerLog) => peerLog.logId === logId).length;
     const isOffered = hasLogId(logId) && continues(logId, chat.logId);
     if (isOffered && 2 * having > this.peers.length + 1) return this.choose(logId);
-    // A restored folder has its own history, so it joins another log only if a majority has that log.
+    // A server restored from backup already has data, so it joins a peer's log only if a majority has that log (checked above).
     if (isRestored(chat.logId) && standing === 'starting') return;
     const others = this.peersWith((peerLog) => peerLog.logId !== '' && peerLog.logId !== logId).length;
     const leads = from === leader || (this.peerLogs.get(from)?.leads === true && having >= others);

@@ -14,7 +14,7 @@ interface PeerRequest {
   readonly id: number;
   /** The socket's reply callback and its timeout, while the socket is blocked on this request. */
   socket: { readonly answer: SendReply; readonly cancel: Cancel } | undefined;
-  /** The reply, if it became ready after the socket was freed. Kept for the peer's retry. */
+  /** A reply that became ready only after the request timed out. It is sent when the peer retries. */
   late: Uint8Array | undefined;
 }
 

@@ -22,9 +22,9 @@ import { Fetching, Sources } from './fetching';
 const BACKOFF_TIMEOUTS = 6;
 
 interface Job {
-  /** The number of rounds committed here when the job began; undefined if the job only replaces a damaged segment. */
+  /** How many rounds this server had committed when the restore began; undefined if it only repairs a damaged history file. */
   readonly committed: number | undefined;
-  /** Peers whose latest snapshot is too old, or lists the same unavailable segment. */
+  /** Peers whose latest snapshot does not help: it is too old, or it needs a history file that no peer can supply. */
   readonly useless: Set<number>;
   /** The outstanding request for a peer's latest snapshot, if any. */
   requested: { readonly peer: number; readonly atMs: number } | undefined;
@@ -51,7 +51,7 @@ export class Restoring {
   readonly fetching: Fetching;
   /** The damaged files, by name. */
   private readonly damaged = new Map<string, Damage>();
-  /** The files that the job has got so far, by name. */
+  /** The files that the current restore has downloaded so far, by name. */
   private readonly fetched = new Map<string, FileInfo>();
 
   constructor(
@@ -73,7 +73,7 @@ export class Restoring {
     return this.job?.committed !== undefined;
   }
 
-  /** How much has arrived, 0 to 1000; undefined if nothing is being restored. */
+  /** The progress of the restore from a peer's snapshot, 0 to 1000; undefined if none is running. */
   get permille(): number | undefined {
     if (this.job?.committed === undefined) return undefined;
     return this.job.snapshot ? Math.floor(1000 * this.fetching.share) : 0;
@@ -106,7 +106,7 @@ export class Restoring {
     this.fetching.tick();
     if (!this.active) this.requestAgain();
     if (!job) return;
-    // The job is obsolete if a peer supplied the missing rounds or files after all.
+    // Cancel the snapshot download if the missing rounds or the damaged files have arrived by other means.
     const isOver = this.active ? this.context.view().committed > (job.committed ?? 0) : this.damaged.size === 0;
     if (isOver) return this.stop();
     const { requestTimeoutMs } = this.context.options.limits.paxos;
@@ -196,7 +196,7 @@ export class Restoring {
         const refusals = this.active ? [] : snapshot.segments.map(({ name }) => this.damaged.get(name)?.refusedBy);
         if (refusals.includes('all') || refusals.includes('some')) {
           job.file = undefined;
-          // The offered snapshot lists the segment that could not be fetched. Retry later, unless every peer denied having it.
+          // This snapshot needs the damaged file that we failed to fetch. Ask again later, unless all peers said they lack it.
           return refusals.includes('all') ? this.onUseless(job, job.offeredBy) : this.backOff(job, job.offeredBy);
         }
         job.snapshot = snapshot;
@@ -229,7 +229,10 @@ export class Restoring {
     if (!this.job) this.findSnapshot(this.begin(undefined));
   }
 
-  /** Whether to use a peer's snapshot. Catching up needs one ahead of this server; a repair, a different one at least as new. */
+  /**
+   * Whether a peer's snapshot helps. To catch up, it must be ahead of this server's log. To repair a damaged file, it must
+   * differ from this server's latest snapshot and be at least as new.
+   */
   private isUseful({ committed }: Job, round: number, file: FileInfo): boolean {
     if (committed !== undefined) return round > committed;
     const { latest } = this.checkpoints;

@@ -50,7 +50,7 @@ interface Gateway {
   known: string;
   /** Whether the gateway has queried since it was last sent `pushes-due`. */
   isWaiting: boolean;
-  /** The people who may have a push due, each kept until they have none; undefined unless this gateway is the sender. */
+  /** The people who may have a push notification due; undefined unless this gateway is the one that sends notifications. */
   people: Set<PersonKey> | undefined;
 }
 
@@ -188,7 +188,7 @@ export class PushRequests {
     for (const person of busy.values()) addCount(inFlight, person, 1);
     let againMs = Number.POSITIVE_INFINITY;
     for (const person of [...people]) {
-      // A sender at capacity needs no retry delay: it queries again when a push completes.
+      // A gateway with no room for more pushes need not be told to retry at once: it queries again when a push completes.
       if (chosen.length >= max) return { chosen: chosen.slice(0, max), againMs: max > 0 ? 0 : againMs };
       const subscriber = chat.table(Pushes).of(person);
       let free = MAX_SUBSCRIPTIONS_OF_ONE - (inFlight.get(chat.people.get(person)?.number) ?? 0);

@@ -16,8 +16,9 @@ import type { Interval, Missed } from '../../store/history/reading';
 
 /** Messages older than this notify nobody. They only come up if no gateway has run since they were posted. */
 const OLDEST_MS = 24 * 60 * 60_000;
-/** Work limits for one response: the scan stops after examining this many subscribers, or `MAX_UNITS` UTF-16 units of text. */
+/** One scan for push notifications stops after examining this many subscribers. */
 const MAX_LOOKED_AT = 4096;
+/** One scan for push notifications stops after this much message text, in UTF-16 code units. */
 const MAX_UNITS = 128 * 1024;
 
 type NewNotification = PushesAnswer['notifications'][number];

@@ -22,7 +22,7 @@ import type { ServerContext } from '../context';
 
 /** Events per indexing task, unless `endOfStep` extends it. Kept small because a search waits for the running task. */
 const STEP_EVENTS = 4096;
-/** A block with at most this many bytes per message holds little besides messages, so it is sent to the index unfiltered. */
+/** A history block with at most this many bytes per message is indexed whole, as it has few other events to filter out. */
 const DENSE_BYTES = 512;
 /** The pause after the index has caught up, or has failed. Milliseconds. */
 const PAUSE_MS = 5000;
@@ -30,9 +30,9 @@ const PAUSE_MS = 5000;
 const FEW_EVENTS = 256;
 /** Above this many events per second, indexing pauses to leave the CPU to the posts. */
 const FLOOD_EVENTS = 5000;
-/** How long a search waits for an index that is still being built (`far`), or lacks only the latest messages (`near`). Milliseconds. */
+/** How long a search waits for the index to catch up, depending on whether the index is far behind or nearly current. */
 const INDEX_TIMEOUT_MS = { far: 2000, near: 20_000 };
-/** How many erasures are queued for a lagging index. If it falls further behind, it is rebuilt. */
+/** How many erasures of deleted text may wait to be applied to the search index. With more, the index is rebuilt instead. */
 const MAX_ERASURES = 16;
 
 interface Waiting {
@@ -213,7 +213,7 @@ function endOfStep(blocks: readonly Block[], after: number): number {
   return end;
 }
 
-/** Leaves out events that no search finds, such as nick changes. Most blocks are dense with messages, and are not even decoded. */
+/** Strips unsearchable events, such as nick changes, from a block. A block of mostly messages is kept whole, to save decoding. */
 function searchedPartOf(block: Block): readonly Block[] {
   if (block.bytes <= DENSE_BYTES * (block.messages - block.messagesBefore)) return [block];
   const runs = runsOf(block);

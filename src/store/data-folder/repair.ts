@@ -34,7 +34,7 @@ interface Start {
   /** Undefined to replay the log from its beginning. */
   readonly snapshot: Snapshot | undefined;
   readonly check: HistoryCheck | undefined;
-  /** The log has every round from the snapshot's up to, but not including, this one. */
+  /** The first round that cannot be replayed: the log is complete from the snapshot up to, but not including, this round. */
   readonly end: number;
 }
 

@@ -26,7 +26,7 @@ const Head = record({
   round: count,
   /** The position of the last event before the snapshot. */
   position: count,
-  /** The total size of all rounds below `round` (see checkpoints.ts). */
+  /** The cumulative size of all rounds below `round`. Determines when the next snapshot is due (checkpoints.ts). */
   size: count,
   /** All segments, ordered by position. Together they hold every retained event. */
   segments: listOf(SegmentInfo, ANY_SIZE),
@@ -44,7 +44,9 @@ export interface Snapshot extends Omit<Head, 'chunks'> {
   readonly chat: ChatMachine;
 }
 
-/** The head of a new snapshot. By default the last segment counts as full, and no erasure is pending. */
+/**
+ * The metadata of a new snapshot. Omit `since` if the last segment file is full, and `owed` if no deleted data awaits purging.
+ */
 type NewHead = Omit<Head, 'chunks' | 'since' | 'owed'> & Partial<Pick<Head, 'since' | 'owed'>>;
 
 /** The history that a snapshot lists, or an empty history if there is no snapshot. */

@@ -19,9 +19,9 @@ import { ByteReader, ByteWriter, HistoryError } from './bytes';
 export const BLOCK_EVENTS = 128;
 /** A block is also full once it reaches this size. */
 export const BLOCK_BYTES = 32 * 1024;
-/** An upper bound on the encoded numbers of a block or a run, not counting the length of each text. */
+/** Buffer space to reserve for the numeric fields of one header. The length prefixes of texts are reserved separately. */
 const NUMBERS_BYTES = 80;
-/** Buffer space to reserve for each character of a string (UTF-8 needs at most 3 bytes per UTF-16 unit), or for one length prefix. */
+/** The most bytes that one UTF-16 code unit takes in UTF-8. Also used as the space to reserve for a text's length prefix. */
 const UNIT_BYTES = 3;
 const FIRST_BYTES = 256;
 /** Texts of at least this size are referenced, not copied: the log keeps them in memory until their segment is written. */
@@ -132,7 +132,7 @@ export class BlockWriter {
     return { room, messagesBefore, messages, position: start, last: position - 1, buffers, bytes };
   }
 
-  /** Encodes the run's author: a number, followed by session, nick and person on first use in the block. */
+  /** Writes the author as an index local to this block. The first occurrence also includes the session, nick and person ID. */
   private authorOf({ session, nick, author: person }: EventRun): Author {
     const { writer, authors } = this;
     const known = authors.get(session);

@@ -50,7 +50,7 @@ export function* checkHistory(segments: readonly SegmentInfo[], rooms: readonly 
     const { index: messages, position, time } = floors.get(room) ?? NO_FLOOR;
     return reached.get(room) ?? { messages, position, time };
   };
-  /** Records a range of missing messages if the room's next event comes after more messages than have been read so far. */
+  /** Records a gap if the room's next event says that more messages precede it (`messagesBefore`) than were found. */
   const onNext = (room: string, messagesBefore: number, next: Moment) => {
     const after = reachedIn(room);
     if (messagesBefore > after.messages)

@@ -12,7 +12,7 @@ import { CHUNK_BYTES, Events, inOrder, keepSegment, openSegment, type Segment, t
 
 /** An upper bound on the size of a chunk. */
 const MAX_CHUNK_BYTES = 1024 * 1024;
-/** Chunks per read. Each read waits for the event loop, so with small reads a busy server would fall behind in purging data. */
+/** How many chunks are read at once. Each read costs an event loop turn, so small reads would be too slow on a busy server. */
 const CHUNKS_AT_ONCE = 64;
 const NOBODY = { session: '0'.repeat(16), nick: '*', author: 0 };
 const TEXT = 'this message is lost, because a disk was damaged';

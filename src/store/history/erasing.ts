@@ -9,7 +9,7 @@ import type { History } from './history';
 import { hashOf, inOrder, keepSegment, lowest, Segment, type SegmentInfo } from './segment';
 import { INDEXED_MESSAGES, indexKey, roomOfIndex } from './target-index';
 
-/** Consecutive segments and the segment that replaces them. `by` is undefined if nothing is left of them. */
+/** Consecutive segment files (`old`) and their replacement (`by`), which is undefined if all their events were deleted. */
 export interface Replacement {
   readonly old: readonly SegmentInfo[];
   readonly by: Segment | undefined;
@@ -17,7 +17,7 @@ export interface Replacement {
 
 export interface Rewritten {
   readonly replacements: readonly Replacement[];
-  /** The completed erasures. Any other erasure stays pending because it needs a damaged segment. */
+  /** The deletions that were fully purged from disk. The others stay pending, because a file that they affect is damaged. */
   readonly done: readonly Erasure[];
 }
 
@@ -66,7 +66,7 @@ function* writeAgain(
   return blocks.length === 0 ? undefined : yield* keepSegment(span, old.length > 1 ? inOrder(blocks) : blocks);
 }
 
-/** Applies an erasure to a block and returns the remaining blocks. An unaffected block is returned as the same object. */
+/** Returns a block's events without the deleted content, as zero or more blocks. An unaffected block is returned as is. */
 function scrubbed(block: Block, erasure: Erasure): Block[] {
   if (isOfFile(block.room)) return erasure.hasFile(block.room) ? [] : [block];
   const room = roomOfIndex(block.room);
@@ -78,7 +78,7 @@ function scrubbed(block: Block, erasure: Erasure): Block[] {
   return blocksOfRuns(left);
 }
 
-/** The segments that an erasure may affect: those with its messages, later events about them, or chunks of its files. */
+/** The segment files that may hold data to purge: deleted messages, edits of or reactions to them, or deleted uploads. */
 function* touchedBy(
   erasure: Erasure,
   history: History,
@@ -87,7 +87,7 @@ function* touchedBy(
   if (erasure.hasAuthors) return new Set(segments);
   const touched = new Set<SegmentInfo>();
   const firstWith = (position: number) => lowest(segments.length, (at) => (segments[at]?.through ?? 0) >= position);
-  /** The key hashes of the affected target indexes (target-index.ts) and uploaded files. */
+  /** Hashed keys to look for in each segment: those of deleted uploads, and of the indexes of events about deleted messages. */
   const keys = new Set<number>();
   let oldest = segments.length;
   for (const { room, index, position } of erasure.messages) {

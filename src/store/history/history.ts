@@ -44,7 +44,7 @@ export class History {
     return [...this.segments, ...this.unwritten];
   }
 
-  /** Records the events and the erasure, if any, that applying a round produced. */
+  /** Records the result of applying a round: its events, and any deletion that must later be purged from disk. */
   onApplied({ runs, erasure }: Pick<Applied, 'runs' | 'erasure'>): void {
     this.append(runs);
     if (erasure) this.owed = [...this.owed, erasure];
@@ -69,7 +69,7 @@ export class History {
     return current;
   }
 
-  /** Replaces the oldest sealed batch with its segment, which is now durable. Must be called in the order of sealing. */
+  /** Replaces the oldest in-memory batch of events with its segment file, now durable. Must be called in batch order. */
   onKept(segment: Segment): void {
     const [first, ...others] = this.unwritten;
     const isNext = first?.through === segment.info.through && others.length > 0;
@@ -79,7 +79,7 @@ export class History {
     this.unwritten = others;
   }
 
-  /** Switches to the segments that an erasure rewrote, once they are durable. */
+  /** Switches to the segment files that were rewritten to purge deleted content. The new files must be durable. */
   onRewritten({ replacements, done }: Rewritten): void {
     const gone = new Set(replacements.flatMap(({ old }) => old.map(({ after }) => after)));
     const added = replacements.flatMap(({ by }) => by ?? []);

@@ -84,7 +84,8 @@ export function* blocksTo(history: History, room: string, index: number): Work<r
       const found = blocks.findIndex((block) => block.messagesBefore < index && block.messages >= index);
       if (found >= 0) return blocks.slice(0, found + 1);
       if (damage) throw damage;
-      // Blocks of this room without the message mean that it has expired. If there are none, this was a hash collision: go on.
+      // If the room has blocks here, the message has expired. Otherwise this was another room with the same hash, so keep
+      // looking.
       if (blocks.length > 0) return [];
     }
   }
@@ -143,7 +144,7 @@ export function lastMessages(runs: readonly EventRun[], { before, limit, floor, 
   let more = false;
   for (const run of runs) {
     const { position, index, texts } = run;
-    // Offsets in the run: `kept` is the first event above the floor, and [from, to) is the part that is in the page.
+    // Offsets into this run of events: `kept` is the first one that has not expired, and [from, to) goes into the page.
     const kept = Math.max(0, floor + 1 - position, floorIndex - index + (isMessage(run) ? 1 : 0));
     const from = Math.max(kept, oldest - index);
     const to = Math.min(texts.count, before - index);
@@ -334,7 +335,7 @@ function* readUp(history: History, { room, from, to }: Interval, max: number, pa
   const { sources } = history;
   const events: ChatEvent[] = [];
   let [blocks, bytes, isFull] = [0, 0, false];
-  // Set `through` as high as possible, just before the room's next event: the caller ends the page at the lowest of all rooms.
+  // Report this room as read up to just before its next event, since the merged page ends at the lowest `through` of any room.
   const endBefore = (position: number) => ({ events, through: Math.min(to, position - 1) });
   for (const source of sources.slice(lowest(sources.length, (at) => (sources[at]?.through ?? 0) >= from))) {
     if (source.after >= to) break;

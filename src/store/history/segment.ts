@@ -30,7 +30,7 @@ const HEADER_WORDS = 2;
 const ROOM_WORDS = 2;
 const CHUNK_WORDS = 4;
 const HASH_BITS = 24;
-/** Rooms are bucketed by hash into this many lists. Each is sorted only when it is written, which spreads the work. */
+/** Rooms are split by hash into this many lists, sorted one at a time, so that no single large sort blocks the event loop. */
 const BUCKETS = 256;
 
 /** A segment's entry in a snapshot. */
@@ -45,14 +45,14 @@ export const SegmentInfo = record({
 });
 export type SegmentInfo = Of<typeof SegmentInfo>;
 
-/** One room's share of a segment or of in-memory events, as a sequence of chunks that are each read at once. */
+/** One room's events within a segment file or an in-memory batch. They are read one chunk at a time. */
 export interface RoomPart {
   readonly chunks: number;
   /** The last chunk that begins at or before `position`, or 0 if there is none. */
   chunkAt(position: number): number;
   /** The chunk that holds the message with this index, if any chunk does. */
   chunkWith(index: number): number;
-  /** The position at which a chunk begins. For the first chunk, the result may be too low. */
+  /** The position of a chunk's first event. For chunk 0 this is only a lower bound. */
   startOf(chunk: number): number;
   /** Reads the room's blocks in a chunk, in order. @throws HistoryError */
   read(chunk: number): Work<readonly Block[]>;
@@ -187,11 +187,11 @@ interface RoomEvents {
   readonly writer: BlockWriter;
   /** Set if this entry is not a room, but an index of the edits, reactions and replies to a range of messages (target-index.ts). */
   readonly index: TargetIndex | undefined;
-  /** The position of the room's last searchable event. 0 if there is none, and for a target index. */
+  /** The position of the room's last searchable event. 0 if there is none, or if this entry is an index rather than a room. */
   lastSearched: number;
 }
 
-/** The events since a segment boundary, in memory and grouped by room. They are read like a segment. */
+/** A batch of events not yet written to a segment file, grouped by room. It is read through the same interface as a file. */
 export class Events {
   private readonly rooms = new Map<string, RoomEvents>();
   private readonly buckets: readonly RoomEvents[][] = Array.from({ length: BUCKETS }, () => []);
@@ -236,7 +236,7 @@ export class Events {
     return [{ chunks: 1, chunkAt: () => 0, chunkWith: () => 0, startOf: () => this.after, read }];
   }
 
-  /** The blocks that the search index needs to advance past `position`, unordered. Skips rooms with nothing new to index. */
+  /** The blocks with events after `position`, unordered, for the search index. Skips rooms with no new searchable event. */
   searchedAfter(position: number): readonly Block[] {
     return [...this.rooms.values()]
       .filter(({ lastSearched }) => lastSearched > position)
@@ -265,7 +265,7 @@ function cut(run: EventRun): readonly EventRun[] {
   return [...cut(sliceRun(run, 0, middle)), ...cut(sliceRun(run, middle, events))];
 }
 
-/** Writes a sealed batch of events from `History` as a segment. */
+/** Writes a finished batch of in-memory events to disk as a segment file. */
 export function* writeSegment(events: Events): Work<Segment> {
   return yield* keepSegment(events, events.blocks());
 }

@@ -9,21 +9,25 @@ import { ALL_MESSAGE_KINDS, encodeDetails } from '../../chat/event-kinds';
 import { changeMessages, type EventRun } from '../../chat/events';
 import { Texts } from '../../chat/text';
 
-/** The number of consecutive messages of a room that one target index covers. */
+/**
+ * Edits, reactions and replies are indexed by the message that they refer to. One index covers this many consecutive messages.
+ */
 export const INDEXED_MESSAGES = 64;
-/** A target index keeps only this many latest events per author, so that one person cannot evict those of others. */
+/**
+ * An index of reactions and replies keeps this many latest events per author, so that one person cannot evict everyone else's.
+ */
 export const MAX_OF_AUTHOR = 256;
-/** The maximum number of events in a target index, over all authors. */
+/** The maximum number of reactions and replies indexed for one range of messages, over all authors. */
 export const MAX_INDEXED = 16_384;
 /** Separates the room key from the range number in an index key. Room keys never contain it. */
 const SEPARATOR = ' ';
 
-/** The key of the target index that covers a message. */
+/** The key of the index that holds the edits, reactions and replies to the room's message number `index`. */
 export function indexKey(room: string, index: number): string {
   return `${room}${SEPARATOR}${Math.floor(index / INDEXED_MESSAGES)}`;
 }
 
-/** Returns the room key. @param key the key of a room, or of one of its target indexes */
+/** Returns the room's key, given either that key or one made by `indexKey`. */
 export function roomOfIndex(key: string): string {
   return key.split(SEPARATOR)[0] as string;
 }
@@ -32,7 +36,7 @@ export function isIndex(key: string): boolean {
   return key.includes(SEPARATOR);
 }
 
-/** A target index in memory. */
+/** An in-memory index of the edits, reactions and replies to one range of a room's messages. */
 export class TargetIndex {
   private readonly byAuthor = new Map<number | string, EventRun[]>();
   /** The latest edit of each message. Edits are exempt from the limits, so they are never evicted. */
@@ -50,7 +54,7 @@ export class TargetIndex {
   add(run: EventRun): void {
     const entry = { ...run, ...(ALL_MESSAGE_KINDS.has(run.kind) && asReply(run)), room: this.key, index: 0 };
     if (run.kind === 'edit') return void this.edits.set(run.target, entry);
-    // An imported author may have no person number, so fall back to the nick.
+    // The author of an imported message may have no numeric ID, so fall back to the nick.
     const author = run.author || run.nick;
     const events = this.byAuthor.get(author) ?? [];
     events.push(entry);

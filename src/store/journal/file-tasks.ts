@@ -48,7 +48,7 @@ export function executeTask(task: FileTask, storage: Storage): Promise<unknown> 
   return (storage[task.call] as (...args: unknown[]) => Promise<unknown>).apply(storage, task.args);
 }
 
-/** Runs a `Work` to completion, for callers that need not interleave it with other work. @throws StorageError */
+/** Runs a generator to completion, executing each storage call that it yields. @throws StorageError */
 export async function finish<Result>(work: Work<Result>, storage: Storage): Promise<Result> {
   let step = work.next();
   while (!step.done) {

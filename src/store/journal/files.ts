@@ -17,10 +17,10 @@ const NAME = /^(history|snapshots)\/\d{15}-[0-9a-f]{32}$/;
 const UNNAMED = /\/new-\d+$/;
 const HASH_DIGITS = 32;
 const PART = '.part';
-/** File writes are kept small so that they do not delay posts. They get larger only while the log grows fast. */
+/** The usual size of one write to a snapshot or history file. It is small so that log writes, and thus posts, are not delayed. */
 const MIN_WRITE_BYTES = 32 * 1024;
 const MAX_WRITE_BYTES = 4 * 1024 * 1024;
-/** Files must be written faster than the log grows. Otherwise the data waiting to be written would fill the memory. */
+/** Files are written this many times as fast as the log grows, so that unwritten data does not pile up in memory. */
 const FILE_BYTES_PER_LOG_BYTE = 4;
 /** A growing file is synced after every this many bytes, because a large file sync would stall the journal's syncs. */
 const SYNC_BYTES = 1024 * 1024;
@@ -237,7 +237,9 @@ export class KeptFiles {
 
 class DamagedChunk extends Error {}
 
-/** The initial CRC for a file's chunks. It depends on kind and number, so a file under a wrong name reads as damaged. */
+/**
+ * The CRC seed for a file's chunks. It is derived from the folder and number in the name, so a misnamed file fails its checks.
+ */
 function sumOf(name: string): number {
   return crc32(name.replace(/-.*/, ''));
 }

@@ -34,7 +34,7 @@ const MAX_MARK_BYTES = 256;
 type OwnerState = 'creating' | 'restoring' | 'ready';
 
 export interface FolderOwner extends StorageIdentity {
-  /** How far the folder's creation has got. The stored `members` must match the configuration only once this is 'ready'. */
+  /** Whether the folder is ready for use, or is still being created or restored. */
   readonly state: OwnerState;
 }
 

@@ -32,7 +32,7 @@ const SEED_BYTES = 4;
 const VALUE_HEAD_BYTES = 22;
 /** The offset in a frame at which the checksummed bytes begin. */
 const CHECKED_FROM = 8;
-/** A new file is extended with zeros in steps of this size, so that most frames overwrite blocks, which syncs faster. */
+/** A journal file is preallocated with zeros in steps of this size, because an overwrite syncs faster than an append. */
 const STEP = Buffer.alloc(256 * 1024);
 /** The maximum number of unused files kept for recycling. Any others are deleted. */
 const MAX_FREE = 4;
@@ -48,7 +48,7 @@ const Metadata = record({
   }),
   /** The lowest round that has not been truncated. */
   first: count,
-  /** The number of the oldest frame that is still needed. */
+  /** The sequence number of the oldest journal record (frame) that is still needed. */
   oldest: count,
   /** The cluster membership. It belongs to `state`, but is stored as a separate field. */
   members: optional(record({ generation: count, servers: listOf(ServerId), disk: text })),
@@ -181,7 +181,7 @@ export class Journal {
     this.free.push(...this.parts.splice(0, needed));
     this.lastWriteMarker ??= await LastWriteMarker.create(this.disk);
     this.lastWriteMarker.note(number);
-    // Sync the marker after starting a new file, so that losing that file is detected even after a power failure.
+    // Make the last write's number durable after starting a new file, so that a restart notices if that file is missing.
     if (isFull) await this.lastWriteMarker.sync();
     if (this.uncommittedAtRewrite.size > 0 && accepted.some(({ round }) => this.uncommittedAtRewrite.has(round)))
       await this.rewrite();
@@ -343,7 +343,7 @@ function frameAt(bytes: Buffer, at: number, seed: Buffer, sum: number): Frame | 
 
 /** Finds the first intact frame at or after the given offset. */
 function nextFrame(bytes: Buffer, place: number, seed: Buffer, sum: number): Frame | undefined {
-  // An empty file has an empty seed, which `indexOf` would match at every offset.
+  // Frames are found by searching for `seed`, their common prefix. In an empty file it is empty, and would match everywhere.
   if (seed.length === 0) return undefined;
   for (let at = bytes.indexOf(seed, place); at !== -1; at = bytes.indexOf(seed, at + 1)) {
     const frame = frameAt(bytes, at, seed, sum);

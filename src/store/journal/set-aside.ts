@@ -1,4 +1,4 @@
-/** Moves damaged data to a separate folder, where an operator can search it for lost data. The next erasure deletes it. */
+/** Quarantines damaged data in a separate folder for an operator to inspect, until deleted content is next purged from disk. */
 import type { Disk } from './disk';
 import { systemFailure } from './failures';
 import { ASIDE, ERASED, erasedIn, isAside, ownerOf, writeOwner } from './folder';
@@ -6,7 +6,7 @@ import { JOURNAL } from './journal';
 import { LAST_WRITE_MARKER } from './last-write-marker';
 import { StorageError } from './storage';
 
-/** The maximum number of set-aside folders. Without a limit, repeated damage would fill the disk. */
+/** The maximum number of quarantine folders for damaged data. Without a limit, repeated damage would fill the disk. */
 const MAX_ASIDE = 5;
 
 /**
@@ -20,7 +20,7 @@ export async function setAside(disk: Disk, place: string, history: boolean): Pro
   try {
     const owner = await ownerOf(disk);
     const folders = [JOURNAL, 'snapshots', ...(history ? ['history'] : [])];
-    // Move the last-write marker first. A journal without it counts as damaged, so a crash cannot leave half a journal in use.
+    // Move the last-write marker file first. If the process crashes midway, its absence stops the partial journal from loading.
     const entries = await disk.list('');
     const paths: string[] = [LAST_WRITE_MARKER, ERASED].filter((name) => entries.includes(name));
     for (const folder of folders) paths.push(...(await disk.list(folder)).map((name) => `${folder}/${name}`));

@@ -25,7 +25,7 @@ export interface KeptFile {
   readonly bytes: number;
 }
 
-/** The number in a file's name: the round of a snapshot, or the position after which a segment begins. */
+/** The number in a file's name: a snapshot's round, or the event position after which a history file begins. */
 export function numberOf(name: string): number {
   return Number.parseInt(name.slice(name.indexOf('/') + 1), 10);
 }
@@ -52,7 +52,7 @@ export interface Storage {
    */
   write(writes: readonly DurableWrite[]): Promise<void>;
   /**
-   * Completes an erasure (ADR 37): purges truncated values from the journal's files, and deletes data that was set aside. Journal
+   * Purges deleted content (ADR 37): removes truncated values from the journal's files, and deletes quarantined data. Journal
    * writes wait meanwhile.
    * @param below all rounds below this one must already be truncated
    * @param mark the ID of the erasure, which `erased` returns afterwards

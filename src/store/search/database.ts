@@ -319,7 +319,7 @@ class OpenIndex {
 function fileIn(folder: string): string {
   const file = path.join(folder, FILE);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  // The library locks with a folder, which a killed process leaves behind. Removing it is safe under the data folder's lock.
+  // Remove the SQLite lock that a killed process may have left. This is safe because this process has locked the data folder.
   rmSync(`${file}.lock`, { recursive: true, force: true });
   return file;
 }

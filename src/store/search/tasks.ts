@@ -6,10 +6,11 @@ import type { ParsedQuery } from '../../chat/search-query';
 export interface Progress {
   /** The ID of the log that the index was built from, or '' if there is none. */
   readonly logId: string;
-  /** The index has all events up to this position. `epoch` identifies that part of the log, to detect a restore from backup. */
+  /** The index has all events up to this position. */
   readonly position: number;
+  /** Identifies the log's timeline at `position`. A mismatch shows that the log has diverged, as after a restore from backup. */
   readonly epoch: string;
-  /** The round of the last erasure applied to the index. */
+  /** The log round of the latest deletion that has been purged from the index. */
   readonly erased: number;
 }
 
@@ -20,7 +21,7 @@ export interface Find extends Omit<ParsedQuery, 'room' | 'onlyJoined'> {
   readonly type: 'find';
   /** The keys of the rooms to search. */
   readonly rooms: readonly string[];
-  /** The number of the person with the nick `from`, or 0 if nobody has that nick. */
+  /** The ID of the person whose nick is in the query's `from` filter, or 0 if nobody has that nick. */
   readonly author: number;
   readonly before: number;
   readonly limit: number;
@@ -33,7 +34,7 @@ export type IndexTask =
   | { readonly type: 'check' }
   /** Deletes the index and starts an empty one. */
   | { readonly type: 'clear'; readonly progress: Progress }
-  /** Indexes the events up to `position` from encoded blocks (store/history/block.ts), except those that `erasures` cover. */
+  /** Indexes the events in `blocks` (store/history/block.ts) up to `position`, except the deleted ones listed in `erasures`. */
   | {
       readonly type: 'add';
       readonly blocks: Uint8Array;

@@ -23,7 +23,7 @@ interface ConfirmationPrompt {
 /** A prompt that is shown. `onAnswer` gets the entered reason, or undefined if the user cancels. */
 type OpenPrompt = ConfirmationPrompt & { onAnswer(reason?: string): void };
 
-/** A hook that runs a control's action. The returned `note` shows its error, or a confirmation with a button labelled `verb`. */
+/** Runs a control's action. Render the returned `note` to show errors and prompts. @param verb the confirm button's label */
 function useAction(verb: string, details?: ComponentChildren) {
   const { chat, onActionDone } = useDialogContext();
   const [isBusy, setBusy] = useState(false);
@@ -112,7 +112,7 @@ function Confirmation({ text, hasReason, verb, onAnswer, children }: RenderableP
 
 interface ButtonProps {
   readonly label: string;
-  /** The button's target, appended to its label for screen readers to distinguish buttons with the same label. */
+  /** The name of what the button acts on. Screen readers append it to the label, to tell identical buttons apart. */
   readonly of?: string;
   readonly action: ControlAction;
   /** The text of a confirmation prompt, for irreversible actions. */

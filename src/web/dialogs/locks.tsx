@@ -21,7 +21,7 @@ export function Locks() {
   const [typed, setTyped] = useState('');
   const part = typed.trim().toLowerCase();
   const { rows, refusal } = useRows('locks', '', true);
-  // Also query the typed name: the full list may be truncated, and has only the locks visible in this user's rooms.
+  // Also look up the typed lock name directly: the list may be truncated, and has only locks visible in the user's rooms.
   const named = useRows('locks', part || undefined, true).rows;
   const bots = useRows('bots', '').rows ?? [];
   const room = useRoomName() ?? '';

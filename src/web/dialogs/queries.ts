@@ -9,7 +9,7 @@ import type { AnswerTo } from '../../client/session/requests';
 import type { Chat } from '../chat';
 import { formatRefusalMessage } from './format';
 
-/** The polling interval of a live query. */
+/** How often a dialog repeats a query whose result must stay up to date. */
 const POLL_MS = 3000;
 /** Debounce delay for a query that changes as the user types. */
 const DEBOUNCE_MS = 150;

@@ -114,7 +114,7 @@ function onShortcut(chat: Chat, event: KeyboardEvent): void {
   }
 }
 
-/** Hides input method (IME) keys from other handlers. Checks `keyCode`, as Safari omits `isComposing` on the last key. */
+/** Stops shortcuts from firing during IME composition. Checks `keyCode`, as Safari omits `isComposing` on the last key. */
 function leaveToInputMethod(event: KeyboardEvent): void {
   if (event.isComposing || event.keyCode === COMPOSING) event.stopPropagation();
 }

@@ -1,4 +1,4 @@
-/** The buttons below a message. Tab skips most of them, to keep navigation quick; the message's menu has the same actions. */
+/** The buttons below a message. Most are left out of the Tab order, because the message's menu offers the same actions. */
 
 import type { Command } from '../../chat/commands';
 import { window } from '../../client/commands/actions';

@@ -28,7 +28,10 @@ const EMOJI_NAMED = /:[\w+-]+:/;
 
 export class Composer extends Component<{ chat: Chat; kind: ComposerKind }> {
   private readonly ref = createRef<HTMLTextAreaElement>();
-  /** The completion list: `how` is `requested` after Tab, `closed` after Esc, and unset for automatic. `at` is the selected entry. */
+  /**
+   * The completion menu's state. `at` is the index of the selected entry.
+   * `how` says whether the user opened the menu with Tab or closed it with Esc. If unset, the menu opens as they type.
+   */
   private list: { readonly how?: 'requested' | 'closed'; readonly at: number } = { at: 0 };
 
   private get input(): HTMLTextAreaElement {
@@ -117,7 +120,7 @@ export class Composer extends Component<{ chat: Chat; kind: ComposerKind }> {
     event.stopPropagation();
   };
 
-  /** Handles a key for the completion list. @returns whether the key was consumed; Tab is not if there is nothing to complete */
+  /** Handles a key for the completion menu. @returns false if the key was not used, such as Tab with nothing to complete */
   private onKeyOfList({ key, shiftKey }: KeyboardEvent): boolean {
     const { menu, list, draft } = this;
     if (shiftKey) return false;

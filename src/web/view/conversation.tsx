@@ -22,7 +22,7 @@ import { RoomIntro } from './room-intro';
 
 /** The minimum height of a row. */
 const ENTRY_PX = 24;
-/** How many rows are rendered while the list is scrolled to the bottom, in screenfuls: for the first paint, and afterwards. */
+/** How many screenfuls of the latest messages are rendered: few for a fast first paint, and more afterwards. */
 const [SCREENS_AT_FIRST, SCREENS_AT_END] = [0.4, 1.5];
 /** A scroll position within this distance of the bottom counts as the bottom. */
 const END_PX = 8;
@@ -40,8 +40,9 @@ function keyOf(entry: RoomEntry): number | string {
 export class Conversation extends Component<{ chat: Chat }> {
   private readonly pane = createRef<HTMLElement>();
   private readonly resizing = new ResizeObserver(() => this.restoreScroll());
-  /** The room as last rendered. `drawn` maps each rendered row to its index in `room.entries`. */
+  /** The room as last rendered. */
   private room!: RoomModel;
+  /** The index in `room.entries` of each rendered row. */
   private drawn: number[] = [];
   private hasEnd = true;
   private anchor: readonly [row: HTMLElement, top: number] | undefined;
@@ -264,7 +265,7 @@ function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
   ));
 }
 
-/** The indexes of the rows to render. The range ends where messages are not loaded, so that the user cannot scroll past them. */
+/** The indexes of the rows to render. The range stops at any gap of unloaded messages, so that scrolling cannot skip it. */
 function entriesToDraw({ current: room, preferences }: ChatModel, lastEntries = SCREENS_AT_END * screenEntries()) {
   const { entries, scrolled } = room;
   const isShown = (entry: RoomEntry) => !isHidden(entry, preferences);
@@ -284,7 +285,7 @@ function entriesToDraw({ current: room, preferences }: ChatModel, lastEntries = 
   return { start, end, drawn };
 }
 
-/** Whether messages are missing before the row `at` that can still be fetched. */
+/** Whether there are unloaded messages just before row `at` that the server can still supply. */
 function isGapBefore(room: RoomModel, at: number): boolean {
   const entry = room.entries.at(at);
   return isLoggedEntry(entry) && gapBefore(room, at) > 0 && messagesBefore(entry) > room.deletedThrough;

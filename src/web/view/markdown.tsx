@@ -60,7 +60,7 @@ function Code({ text, language }: { text: string; language: string }) {
 }
 
 function spanOf({ text, bold, italic, code, href }: Span, at: number, all: readonly Span[]): ComponentChildren {
-  // A link label made of several spans could fake a URL without matching `LIKE_ADDRESS`, so always show its real target.
+  // Show the real URL if the label has mixed formatting: its parts could spell a fake address that no single part matches.
   const isInParts = all[at - 1]?.href === href || all[at + 1]?.href === href;
   const isMasked = href !== undefined && text !== href && (isInParts || LIKE_ADDRESS.test(text));
   let drawn = code ? sanitizeWithTabs(text) : withLinks(text);

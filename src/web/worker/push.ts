@@ -7,8 +7,9 @@ import type { Note, WebAppPush } from '../../client/text/notifications';
 
 declare const self: ServiceWorkerGlobalScope;
 
-/** How many notification IDs (tags) are remembered for deduplication, and how many notifications per room are shown at once. */
+/** How many notification IDs (tags) are remembered, so that no message notifies twice. */
 const MAX_TAGS = 256;
+/** Max notifications shown at once for one room. */
 const MAX_PER_ROOM = 8;
 /** How long the "Nothing new" notification stays. Browsers require each push to show one, and Firefox checks 3 s after the push. */
 const PLACEHOLDER_MS = 4000;

@@ -43,7 +43,7 @@ export interface Step extends Draft {
   readonly historyAt: number;
 }
 
-/** The last editing action, kept because the next key may continue it, as with repeated kills or typing. */
+/** The last editing action. The next key may extend it: consecutive cuts merge, and typed characters form one undo step. */
 export type LastAction =
   | { readonly type: 'none' | 'typing' | 'erasing' | 'killing' }
   /** Ctrl-X was pressed, which gives the next key another meaning. */
@@ -61,8 +61,9 @@ export interface Edited {
 
 const MAX_HISTORY = 500;
 const MAX_STEPS = 200;
-/** Size limits, in UTF-16 units, for the whole input history and for each undo or redo stack. */
+/** Max total length of the input history, in UTF-16 units. */
 const MAX_HISTORY_UNITS = 262_144;
+/** Max total length of the drafts on one undo or redo stack, in UTF-16 units. */
 const MAX_STEP_UNITS = 262_144;
 
 const NO_ACTION: LastAction = { type: 'none' };
@@ -93,14 +94,17 @@ export function cursorIn({ before }: Editor): number {
   return before.join('').length;
 }
 
-/** Loads a draft that the chat model changed, as one undo step. Closes any paste prompt, as `draft` includes the pasted text. */
+/**
+ * Copies a changed draft from the chat model into the editor, as one undo step.
+ * An open prompt to confirm a paste is closed, because `draft` already includes the pasted text.
+ */
 export function followDraft(editor: Editor, draft: string, cursor: number): Editor {
   if (draft === draftIn(editor) && cursor === cursorIn(editor)) return editor;
   const prompt = editor.prompt?.type === 'paste' ? undefined : editor.prompt;
   return changeDraft({ ...editor, prompt }, draftOf(draft, cursor));
 }
 
-/** The text to save for the next run. If the user is browsing input history, this is their draft plus any edited entry. */
+/** The text to save at exit: the user's draft, plus any line that they recalled from the input history and then edited. */
 export function unsentIn(editor: Editor): string {
   const { history, historyAt, unsent } = editor;
   if (historyAt === history.length) return draftIn(editor);
@@ -212,7 +216,7 @@ export function enterLine(editor: Editor): Editor {
   return { ...EMPTY_EDITOR, history, historyAt: history.length };
 }
 
-/** Ends the current run of typing, erasing or killing, so that the next key does not continue it. */
+/** Forgets the last editing action, so that the next key is not merged into the same undo step or the same cut text. */
 export function endAction(editor: Editor): Editor {
   return editor.lastAction.type === 'none' ? editor : { ...editor, lastAction: NO_ACTION };
 }
@@ -221,7 +225,7 @@ export function endAction(editor: Editor): Editor {
 function changeDraft(editor: Editor, { before, after }: Draft, action: LastAction = NO_ACTION): Editor {
   const next = { ...editor, before, after, lastAction: action };
   const mayContinue = action.type === 'typing' || action.type === 'erasing';
-  // A key that changes no text must not start a run of typing or erasing, because that run would then have no undo step.
+  // Only the first of consecutive edits records an undo step, so a key that changes no text must not count as the first.
   if (textOf(next) === textOf(editor)) return mayContinue ? { ...next, lastAction: editor.lastAction } : next;
   const isConsecutive = mayContinue && action.type === editor.lastAction.type;
   return { ...next, undos: isConsecutive ? editor.undos : withStep(editor.undos, editor), redos: [] };
@@ -305,7 +309,7 @@ export interface KillRing {
 }
 
 const MAX_KILLS = 32;
-/** The most UTF-16 units of all texts in the ring. */
+/** Max total length of the cut texts that are kept for Ctrl-Y, in UTF-16 units. */
 const MAX_KILL_UNITS = 262_144;
 
 export const EMPTY_KILL_RING: KillRing = { texts: [], at: 0 };
@@ -321,7 +325,7 @@ function extendKill({ texts }: KillRing, text: string, side: 'before' | 'after')
   return addKill({ texts: texts.slice(0, -1), at: 0 }, side === 'before' ? text + last : last + text);
 }
 
-/** Chooses the next older text to insert; after the oldest, the newest. */
+/** Selects the next older cut text for pasting (Alt-Y), wrapping around from the oldest to the newest. */
 function rotateKillRing({ texts, at }: KillRing): KillRing {
   return { texts, at: at > 0 ? at - 1 : texts.length - 1 };
 }
@@ -391,7 +395,7 @@ export function pastedMessages({ text }: PastePrompt): readonly string[] {
   return pastedLines(text).filter((line) => line.trim() !== '');
 }
 
-/** The length of the draft and of a paste that waits for a decision, in UTF-16 units. */
+/** The length of the draft plus any pasted text that awaits the user's confirmation, in UTF-16 units. */
 export function draftUnits(editor: Editor): number {
   return textOf(editor).length + waitingPaste(editor).length;
 }

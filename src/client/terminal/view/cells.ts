@@ -7,7 +7,7 @@ import { sanitize, sanitizeLine } from '../../text/sanitize';
 const MAX_MARKS = 4;
 const ASCII = /^[\n -~]*$/;
 const FLAG_LETTERS = 0x1f1e6;
-/** How many UTF-16 units the segmenter gets at once. It is slow with long texts. */
+/** Text is passed to `Intl.Segmenter` in chunks of this many UTF-16 units, because it is slow on long strings. */
 const SLICE_UNITS = 64;
 /** Text in which each UTF-16 unit is a grapheme: Latin letters, punctuation, and the symbols that the window draws. */
 const NEVER_JOINED = /^[\n -\u02ff\u2010-\u2027\u2190-\u2bff]*$/;

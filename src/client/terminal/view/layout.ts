@@ -20,8 +20,9 @@ export interface Layout {
 
 /** The minimum width of the message pane. To keep it, the list of people is hidden first, and then the list of rooms. */
 const MIN_CONVERSATION = 60;
-/** The width of a side list (rooms or people), and of the vertical line beside it. */
+/** The width of a side list (rooms or people), in columns. */
 const LIST_WIDTH = 16;
+/** The width of the vertical line between two panes, in columns. */
 const SEPARATOR = 1;
 /** One row for the title, one for the status line. */
 const FIXED_ROWS = 2;

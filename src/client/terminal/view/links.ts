@@ -9,7 +9,7 @@ export const CODES = /(\u001b\[[\d;]*m|\u001b\]8;[^\u001b]*\u001b\\)/;
 const CLOSE = '\u001b]8;;\u001b\\';
 const open = (address: string) => `\u001b]8;id=synod;${address}\u001b\\`;
 
-/** @param rows wrapped rows of a text from `markLinks` */
+/** Turns URLs into clickable terminal hyperlinks. @param rows wrapped text whose URLs were delimited by `markLinks` */
 export function withLinks(rows: readonly string[]): readonly string[] {
   const text = rows.join('\n');
   if (!text.includes(LINK_START)) return rows;

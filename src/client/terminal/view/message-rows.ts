@@ -29,7 +29,7 @@ const STYLE_MARKS = /[\u0080-\u008f]/g;
 /** The rendered rows are cached for messages of at least this many UTF-16 units. */
 const MIN_CACHED_UNITS = 200;
 const cache = new WeakMap<DisplayedMessage, Map<string, readonly string[]>>();
-/** Cache entries per message. Measuring, drawing and highlighting a message each use a different `Frame`. */
+/** Max cached renderings of one message. It is laid out differently for measuring, drawing and highlighting. */
 const MAX_FRAMES = 4;
 
 /** Renders a message as rows with placeholder characters for styles, which `withStyles` turns into escape sequences. */

@@ -48,7 +48,7 @@ const CONNECTION_PROBLEMS: Readonly<Record<StatusEvent['state'], string>> = {
 };
 
 const CLOSING_KEYS = new Set(['escape', 'f1', 'f2', 'f4']);
-/** Keys that leave the overlay open when pressed with Ctrl: repaint, and suspend. */
+/** Ctrl-L (repaint) and Ctrl-Z (suspend) leave an overlay such as the help open, unlike other shortcuts. */
 const KEEPING_KEYS = new Set(['l', 'z']);
 
 /** The ID of the F2 pane's status query, which distinguishes its result from that of a typed command. */
@@ -118,7 +118,7 @@ export function scrollOverlay(state: WindowState, overlay: Overlay, by: number):
   return noEffects({ ...state, overlay: { ...overlay, top } });
 }
 
-/** Closes an overlay (such as help) that was already open before this shortcut key, so that the user sees the key's effect. */
+/** Closes an overlay such as the help after a shortcut key, to reveal the key's effect. One that the key opened stays open. */
 export function uncover(before: WindowState, state: WindowState, { name = '', ctrl }: Key): WindowState {
   const isOld = state.overlay !== undefined && state.overlay === before.overlay;
   return isOld && !(ctrl && KEEPING_KEYS.has(name)) ? { ...state, overlay: undefined } : state;

@@ -242,7 +242,7 @@ export function firstVisible(room: RoomModel, { below, hidden }: Scrolled, pane:
 /** The index of the last message that is visible with all its rows. */
 export function lastVisible(room: RoomModel, { below, hidden }: Scrolled, pane: Pane): number {
   const at = room.entries.length - 1 - below;
-  // Scrolling always leaves one row of the bottom entry visible, so an entry of one row is never cut off.
+  // `hidden` rows of the bottom entry are off screen. Its first row is always shown, so a one-row entry is fully visible.
   const isCut = hidden > 0 && at >= 0 && heightOf(room, at, pane) > 1;
   return loggedEntryBefore(room.entries, isCut ? at : at + 1)?.index ?? 0;
 }
@@ -304,7 +304,7 @@ function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly stri
       const post = postRows(entry, pane, {
         before,
         mark: isHighlighted ? glyphs.highlighted : glyphs.committed,
-        // The state mark of the user's own messages is not dimmed, because users check it to see that a post arrived.
+        // Do not dim the delivery mark (such as ✓) on the user's own messages: they check it to see that a post arrived.
         markStyle: isHighlighted || isOwn(pane, entry) ? '' : SGR.dim,
         nickStyle: isMention(entry, pane) ? SGR.reverse : '',
         rowStyle: isHighlighted ? SGR.bold : entry.deleted ? SGR.dim : '',

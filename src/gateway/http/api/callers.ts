@@ -30,14 +30,15 @@ const TOKEN_BYTES = 16 * 1024 * 1024;
 const BUSY_BYTES = 32 * 1024 * 1024;
 const SHARE_BYTES = 10 * REQUEST_BYTES;
 const TOTAL_BYTES = 64 * 1024 * 1024;
-/** The maximum number of tokens with a session, and the idle timeout of such a session. */
+/** The maximum number of API tokens that have a chat session at this gateway. */
 const MAX_CALLERS = 5000;
+/** An API token's chat session is closed after this long without a request. */
 const IDLE_MS = 600_000;
 /** How long the servers' refusal of a token is cached. */
 const REFUSED_MS = 60_000;
 /** The error codes that mean the token itself is invalid. */
 const INVALID_TOKEN_CODES = ['bad-code', 'device-removed', 'removed', 'other-person'];
-/** How many message indexes each caller caches. It is more than the number of requests that can be in flight. */
+/** The size of each API token's cache of posted messages (`Caller.indexes`): enough for all its concurrent requests. */
 const MAX_INDEXES = TOKEN_BYTES / REQUEST_BYTES;
 
 const BAD_TOKEN: Problem = {
@@ -115,7 +116,7 @@ export class Caller {
   isSlowed = false;
   /** Maps the log position of each of this caller's latest messages to the message's index within its room. */
   readonly indexes = new Map<number, number>();
-  /** This caller's latest requests for locks, by lock name and claim ID. True if the lock was lost in a rollback of the cluster. */
+  /** For each recent lock request of this API token: whether the lock was lost because the log was rolled back. */
   readonly isLostByClaim = new Map<string, boolean>();
   /** The bytes charged to each of this caller's requests, and their sum. */
   private readonly requests = new Map<PendingRequest, number>();
@@ -228,7 +229,7 @@ export class Caller {
     }
   }
 
-  /** Aborts the requests that are not yet submitted. Submitted ones get their outcomes from the session. */
+  /** Handles the end of the chat session: aborts the HTTP requests that have not sent their command to the cluster yet. */
   private onEnded(): void {
     const why = INVALID_TOKEN_CODES.includes(this.session.problem.code) ? BAD_TOKEN : this.session.problem;
     for (const request of this.requests.keys()) if (!request.isSubmitted) request.abort(why);

@@ -15,13 +15,15 @@ import { fromQuery, queryOf } from './input';
 import { EVENTS_FIELDS } from './operations';
 import { tooMany } from './responses';
 
-/** Per-token limits on open streams, and on new streams per second. Opening a stream writes to the log. */
+/** The maximum number of open event streams per API token. */
 const MAX_STREAMS = 32;
+/** How many event streams an API token may open per second. Limited because opening one writes to the replicated log. */
 const STREAMS_PER_SECOND = 5;
 /** The interval of keep-alive comments. Proxies close a connection that is silent for a minute. */
 export const COMMENT_MS = 15_000;
-/** A stream pauses above this many unsent bytes, and is closed if that lasts for `STUCK_COMMENTS` keep-alive intervals. */
+/** An event stream pauses when more than this many bytes are waiting for its client to read them. */
 const FULL_BYTES = 256 * 1024;
+/** An event stream is closed if its output buffer stays full for this many keep-alive intervals. */
 const STUCK_COMMENTS = 8;
 
 const HEADERS = {
@@ -73,7 +75,8 @@ async function stream(request: PendingRequest, caller: Caller, after: number | u
   };
   const begin = (position: number) => {
     request.clearTimeout();
-    // npm's eventsource ignores the ID of an event without data, so include some. Naming the event hides it from `onmessage`.
+    // The `ready` event gives the client its first event ID. It has data because npm's eventsource ignores the ID otherwise, and
+    // it has a name so that it does not reach the client's `onmessage` handler.
     const data = JSON.stringify({ type: 'ready', position });
     outgoing.writeHead(200, HEADERS).write(`retry: 1000\nevent: ready\nid: ${position}\ndata: ${data}\n\n`);
     stopComments = caller.connection.machine.timers.every(COMMENT_MS, comment);

@@ -11,12 +11,16 @@ import { type Caller, REQUEST_BYTES } from './callers';
 import { jsonSchemaOf } from './json-schema';
 import { valuesOf } from './operations';
 
-/** The limits of a body and of a multipart form, both as they are sent and after decompression. Discord also takes 10 MiB. */
+/** The maximum size of a request body other than a multipart form, both before and after decompression. */
 const MAX_BODY_BYTES = 1024 * 1024;
+/** The maximum size of a multipart form, both before and after decompression. Discord's webhooks have the same limit. */
 const MAX_FORM_BYTES = 10 * 1024 * 1024;
 const FORM_LIMITS = { parts: 64, files: 10, fieldSize: MAX_BODY_BYTES };
 const SLICE_BYTES = 16 * 1024;
-/** Larger bodies are read only after the token is validated. Smaller ones are read first, so a disconnect cannot lose them. */
+/**
+ * A request body up to this size is read at once, so that it is not lost if the client disconnects early. A larger body is read
+ * only after the API token has been validated.
+ */
 const EAGER_BYTES = 128 * 1024;
 /** How long a body may take to arrive. */
 export const BODY_MS = 30_000;

@@ -61,7 +61,7 @@ export function valuesOf(fields: Fields, given: unknown, more: Values = {}): Val
 
 export const KEY_PATTERN = /^[!-~](?:[ -~]{0,253}[!-~])?$/;
 
-/** Turns the Idempotency-Key header into the key of a `once` command; undefined without that header. @throws SchemaError */
+/** Derives the key by which the servers deduplicate a command from the Idempotency-Key header, if any. @throws SchemaError */
 export function keyOf(headers: Values, caller: Caller): string | undefined {
   const given = headers['idempotency-key']?.toString();
   if (given === undefined) return undefined;
@@ -195,7 +195,10 @@ const COMMANDS = [
 
 const ANSWER_FORMS = [POST, ...['react', 'edit', 'delete', 'topic'].map(formOf)];
 const STEP = { consumer: ConsumerName, from: count, to: count };
-/** Errors after which the consumer may not have advanced. With any other, it advanced but a command in `answers` failed. */
+/**
+ * The errors of `advance` after which the consumer (a named cursor in the event log) may still be at its old position. Any other
+ * error means that the cursor moved, but one of the commands sent with the request was refused.
+ */
 const NOT_MOVED = [
   'consumer-moved',
   'no-such-consumer',
@@ -310,7 +313,7 @@ const SESSION_QUERIES = [
 ];
 
 const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row, messageList }): Operation => {
-  // Every query takes the parameter `name`. Where `--json` has a more specific one, such as `room` or `nick`, that works too.
+  // Every query takes its subject in the parameter `name`. Also accept the `--json` client's alias for it, such as `room`.
   const [subject = 'name'] = Object.keys(JSON_FORMS.find(({ type }) => type === what)?.fields ?? {});
   const names = subject === 'name' ? subject : `${subject} (or name)`;
   return {

@@ -10,7 +10,7 @@ import { encodingOf, fromQuery, isMultipart, parseForm, queryOf, readBody } from
 import { keyOf, UPLOAD_FIELDS } from './operations';
 import { json, orThrow } from './responses';
 
-/** A placeholder that matches no file ID and no request hash. */
+/** A dummy file ID and request hash, for commands that only need the servers to look up an idempotency key. */
 const NONE = '0'.repeat(32);
 const READ_BYTES = 64 * 1024;
 
@@ -70,7 +70,7 @@ async function isUsed(key: string, request: PendingRequest, caller: Caller) {
   throw new HttpError(outcome);
 }
 
-/** Reads a retry's body without storing it or using quota. Only its hash is needed, to detect a reused key with another file. */
+/** Reads and discards the body of a retried upload. Reading feeds the hash that checks that the retry has the same file. */
 async function discard({ bytes, read }: FileContent, request: PendingRequest): Promise<string> {
   for (let offset = 0; offset < bytes; offset += READ_BYTES) {
     request.setTimeout(STALL_MS, STALLED);

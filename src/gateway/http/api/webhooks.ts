@@ -68,7 +68,8 @@ async function postAll(
   const postFirst = (asFallback: boolean) =>
     caller.post(commands[0] as PlainCommand, key, () => (asFallback ? caller.hashOf('fallback', digest) : digest));
   const first = await postFirst(isFallback);
-  // The earlier attempt may have used the other hash (with files, or text only). Try that hash to get its acknowledgement.
+  // `key-reused` may mean that an earlier attempt posted the files and this one only the text, or the reverse. The two cases have
+  // different request hashes, so retry with the other hash to get the earlier attempt's acknowledgement.
   if (first.type === 'error' && first.code === 'key-reused') return orThrow(await postFirst(!isFallback));
   if (first.type === 'error') throw new HttpError(first);
   const outcomes = await Promise.all(
@@ -98,7 +99,7 @@ async function storeFiles(
 ): Promise<readonly PlainCommand[]> {
   const { limits, machine } = caller.connection;
   const timeout = new AbortController();
-  // A form without text has no text-only fallback, so only the normal upload timeout applies.
+  // If storing the files is slow, give up and post only the text. Without text, wait for the normal upload timeout instead.
   const cancelTimeout = text === '' ? undefined : machine.timers.after(FILES_MS, () => timeout.abort());
   try {
     for (const { name: wanted, content } of files) {

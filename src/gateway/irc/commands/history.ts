@@ -216,7 +216,7 @@ async function listTargets(connection: Connection, params: readonly string[], re
   reply.only(batchOf(connection.newBatch(), { params: ['draft/chathistory-targets'] }, lines));
 }
 
-// ---- How far the person has read ----------------------------------------------------------------------------------
+// ---- Read markers ------------------------------------------------------------------------------------------------
 
 async function markRead(connection: Connection, { params: [target, anchor], reply }: Call): Promise<void> {
   if (target === undefined) return reply.fail('MARKREAD', 'NEED_MORE_PARAMS', 'MARKREAD needs a room or a nick');

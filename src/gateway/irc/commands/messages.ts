@@ -117,7 +117,7 @@ function post(
   connection.commands.onPosted(reply, outcomes);
 }
 
-/** Finds the first file link in a text. If the file is the client's own upload, posting this message makes the servers keep it. */
+/** Finds the first link to an uploaded file in a text. The servers keep an upload only if its owner posts it in a message. */
 function uploadIn(text: string): { readonly file: string; readonly name: string } | undefined {
   const [, file, name = ''] = /\/files\/([0-9a-f]{32})\/([\w.%~-]+)/.exec(text) ?? [];
   return file === undefined ? undefined : { file, name: safeName(new URLSearchParams(`n=${name}`).get('n') ?? '') };
@@ -202,7 +202,7 @@ function addToBatch(connection: Connection, { params, tags, reply }: Call, kind:
     return failBatch(connection, reply, 'MULTILINE_MAX_BYTES', String(gateway.textBytes), 'The text is too long');
 }
 
-/** Discards the open batch. The error answers the BATCH command that opened it, whose label the client is waiting for. */
+/** Discards the client's unfinished multiline message, and sends the error as the reply to its opening BATCH command. */
 function failBatch(connection: Connection, current: Reply, code: string, ...params: string[]): void {
   const reply = connection.openBatch?.reply ?? current;
   connection.openBatch = undefined;

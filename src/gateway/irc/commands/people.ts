@@ -128,7 +128,7 @@ function setName(connection: Connection, { params: [name = ''], reply }: Call): 
   }
 }
 
-// ---- Who is here --------------------------------------------------------------------------------------------------
+// ---- Presence -----------------------------------------------------------------------------------------------------
 
 async function monitor(connection: Connection, { params: [verb = '', list], reply }: Call): Promise<void> {
   const { presence } = connection;

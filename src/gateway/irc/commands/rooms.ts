@@ -63,7 +63,7 @@ export async function showRoom(connection: Connection, room: string, reply = con
 /** Queries the members of a room, and stores them in the cache that all connections share. */
 async function fetchMembers({ session, cache }: Connection, room: string): Promise<readonly MemberRow[]> {
   const rows = await session.query('names', room);
-  // Conversations are not cached: their names (`@nick`) are relative to the viewer, so they cannot be shared keys.
+  // Do not cache the members of a direct conversation: a name such as `@bob` means a different conversation for each user.
   if (!rows || isConversation(room)) return rows ?? [];
   const nicks = rows.map(({ name }) => name);
   cache.setMembers(room, nicks);
@@ -95,7 +95,7 @@ export function prefixOf({ moderator, speaker }: MemberRow, all: boolean): strin
   return all ? both : both.slice(0, 1);
 }
 
-/** Joins all the named rooms concurrently, so that the joins can be committed in one round. */
+/** Joins all the named rooms concurrently, so that the servers can commit the joins in one consensus round. */
 async function join(connection: Connection, { params: [targets = ''], reply }: Call): Promise<void> {
   const named = targetsIn(reply, targets, MAX_ROOMS);
   await connection.gateway.limiter.pass('in', () =>
