@@ -115,7 +115,7 @@ export class Backup {
     const refusal = (what: string) =>
       new ExitError(EXIT.data, `${this.folder}: the backup there ${what}; keep it, and name another folder`);
     if (label.logId !== chat.logId) throw refusal('belongs to another cluster, or predates a restore of this one');
-    if (label.round > round) throw refusal('is ahead of the cluster');
+    if (label.round > round) throw refusal('is ahead of the cluster, so updating it would lose its latest messages');
     const earlier = await openStored(this.files, label.snapshot);
     if ('bad' in earlier || areSameLog(earlier.chat, chat)) return;
     throw refusal('has messages that the cluster lost when it was rolled back to older copies');
