@@ -13,6 +13,8 @@ export interface ClientSocket {
   /** Where the client connects from. It is used for rate limits, and shown to nobody. */
   readonly address: string;
   readonly protocol: Protocol;
+  /** Set if the client must log in even in a chat that allows anonymous users. */
+  readonly needsLogin?: boolean;
   /** @param lines without line endings @param onWritten called when the kernel has accepted them; never if the connection breaks first */
   send(lines: readonly string[], onWritten?: () => void): void;
   /** Stops reading from the client until `resume` is called. */
@@ -52,7 +54,7 @@ export interface Handler {
 }
 
 /** Makes the handler for a new client. */
-export type OpenHandler = (address: string, output: Output) => Handler;
+export type OpenHandler = (address: string, output: Output, needsLogin?: boolean) => Handler;
 
 /** The maximum number of connections, including closed ones whose last lines are still being processed. */
 export const MAX_CONNECTIONS = 20_000;
@@ -137,7 +139,7 @@ export class Connections {
     this.accepted += 1;
     const entry: Entry = {
       socket,
-      handler: this.protocols[socket.protocol](socket.address, output),
+      handler: this.protocols[socket.protocol](socket.address, output, socket.needsLogin),
       slot: this.slots[this.accepted % SLOTS] as Set<Entry>,
       pendingLines: 0,
       isPaused: false,

@@ -1,6 +1,7 @@
 /** Carries protocol lines over WebSockets, one line per WebSocket message. */
 import { IncomingMessage, type Server } from 'node:http';
 import { type WebSocket, WebSocketServer } from 'ws';
+import { isLoopback } from './client-addresses';
 import { IRC_LINE_BYTES } from './connections';
 import { closeSoon, type Listener, type OnClient } from './listen';
 
@@ -12,6 +13,7 @@ const SUBPROTOCOLS = [WEB_APP, BINARY_IRC, 'text.ircv3.net'];
 const MAX_MESSAGE_BYTES = 96 * 1024;
 /** The interval of WebSocket pings. Proxies close a connection that is silent for a minute. */
 const PING_MS = 25_000;
+const LOCAL_ORIGIN = /^https?:\/\/(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/;
 
 /**
  * A request class that ignores `Upgrade` headers other than WebSocket. Otherwise requests from Java's HTTP client, which always
@@ -29,7 +31,7 @@ export class WebRequest extends IncomingMessage {
   }
 }
 
-/** There is no Origin check: clients are not identified by cookie or address, so another website gains no access by connecting. */
+/** Any origin may connect: clients are not identified by cookie, so another website cannot act as a member. */
 export function acceptWebSockets(server: Server, listener: Listener, onClient: OnClient): void {
   const sockets = new WebSocketServer({
     noServer: true,
@@ -46,9 +48,12 @@ export function acceptWebSockets(server: Server, listener: Listener, onClient: O
 function serve(socket: WebSocket, { socket: tcp, headers }: IncomingMessage, listener: Listener, onClient: OnClient) {
   const protocol = socket.protocol === WEB_APP ? 'web' : 'irc';
   const options = { binary: socket.protocol === BINARY_IRC };
+  const address = listener.clientAddresses.addressOf(tcp, headers);
   const handlers = onClient({
-    address: listener.clientAddresses.addressOf(tcp, headers),
+    address,
     protocol,
+    // Otherwise any website that is open in a browser on this host could read a loopback-only chat as an anonymous user.
+    needsLogin: isLoopback(address) && headers.origin !== undefined && !LOCAL_ORIGIN.test(headers.origin),
     send: (lines, onWritten) => {
       const onLast = (error?: Error) => error || tcp.destroyed || onWritten?.();
       tcp.cork();

@@ -21,6 +21,7 @@ interface Written {
 function written(change: (config: Written) => void = () => {}): string {
   const config = JSON.parse(readFileSync(path.join(CONFIGS, 'cluster-3.json'), 'utf8')) as Written;
   delete config.balancers;
+  delete config.people;
   config.balancer = { clients: 'tcp://127.0.0.1:7300', servers: 'tcp://127.0.0.1:7301' };
   change(config);
   return JSON.stringify(config);
@@ -49,6 +50,7 @@ describe('a configuration is accepted', () => {
     const config = loadConfig(path.join(CONFIGS, `cluster-${size}.json`));
     expect(config.servers.map(({ id }) => id)).toEqual(Array.from({ length: size }, (_, index) => index + 1));
     expect(config.storage).toBe('disk');
+    expect(config.access.anonymousUsers).toBe(true);
     expect(config.servers[0]?.dataDir).toBe(path.resolve(CONFIGS, `../data/cluster-${size}/server-1`));
   });
 

@@ -37,14 +37,18 @@ async function visit(port: number, origin: string): Promise<'let in' | number | 
   return result;
 }
 
-test('an IRC client on another web site may connect', async () => {
-  listener = await listenForWeb(
-    PLACE,
-    () => SILENT,
-    warn,
-    () => new Response(),
-  );
-  expect(await visit(listener.port, 'https://example.org')).toBe('let in');
+test.each([
+  ['https://example.org', true],
+  ['http://localhost.example.org', true],
+  ['null', true],
+  ['http://localhost:8080', false],
+  ['http://[::1]', false],
+  ['', false],
+])('an IRC client with the origin "%s" may connect; it has to log in: %s', async (origin, needsLogin) => {
+  const onClient = jest.fn(() => SILENT);
+  listener = await listenForWeb(PLACE, onClient, warn, () => new Response());
+  expect(await visit(listener.port, origin)).toBe('let in');
+  expect(onClient).toHaveBeenCalledWith(expect.objectContaining({ needsLogin }));
 });
 
 test('a gateway closes though a client does not read', async () => {

@@ -87,12 +87,13 @@ export class TestGateway {
   }
 
   /** @param isWritten whether the system takes what is sent to the client */
-  client(isWritten = true) {
+  client(isWritten = true, needsLogin = false) {
     const lines: string[] = [];
     const nothing = () => {};
     const handlers = this.connections.accept({
       address: '192.0.2.1',
       protocol: 'irc',
+      needsLogin,
       send: (sent, onWritten) => lines.push(...sent) && isWritten && onWritten?.(),
       pause: nothing,
       resume: nothing,

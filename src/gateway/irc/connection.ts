@@ -97,6 +97,7 @@ export class Connection implements Handler, Recipient {
     /** The client's address. It is used only for rate limits, and never shown. */
     readonly address: string,
     readonly output: Output,
+    readonly needsLogin: boolean,
   ) {
     this.sinceMs = gateway.machine.clock.monotonicMs();
     this.lastInputMs = this.sinceMs;

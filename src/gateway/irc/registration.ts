@@ -45,6 +45,8 @@ export class Registration {
     if (connection.isGone) return;
     this.password = '';
     if (connection.account === '' && invalidNick !== '') return this.onRefused(badNick(invalidNick, names));
+    if (connection.account === '' && connection.needsLogin)
+      return this.onRefused({ code: 'no-anonymous-users', message: 'a client on another website cannot be anonymous' });
     connection.stage = 'registering';
     connection.output.touch();
     await limiter.pass('new', () => this.complete());

@@ -52,7 +52,7 @@ function createGateway(options: IrcOptions) {
 export function ircService(options: IrcOptions) {
   const gateway = createGateway(options);
   return {
-    open: (address: string, output: Output) => new Connection(gateway, address, output),
+    open: (address: string, output: Output, needsLogin = false) => new Connection(gateway, address, output, needsLogin),
     /** The session of the client that has this token for its uploads. */
     sessionOf: (token: string) =>
       [...gateway.connections].find(({ isRegistered, uploadToken }) => isRegistered && uploadToken === token)?.chat,

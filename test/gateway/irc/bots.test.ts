@@ -258,6 +258,14 @@ describe('a login', () => {
       expect(withText(await gateway.client().does('NICK stranger', user), ' 465 ')).toContain('PASS name:password');
     }));
 
+  test('is the only way in for a client on a remote website', () =>
+    withGateway(async (gateway, enter) => {
+      await register(gateway, enter('bob'), 'sesame now');
+      const reply = async (...lines: string[]) => commandsIn(await gateway.client(true, true).does(...lines, user));
+      expect(await reply(`NICK eve${runs}`)).toEqual(['465', 'ERROR', '*closed']);
+      expect(await reply('PASS :sesame now', `NICK bob${runs}`)).toContain('001');
+    }));
+
   test('with a wrong PASS makes nobody an anonymous user, and is slowed down', () =>
     withGateway(async (gateway) => {
       const guess = () => gateway.client().does(`PASS eve${runs}:barley`, `NICK eve${runs}`, user);
