@@ -63,7 +63,8 @@ export function needsQuotation({ room, index, target }: MessageEvent, capabiliti
 
 /**
  * Converts a chat message to IRC lines. A long or multiline message is split, in a multiline batch if the client supports that.
- * @param how `isLate`: a replay, so clients without server-time get the time in the text. `resends`: how often the post was retried
+ * With `isLate`, the message is a replay, so a client without server-time gets the time in the text.
+ * `resends`, the number of retries of the post, is sent in the tag `synod/resent`.
  */
 export function linesOfMessage(
   message: MessageEvent,

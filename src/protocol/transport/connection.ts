@@ -82,7 +82,7 @@ export interface ConnectionOptions {
   /** The delay before reconnecting after a refused handshake. */
   readonly retryMs: number;
   readonly nameOf: (host: string) => Name;
-  /** Called with 'down' if the host name has no address. */
+  /** Used here to report 'down' for a host name that does not resolve, which the socket itself never learns of. */
   readonly onConnectionChange: OnConnectionChange;
 }
 
