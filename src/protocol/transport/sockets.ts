@@ -92,6 +92,8 @@ export interface Source {
 export async function receiveAll(socket: Source, onMessage: OnFrames): Promise<void> {
   for (let workedMs = 0; !socket.closed; ) {
     const frames = await receiveOne(socket);
+    // A handler may reply, and sending on a closed socket throws.
+    if (socket.closed) return;
     const startMs = performance.now();
     const busy = frames && onMessage(frames);
     workedMs += performance.now() - startMs;

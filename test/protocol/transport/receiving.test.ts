@@ -43,3 +43,12 @@ describe('reading from a socket', () => {
     await expect(receiveAll(new FakeSource([failure('ENOTSOCK')]), () => {})).rejects.toThrow('ENOTSOCK');
   });
 });
+
+test('a message that arrives while the socket is being closed is dropped', async () => {
+  const socket = { closed: false, receive: async () => [Uint8Array.of(1)] };
+  const onMessage = jest.fn();
+  const receiving = receiveAll(socket, onMessage);
+  socket.closed = true;
+  await receiving;
+  expect(onMessage).not.toHaveBeenCalled();
+});
