@@ -121,7 +121,7 @@ export interface EventDescription<Kind extends string, Details extends Fields, M
 export interface BadgeReader {
   /** The reader's numeric account ID. */
   readonly person: number;
-  ignores(nick: string): boolean;
+  ignores(person: Pick<Happened, 'nick' | 'author'>): boolean;
 }
 
 export interface Badge {

@@ -12,6 +12,7 @@ import { MAX_PAGE_MESSAGES } from './client-limits';
 import { parseJson } from './json';
 import {
   DEFAULT_PREFERENCES,
+  type LegacyPreferences,
   PREFERENCE_CHOICES,
   PREFERENCE_NAMES,
   type PreferenceName,
@@ -23,8 +24,6 @@ import { showProblem, showUnknownKey } from './problems';
 const MAX_FILE_BYTES = 256 * 1024;
 const FILE_MODE = 0o600;
 const MAX_NAME_CHARS = 64;
-const MAX_IGNORED = 200;
-const MAX_HIGHLIGHTS = 20;
 /** The maximum number of problems reported for one file. */
 const MAX_PROBLEMS = 8;
 /** A user who types this as the value of a preference resets it to its default. */
@@ -49,8 +48,6 @@ const KNOWN: Readonly<Record<PreferenceName, Preference>> = {
   joins: oneOf(PREFERENCE_CHOICES.joins),
   mouse: oneOf(PREFERENCE_CHOICES.mouse),
   notify: oneOf(PREFERENCE_CHOICES.notify),
-  highlights: words(MAX_HIGHLIGHTS, 'words'),
-  ignored: words(MAX_IGNORED, 'nicks'),
   nick: { schema: name, allowed: 'a nick', read: asTyped },
   room: { schema: name, allowed: 'a room', read: asTyped },
   history: {
@@ -60,13 +57,7 @@ const KNOWN: Readonly<Record<PreferenceName, Preference>> = {
   },
 };
 
-function words(max: number, what: string): Preference {
-  return {
-    schema: z.array(name).max(max),
-    allowed: `at most ${max} ${what}`,
-    read: (text) => text.split(/\s+/).filter((word) => word !== ''),
-  };
-}
+const Legacy = z.object({ highlights: z.array(name).catch([]), ignored: z.array(name).catch([]) });
 
 function oneOf(values: readonly string[]): Preference {
   return { schema: z.enum(values), allowed: values.join(', '), read: asTyped };
@@ -81,6 +72,7 @@ export interface ReadPreferences {
   readonly preferences: Preferences;
   /** A line for each problem in the file. The defaults are used instead of invalid values. */
   readonly problems: readonly string[];
+  readonly legacy?: LegacyPreferences;
 }
 
 /** Reads the preferences file. A missing file or an invalid value gives the defaults. */
@@ -89,7 +81,8 @@ export function readPreferences(file: string): ReadPreferences {
   if ('problem' in written) return { preferences: DEFAULT_PREFERENCES, problems: [written.problem] };
   const good: Record<string, unknown> = {};
   const problems: string[] = [];
-  for (const [key, value] of Object.entries(written.content)) {
+  const { highlights, ignored, ...current } = written.content;
+  for (const [key, value] of Object.entries(current)) {
     const problem = problemOf(key, value);
     if (problem === undefined) good[key] = value;
     else problems.push(`${file}: ${problem}`);
@@ -97,7 +90,14 @@ export function readPreferences(file: string): ReadPreferences {
   return {
     preferences: { ...DEFAULT_PREFERENCES, ...(good as Partial<Preferences>) },
     problems: problems.slice(0, MAX_PROBLEMS),
+    ...((highlights ?? ignored) !== undefined && { legacy: Legacy.parse({ highlights, ignored }) }),
   };
+}
+
+/** Removes the `LegacyPreferences` from the file. @returns an error message; '' on success */
+export function removeLegacyPreferences(file: string): string {
+  const problem = update(file, { highlights: undefined, ignored: undefined });
+  return problem && `${problem}; remove highlights and ignored from it, as they are now saved in your account`;
 }
 
 /**
@@ -115,14 +115,21 @@ export function changePreference(
   const value = text === RESET ? undefined : KNOWN[key].read(text);
   const problem = value === undefined ? undefined : problemOf(key, value);
   if (problem !== undefined) return { problem };
-  const written = contentOf(file);
-  if ('problem' in written) return { problem: `${written.problem}; nothing was changed` };
-  try {
-    write(file, { ...written.content, [key]: value });
-  } catch (error) {
-    return { problem: `${file}: cannot be written (${(error as NodeJS.ErrnoException).code}); nothing was changed` };
-  }
+  const failure = update(file, { [key]: value });
+  if (failure !== '') return { problem: `${failure}; nothing was changed` };
   return { ...preferences, [key]: value ?? DEFAULT_PREFERENCES[key] };
+}
+
+/** @returns an error message; '' on success */
+function update(file: string, changes: object): string {
+  const written = contentOf(file);
+  if ('problem' in written) return written.problem;
+  try {
+    write(file, { ...written.content, ...changes });
+    return '';
+  } catch (error) {
+    return `${file}: cannot be written (${(error as NodeJS.ErrnoException).code})`;
+  }
 }
 
 function isKnown(key: string): key is PreferenceName {

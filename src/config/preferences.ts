@@ -1,4 +1,4 @@
-/** A person's preferences for the chat. They are the same for all clusters. */
+/** The preferences of one device, the same for all clusters. What follows a person is in chat/features/settings.ts. */
 
 /** The allowed values of the preferences that are a choice from a list. */
 export const PREFERENCE_CHOICES = {
@@ -19,16 +19,18 @@ type Choices = { readonly [Name in keyof typeof PREFERENCE_CHOICES]: (typeof PRE
 export type ThemeName = Choices['theme'];
 
 export interface Preferences extends Choices {
-  /** Keywords that make a message count as a mention of the user, as their nick does. */
-  readonly highlights: readonly string[];
-  /** Nicks whose messages are hidden. */
-  readonly ignored: readonly string[];
   /** The default for `--nick`. */
   readonly nick?: string;
   /** The default for `--room`: the room to open first. */
   readonly room?: string;
   /** The default for `--history`: how many earlier messages to show on joining a room. */
   readonly history?: number;
+}
+
+/** The keywords and ignored nicks that version 0.2.0 stored with the preferences. */
+export interface LegacyPreferences {
+  readonly highlights?: readonly string[] | undefined;
+  readonly ignored?: readonly string[] | undefined;
 }
 
 export type PreferenceName = keyof Preferences;
@@ -40,8 +42,6 @@ export const DEFAULT_PREFERENCES: Preferences = {
   joins: 'on',
   mouse: 'off',
   notify: 'bell',
-  highlights: [],
-  ignored: [],
 };
 
 /** All preferences, in the order in which the chat lists them. */

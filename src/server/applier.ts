@@ -23,6 +23,7 @@ import type { AssignedClient } from './clients/assigned';
 import { deliveriesOf, messagesOf } from './clients/delivery';
 import { payerFor } from './clients/invitation-tree-rate';
 import type { PresenceUpdates } from './clients/presence-updates';
+import { sendChangedSettings, sendSettings } from './clients/settings-updates';
 import type { ServerContext } from './context';
 import type { Checkpoints } from './disk/checkpoints';
 import type { PushRequests } from './push/push-requests';
@@ -96,6 +97,7 @@ export class Applier {
     this.presence.onChanged(result.changed);
     this.pushes.onApplied(result);
     for (const person of result.newLevels) this.sendLevels(person);
+    sendChangedSettings(this.context, result);
     this.chargeRateLimits(batch, result);
     for (const session of result.stale) this.context.pending.forget(session);
     for (const gap of result.gaps) this.onGap(gap);
@@ -157,6 +159,7 @@ export class Applier {
       rooms: listOwnRooms(chat, session.person),
       person: chat.people.get(session.person)?.number ?? 0,
     });
+    sendSettings(this.context, session.person, [client]);
   }
 
   /** The session was reopened on another server, so this server ends the client's assignment. */

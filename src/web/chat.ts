@@ -10,7 +10,7 @@ import { changeList } from '../client/model/message-changes';
 import { loggedEntryBefore, type NoticeEntry } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
 import { onEvent } from '../client/model/on-event';
-import { onPreferenceSet, withPreferences } from '../client/model/preferences';
+import { onPreferenceSet } from '../client/model/preferences';
 import type { VisibleMessages } from '../client/model/read-markers';
 import { errorNotice, findRoom, NO_ROOM, notice, showRoom, viewerOf } from '../client/model/rooms';
 import { run } from '../client/model/run-command';
@@ -106,7 +106,7 @@ export class Chat {
       isDefaultRoom: room === null,
       greeting: [],
       preferences: savedPreferences(),
-      preferenceNames: ['joins', 'notify', 'highlights', 'ignored'] as const,
+      preferenceNames: ['joins', 'notify'] as const,
       drafts: load<[]>('drafts') ?? [],
       textBytes: options.greeting.limits.textBytes,
     };
@@ -229,10 +229,9 @@ export class Chat {
    */
   async prefer(key: string, text: string, isQuiet = false): Promise<string> {
     let result: Preferences | { problem: string } = {
-      problem: 'the web app has only these settings: highlights, ignored, joins (on, off) and notify (desktop, off)',
+      problem: 'the web app has only these settings: joins (on, off) and notify (desktop, off)',
     };
     const { preferences } = this.model;
-    if (key === 'ignored' || key === 'highlights') result = { ...preferences, [key]: text.match(/[^\s,]+/g) ?? [] };
     if (/^(joins (on|off)|notify (desktop|off))$/.test(`${key} ${text}`)) result = { ...preferences, [key]: text };
     if (text === '-' && Object.hasOwn(DEFAULTS, key))
       result = { ...preferences, [key]: DEFAULTS[key as keyof Preferences] };
@@ -243,7 +242,7 @@ export class Chat {
     }
     if (!('problem' in result)) save('preferences', result);
     if (!isQuiet) this.act((model) => onPreferenceSet(model, key, result));
-    else if (!('problem' in result)) this.act((model) => withPreferences(model, result));
+    else if (!('problem' in result)) this.act((model) => ({ ...model, preferences: result }));
     return 'problem' in result ? result.problem : '';
   }
 

@@ -2,11 +2,12 @@
  * Notifications (ADR 46): keeps this browser's push subscription in sync with the preferences, reports when the user is active,
  * and closes notifications for messages read here. worker/push.ts displays them.
  */
-import { MAX_IGNORED, MAX_IGNORED_UNITS } from '../chat/features/push';
 import { fold } from '../chat/names';
 import { errorNotice, findRoom, roomsOf } from '../client/model/rooms';
 import type { MessageEvent, RoomEvent } from '../client/session/events';
+import { migrateSettings } from '../client/session/legacy-settings';
 import { isSafariEndpoint, type Note, noteOf } from '../client/text/notifications';
+import type { LegacyPreferences } from '../config/preferences';
 import { keyText } from '../lib/signer';
 import type { Chat } from './chat';
 import { load, save } from './storage';
@@ -24,9 +25,9 @@ const ONLY_OPEN = 'notifications work only while this tab is open';
 
 export let pushState: PushState = 'off';
 
-/** Call once, when the client is online. From then on the subscription follows the `notify` and `ignored` preferences. */
+/** Call once, when the client is online. From then on the subscription follows the `notify` preference. */
 export function start(chat: Chat, setActive: (on: boolean) => void): void {
-  let [wanted, read, renewedMs] = [pushPreferences(chat), '', 0];
+  let [wanted, read, renewedMs] = [chat.model.preferences.notify, '', 0];
   // Only real input counts as activity. Scroll events do not, because the web app scrolls by itself too.
   const onInput = () => {
     read = '';
@@ -43,11 +44,11 @@ export function start(chat: Chat, setActive: (on: boolean) => void): void {
     // All tabs share one subscription, so changing it takes a cross-tab lock.
     void navigator.locks.request('push', () => update(chat, isRequested));
   };
-  sync(false);
+  void migrate(chat).then(() => sync(false));
   navigator.serviceWorker?.addEventListener('message', ({ data }) => data === 'renew' && sync(false));
   setInterval(() => {
     const [before, now] = [wanted, String(roomsOf(chat.model).map(({ readThrough }) => readThrough))];
-    wanted = pushPreferences(chat);
+    wanted = chat.model.preferences.notify;
     if (wanted !== before || performance.now() - renewedMs > RENEW_MS) sync(wanted !== before);
     if (now !== read)
       void closeNotifications(({ room, index }) => index <= (findRoom(chat.model, room)?.readThrough ?? 0));
@@ -55,8 +56,14 @@ export function start(chat: Chat, setActive: (on: boolean) => void): void {
   }, POLL_MS);
 }
 
-function pushPreferences({ model: { preferences } }: Chat): string {
-  return String([preferences.notify, preferences.ignored]);
+/** Moves the keywords and ignored people of 0.2.0 from this browser to the account. */
+async function migrate(chat: Chat): Promise<void> {
+  const { highlights, ignored } = load<LegacyPreferences>('preferences') ?? {};
+  const refused = (highlights ?? ignored) && (await migrateSettings(chat.requests, { highlights, ignored }));
+  if (!refused) return;
+  const preferences = { ...chat.model.preferences, highlights: undefined, ignored: undefined };
+  save('preferences', preferences);
+  chat.act((model) => refused.reduce(errorNotice, { ...model, preferences } as typeof model));
 }
 
 /** Subscribes to push unless the servers already have the subscription. A failure is shown only if the user asked for push. */
@@ -94,13 +101,17 @@ async function subscribe(chat: Chat): Promise<string> {
   const subscription = await Promise.race([subscriptionFor(vapid, subscribed), timeout]);
   if (!subscription) return 'this browser cannot reach its push service';
   const { endpoint = '', keys: { p256dh = '', auth = '' } = {} } = subscription.toJSON();
-  const nicks = chat.model.preferences.ignored
-    .map(fold)
-    .filter((nick) => nick.length <= MAX_IGNORED_UNITS && nick.isWellFormed());
-  const ignored = nicks.slice(-MAX_IGNORED);
-  const registered = [endpoint, auth, ...ignored];
+  const registered = [endpoint, auth];
   if (subscribed && String(load('push')) === String(registered)) return '';
-  const outcome = await chat.requests.post({ type: 'subscribe', endpoint, p256dh, auth, form: 'web', vapid, ignored });
+  const outcome = await chat.requests.post({
+    type: 'subscribe',
+    endpoint,
+    p256dh,
+    auth,
+    form: 'web',
+    vapid,
+    ignored: [],
+  });
   if (outcome.type === 'error') return outcome.message;
   save('push', registered);
   return '';

@@ -20,6 +20,7 @@ import { readMarkers } from './read-markers';
 import { retention } from './retention';
 import { roomLifecycle } from './room-lifecycle';
 import { roomOptions } from './room-options';
+import { settings } from './settings';
 import { topic } from './topic';
 import { uploads } from './uploads';
 
@@ -46,4 +47,5 @@ export const FEATURES = [
   locks,
   push,
   pins,
+  settings,
 ] as const;

@@ -28,9 +28,9 @@ import type { Table, TableFormat } from '../table';
 /** The maximum length of a push service's endpoint URL. */
 const MAX_ENDPOINT_UNITS = 1024;
 /** How many nicks a push subscription may exclude from notifications. */
-export const MAX_IGNORED = 64;
+const MAX_IGNORED = 64;
 /** The maximum length of an ignored nick, in UTF-16 units. */
-export const MAX_IGNORED_UNITS = 64;
+const MAX_IGNORED_UNITS = 64;
 /** How many notifications a subscription keeps that are waiting to be pushed, or to be dismissed from the device's screen. */
 export const MAX_NOTIFICATIONS = 32;
 /** The maximum number of subscriptions that one command may add a notification to. This bounds the command's work. */
@@ -45,8 +45,8 @@ export const DESTINATION = {
   /** The payload format: for the web app, for an IRC client, or for an IRC client that supports message deletion (REDACT). */
   form: oneOf(['web', 'irc', 'irc-redact']),
 };
-/** Nicks whose messages are not pushed. */
-export const Ignored = listOf(textTo(MAX_IGNORED_UNITS), MAX_IGNORED);
+/** Nicks whose messages are not pushed. Only the web app of 0.2.0 sets them; later versions use the person's settings. */
+const Ignored = listOf(textTo(MAX_IGNORED_UNITS), MAX_IGNORED);
 
 /** Identifies a message that notifies somebody. `room`: the room's key. */
 export const NOTIFIED_MESSAGE = { room: textTo(1024), index: count, position: count, time: count };

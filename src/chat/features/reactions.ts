@@ -51,7 +51,7 @@ const reaction = event('reaction', {
   }),
   badges: ({ reactions: all = [] }: Reacted, reader) =>
     all
-      .map((one) => ({ ...one, by: one.by.filter(({ nick }) => !reader.ignores(nick)) }))
+      .map((one) => ({ ...one, by: one.by.filter((person) => !reader.ignores(person)) }))
       .filter(({ by }) => by.length > 0)
       .slice(0, MAX_SHOWN)
       .map(({ emoji, by }) => {

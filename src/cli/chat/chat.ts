@@ -6,7 +6,9 @@ import { DEFAULT_ROOM, fold, roomName } from '../../chat/names';
 import { parseLink } from '../../client/commands/history-location';
 import { jsonFormat, plainFormat } from '../../client/headless/formats';
 import { type HeadlessOptions, runHeadless } from '../../client/headless/headless';
-import type { ConnectOptions } from '../../client/session/client';
+import { ChatSession } from '../../client/session/chat-session';
+import { Client, type ConnectOptions } from '../../client/session/client';
+import { migrateSettings } from '../../client/session/legacy-settings';
 import type { SavedSession } from '../../client/session/saved-session';
 import {
   DRAFTS_FILE,
@@ -19,8 +21,13 @@ import {
 import { type Invitation, joinedKeyFile, parseInvitation } from '../../config/keys/invitation-link';
 import { type KeyFile, writeKeyFile } from '../../config/keys/key-file';
 import type { Limits } from '../../config/limits';
-import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences';
-import { changePreference, preferencesFile, readPreferences } from '../../config/preferences-file';
+import { DEFAULT_PREFERENCES, type LegacyPreferences, type Preferences } from '../../config/preferences';
+import {
+  changePreference,
+  preferencesFile,
+  readPreferences,
+  removeLegacyPreferences,
+} from '../../config/preferences-file';
 import { makeFolder } from '../../lib/directories';
 import { shellWord } from '../../lib/format';
 import { writeError } from '../../lib/log';
@@ -80,11 +87,12 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
   const signers = byToken ?? signersFor(flags, flags.nick ?? '');
   const file = preferencesFile();
   // --json ignores the user's preferences, so that a script behaves the same for every user.
-  const { preferences = DEFAULT_PREFERENCES, problems = [] } = flags.json ? {} : readPreferences(file);
+  const { preferences = DEFAULT_PREFERENCES, problems = [], legacy } = flags.json ? {} : readPreferences(file);
   const ignored = problems.map((problem) => `${problem}; this setting is ignored`);
   const { mode, nick, spareNicks, ...rooms } = settingsOf(flags, limits, keyText(signers.signer.key), preferences);
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const keeping: Promise<string>[] = [];
+  let migration: ChatSession | undefined;
   const connect: Omit<ConnectOptions, 'onEvent'> = {
     endpoints,
     cluster,
@@ -97,7 +105,14 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
     anonymous: flags.anonymous ?? false,
     ...(flags.join !== undefined && { code: flags.join }),
     baseLink: () => baseLink,
-    onFirstWelcome: () => keeping.push(keepKey(invitation?.key)),
+    onFirstWelcome: () => {
+      keeping.push(keepKey(invitation?.key));
+      if (!legacy || isTemporary) return;
+      migration = new ChatSession((hooks) => new Client({ ...connect, code: '', onFirstWelcome() {}, ...hooks }), {
+        onEvent() {},
+      });
+      keeping.push(migrate(migration, legacy, file));
+    },
     history: flags.history ?? preferences.history ?? DEFAULT_HISTORY[mode],
     limits: limits.client,
     transport,
@@ -140,7 +155,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
       ...connect,
       ...rooms,
       readsAllRooms: byToken !== undefined && rooms.isDefaultRoom,
-      ...(mode === 'json' ? { format: jsonFormat } : plainOptions(preferences, file)),
+      ...(mode === 'json' ? { format: jsonFormat } : plainOptions(preferences)),
       input: process.stdin,
       commands: flags.commands === true || process.stdin.isTTY,
       output: process.stdout,
@@ -150,6 +165,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
       connectTimeoutMs: (flags.connectTimeout ?? DEFAULT_CONNECT_TIMEOUT_S) * 1000,
     });
   } finally {
+    migration?.drop();
     await transport.close(100);
     for (const advice of await Promise.all(keeping)) if (advice !== '') tell(advice);
   }
@@ -182,22 +198,20 @@ async function keepKey(key: KeyFile | undefined): Promise<string> {
   }
 }
 
+/** Moves the keywords and ignored people of 0.2.0 from the file to the account. @returns a hint for the user, or '' */
+async function migrate(session: ChatSession, legacy: LegacyPreferences, file: string): Promise<string> {
+  const refused = await migrateSettings(session, legacy);
+  const hints = refused ? [...refused, removeLegacyPreferences(file)] : [];
+  await session.close();
+  return hints.filter(Boolean).join('; ');
+}
+
 /** The options that only --plain has. They depend on the person's preferences. */
-function plainOptions(
-  preferences: Preferences,
-  file: string,
-): Pick<HeadlessOptions, 'format' | 'notify' | 'highlights'> {
-  let now = preferences;
-  const change = (ignored: readonly string[]) => {
-    const changed = changePreference(file, now, 'ignored', ignored.join(' '));
-    if (!('problem' in changed)) now = changed;
-    return changed;
-  };
-  const format = plainFormat(thisMachine.clock.wallMs(), { ignored: preferences.ignored, change });
+function plainOptions(preferences: Preferences): Pick<HeadlessOptions, 'format' | 'notify'> {
+  const format = plainFormat(thisMachine.clock.wallMs());
   // Sound the terminal bell only if standard error is a terminal, not a file or a pipe.
   const canNotify = preferences.notify !== 'off' && process.stderr.isTTY;
-  const { highlights } = preferences;
-  return { format, highlights, notify: canNotify ? () => writeError('\u0007') : undefined };
+  return { format, notify: canNotify ? () => writeError('\u0007') : undefined };
 }
 
 /** Validates the flags, and derives the mode, rooms and nicks from them. @param key the user's public key @throws ExitError */

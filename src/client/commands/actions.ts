@@ -25,12 +25,10 @@ export type Action =
   /** The input is invalid, and `message` says why. */
   | { readonly type: 'problem'; readonly message: string };
 
-/** A command that the UI handles locally. The line-oriented modes support only `ignore` and `unignore`. */
+/** A command that the UI handles locally. */
 export type WindowCommand =
   /** Changes a setting. An empty value shows the setting, and an empty key shows all settings. */
   | { readonly type: 'set'; readonly key: string; readonly value: string }
-  /** Adds a nick to the ignore list, or removes it. An empty nick shows the list. */
-  | { readonly type: 'ignore' | 'unignore'; readonly nick: string }
   | { readonly type: 'clear' }
   /** Shows the results of the last search again. */
   | { readonly type: 'found' }

@@ -1,11 +1,8 @@
 /** Slash commands that the terminal UI or web app handles locally: settings, and which messages are shown. */
-import { bareNick, needs, onOrOff, window } from './actions';
+import { needs, window } from './actions';
 import { type CommandEntry, onlyInWindow } from './entry';
 
-const NOT_FOR_SCRIPTS = {
-  missing: { in: ['json'], instead: 'filter messages by their nick field in your script' },
-} as const;
-const NO_SETTINGS = onlyInWindow('set nick, room, history, ignored and notify in config.json');
+const NO_SETTINGS = onlyInWindow('set nick, room, history and notify in config.json');
 
 export const LOCAL: readonly CommandEntry[] = [
   {
@@ -14,14 +11,6 @@ export const LOCAL: readonly CommandEntry[] = [
     ...NO_SETTINGS,
     help: 'show your settings or change one; - restores the default',
     action: (key, value) => window({ type: 'set', key, value }),
-  },
-  {
-    name: 'ignore',
-    usage: '[NICK] [off]',
-    ...NOT_FOR_SCRIPTS,
-    help: "hide somebody's messages, or show them again; without NICK, list whom you ignore",
-    action: (nick, off) =>
-      onOrOff('ignore', off, (on) => window({ type: on ? 'ignore' : 'unignore', nick: bareNick(nick) })),
   },
   {
     name: 'clear',

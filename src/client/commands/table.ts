@@ -8,6 +8,7 @@ import { LOCAL } from './local';
 import { MESSAGING, UNSENT_MESSAGES } from './messaging';
 import { QUERY_COMMANDS } from './queries';
 import { ROOM_OPTIONS } from './room-options';
+import { SETTINGS } from './settings';
 
 export const COMMANDS: readonly CommandEntry[] = [
   ...MESSAGING,
@@ -16,6 +17,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   DEVICES,
   ...ROOM_OPTIONS,
   ...BOTS_AND_LOCKS,
+  ...SETTINGS,
   ...LOCAL,
   {
     name: 'help',
@@ -65,6 +67,8 @@ const ALIASES: Readonly<Record<string, string>> = {
   lastlog: 'search',
   exit: 'quit',
   invited: 'invite',
+  favorite: 'favourite',
+  dnd: 'pause',
   theme: 'set theme',
   since: 'goto unread',
   private: 'options private',

@@ -1,8 +1,10 @@
 /** How `--plain` and `--json` read and print lines. */
+
+import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings';
 import { AUDIT_ROOM, roomLabel } from '../../chat/names';
-import type { Action, WindowCommand } from '../commands/actions';
+import type { Action } from '../commands/actions';
 import { helpLines, parseInput, parseJsonInput } from '../commands/input';
-import type { ClientEvent } from '../session/events';
+import type { AnswerEvent, ClientEvent } from '../session/events';
 import { clusterLines, whyLines } from '../text/cluster';
 import { formatDay, isSameDay } from '../text/dates';
 import {
@@ -14,10 +16,11 @@ import {
   logLine,
   missingText,
   outageText,
+  settingsLines,
   threadLines,
 } from '../text/events';
 import type { RecentMessages } from '../text/recent-messages';
-import { formatIgnored, ignoredAfter, isIgnored, type Viewer, withoutIgnored } from '../text/relevance';
+import { isIgnored, type Viewer, withoutIgnored } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
 
 /** How lines are read and printed. Each returned text includes its line breaks; '' prints nothing. */
@@ -30,8 +33,6 @@ export interface LineFormat {
   help(about: string): string;
   /** Formats the notice that input now goes to `room`. */
   switched(room: string): string;
-  /** Runs a client-side command of the full-screen window, such as /ignore. @returns the text to print */
-  windowCommand?(command: WindowCommand, nick: string): string;
   /** Whether errors are printed like other events, and not on standard error. */
   readonly errorsAreEvents: boolean;
 }
@@ -51,15 +52,10 @@ export const jsonFormat: LineFormat = {
 
 // ---- --plain: for pipes, simple terminals and screen readers ------------------------------------------------------
 
-export interface IgnoreList {
-  readonly ignored: readonly string[];
-  /** Saves a new list. @returns the list as it is now, or what went wrong */
-  change(ignored: readonly string[]): Pick<IgnoreList, 'ignored'> | { readonly problem: string };
-}
-
 /** @param now milliseconds since the epoch; no date heading is printed until a message from another day appears */
-export function plainFormat(now: number, ignoreList: IgnoreList): LineFormat {
-  let { ignored } = ignoreList;
+export function plainFormat(now: number): LineFormat {
+  let settings: OwnSettings = DEFAULT_SETTINGS;
+  let wasOnline = false;
   let lastTime = now;
   /** Inserts a date heading before the first message of each day. */
   const dated = (time: number, line: string) => {
@@ -67,24 +63,22 @@ export function plainFormat(now: number, ignoreList: IgnoreList): LineFormat {
     lastTime = time;
     return isNewDay ? [`-- ${formatDay(time)} --`, line] : [line];
   };
+  const onSettings = (event: AnswerEvent<'settings'>) => {
+    const lines = event.isNews && !wasOnline ? [] : settingsLines(event, settings);
+    settings = event.rows[0] ?? DEFAULT_SETTINGS;
+    return notices(lines);
+  };
   return {
     errorsAreEvents: false,
     parse: (line, room) => ({ action: parseInput(line, room, 'plain'), id: '' }),
     show: (event, nick, recent) => {
-      const lines = linesOf(event, { nick, ignored }, dated, recent);
+      wasOnline ||= event.type === 'status' && event.state === 'online';
+      const isSettings = event.type === 'answer' && event.what === 'settings';
+      const lines = isSettings ? onSettings(event) : linesOf(event, { nick, ignored: settings.ignored }, dated, recent);
       return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
     },
     help: (about) => `${helpLines(about, 'plain').join('\n')}\n`,
     switched: (room) => `-- what you type goes to ${sanitizeLine(roomLabel(room))} now\n`,
-    windowCommand: (command, nick) => {
-      if (command.type !== 'ignore' && command.type !== 'unignore') return '';
-      const after = ignoredAfter(ignored, command, nick);
-      if ('say' in after) return `-- ${sanitizeLine(after.say)}\n`;
-      const changed = ignoreList.change(after.ignored);
-      if ('problem' in changed) return `-- error: ${sanitizeLine(changed.problem)}\n`;
-      ignored = changed.ignored;
-      return `-- ${sanitizeLine(formatIgnored(ignored))}\n`;
-    },
   };
 }
 
@@ -97,10 +91,10 @@ function linesOf(
   switch (event.type) {
     case 'room-event':
       if (event.room === '' || event.again) return [];
-      return isIgnored(ignored, event.nick) ? [] : dated(event.time, logLine(event, ignored));
+      return isIgnored(ignored, event) ? [] : dated(event.time, logLine(event, ignored));
     case 'message': {
       const answered = event.target === undefined ? undefined : recent?.targetOf(event);
-      return isIgnored(ignored, event.nick) ? [] : dated(event.time, logLine(event, ignored, answered));
+      return isIgnored(ignored, event) ? [] : dated(event.time, logLine(event, ignored, answered));
     }
     case 'history':
       if (event.room === AUDIT_ROOM) return notices(auditLines(event));

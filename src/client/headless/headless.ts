@@ -4,8 +4,10 @@ import { constants } from 'node:os';
 import type { Readable, Writable } from 'node:stream';
 import { isatty } from 'node:tty';
 import { type Command, needsConfirmation } from '../../chat/commands';
+import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings';
 import { fold, isConversation } from '../../chat/names';
 import { type Level, usualLevel } from '../../chat/notification-levels';
+import { isPaused } from '../../chat/quiet-hours';
 import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';
 import { say } from '../commands/actions';
@@ -41,8 +43,6 @@ export interface HeadlessOptions extends Omit<ConnectOptions, 'onEvent' | 'ready
   readonly complain: (line: string) => void;
   /** Notifies the user of a mention or a direct message. */
   readonly notify?: (() => void) | undefined;
-  /** Keywords that notify the user like a mention of their nick. */
-  readonly highlights?: readonly string[];
   /** Whether to keep running after the input has ended. */
   readonly stay: boolean;
   /** How long to wait for confirmations after the end of the input, milliseconds. */
@@ -92,6 +92,7 @@ class Headless {
   private confirming: PendingConfirmation | undefined;
   /** The notification level of each room, by case-folded room name. */
   private levels: ReadonlyMap<string, Level> = new Map();
+  private settings: OwnSettings = DEFAULT_SETTINGS;
   private notifiedAtMs = Number.NEGATIVE_INFINITY;
   /** The timeout for outstanding confirmations after the input has ended. */
   private timeoutTimer: NodeJS.Timeout | undefined;
@@ -156,14 +157,13 @@ class Headless {
         return this.client.sendQuery(action.query, origin);
       case 'help':
         return this.output.write(this.options.format.help(action.about));
-      case 'window':
-        return this.output.write(this.options.format.windowCommand?.(action.command, this.client.state.nick) ?? '');
       case 'invite':
         return this.client.invite(action.invitation, origin);
       case 'quit':
         return this.leave();
       case 'retry': // The parsers of --plain and --json never return these actions.
       case 'cancel':
+      case 'window':
         return;
       case 'problem':
         return this.refuse('bad-input', action.message, origin);
@@ -218,6 +218,7 @@ class Headless {
     this.noteState(event);
     if (event.type === 'welcome' && this.options.notify)
       this.client.sendQuery({ type: 'query', what: 'levels', name: '' }, LEVELS);
+    if (event.type === 'answer' && event.what === 'settings') this.settings = event.rows[0] ?? DEFAULT_SETTINGS;
     if (event.type === 'answer' && event.what === 'levels') {
       this.levels = new Map(event.rows.map(({ room, level }) => [fold(room), level]));
       if (event.id === LEVELS.id) return this.maybeClose();
@@ -373,13 +374,15 @@ class Headless {
   }
 
   private maybeNotify(event: ClientEvent): void {
-    const { notify, machine, highlights = [] } = this.options;
+    const { notify, machine } = this.options;
     if (!notify || event.type !== 'message' || event.earlier) return;
     const level = this.levels.get(fold(event.room)) ?? usualLevel(event.room);
     const isNotifying =
-      event.nick !== this.nick && notifies(event, { nick: this.nick, highlights, onlineAfter: 0 }, level);
+      event.nick !== this.nick &&
+      notifies(event, { nick: this.nick, highlights: this.settings.keywords, onlineAfter: 0 }, level);
     const nowMs = machine.clock.monotonicMs();
     if (!isNotifying || nowMs - this.notifiedAtMs < NOTIFY_PAUSE_MS) return;
+    if (isPaused(this.settings, machine.clock.wallMs())) return;
     this.notifiedAtMs = nowMs;
     notify();
   }

@@ -90,7 +90,7 @@ export function onInbox(model: ChatModel, { conversations, messages: found }: In
   const waiting = conversations
     .map(({ room, unread }) => ({ room, unread: findRoom(model, room)?.unread ?? unread }))
     .filter(({ unread }) => unread > 0)
-    .filter(({ room }) => findRoom(model, room) || !nicksIn(room).some((nick) => isIgnored(viewer.ignored, nick)));
+    .filter(({ room }) => findRoom(model, room) || !nicksIn(room).some((nick) => isIgnored(viewer.ignored, { nick })));
   return { ...model, inbox: { conversations: waiting, messages: latestOf(messages) } };
 }
 
@@ -114,7 +114,7 @@ export function onTyping(
 ): ChatModel {
   const room = fold(name);
   const others = model.typists.filter((one) => one.nick !== nick || one.room !== room);
-  const isShown = on && !isIgnored(model.preferences.ignored, nick);
+  const isShown = on && !isIgnored(model.settings.ignored, { nick });
   return { ...model, typists: isShown ? [...others, { room, nick, time: model.time }].slice(-MAX_TYPISTS) : others };
 }
 

@@ -60,7 +60,9 @@ export function onWelcome(model: ChatModel, { nick, person, session, position, r
     position: Math.max(model.position, position),
     onlineAfter: model.onlineAfter ?? position,
   };
-  const wanted = rooms.filter((name) => !isConversation(name) || !isIgnored(model.preferences.ignored, name.slice(1)));
+  const wanted = rooms.filter(
+    (name) => !isConversation(name) || !isIgnored(model.settings.ignored, { nick: name.slice(1) }),
+  );
   const opened = wanted.reduce(openJoinedRoom, next);
   return orDefaultRoom(model.session === '' ? inJoinedOrder(closeStaleRooms(opened, rooms), rooms) : opened);
 }

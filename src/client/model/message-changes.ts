@@ -78,8 +78,8 @@ export function showListing(model: ChatModel, listing: Listing): ChatModel {
   return changeCurrent(model, (room) => ({ ...appendNotice(room, entry, entry.text), hasListing: true }));
 }
 
-function listingEntry(listing: Listing, { preferences }: ChatModel, time: number): NoticeEntry {
-  const { ignored } = preferences;
+function listingEntry(listing: Listing, { settings }: ChatModel, time: number): NoticeEntry {
+  const { ignored } = settings;
   const rows = listing.type === 'thread' ? threadLines(listing, ignored) : answerLines(listing, ignored);
   return { type: 'notice', text: rows.join('\n'), time, listing };
 }

@@ -4,7 +4,7 @@
  */
 import type { Preferences } from '../../config/preferences';
 import type { AnswerEvent, MessageEvent, OutageEvent, RoomEvent, ThreadEvent } from '../session/events';
-import { isIgnored } from '../text/relevance';
+import { isIgnored, type Viewer } from '../text/relevance';
 import type { List } from './list';
 import type { RoomModel } from './room';
 
@@ -73,9 +73,12 @@ export function isLoggedEntry(entry: RoomEntry | undefined): entry is LoggedEntr
 }
 
 /** Whether the user's preferences hide this entry: it is from an ignored person, or is a hidden join or leave. */
-export function isHidden(entry: RoomEntry, { ignored, joins }: Pick<Preferences, 'ignored' | 'joins'>): boolean {
+export function isHidden(
+  entry: RoomEntry,
+  { ignored, joins }: Pick<Preferences, 'joins'> & Pick<Viewer, 'ignored'>,
+): boolean {
   if (entry.type === 'room-event' && joins === 'off' && ['join', 'leave', 'quit'].includes(entry.event)) return true;
-  return (isLoggedEntry(entry) || entry.type === 'past') && isIgnored(ignored, entry.nick);
+  return (isLoggedEntry(entry) || entry.type === 'past') && isIgnored(ignored, entry);
 }
 
 /** How many messages of the room precede this entry. An event such as a join has the index of the message before it. */

@@ -3,6 +3,7 @@
  * render it, so the model knows nothing about screen sizes or keys (ADR 34).
  */
 
+import type { OwnSettings } from '../../chat/features/settings';
 import type { PreferenceName, Preferences } from '../../config/preferences';
 import type { UploadEvent } from '../session/events';
 import type { Attention } from './attention';
@@ -29,6 +30,9 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   readonly current: RoomModel;
   /** The key of the room that was shown before. */
   readonly previous: string;
+  /** The settings that all devices of the person share. */
+  readonly settings: OwnSettings;
+  /** The settings of this device. */
   readonly preferences: Preferences;
   /** The names of the preferences that this UI (terminal or web app) supports. */
   readonly preferenceNames: readonly PreferenceName[];

@@ -1,6 +1,7 @@
 /** Dispatches each session event to the part of the model that handles it. Pure. */
 
 import { needsConfirmation } from '../../chat/commands';
+import { DEFAULT_SETTINGS } from '../../chat/features/settings';
 import { AUDIT_ROOM, roomLabel } from '../../chat/names';
 import { counted } from '../../lib/format';
 import {
@@ -41,6 +42,7 @@ import {
   roomsOf,
 } from './rooms';
 import { onFound, onSearchError } from './search';
+import { onSettings } from './settings';
 import { onUpload } from './uploads';
 
 const JOIN_REFUSALS = ['bad-room', 'invite-only', 'room-renamed', 'too-many-rooms'];
@@ -123,6 +125,7 @@ function forgetLogs(model: ChatModel): ChatModel {
     readMarkers: undefined,
     areMarkersRequested: false,
     alarm: undefined,
+    settings: DEFAULT_SETTINGS,
     allRooms: [],
     destination: undefined,
     search: undefined,
@@ -190,6 +193,7 @@ function onPostError(model: ChatModel, id: string, reason: string): ChatModel | 
 /** Handles the answer to a query. Answers about open rooms update their topic and members, and are printed only on request. */
 function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   if (event.messages) return showListing(model, { ...event, messages: event.messages });
+  if (event.what === 'settings') return onSettings(model, event);
   if (event.what === 'levels') {
     const next = onLevels(model, event);
     if (event.id === LEVELS_ID) return next;

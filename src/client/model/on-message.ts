@@ -3,6 +3,7 @@
 import { changesTarget } from '../../chat/event-kinds';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
 import type { Level } from '../../chat/notification-levels';
+import { isPaused } from '../../chat/quiet-hours';
 import { counted } from '../../lib/format';
 import type { MessageEvent, RoomEvent } from '../session/events';
 import { isIgnored, isOfOthers, NOTIFY_PAUSE_MS, notifies } from '../text/relevance';
@@ -41,7 +42,7 @@ export function onMessage(earlier: ChatModel, event: MessageEvent): Updated {
   if (room) return addMessage(model, room, event);
   const isDirect = isConversation(event.room);
   // Somebody who is ignored cannot start a conversation.
-  if (isDirect && isIgnored(model.preferences.ignored, event.nick)) return noEffects(model);
+  if (isDirect && isIgnored(model.settings.ignored, event)) return noEffects(model);
   const open = isDirect ? closeIdleConversation(model) : model;
   return addMessage(open, roomToOpen(open, event.room), event);
 }
@@ -98,7 +99,7 @@ function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewe
   if (preferences.notify === 'off' || event.earlier || event.deleted || viewer.seesEnd) return undefined;
   if (!isOfOthers(viewer, event) || !notifies(event, viewer, level)) return undefined;
   // An absolute difference, because this machine's clock may have been set back.
-  if (Math.abs(time - notifiedAt) < NOTIFY_PAUSE_MS) return undefined;
+  if (Math.abs(time - notifiedAt) < NOTIFY_PAUSE_MS || isPaused(model.settings, time)) return undefined;
   const short = (text: string) =>
     [...sanitizeLine(text.slice(0, 4 * MAX_NOTIFICATION_CHARS))].slice(0, MAX_NOTIFICATION_CHARS).join('');
   const title = isConversation(event.room) ? 'synod' : `synod #${short(event.room)}`;

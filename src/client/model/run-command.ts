@@ -17,7 +17,7 @@ import { eventText } from '../text/events';
 import { folded } from '../text/folding';
 import { linksIn } from '../text/links';
 import { copiedOf } from '../text/markdown';
-import { ignoredAfter, isIgnored } from '../text/relevance';
+import { isIgnored } from '../text/relevance';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
 import { andThen, type Effect, joinRoom, noEffects, sendQuery, type Updated } from './effects';
@@ -341,12 +341,6 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
   switch (command.type) {
     case 'set':
       return setPreference(model, command.key, command.value);
-    case 'ignore':
-    case 'unignore': {
-      const after = ignoredAfter(model.preferences.ignored, command, model.nick);
-      if ('say' in after) return noEffects(notice(model, after.say));
-      return { model, effects: [{ type: 'set-preference', key: 'ignored', text: after.ignored.join(' ') }] };
-    }
     case 'clear':
       return noEffects(changeCurrent(model, clear));
     case 'goto':
@@ -407,7 +401,7 @@ function openLink(model: ChatModel, back: number): Updated {
   let left = back;
   for (let at = findMessage(entries, highlighted) ?? entries.length - 1; at >= 0; at -= 1) {
     const entry = entries.at(at);
-    if (!entry || !('nick' in entry) || isIgnored(model.preferences.ignored, entry.nick)) continue;
+    if (!entry || !('nick' in entry) || isIgnored(model.settings.ignored, entry)) continue;
     const links = linksIn(entry.type === 'room-event' ? eventText(entry) : `${entry.text} ${entry.file?.url ?? ''}`);
     const address = links.at(-left);
     if (address !== undefined) return follow(model, address);

@@ -50,8 +50,8 @@ export function onSearchError(model: ChatModel, { id }: ErrorEvent): ChatModel {
   return model.search && id === idOf(model.search) ? { ...model, search: undefined } : model;
 }
 
-export function foundItems({ search, preferences }: ChatModel): readonly FoundMessage[] {
-  return withoutIgnored(preferences.ignored, search?.messages ?? []);
+export function foundItems({ search, settings }: ChatModel): readonly FoundMessage[] {
+  return withoutIgnored(settings.ignored, search?.messages ?? []);
 }
 
 /** Jumps to a search result in its room. */

@@ -4,6 +4,7 @@
  * effects, and renders the new model. Pure.
  */
 
+import { DEFAULT_SETTINGS } from '../../chat/features/settings';
 import { MAX_STRING_BYTES } from '../../chat/limits';
 import { fold, isConversation } from '../../chat/names';
 import { DEFAULT_PREFERENCES, PREFERENCE_NAMES, type PreferenceName, type Preferences } from '../../config/preferences';
@@ -88,6 +89,7 @@ function emptyModel(options: Opening, time: number): ChatModel {
     orphanedDraft: undefined,
     draftIds: 1,
     maxTextBytes: options.textBytes ?? MAX_STRING_BYTES,
+    settings: DEFAULT_SETTINGS,
     preferences,
     preferenceNames: options.preferenceNames ?? PREFERENCE_NAMES,
     focused: true,

@@ -11,6 +11,7 @@ import { isPostedMessage } from '../../chat/event-kinds';
 import type { SessionId } from '../../chat/ids';
 import { MAX_STRING_BYTES } from '../../chat/limits';
 import { isService, nicksIn } from '../../chat/names';
+import { isTimeZone } from '../../chat/quiet-hours';
 import { isLongerThan, utf8Length } from '../../chat/text';
 import {
   type ClientLimits,
@@ -430,6 +431,8 @@ export function refusalOf(command: Command, textBytes: number): Refusal | undefi
   }
   // IRC users send passwords to services such as NickServ. Refuse here, as even a command that servers refuse stays in the log.
   if (command.type === 'direct' && nicksIn(`@${command.nick}`).some(isService)) return NO_SERVICES;
+  if (command.type === 'quiet-hours' && command.timeZone && !isTimeZone(command.timeZone))
+    return { code: 'bad-text', message: 'there is no such time zone; use a name such as Europe/Paris' };
   for (const text of textsIn(command)) {
     if (isLongerThan(text, textBytes)) {
       const message = `the text has ${utf8Length(text)} bytes, at most ${textBytes} are allowed`;

@@ -206,8 +206,14 @@ export class Queries {
   }
 
   onAnswer(answer: QueryReply): void {
-    if (answer.id === 0 && answer.type === 'answer' && answer.what === 'levels') {
-      return this.out.emit({ type: 'answer', what: 'levels', name: '', rows: answer.rows, isNews: true });
+    if (answer.id === 0 && answer.type === 'answer' && (answer.what === 'levels' || answer.what === 'settings')) {
+      return this.out.emit({
+        type: 'answer',
+        what: answer.what,
+        name: '',
+        rows: answer.rows,
+        isNews: true,
+      } as AnswerEvent);
     }
     const entry = this.forget(answer.id);
     if (!entry) return;

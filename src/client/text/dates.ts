@@ -36,6 +36,11 @@ export function dateTimeOf(time: number): string {
   return `${dateOf(time)} ${clockOf(time)}`;
 }
 
+/** The name of this device's time zone, such as `Europe/Paris`. */
+export function localTimeZone(): string {
+  return new Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC';
+}
+
 function two(number: number): string {
   return String(number).padStart(2, '0');
 }

@@ -2,6 +2,7 @@
 
 import type { Attachment } from '../../chat/attachments';
 import { formatEvent } from '../../chat/event-kinds';
+import type { OwnSettings } from '../../chat/features/settings';
 import { isConversation, roomLabel } from '../../chat/names';
 import { formatQueryResult } from '../../chat/queries';
 import { clipped } from '../../chat/text';
@@ -23,7 +24,7 @@ import type {
 import { hasCodeBlock } from './code';
 import { clockOf, dateOf, dateTimeOf } from './dates';
 import { folded } from './folding';
-import { badgesFor, isIgnored, withoutIgnored } from './relevance';
+import { badgesFor, type Ignored, isIgnored, withoutIgnored } from './relevance';
 import { sanitizeLine, sanitizeWithTabs } from './sanitize';
 
 /** The longest quotation, in UTF-16 units. */
@@ -50,11 +51,7 @@ export function outageText({ reason, from, afterMs, lost, resent, doubled }: Out
 }
 
 /** Formats a message or event with its time, on one line unless it has a code block. @param answered a reply's parent, if known */
-export function logLine(
-  event: MessageEvent | RoomEvent,
-  ignored: readonly string[] = [],
-  answered?: MessageEvent,
-): string {
+export function logLine(event: MessageEvent | RoomEvent, ignored: Ignored = [], answered?: MessageEvent): string {
   if (event.type === 'message')
     return messageLine(event, ignored, answered, hasCodeBlock(event.text) ? withMargin : sanitizeLine);
   return `${clockOf(event.time)} ${whereOf(event)} ${eventText(event)}`;
@@ -71,7 +68,7 @@ function whereOf({ room }: { readonly room: string }): string {
 
 function messageLine(
   message: MessageEvent,
-  ignored: readonly string[] = [],
+  ignored: Ignored = [],
   answered?: MessageEvent,
   shown = sanitizeLine,
 ): string {
@@ -99,8 +96,8 @@ export function shownText(message: Pick<MessageEvent, 'text' | 'edited' | 'delet
 }
 
 /** A one-line excerpt of the message that a reply refers to. The message is undefined if it is not loaded. */
-export function quotation(index: number, message: MessageEvent | undefined, ignored: readonly string[] = []): string {
-  if (!message || isIgnored(ignored, message.nick)) return `message ${index}`;
+export function quotation(index: number, message: MessageEvent | undefined, ignored: Ignored = []): string {
+  if (!message || isIgnored(ignored, message)) return `message ${index}`;
   const start = message.text.slice(0, 4 * QUOTED_UNITS).replace(/(\s|`{3,}(\w+\n)?)+/g, ' ');
   const text = message.deleted ? shownText(message) : clipped(start.trim(), QUOTED_UNITS);
   return `${message.nickNow ?? message.nick}: ${text}`;
@@ -113,7 +110,7 @@ export function erasedText({ erased, servers }: ErasedEvent): string {
 }
 
 /** Formats a thread, each message with its index and date. */
-export function threadLines({ room, messages, more }: ThreadEvent, ignored: readonly string[]): readonly string[] {
+export function threadLines({ room, messages, more }: ThreadEvent, ignored: Ignored): readonly string[] {
   const head = `a thread in ${roomLabel(room)}: ${counted(messages.length, 'message')}${more ? ', and more' : ''}`;
   const rows = withoutIgnored(ignored, messages).map((message) => {
     const { target } = message;
@@ -202,7 +199,7 @@ export function foundLine(message: FoundMessage, mark = (match: string) => `«${
 }
 
 /** Formats search results. Messages from ignored people are counted but not shown. */
-export function foundLines(found: FoundEvent, ignored: readonly string[]): readonly string[] {
+export function foundLines(found: FoundEvent, ignored: Ignored): readonly string[] {
   const messages = withoutIgnored(ignored, found.messages);
   // Each result starts with its log position, which the user can pass to /why.
   return [
@@ -230,15 +227,21 @@ export function datedLine(message: MessageEvent): string {
 }
 
 /** The answer to a query, such as `/names`. */
-export function answerLines(answer: AnswerEvent, ignored: readonly string[] = []): readonly string[] {
+export function answerLines(answer: AnswerEvent, ignored: Ignored = []): readonly string[] {
   const formatTime = (time: number, withClock = false) => (withClock ? dateTimeOf(time) : dateOf(time));
   const messages = withoutIgnored(ignored, answer.messages ?? []).map((message) => listedLine(message));
   return [...formatQueryResult(answer, answer.name, formatTime).map(sanitizeLine), ...messages];
 }
 
+/** The person's settings: all of them if the user asked, and otherwise those that differ from `before`. */
+export function settingsLines(answer: AnswerEvent<'settings'>, before: OwnSettings): readonly string[] {
+  const known = answer.isNews ? answerLines({ ...answer, rows: [before] }) : [];
+  return answerLines(answer).filter((line) => !known.includes(line));
+}
+
 /** Formats the inbox: unread direct conversations, then mentions. */
-export function inboxLines({ conversations, messages }: InboxEvent, ignored: readonly string[]): readonly string[] {
-  const waiting = conversations.filter(({ room }) => !isIgnored(ignored, room.slice(1)));
+export function inboxLines({ conversations, messages }: InboxEvent, ignored: Ignored): readonly string[] {
+  const waiting = conversations.filter(({ room }) => !isIgnored(ignored, { nick: room.slice(1) }));
   const rows = [
     ...waiting.map(({ room, unread }) => `${sanitizeLine(room)}: ${counted(unread, 'unread message')}`),
     ...withoutIgnored(ignored, messages).map(

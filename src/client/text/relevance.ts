@@ -2,10 +2,10 @@
 
 import { badgesOf, type MessageMarks } from '../../chat/event-kinds';
 import type { Badge } from '../../chat/feature';
+import type { OwnSettings } from '../../chat/features/settings';
 import { hasWord, isForAllHere } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
 import type { Level } from '../../chat/notification-levels';
-import type { WindowCommand } from '../commands/actions';
 import type { MessageEvent } from '../session/events';
 
 /** Min interval between two notifications, in milliseconds. */
@@ -15,8 +15,7 @@ export const NOTIFY_PAUSE_MS = 2000;
 export interface Viewer {
   readonly session: string;
   readonly nick: string;
-  /** Nicks whose messages are hidden. */
-  readonly ignored: readonly string[];
+  readonly ignored: Ignored;
   /** Extra words that count as a mention, like the user's nick. */
   readonly highlights: readonly string[];
   /** The log position at which the user came online. `@here` counts as a mention only in later messages. */
@@ -30,7 +29,7 @@ export function isOwn({ session, nick }: Pick<Viewer, 'session' | 'nick'>, messa
 
 /** Whether the message is from somebody else whom the viewer does not ignore. */
 export function isOfOthers(viewer: Viewer, message: MessageEvent): boolean {
-  return !isOwn(viewer, message) && !isIgnored(viewer.ignored, message.nick);
+  return !isOwn(viewer, message) && !isIgnored(viewer.ignored, message);
 }
 
 type Mentioned = Pick<Viewer, 'nick' | 'highlights' | 'onlineAfter'>;
@@ -59,50 +58,24 @@ export function notifies(message: MessageEvent, viewer: Mentioned, level: Level)
 
 // ---- Ignored people ---------------------------------------------------------------------------------------------
 
-/** Caches the case-folded nicks of each ignore list, so that they are not folded again for every message. */
-const foldedNicks = new WeakMap<readonly string[], ReadonlySet<string>>();
+/** The people whose messages are hidden. */
+export type Ignored = OwnSettings['ignored'];
 
-/** Whether a nick is on the list. Ignores upper and lower case. */
-export function isIgnored(ignored: readonly string[], nick: string): boolean {
-  return ignored.length > 0 && folded(ignored).has(fold(nick));
+type Sender = Pick<MessageEvent, 'nick' | 'author'>;
+
+/** Compares people by number, which outlasts a change of nick. The nick counts only where no number is known. */
+export function isIgnored(ignored: Ignored, { nick, author }: Sender): boolean {
+  return ignored.some((one) => (author ? one.person === author : fold(one.nick) === fold(nick)));
 }
 
-export function withoutIgnored<Message extends { readonly nick: string }>(
-  ignored: readonly string[],
+export function withoutIgnored<Message extends Sender>(
+  ignored: Ignored,
   messages: readonly Message[],
 ): readonly Message[] {
-  return messages.filter(({ nick }) => !isIgnored(ignored, nick));
-}
-
-function folded(ignored: readonly string[]): ReadonlySet<string> {
-  const known = foldedNicks.get(ignored);
-  if (known) return known;
-  const nicks = new Set(ignored.map(fold));
-  foldedNicks.set(ignored, nicks);
-  return nicks;
-}
-
-/** Applies `/ignore` or `/unignore`: returns the new list, or a reply to show if it is unchanged. @param ownNick the user's nick */
-export function ignoredAfter(
-  ignored: readonly string[],
-  { type, nick }: Extract<WindowCommand, { readonly type: 'ignore' | 'unignore' }>,
-  ownNick: string,
-): { readonly ignored: readonly string[] } | { readonly say: string } {
-  const isThere = isIgnored(ignored, nick);
-  if (type === 'unignore') {
-    if (!isThere) return { say: `${nick} is not ignored` };
-    return { ignored: ignored.filter((each) => fold(each) !== fold(nick)) };
-  }
-  if (nick === '') return { say: formatIgnored(ignored) };
-  if (isThere) return { say: `${nick} is ignored already` };
-  return fold(nick) === fold(ownNick) ? { say: 'you cannot ignore yourself' } : { ignored: [...ignored, nick] };
-}
-
-export function formatIgnored(ignored: readonly string[]): string {
-  return ignored.length === 0 ? 'nobody is ignored' : `ignored: ${ignored.join(', ')}`;
+  return messages.filter((message) => !isIgnored(ignored, message));
 }
 
 /** The badges, such as reactions, below a message. @param person the ID of the user whose reactions are flagged; 0 for none */
-export function badgesFor(message: MessageMarks, ignored: readonly string[], person = 0): readonly Badge[] {
-  return badgesOf(message, { person, ignores: (nick) => isIgnored(ignored, nick) });
+export function badgesFor(message: MessageMarks, ignored: Ignored, person = 0): readonly Badge[] {
+  return badgesOf(message, { person, ignores: (sender) => isIgnored(ignored, sender) });
 }

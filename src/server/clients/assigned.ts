@@ -60,6 +60,11 @@ export class AssignedClients {
     return this.byAssignment.size;
   }
 
+  /** The person's clients with an open session, including those that are still catching up. */
+  allOf(person: PersonKey): readonly AssignedClient[] {
+    return [...(this.byPerson.get(person) ?? [])];
+  }
+
   assign(assignment: Assignment): void {
     if (this.byAssignment.has(assignment)) return;
     this.byAssignment.set(assignment, {

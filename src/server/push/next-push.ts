@@ -8,9 +8,11 @@ import {
   type Subscription,
 } from '../../chat/features/push';
 import { ReadMarkers } from '../../chat/features/read-markers';
+import { Settings } from '../../chat/features/settings';
 import type { PersonKey } from '../../chat/ids';
 import { isConversation } from '../../chat/names';
 import type { Person } from '../../chat/people';
+import { isPaused } from '../../chat/quiet-hours';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
 import { mayRead } from '../../chat/visibility';
@@ -23,7 +25,8 @@ const ASSUME_SEEN_MS = 10 * 60_000;
 export type Due =
   | { readonly type: 'message'; readonly notification: PushNotification }
   | { readonly type: 'ended'; readonly notifications: readonly EndedNotification[] }
-  | { readonly type: 'later'; readonly afterMs: number };
+  | { readonly type: 'later'; readonly afterMs: number }
+  | { readonly type: 'paused' };
 
 /** @param time the log's wall time @returns undefined if nothing is due until the state changes */
 export function dueOf(
@@ -40,6 +43,7 @@ export function dueOf(
   const notification = notifications.find(({ isShown }) => !isShown);
   const due: Due | undefined =
     ended.length > 0 ? { type: 'ended', notifications: ended } : notification && { type: 'message', notification };
+  if (due?.type === 'message' && isPaused(chat.table(Settings).of(subscriber.person), time)) return { type: 'paused' };
   const heldMs = due?.type === 'message' ? activeMs(chat, subscriber, time) : 0;
   const afterMs = Math.max(heldMs, leftOf(retryAt - time, MAX_RETRY_MS));
   return due && afterMs > 0 ? { type: 'later', afterMs } : due;

@@ -42,6 +42,7 @@ const MESSAGE_UNITS = 1000;
 /** Rate limit for one client's `active` entries in the log. */
 const ACTIVE_PER_SECOND = 1;
 const ACTIVE_AT_ONCE = 4;
+const MINUTE_MS = 60_000;
 
 type Filter = (runs: readonly EventRun[]) => readonly EventRun[];
 
@@ -57,7 +58,7 @@ interface Gateway {
 interface Chosen {
   readonly subscriber: Subscriber;
   readonly subscription: Subscription;
-  readonly due: Exclude<Due, { readonly type: 'later' }>;
+  readonly due: Exclude<Due, { readonly type: 'later' | 'paused' }>;
 }
 
 /** The data read from the store for one response to a gateway. */
@@ -73,6 +74,12 @@ export interface PushWork {
 export class PushRequests {
   private readonly gateways = new Map<AssignedClient, Gateway>();
   private readonly activities = new WeakMap<AssignedClient, TokenBucket>();
+  /**
+   * The people whose pushes wait for the end of a pause or of quiet hours. At night that may be everybody, so they are checked once
+   * in each minute of the clock, and not at each query.
+   */
+  private readonly paused = new Set<PersonKey>();
+  private checkedMinute = 0;
 
   constructor(private readonly context: ServerContext) {}
 
@@ -118,6 +125,7 @@ export class PushRequests {
   *read(client: AssignedClient, { after, busy }: PushesRequest): Work<PushWork> {
     const { chat, history, options } = this.context;
     const { people } = this.gateways.get(client) ?? {};
+    if (people) this.recheckPaused(people);
     const pushes = chat.table(Pushes);
     const from = Math.max(after, pushes.sender.position);
     const ranges = people && pushes.size > 0 ? notifyingRanges(chat, from) : [];
@@ -162,6 +170,14 @@ export class PushRequests {
     return { answer, lookedAt: lookedAt + work.lookedAt };
   }
 
+  private recheckPaused(people: Set<PersonKey>): void {
+    const minute = Math.floor(this.context.logClock.now.time / MINUTE_MS);
+    if (minute === this.checkedMinute) return;
+    this.checkedMinute = minute;
+    for (const person of this.paused) people.add(person);
+    this.paused.clear();
+  }
+
   private situation(): string {
     const { chat } = this.context;
     return `${presentSender(chat)} ${chat.table(Pushes).size > 0}`;
@@ -195,8 +211,10 @@ export class PushRequests {
       let [isIdle, isChosen] = [true, false];
       for (const subscription of subscriber?.subscriptions ?? []) {
         const due = dueOf(chat, subscriber as Subscriber, subscription, time);
-        isIdle &&= !due;
-        if (!due || busy.has(subscription.number)) continue;
+        if (due?.type === 'paused') this.paused.add(person);
+        if (!due || due.type === 'paused') continue;
+        isIdle = false;
+        if (busy.has(subscription.number)) continue;
         if (due.type === 'later') againMs = Math.min(againMs, due.afterMs);
         else if (free > 0) {
           chosen.push({ subscriber: subscriber as Subscriber, subscription, due });
@@ -206,6 +224,7 @@ export class PushRequests {
       if (isIdle || isChosen) people.delete(person);
       if (isChosen) people.add(person);
     }
+    if (this.paused.size > 0) againMs = Math.min(againMs, Math.ceil(MINUTE_MS - (time % MINUTE_MS)));
     return { chosen: chosen.slice(0, max), againMs: chosen.length > max ? 0 : againMs };
   }
 

@@ -11,7 +11,6 @@ import { formatDevice, relative } from './format';
 import { DialogHeader, Entry, Group, Placeholder } from './layout';
 import { InviteToRoom } from './members';
 import { goTo, personSummary } from './people';
-import { ignore } from './profile';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 
@@ -41,9 +40,9 @@ export function Person({ nick: requested }: { nick: string }) {
           {!isSelf && (
             <Switch
               title="Ignore"
-              detail="Hides their messages in this browser"
-              value={isIgnored(chat.model.preferences.ignored, nick)}
-              set={(on) => ignore(chat, nick, on)}
+              detail="Hides their messages on all your devices"
+              value={isIgnored(chat.model.settings.ignored, { nick })}
+              set={(on) => chat.requests.post({ type: 'ignore', nick, on })}
             />
           )}
         </Group>

@@ -2,10 +2,12 @@
 
 import { fold, roomLabel } from '../../chat/names';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
-import { ignoredAfter } from '../../client/text/relevance';
+import { formatPauseEnd } from '../../client/model/settings';
+import { localTimeZone } from '../../client/text/dates';
 import type { Chat } from '../chat';
 import { type PushState, pushState } from '../push';
 import { Avatar } from '../view/avatar';
+import { canNotify } from '../view/bell';
 import { Button, Field, Form, type Outcome, Switch, useSetting } from './controls';
 import { formatPresence, roleOf } from './format';
 import { DialogHeader, DialogLink, Entry, Group, List, normalizeName, Summary } from './layout';
@@ -43,7 +45,7 @@ export function Profile() {
         )}
       </Group>
       <Group>
-        <DialogLink to="notifications" detail="Mentions, keywords and ignored people" />
+        <DialogLink to="notifications" detail="Quiet hours, keywords and ignored people" />
         <DialogLink to="devices" detail="Add a phone, an IRC client or a program" />
         <DialogLink to="invite" detail="With a link or a QR code" />
         <DialogLink to="servers" detail="Status of the servers that run this chat" />
@@ -56,14 +58,6 @@ export function Profile() {
 async function prefer(chat: Chat, key: string, text: string): Promise<Outcome> {
   const message = await chat.prefer(key, text, true);
   return message === '' ? undefined : { type: 'error', code: 'not-set', message };
-}
-
-export async function ignore(chat: Chat, nick: string, on: boolean): Promise<Outcome> {
-  const { preferences, nick: ownNick } = chat.model;
-  const after = ignoredAfter(preferences.ignored, { type: on ? 'ignore' : 'unignore', nick }, ownNick);
-  return 'say' in after
-    ? { type: 'error', code: 'not-set', message: after.say }
-    : prefer(chat, 'ignored', after.ignored.join(' '));
 }
 
 /** The drop-down for a room's notification level. */
@@ -95,14 +89,16 @@ const REACH: Readonly<Record<PushState, string>> = {
 
 export function Notifications() {
   const { chat } = useDialogContext();
-  const { notify, joins, highlights, ignored } = chat.model.preferences;
+  const { requests, model } = chat;
+  const { joins } = model.preferences;
+  const { keywords, ignored } = model.settings;
   return (
     <>
       <Group title="In this browser">
         <Switch
           title="Notify me"
           detail={`About mentions, direct messages, and the rooms that you choose below${REACH[pushState]}`}
-          value={notify !== 'off'}
+          value={canNotify(model)}
           set={(on) => prefer(chat, 'notify', on ? 'desktop' : 'off')}
         />
         <Switch
@@ -110,33 +106,91 @@ export function Notifications() {
           value={joins === 'on'}
           set={(on) => prefer(chat, 'joins', on ? 'on' : 'off')}
         />
-        <Form label="Save" of="Words" done="Saved." action={(value) => prefer(chat, 'highlights', value('words'))}>
-          <Field
-            label="Words that count as a mention"
-            name="words"
-            placeholder="deploy, outage"
-            defaultValue={highlights.join(', ')}
-          />
+      </Group>
+      <Group
+        title="Do not disturb"
+        hint="For all your devices. Messages still reach your inbox, and notify you afterwards."
+      >
+        <Pause />
+        <QuietHours />
+      </Group>
+      <Group title="Keywords" hint="A message with one of these words notifies you. Nobody else sees the list.">
+        {keywords.map((text) => (
+          <Entry key={text} title={text}>
+            <Button label="Remove" of={text} action={() => requests.post({ type: 'keyword', text, on: false })} />
+          </Entry>
+        ))}
+        <Form
+          label="Add"
+          of="Keyword"
+          action={(value) => requests.post({ type: 'keyword', text: value('word'), on: true })}
+        >
+          <Field label="New keyword" name="word" placeholder="outage" required />
         </Form>
       </Group>
       <List
-        title="On all your devices"
+        title="Rooms, on all your devices"
         rows={roomsOf(chat.model).filter(({ name }) => name !== NO_ROOM)}
         empty="You are not in any room."
         filter="Find a room"
       >
         {({ name }) => <LevelChoice room={name} title={roomLabel(name)} />}
       </List>
-      <Group title="People you ignore" hint="Their messages are hidden in this browser. They are not notified.">
-        {ignored.map((nick) => (
+      <Group title="People you ignore" hint="Their messages are hidden on all your devices. They are not told.">
+        {ignored.map(({ nick }) => (
           <Entry key={nick} picture={<Avatar nick={nick} />} title={nick}>
-            <Button label="Stop ignoring" of={nick} action={() => ignore(chat, nick, false)} />
+            <Button label="Stop ignoring" of={nick} action={() => requests.post({ type: 'ignore', nick, on: false })} />
           </Entry>
         ))}
-        <Form label="Ignore" action={(value) => ignore(chat, normalizeName(value('nick')), true)}>
+        <Form
+          label="Ignore"
+          action={(value) => requests.post({ type: 'ignore', nick: normalizeName(value('nick')), on: true })}
+        >
           <Field label="Username to ignore" name="nick" required />
         </Form>
       </Group>
+    </>
+  );
+}
+
+const PAUSE_HOURS = { '1 hour': 1, '8 hours': 8, '1 day': 24, '1 week': 7 * 24 };
+
+function Pause() {
+  const { requests, model } = useDialogContext().chat;
+  const pause = (hours: number) => () => requests.post({ type: 'pause', minutes: 60 * hours });
+  return model.time < model.settings.pausedUntil ? (
+    <Entry title={`Paused until ${formatPauseEnd(model)}`}>
+      <Button label="Resume" of="Notifications" action={pause(0)} />
+    </Entry>
+  ) : (
+    <Entry title="Pause notifications">
+      {Object.entries(PAUSE_HOURS).map(([label, hours]) => (
+        <Button key={label} label={label} of="Pause notifications" action={pause(hours)} />
+      ))}
+    </Entry>
+  );
+}
+
+function QuietHours() {
+  const { requests, model } = useDialogContext().chat;
+  const { quietHours, timeZone } = model.settings;
+  const here = localTimeZone();
+  const set = (from: string, to: string) => requests.post({ type: 'quiet-hours', from, to, timeZone: here });
+  const zone = timeZone === here ? timeZone : `${timeZone}. Saving changes it to ${here}`;
+  return (
+    <>
+      <Switch
+        title="Quiet hours"
+        detail={quietHours ? `Each day, in the time zone ${zone}` : 'No notifications at the same time each day'}
+        value={quietHours !== undefined}
+        set={(on) => (on ? set('22:00', '07:00') : set('', ''))}
+      />
+      {quietHours && (
+        <Form label="Save" of="Quiet hours" done="Saved." action={(value) => set(value('from'), value('to'))}>
+          <Field label="From" name="from" type="time" required defaultValue={quietHours.from} />
+          <Field label="To" name="to" type="time" required defaultValue={quietHours.to} />
+        </Form>
+      )}
     </>
   );
 }

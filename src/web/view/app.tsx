@@ -13,6 +13,7 @@ import { type GatewayCheck, NO_WEBSOCKETS } from '../gateway-check';
 import { sentence } from '../notice-text';
 import { screenSize, watchScreen } from '../screen';
 import { Nicks } from './avatar';
+import { NotificationOffer } from './bell';
 import { Composer } from './composer';
 import { Conversation } from './conversation';
 import { Uploads } from './files';
@@ -66,6 +67,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
         <main>
           <div class="room">
             <Header chat={chat} />
+            <NotificationOffer chat={chat} />
             <Conversation key={name} chat={chat} />
             <p class="typing truncated" aria-hidden="true">
               {sanitize(formatTyping(model))}

@@ -34,10 +34,8 @@ export function MessageButton({ chat, message, isUnfolded }: Props & { isUnfolde
 
 /** A message's labels, reactions and reply count. */
 export function Badges({ chat, message, isInThread }: Props & { isInThread: boolean }) {
-  const { preferences, person } = chat.model;
-  const badges = badgesFor(message, preferences.ignored, person).filter(
-    ({ opensThread }) => !(opensThread && isInThread),
-  );
+  const { settings, person } = chat.model;
+  const badges = badgesFor(message, settings.ignored, person).filter(({ opensThread }) => !(opensThread && isInThread));
   if (badges.length === 0) return null;
   const send = (command: object) =>
     chat.post({ ...command, room: chat.model.current.name, index: message.index } as Command);

@@ -1,29 +1,22 @@
 /** The room's header: its name, topic and buttons. */
 
 import { isConversation, isGroup } from '../../chat/names';
-import type { Level } from '../../chat/notification-levels';
 import { countsOf } from '../../client/model/attention';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
 import type { Chat } from '../chat';
 import { screenSize } from '../screen';
-import { Icon, IconButton, type IconName } from './icon';
+import { Bell } from './bell';
+import { Icon, IconButton } from './icon';
 import { withLinks } from './markdown';
-import { boundsOf } from './menu';
 import { showMessageList } from './message-list';
 import { showPanel } from './panel';
 import { findPerson, presenceOf } from './people';
 import { RoomName } from './room-name';
 import { Count } from './sidebar';
 
-const LEVELS: readonly (readonly [Level, IconName, string])[] = [
-  ['all', 'bell', 'Notify me of all messages'],
-  ['mentions', 'at', 'Notify me of mentions only'],
-  ['muted', 'bell-off', 'Mute'],
-];
-
 export function Header({ chat }: { chat: Chat }) {
   const { model, navigation } = chat;
-  const { name, topic, isPrivate, people, level } = model.current;
+  const { name, topic, isPrivate, people } = model.current;
   const isRoom = name !== NO_ROOM && !isConversation(name);
   const nick = isConversation(name) && !isGroup(name) ? name.slice(1) : undefined;
   const presence = nick ? presenceOf(findPerson(model, nick)) : undefined;
@@ -65,13 +58,7 @@ export function Header({ chat }: { chat: Chat }) {
       {name !== NO_ROOM && (
         <IconButton icon="pin" label="Pinned messages" onClick={() => showMessageList(chat, 'pins')} />
       )}
-      {name !== NO_ROOM && (
-        <IconButton
-          icon={level === 'muted' ? 'bell-off' : 'bell'}
-          label="Notification level"
-          onClick={(event) => showLevelMenu(chat, boundsOf(event))}
-        />
-      )}
+      {name !== NO_ROOM && <Bell chat={chat} />}
       {isRoom && screenSize() !== 'narrow' && (
         <IconButton icon="settings" label="Room settings" onClick={() => chat.show('room')} />
       )}
@@ -95,15 +82,4 @@ function SidebarButton({ chat }: { chat: Chat }) {
       <Count unread={sum('unread')} mentions={sum('mentions')} />
     </button>
   );
-}
-
-function showLevelMenu(chat: Chat, near: DOMRect): void {
-  const { name: room, level: present } = chat.model.current;
-  const choices = LEVELS.map(([level, icon, label]) => ({
-    icon,
-    label,
-    isChosen: level === present,
-    act: () => chat.post({ type: 'level', room, level }),
-  }));
-  chat.navigation.open({ type: 'menu', title: 'Notification level', near, choices });
 }

@@ -14,7 +14,7 @@ export function showMessageList(chat: Chat, what: QueryKind): void {
 
 export function MessageListView({ chat, list: { what, messages, error } }: { chat: Chat; list: ShownList }) {
   const { title = '', hint } = messageListOf(what) ?? {};
-  const cards = withoutIgnored(chat.model.preferences.ignored, messages ?? []);
+  const cards = withoutIgnored(chat.model.settings.ignored, messages ?? []);
   return (
     <Panel chat={chat} title={title}>
       <div class="cards">

@@ -99,7 +99,7 @@ export function Toolbar({ chat, message }: Props) {
 
 export function MessageMenu({ chat, message: opened, near }: Props & { near: DOMRect }) {
   const message = messageAt(chat, opened.index) ?? opened;
-  const reactions = badgesFor(message, chat.model.preferences.ignored).filter(({ command }) => command);
+  const reactions = badgesFor(message, chat.model.settings.ignored).filter(({ command }) => command);
   return (
     <Menu chat={chat} title="Message" near={near} choices={choicesFor(chat, message)}>
       <p class="about truncated">

@@ -17,7 +17,7 @@ import { clockOf, formatDay, isSameDay } from '../../client/text/dates';
 import { eventText, outageText, quotation } from '../../client/text/events';
 import { folded } from '../../client/text/folding';
 import { blocksOf, plainOf } from '../../client/text/markdown';
-import { isIgnored } from '../../client/text/relevance';
+import { type Ignored, isIgnored } from '../../client/text/relevance';
 import { sanitize, sanitizeLine } from '../../client/text/sanitize';
 import { toDate } from '../../lib/format';
 import type { Chat } from '../chat';
@@ -40,8 +40,8 @@ interface Props {
   readonly isContinued: boolean;
   readonly isUnfolded: boolean;
   readonly ownNick: string;
-  /** The ignored nicks. Passed only so that a change re-renders the row's quote and reactions. */
-  readonly ignored: readonly string[];
+  /** The ignored people. Passed only so that a change re-renders the row's quote and reactions. */
+  readonly ignored: Ignored;
   /** The message that this one replies to, if it is loaded. */
   readonly answered: MessageEvent | undefined;
   /** Set when rendered in a thread: the index of the thread's first message. */
@@ -186,7 +186,7 @@ function Heading({ chat, message, time }: { chat: Chat; message: DisplayedMessag
 
 function Quote(props: Pick<Props, 'chat' | 'answered'> & { target: number; onClick?: () => void }) {
   const { chat, target, answered, onClick } = props;
-  const isKnown = answered && !isIgnored(chat.model.preferences.ignored, answered.nick);
+  const isKnown = answered && !isIgnored(chat.model.settings.ignored, answered);
   const nick = isKnown ? shownNick(answered) : '';
   return (
     <button type="button" class="quote" tabIndex={-1} title="Show the thread" onClick={onClick}>

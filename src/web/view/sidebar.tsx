@@ -5,6 +5,7 @@ import { countsOf } from '../../client/model/attention';
 import type { ChatModel } from '../../client/model/model';
 import type { RoomModel } from '../../client/model/room';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
+import { formatPauseEnd, sectionOf } from '../../client/model/settings';
 import type { Chat } from '../chat';
 import { DialogButton, dialogChoice } from '../dialogs/catalog';
 import { CONTROL } from '../screen';
@@ -23,11 +24,11 @@ export function settingsOf(chat: Chat) {
   return SETTINGS.map((name) => dialogChoice(chat, name));
 }
 
-/** The sidebar's entries in order: rooms first, then direct conversations. */
+/** The sidebar's entries in order: favourites, rooms, then direct conversations. */
 export function listedRooms(model: ChatModel): readonly RoomModel[] {
   return roomsOf(model)
     .filter(({ name }) => name !== NO_ROOM)
-    .sort((a, b) => Number(isConversation(a.name)) - Number(isConversation(b.name)));
+    .sort((a, b) => sectionOf(model, a) - sectionOf(model, b));
 }
 
 export function goTo(chat: Chat, room: string): void {
@@ -38,13 +39,14 @@ export function goTo(chat: Chat, room: string): void {
 export function Sidebar({ chat }: { chat: Chat }) {
   const { model, navigation } = chat;
   const all = listedRooms(model);
-  const rooms = all.filter(({ name }) => !isConversation(name));
-  const conversations = all.filter(({ name }) => isConversation(name));
+  const [favourites = [], rooms = [], conversations = []] = [0, 1, 2].map((section) =>
+    all.filter((room) => sectionOf(model, room) === section),
+  );
   const itemOf = (room: RoomModel) => <RoomItem key={room.name} {...itemProps(chat, room)} />;
   const waiting = all.reduce((sum, room) => sum + countsOf(room).mentions, 0);
-  const isUndecided = (window.Notification?.permission ?? 'default') === 'default';
   const showSettings = (event: Event) =>
     navigation.open({ type: 'menu', title: 'Settings', near: boundsOf(event), choices: settingsOf(chat) });
+  const pauseEnd = formatPauseEnd(model);
   const begin = () => navigation.open({ type: 'new-conversation' });
   return (
     <nav class="sidebar" aria-label="Rooms">
@@ -71,6 +73,14 @@ export function Sidebar({ chat }: { chat: Chat }) {
           <span>Inbox</span>
           {waiting > 0 && <b class="waiting">{waiting}</b>}
         </button>
+        {favourites.length > 0 && (
+          <>
+            <div class="heading">
+              <h2>Favourites</h2>
+            </div>
+            <ul>{favourites.map(itemOf)}</ul>
+          </>
+        )}
         <div class="heading">
           <h2>Rooms</h2>
           <IconButton icon="plus" label="New room" onClick={() => chat.show('new-room')} />
@@ -89,8 +99,8 @@ export function Sidebar({ chat }: { chat: Chat }) {
         )}
       </div>
       <div class="foot">
-        {isUndecided && (
-          <DialogButton chat={chat} to="notifications" label="Turn on notifications" class="item muted" />
+        {pauseEnd && (
+          <DialogButton chat={chat} to="notifications" label={`Paused until ${pauseEnd}`} class="item muted" />
         )}
         <DialogButton chat={chat} to="invite" class="item muted" />
         <button type="button" class="item" onClick={showSettings}>

@@ -29,13 +29,13 @@ export function ThreadView({ chat, thread }: { chat: Chat; thread: Thread }) {
     isAtEnd.current = scrollHeight - scrollTop - clientHeight < END_PX;
   };
 
-  const { current, preferences, nick } = chat.model;
+  const { current, settings, nick } = chat.model;
   const first = thread.messages[0] as MessageEvent;
-  const messages = withoutIgnored(preferences.ignored, thread.messages);
+  const messages = withoutIgnored(settings.ignored, thread.messages);
   const isHere = ({ target }: { target?: number }) => chat.threads.has(target);
   const echoes = current.echoes.filter(isHere);
   const about = chat.drafts.read('thread').about;
-  const shared = { chat, ownNick: nick, ignored: preferences.ignored, thread: first.index };
+  const shared = { chat, ownNick: nick, ignored: settings.ignored, thread: first.index };
   const replies = thread.messages.length - 1;
   return (
     <Panel chat={chat} title="Thread" note={`in ${roomLabel(current.name)}`}>

@@ -1,0 +1,263 @@
+/**
+ * The settings that follow a person to all their devices: favourite rooms, keywords, ignored people, and when notifications are
+ * paused. They are private, so no event is emitted. Each command changes one item, so two devices cannot undo each other's changes.
+ */
+
+import {
+  count,
+  countTo,
+  flag,
+  listOf,
+  type Of,
+  optional,
+  record,
+  SchemaError,
+  text,
+  textTo,
+  type ValuesOf,
+  withDefault,
+} from '../../lib/schema';
+import type { Request } from '../application';
+import { command, type DateOf, feature, query, type Result, since } from '../feature';
+import { PersonKey } from '../ids';
+import { BUDGETS_VERSION } from '../limits';
+import { fold, isConversation, roomLabel } from '../names';
+import { isBot } from '../people';
+import { notInRoom, roomOrConversation } from '../preconditions';
+import type { Refusal } from '../refusals';
+import { conversationOf, maxRoomKeyUnits } from '../rooms';
+import type { ChatState } from '../state';
+import type { Table, TableFormat } from '../table';
+import { excerpt, refuseNote } from '../text';
+import { Pushes } from './push';
+
+export const MAX_FAVOURITES = 64;
+export const MAX_KEYWORDS = 20;
+/** The longest keyword, in UTF-16 units. */
+export const MAX_KEYWORD_UNITS = 64;
+export const MAX_IGNORED = 200;
+export const MAX_PAUSE_MINUTES = 90 * 24 * 60;
+
+const TIME_OF_DAY = /^([01]\d|2[0-3]):[0-5]\d$/;
+const TimeZone = textTo(64);
+
+/** The fields that the table and the query have in common. */
+const NOTIFYING = {
+  keywords: listOf(textTo(MAX_KEYWORD_UNITS), MAX_KEYWORDS),
+  /** When the pause of notifications ends, in milliseconds since the epoch; 0 for no pause. */
+  pausedUntil: count,
+  /** The daily period without notifications, such as 22:00 to 07:00. It includes `from`, but not `to`. */
+  quietHours: optional(record({ from: textTo(5), to: textTo(5) })),
+  /** The IANA time zone of the quiet hours; '' without them. */
+  timeZone: TimeZone,
+};
+
+const PersonalSettings = record({
+  key: PersonKey,
+  /** The keys of rooms and conversations. */
+  favourites: listOf(text, MAX_FAVOURITES),
+  /** The numbers of people, so that a new nick does not get around it. */
+  ignored: listOf(count, MAX_IGNORED),
+  ...NOTIFYING,
+});
+export type PersonalSettings = Of<typeof PersonalSettings>;
+
+export const DEFAULT_SETTINGS = {
+  favourites: [],
+  ignored: [],
+  keywords: [],
+  pausedUntil: 0,
+  quietHours: undefined,
+  timeZone: '',
+} as const;
+
+export class Settings implements Table<PersonalSettings> {
+  static readonly format: TableFormat<PersonalSettings> = {
+    name: 'settings',
+    row: PersonalSettings,
+    since: BUDGETS_VERSION,
+    check({ key }, snapshot) {
+      snapshot.once('person with settings', key);
+      if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has settings of a person who does not exist');
+    },
+    bounds: (limits) => ({ 'settings.favourites': maxRoomKeyUnits(limits) }),
+  };
+
+  /** The people whose settings changed in the last round. Not part of the replicated state. */
+  readonly changed = new Set<PersonKey>();
+  private readonly table = new Map<PersonKey, PersonalSettings>();
+  /** Everybody who has ever changed a setting. A row stays after a reset, so that devices that were offline learn of the reset. */
+  readonly byPerson: ReadonlyMap<PersonKey, PersonalSettings> = this.table;
+
+  constructor(private readonly state: ChatState) {}
+
+  rows(): readonly PersonalSettings[] {
+    return [...this.table.values()];
+  }
+
+  restore(rows: readonly PersonalSettings[]): void {
+    for (const row of rows) this.table.set(row.key, row);
+  }
+
+  of(key: PersonKey): Omit<PersonalSettings, 'key'> {
+    return this.table.get(key) ?? DEFAULT_SETTINGS;
+  }
+
+  /** @param author a person's number */
+  ignores(key: PersonKey, author: number): boolean {
+    return this.of(key).ignored.includes(author);
+  }
+
+  set(key: PersonKey, change: Partial<PersonalSettings>): void {
+    this.table.set(key, { ...this.of(key), ...change, key });
+    this.changed.add(key);
+    this.state.note(`settings ${key} ${JSON.stringify(Object.entries(change))}`);
+  }
+
+  onRoundStart(): void {
+    if (this.changed.size > 0) this.changed.clear();
+  }
+
+  /** Drops the favourites that the person is no longer in. */
+  onRoomLeft(key: PersonKey): void {
+    const { roomsByKey, people } = this.state;
+    const before = this.of(key).favourites;
+    const favourites = before.filter((room) => (isConversation(room) ? roomsByKey : people.get(key)?.rooms)?.has(room));
+    if (favourites.length < before.length) this.set(key, { favourites });
+  }
+
+  onRoomRemoved(room: string): void {
+    if (isConversation(room)) for (const key of conversationOf(room)) this.onRoomLeft(key);
+  }
+
+  onPersonForgotten(key: PersonKey): void {
+    this.table.delete(key);
+  }
+}
+
+// ---- Commands -----------------------------------------------------------------------------------------------------
+
+/** Stores a change. Bots have no settings, because one member could multiply their keywords with them. */
+function save({ application, state, person }: Request, change: Partial<PersonalSettings>): Result {
+  if (isBot(person)) return { code: 'not-allowed', message: 'only people have settings, not bots' };
+  state.table(Settings).set(person.key, change);
+  state.table(Pushes).touch(person.key);
+  // Each of the person's devices is sent all settings again.
+  const { favourites, keywords, ignored } = state.table(Settings).of(person.key);
+  const items = favourites.length + keywords.length + ignored.length;
+  application.work.addOutcomes(items);
+  application.work.chargeScan(person.key, items);
+}
+
+function full(max: number, what: string): Refusal {
+  return { code: 'list-full', message: `you have ${max} ${what}, the most allowed; remove one first` };
+}
+
+const on = withDefault(flag, true);
+
+const favourite = command('favourite', { room: text, on }, (request, { room: name, on }): Result => {
+  const { state, person } = request;
+  const room = roomOrConversation(state, person, name);
+  if (!room) return notInRoom(name);
+  const others = state
+    .table(Settings)
+    .of(person.key)
+    .favourites.filter((key) => key !== room.key);
+  if (on && others.length >= MAX_FAVOURITES) return full(MAX_FAVOURITES, 'favourites');
+  return save(request, { favourites: on ? [...others, room.key] : others });
+});
+
+const keyword = command('keyword', { text, on }, (request, { text: word, on }): Result => {
+  const { state, person } = request;
+  if (word.length > MAX_KEYWORD_UNITS || !/^\S+$/.test(word) || refuseNote(word, state.limits))
+    return { code: 'bad-text', message: `a keyword is one word of at most ${MAX_KEYWORD_UNITS} characters` };
+  const folded = fold(word);
+  const others = state
+    .table(Settings)
+    .of(person.key)
+    .keywords.filter((one) => fold(one) !== folded);
+  if (on && others.length >= MAX_KEYWORDS) return full(MAX_KEYWORDS, 'keywords');
+  return save(request, { keywords: on ? [...others, word] : others });
+});
+
+const ignore = command('ignore', { nick: text, on }, (request, { nick, on }): Result => {
+  const { state, person } = request;
+  const other = state.personNamed(nick);
+  if (!other) return { code: 'no-such-nick', message: `nobody has the username ${excerpt(nick)}` };
+  if (other.key === person.key) return { code: 'not-allowed', message: 'you cannot ignore yourself' };
+  // Anonymous users whose accounts were deleted must not fill the list.
+  const others = state
+    .table(Settings)
+    .of(person.key)
+    .ignored.filter((one) => one !== other.number && state.personNumbered(one));
+  if (on && others.length >= MAX_IGNORED) return full(MAX_IGNORED, 'ignored people');
+  return save(request, { ignored: on ? [...others, other.number] : others });
+});
+
+/** Pauses notifications from now on. 0 minutes ends the pause. */
+const pause = command('pause', { minutes: countTo(MAX_PAUSE_MINUTES) }, (request, { minutes }): Result => {
+  const until = Math.min(request.application.time + 60_000 * minutes, Number.MAX_SAFE_INTEGER);
+  return save(request, { pausedUntil: minutes === 0 ? 0 : until });
+});
+
+/**
+ * Sets the quiet hours, or removes them if `from` and `to` are empty. The client checks that the time zone exists: servers may have
+ * different time zone databases, and must all come to the same result.
+ */
+const quietHours = command(
+  'quiet-hours',
+  { from: withDefault(text, ''), to: withDefault(text, ''), timeZone: withDefault(TimeZone, '') },
+  (request, { from, to, timeZone }): Result => {
+    if (from === '' && to === '') return save(request, { quietHours: undefined, timeZone: '' });
+    if (!TIME_OF_DAY.test(from) || !TIME_OF_DAY.test(to) || from === to)
+      return { code: 'bad-text', message: 'quiet hours need two different times, such as 22:00 and 07:00' };
+    if (!/^[\w/+-]+$/.test(timeZone))
+      return { code: 'bad-text', message: 'quiet hours need a time zone, such as Europe/Paris' };
+    return save(request, { quietHours: { from, to }, timeZone });
+  },
+);
+
+// ---- The query ----------------------------------------------------------------------------------------------------
+
+const ROW = { favourites: listOf(text), ignored: listOf(record({ person: count, nick: text })), ...NOTIFYING };
+/** A person's settings as their clients get them, with the current names of rooms and people. */
+export type OwnSettings = ValuesOf<typeof ROW>;
+
+export function ownSettings(state: ChatState, key: PersonKey): OwnSettings {
+  const { favourites, ignored, keywords, pausedUntil, quietHours, timeZone } = state.table(Settings).of(key);
+  return {
+    favourites: favourites.map((room) => state.nameFor(key, room)),
+    ignored: ignored
+      .flatMap((one) => state.personNumbered(one) ?? [])
+      .map(({ number, nick }) => ({ person: number, nick })),
+    keywords,
+    pausedUntil: pausedUntil > state.time ? pausedUntil : 0,
+    quietHours,
+    timeZone,
+  };
+}
+
+/** One line for each setting. */
+function formatSettings(own: OwnSettings, dateOf: DateOf): readonly string[] {
+  const { favourites, ignored, keywords, pausedUntil, quietHours, timeZone } = own;
+  return [
+    `favourites: ${favourites.map((room) => roomLabel(room)).join(', ') || 'none'}`,
+    `keywords: ${keywords.join(', ') || 'none'}`,
+    ignored.length === 0 ? 'nobody is ignored' : `ignored: ${ignored.map(({ nick }) => nick).join(', ')}`,
+    `notifications are ${pausedUntil ? `paused until ${dateOf(pausedUntil, true)}` : 'not paused'}`,
+    `quiet hours: ${quietHours ? `${quietHours.from} to ${quietHours.to}, ${timeZone}` : 'none'}`,
+  ];
+}
+
+/** Returns one row with the sender's settings. The server also sends it unprompted (server/clients/settings-updates.ts). */
+const list = query('settings', {
+  row: ROW,
+  answer: ({ state, person }) => [ownSettings(state, person)],
+  format: (rows, _, dateOf) => rows.flatMap((row) => formatSettings(row, dateOf)),
+});
+
+export const settings = feature({
+  commands: [favourite, keyword, ignore, pause, quietHours].map((one) => since(BUDGETS_VERSION, one)),
+  queries: [list],
+  tables: [Settings],
+});

@@ -1,0 +1,61 @@
+/** Slash commands for the settings that follow a person to all their devices. */
+import { MAX_PAUSE_MINUTES } from '../../chat/features/settings';
+import { localTimeZone } from '../text/dates';
+import { bareNick, inRoom, needs, onOrOff, post, queryRows } from './actions';
+import { type CommandEntry, jsonForm } from './entry';
+
+const SHOW = queryRows('settings');
+const MINUTES_IN: Readonly<Record<string, number>> = { m: 1, h: 60, d: 24 * 60 };
+
+export const SETTINGS: readonly CommandEntry[] = [
+  {
+    name: 'favourite',
+    usage: '[off]',
+    help: 'list this room first, on all your devices',
+    action: (off, _, room) =>
+      /^(off)?$/.test(off)
+        ? inRoom(room, (name) => post({ type: 'favourite', room: name, on: off === '' }))
+        : needs('favourite', 'off, or no argument'),
+  },
+  {
+    name: 'keyword',
+    usage: '[WORD] [off]',
+    help: 'be notified of messages with this word; without WORD, list your keywords',
+    action: (text, off) => {
+      if (text === '') return SHOW;
+      return /^(off)?$/.test(off) ? post({ type: 'keyword', text, on: off === '' }) : needs('keyword', 'one word');
+    },
+    json: jsonForm('settings', {}, () => SHOW),
+  },
+  {
+    name: 'ignore',
+    usage: '[NICK] [off]',
+    help: "hide somebody's messages, or show them again; without NICK, list whom you ignore",
+    action: (nick, off) =>
+      nick === '' ? SHOW : onOrOff('ignore', off, (on) => post({ type: 'ignore', nick: bareNick(nick), on })),
+  },
+  {
+    name: 'pause',
+    usage: '[30m|2h|7d|off]',
+    help: 'pause notifications on all your devices, by default for an hour',
+    action: (typed) => {
+      const [, number, unit = ''] = /^(\d+) ?([mhd])$/.exec(typed || '1h') ?? [];
+      const minutes = typed === 'off' ? 0 : Number(number) * (MINUTES_IN[unit] ?? 0);
+      return minutes <= MAX_PAUSE_MINUTES
+        ? post({ type: 'pause', minutes })
+        : needs('pause', 'a time from 1m to 90d, or off');
+    },
+  },
+  {
+    name: 'quiet-hours',
+    usage: '[FROM-TO|off]',
+    help: 'pause notifications each day, such as 22:00-07:00; a time zone may follow',
+    action: (typed) => {
+      if (typed === '') return SHOW;
+      if (typed === 'off') return post({ type: 'quiet-hours', from: '', to: '', timeZone: '' });
+      const [, from, to, timeZone = localTimeZone()] = /^(\d?\d:\d\d)[ -]+(\d?\d:\d\d)(?: +(\S+))?$/.exec(typed) ?? [];
+      if (!from || !to) return needs('quiet-hours', 'two times such as 22:00-07:00, or off');
+      return post({ type: 'quiet-hours', from: from.padStart(5, '0'), to: to.padStart(5, '0'), timeZone });
+    },
+  },
+];

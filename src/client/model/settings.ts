@@ -1,0 +1,39 @@
+/** The settings that follow the person to all their devices. The servers hold them, and send them after each change. Pure. */
+
+import { DEFAULT_SETTINGS } from '../../chat/features/settings';
+import { fold, isConversation } from '../../chat/names';
+import { isPaused } from '../../chat/quiet-hours';
+import { memoizeLast } from '../../lib/memoize';
+import type { AnswerEvent } from '../session/events';
+import { clockOf, dateTimeOf, isSameDay, localTimeZone } from '../text/dates';
+import { settingsLines } from '../text/events';
+import type { ChatModel } from './model';
+import type { RoomModel } from './room';
+import { changeRooms, notice, viewerOf } from './rooms';
+import { recountUnread } from './unread';
+
+export function onSettings(model: ChatModel, event: AnswerEvent<'settings'>): ChatModel {
+  const changed = { ...model, settings: event.rows[0] ?? DEFAULT_SETTINGS };
+  const next = changeRooms(changed, (room) => recountUnread(room, viewerOf(changed)));
+  const lines = event.isNews && model.connecting ? [] : settingsLines(event, model.settings);
+  return lines.length === 0 ? next : notice(next, lines.join('\n'));
+}
+
+const keysOf = memoizeLast((names: readonly string[]) => new Set(names.map(fold)));
+
+export function isFavourite({ settings }: ChatModel, { key }: RoomModel): boolean {
+  return keysOf(settings.favourites).has(key);
+}
+
+/** Where a room is listed: 0 among the favourites, 1 among the other rooms, 2 among the direct messages. */
+export function sectionOf(model: ChatModel, room: RoomModel): number {
+  return isFavourite(model, room) ? 0 : isConversation(room.name) ? 2 : 1;
+}
+
+/** Until when notifications are paused, such as `07:00`; '' if they are not. */
+export function formatPauseEnd({ settings, time }: ChatModel): string {
+  const { pausedUntil, quietHours } = settings;
+  if (time < pausedUntil) return isSameDay(time, pausedUntil) ? clockOf(pausedUntil) : dateTimeOf(pausedUntil);
+  if (!quietHours || !isPaused(settings, time)) return '';
+  return settings.timeZone === localTimeZone() ? quietHours.to : `${quietHours.to} ${settings.timeZone}`;
+}

@@ -1,0 +1,33 @@
+/** Sends a person's settings to their clients: when a session opens, and after each change. */
+
+import type { Applied } from '../../chat/events';
+import { ownSettings, Settings } from '../../chat/features/settings';
+import type { PersonKey } from '../../chat/ids';
+import { isConversation } from '../../chat/names';
+import type { ServerContext } from '../context';
+import type { AssignedClient } from './assigned';
+
+/** Sends nothing if the person has never changed a setting, because clients begin with the defaults. */
+export function sendSettings(
+  { chat, sendToAll }: ServerContext,
+  person: PersonKey,
+  to: readonly AssignedClient[],
+): void {
+  if (to.length > 0 && chat.table(Settings).byPerson.has(person))
+    sendToAll(to, { type: 'answer', id: 0, what: 'settings', rows: [ownSettings(chat, person)] });
+}
+
+/** Call after each round. Clients get names, so a new name of a favourite room or of an ignored person is a change too. */
+export function sendChangedSettings(context: ServerContext, { runs, audiences }: Applied): void {
+  const settings = context.chat.table(Settings);
+  if (settings.byPerson.size === 0) return;
+  const people = new Set(settings.changed);
+  for (const [at, { kind, room, author }] of runs.entries()) {
+    if (kind !== 'nick' && kind !== 'renamed') continue;
+    const isRenamed = kind === 'renamed' || isConversation(room);
+    for (const key of audiences[at] ?? []) {
+      if (settings.ignores(key, author) || (isRenamed && settings.of(key).favourites.includes(room))) people.add(key);
+    }
+  }
+  for (const person of people) sendSettings(context, person, context.clients.allOf(person));
+}

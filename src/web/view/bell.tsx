@@ -1,0 +1,104 @@
+/** The room's bell with its menu, and the banner that offers notifications. */
+
+import type { Level } from '../../chat/notification-levels';
+import type { ChatModel } from '../../client/model/model';
+import { formatPauseEnd, isFavourite } from '../../client/model/settings';
+import type { Chat } from '../chat';
+import { load, save } from '../storage';
+import { focusRoom } from './focus';
+import { IconButton, type IconName } from './icon';
+import { boundsOf, type Choice } from './menu';
+
+const LEVELS: readonly (readonly [Level, IconName, string])[] = [
+  ['all', 'bell', 'Notify me of all messages'],
+  ['mentions', 'at', 'Notify me of mentions only'],
+  ['muted', 'bell-off', 'Mute'],
+];
+
+/** The storage key that records that the user has answered the banner. */
+const OFFERED = 'notifications offered';
+
+/** Whether this browser shows notifications. The user may have withdrawn the permission since they turned them on. */
+export function canNotify({ preferences }: ChatModel): boolean {
+  return preferences.notify !== 'off' && window.Notification?.permission === 'granted';
+}
+
+async function turnOn(chat: Chat): Promise<void> {
+  const problem = await chat.prefer('notify', 'desktop', true);
+  chat.toasts.add(chat.formatNotice(problem || 'notifications are on'), problem !== '');
+}
+
+export function Bell({ chat }: { chat: Chat }) {
+  const { model } = chat;
+  const [isOff, until] = [!canNotify(model), formatPauseEnd(model)];
+  const state = isOff ? 'off in this browser' : until && `paused until ${until}`;
+  return (
+    <IconButton
+      icon={isOff || model.current.level === 'muted' ? 'bell-off' : until ? 'moon' : 'bell'}
+      label={`Notification level${state && ` (notifications are ${state})`}`}
+      onClick={(event) =>
+        chat.navigation.open({
+          type: 'menu',
+          title: 'Notification level',
+          near: boundsOf(event),
+          choices: choicesOf(chat),
+        })
+      }
+    />
+  );
+}
+
+function choicesOf(chat: Chat): readonly Choice[] {
+  const { model } = chat;
+  const { name: room, level: present } = model.current;
+  const [isPaused, until] = [model.time < model.settings.pausedUntil, formatPauseEnd(model)];
+  const isStarred = isFavourite(model, model.current);
+  const offer: Choice = { icon: 'alert', label: 'Off in this browser. Turn on', act: () => turnOn(chat) };
+  return [
+    ...(canNotify(model) ? [] : [offer]),
+    ...LEVELS.map(([level, icon, label]) => ({
+      icon,
+      label,
+      isChosen: level === present,
+      act: () => chat.post({ type: 'level', room, level }),
+    })),
+    {
+      icon: 'star',
+      label: isStarred ? 'Remove from favourites' : 'Add to favourites',
+      act: () => chat.post({ type: 'favourite', room, on: !isStarred }),
+    },
+    {
+      icon: 'moon',
+      label: isPaused
+        ? `Paused until ${until}. Resume`
+        : until
+          ? `Quiet hours until ${until}…`
+          : 'Pause notifications…',
+      act: () => (isPaused ? chat.post({ type: 'pause', minutes: 0 }) : chat.show('notifications')),
+    },
+  ];
+}
+
+/** Shown until the user answers it, or turns notifications on elsewhere. Afterwards only the bell says that they are off. */
+export function NotificationOffer({ chat }: { chat: Chat }) {
+  if (chat.model.connecting || load(OFFERED)) return null;
+  if (canNotify(chat.model)) save(OFFERED, true);
+  if (canNotify(chat.model) || window.Notification?.permission === 'denied') return null;
+  const answer = (isWanted: boolean) => () => {
+    save(OFFERED, true);
+    if (isWanted) void turnOn(chat);
+    focusRoom();
+    chat.redraw();
+  };
+  return (
+    <div class="banner offer">
+      <p>Get notified of mentions, replies and direct messages.</p>
+      <button type="button" onClick={answer(true)}>
+        Turn on notifications
+      </button>
+      <button type="button" onClick={answer(false)}>
+        Not now
+      </button>
+    </div>
+  );
+}
