@@ -3,7 +3,17 @@
 import { keyOfFile } from './attachments';
 import { payerOf } from './budgets';
 import type { Erasure } from './erasure';
-import type { Applied, CheckedMessage, Closed, EventRun, Gap, Happening, Opened, Outcome } from './events';
+import type {
+  Applied,
+  AttentionChange,
+  CheckedMessage,
+  Closed,
+  EventRun,
+  Gap,
+  Happening,
+  Opened,
+  Outcome,
+} from './events';
 import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
 import { AUDIT_ROOM, isConversation } from './names';
 import { ANONYMOUS_MS, type EditablePerson, endMembership, isBot, type Person } from './people';
@@ -68,6 +78,7 @@ export class Application implements Applied {
   readonly closed: Closed[] = [];
   readonly changed = new Map<PersonKey, string>();
   readonly newLevels = new Set<PersonKey>();
+  readonly attention: AttentionChange[] = [];
   readonly work: WorkBudget;
   erasure: Erasure | undefined;
 
@@ -182,7 +193,7 @@ export class Application implements Applied {
   remove(person: EditablePerson, room: EditableRoom): void {
     room.members = room.members.filter((key) => key !== person.key);
     endMembership(person, room.key, this.state.position);
-    for (const table of this.state.tables) table.onRoomLeft?.(person.key);
+    for (const table of this.state.tables) table.onRoomLeft?.(person.key, room.key);
   }
 
   /** Removes a person from all their rooms. @param text the reason that others see */
@@ -245,6 +256,11 @@ export class Application implements Applied {
     if (!person) return;
     this.onChanged(person);
     if (person.role === 'anonymous') this.state.editPerson(key).until = this.monotonicTime + ANONYMOUS_MS;
+  }
+
+  /** Tells a person's clients to refetch their unread counts. @param room a room's key; omitted for all rooms */
+  onAttentionChanged(person: PersonKey, room?: string): void {
+    this.attention.push({ person, room });
   }
 
   /** Queues a presence update for the person. Call it before the change, so that the old nick is recorded. */

@@ -320,6 +320,8 @@ function applySweep(application: Application): void {
       continue;
     }
     const floor = dueFloor(room, monotonicTime);
-    if (floor) state.moveFloor(state.editRoom(room.key), floor);
+    if (!floor) continue;
+    state.moveFloor(state.editRoom(room.key), floor);
+    for (const member of room.members) application.onAttentionChanged(member, room.key);
   }
 }

@@ -149,7 +149,10 @@ export function removeMembers(
       events += 1;
     }
     // End the memberships only after the last leave event, because each departing member is sent the others' leave events too.
-    for (const member of leaving) endMembership(state.editPerson(member.key), key, state.position);
+    for (const member of leaving) {
+      endMembership(state.editPerson(member.key), key, state.position);
+      if (!state.isLegacy) for (const table of state.tables) table.onRoomLeft?.(member.key, key);
+    }
     if (leaving.length > 0) room.members = room.members.filter((one) => state.people.get(one)?.rooms.has(key));
   }
 }

@@ -26,7 +26,7 @@ import type { WorkBudget } from './work-budget';
  */
 export const GUARANTEED_SHARE = 1 / 128;
 
-/** All bots of one owner share limits on joined rooms and on read markers. Each is this multiple of the limit for one person. */
+/** All bots of one owner share a limit on joined rooms. It is this multiple of the limit for one person. */
 export const BOTS_FACTOR = 4;
 /** How many inviters are followed upwards from a person. Only imported data can have longer chains of invitations, or cycles. */
 const MAX_DEPTH = 32;

@@ -112,6 +112,13 @@ export interface Closed {
   readonly refusal: Refusal;
 }
 
+/** A person's unread counts have changed without an event that their clients receive. */
+export interface AttentionChange {
+  readonly person: PersonKey;
+  /** The room's key; undefined for all rooms. */
+  readonly room: string | undefined;
+}
+
 /** All results of one round, in order. */
 export interface Applied {
   readonly round: number;
@@ -132,6 +139,7 @@ export interface Applied {
   readonly changed: ReadonlyMap<PersonKey, string>;
   /** People who changed their notification level for a room. All their devices get the update. */
   readonly newLevels: ReadonlySet<PersonKey>;
+  readonly attention: readonly AttentionChange[];
   /** The deleted data that must now be erased from disk. */
   readonly erasure: Erasure | undefined;
 }

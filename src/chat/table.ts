@@ -25,7 +25,7 @@ export interface Table<Row = unknown> {
 
   onRoundStart?(): void;
   onSessionOffline?(person: PersonKey): void;
-  onRoomLeft?(person: PersonKey): void;
+  onRoomLeft?(person: PersonKey, room: string): void;
   onDevicesRevoked?(person: PersonKey, devices: readonly PersonKey[]): void;
   /** A member, bot or webhook was removed from the chat. The account stays in the state, and can be recovered. */
   onPersonRemoved?(person: Person): void;

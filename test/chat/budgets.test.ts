@@ -5,7 +5,7 @@ import { BOTS_FACTOR, invitationsLeft, OwnBudgets } from '../../src/chat/budgets
 import type { Command } from '../../src/chat/commands';
 import { MAX_KEYS_OF_PERSON, MAX_USED_KEYS, UsedKeys } from '../../src/chat/exactly-once';
 import { Locks, MAX_CLAIMS, MAX_LOCKS } from '../../src/chat/features/locks';
-import { LEGACY_MAX_MARKERS, MAX_MARKERS_OF_ONE, ReadMarkers } from '../../src/chat/features/read-markers';
+import { LEGACY_MAX_MARKERS, MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
 import { Files, MIN_BYTES } from '../../src/chat/features/uploads';
 import { BUDGETS_VERSION, type ChatLimits, FIRST_LIMITS } from '../../src/chat/limits';
 import type { Person } from '../../src/chat/people';
@@ -170,18 +170,18 @@ describe('a bot', () => {
     ]);
   });
 
-  test('shares a number of read markers with the other bots of its owner, and nobody else loses one to a full table', () => {
+  test('loses no read marker to a full table, and neither does anybody else', () => {
     const team = new Team();
     const { state } = team.world;
     for (const nick of ['robot', 'other']) team.addBot('mal', nick);
     team.does('alice', say('lobby', 'hello'));
     const has = (nick: string, count: number) => {
       for (let at = 0; at < count; at += 1)
-        state.table(ReadMarkers).advance(team.person(nick).key, { room: `${at}`, index: 1 }, count);
+        state.table(ReadMarkers).advance(team.person(nick).key, { room: `${at}`, index: 1 });
     };
     has('calm', 1);
     has('robot', 1);
-    has('other', BOTS_FACTOR * MAX_MARKERS_OF_ONE);
+    has('other', BOTS_FACTOR * MARKERS_PER_ROW);
     for (let at = 0; at < LEGACY_MAX_MARKERS; at += 1)
       state.table(ReadMarkers).advance(`${at}`, { room: 'lobby', index: 1 });
     for (const nick of ['robot', 'mal']) team.does(nick, { type: 'read', room: 'lobby', index: 1 });
@@ -192,7 +192,7 @@ describe('a bot', () => {
           .of(team.person(nick).key)
           .map(({ room }) => room),
       ),
-    ).toEqual([['0'], ['lobby']]);
+    ).toEqual([['0'], ['0', 'lobby']]);
   });
 
   test('with a budget of its own still loses its locks when all of its owner are released', () => {

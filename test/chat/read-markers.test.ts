@@ -1,7 +1,7 @@
 /** Read markers: shared by all clients of a person, and invisible to others. */
 
 import { type Command, toGroupCommands } from '../../src/chat/commands';
-import { LEGACY_MAX_MARKERS, MAX_MARKERS_OF_ONE, ReadMarkers } from '../../src/chat/features/read-markers';
+import { LEGACY_MAX_MARKERS, MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
 import { ChatMachine } from '../../src/chat/machine';
 import { conversationKey } from '../../src/chat/rooms';
 import { SchemaError } from '../../src/lib/schema';
@@ -133,14 +133,14 @@ test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
 });
 
 describe('bounds', () => {
-  test('one person keeps the markers that were changed most recently', () => {
+  test('by the rules of 0.2.0, one person keeps the markers that were changed most recently', () => {
     const markers = new ChatMachine().table(ReadMarkers);
-    for (let room = 0; room < MAX_MARKERS_OF_ONE; room += 1) markers.advance('a', { room: `${room}`, index: 1 });
+    for (let room = 0; room < MARKERS_PER_ROW; room += 1) markers.advance('a', { room: `${room}`, index: 1 });
     markers.advance('a', { room: '0', index: 2 });
     markers.advance('a', { room: 'new', index: 1 });
     const rooms = markers.of('a').map(({ room }) => room);
-    expect([rooms.length, rooms.includes('1'), rooms.slice(-2)]).toEqual([MAX_MARKERS_OF_ONE, false, ['0', 'new']]);
-    expect(markers.size).toBe(MAX_MARKERS_OF_ONE);
+    expect([rooms.length, rooms.includes('1'), rooms.slice(-2)]).toEqual([MARKERS_PER_ROW, false, ['0', 'new']]);
+    expect(markers.size).toBe(MARKERS_PER_ROW);
   });
 
   test('by the rules of 0.2.0, beyond the limit for all, the person who read least recently loses a marker', () => {

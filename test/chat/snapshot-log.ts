@@ -279,6 +279,7 @@ export function told(applied: Applied): Applied {
     closed,
     changed,
     erasure,
+    attention,
     newLevels,
     stale,
   } = applied;
@@ -295,6 +296,7 @@ export function told(applied: Applied): Applied {
     closed,
     changed,
     erasure,
+    attention,
     newLevels,
     stale,
   };

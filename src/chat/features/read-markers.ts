@@ -1,9 +1,10 @@
 /** Read markers: how far a person has read in each room. They are shared by the person's devices, and hidden from other people. */
 
-import { count, listOf, type Of, record, SchemaError, text } from '../../lib/schema';
-import { BOTS_FACTOR, botsInBudget, payerOf, totalOf } from '../budgets';
-import { command, feature, internal, listed, query, type Result } from '../feature';
+import { count, countFrom, listOf, type Of, record, SchemaError, text } from '../../lib/schema';
+import type { Request } from '../application';
+import { command, feature, listed, query, type Result, since } from '../feature';
 import { PersonKey } from '../ids';
+import { BUDGETS_VERSION } from '../limits';
 import { isConversation } from '../names';
 import { isBot, type Person } from '../people';
 import { noSuchMessage, notInRoom, roomOrConversation } from '../preconditions';
@@ -25,8 +26,8 @@ export const ReadMarker = record({
 });
 export type ReadMarker = Of<typeof ReadMarker>;
 
-/** The maximum number of read markers per person. Beyond that, the least recently changed marker is evicted. */
-export const MAX_MARKERS_OF_ONE = 256;
+/** How many markers one row of a snapshot holds. In 0.2.0 compatibility mode, a person has no more than that. */
+export const MARKERS_PER_ROW = 256;
 /** The maximum number of read markers in the cluster, in 0.2.0 compatibility mode. */
 export const LEGACY_MAX_MARKERS = 200_000;
 
@@ -34,94 +35,155 @@ export const LEGACY_MAX_MARKERS = 200_000;
 const MarkersOf = record({ key: PersonKey, markers: listOf(ReadMarker) });
 type MarkersOf = Of<typeof MarkersOf>;
 
-export class ReadMarkers implements Table<MarkersOf> {
-  static readonly format: TableFormat<MarkersOf> = {
-    name: 'markers',
+function formatOf(name: string, what: string): TableFormat<MarkersOf> {
+  return {
+    name,
     row: MarkersOf,
     check({ key, markers }, snapshot) {
-      snapshot.once('person with read markers', key);
+      // A person's markers continue in another row only after a full one.
+      if (markers.length < MARKERS_PER_ROW) snapshot.once(`person with ${what}s`, key);
       if (new Set(markers.map(({ room }) => room)).size < markers.length)
-        throw new SchemaError(`the snapshot has a read marker of ${key} in a room twice`);
+        throw new SchemaError(`the snapshot has a ${what} of ${key} in a room twice`);
       if (markers.some(({ room, index }) => index > snapshot.messagesOf(room)))
-        throw new SchemaError(`the snapshot has a read marker of ${key} beyond the last message of its room`);
+        throw new SchemaError(`the snapshot has a ${what} of ${key} beyond the last message of its room`);
     },
-    bounds: (limits) => ({ 'markers.markers': MAX_MARKERS_OF_ONE, 'markers.markers.room': maxRoomKeyUnits(limits) }),
+    bounds: (limits) => ({ [`${name}.markers`]: MARKERS_PER_ROW, [`${name}.markers.room`]: maxRoomKeyUnits(limits) }),
   };
+}
 
-  /** The markers of each person. People and markers are both ordered by last change. The lists are replaced, never mutated. */
-  private readonly byKey = new Map<PersonKey, readonly ReadMarker[]>();
+/** One message index per person and room. It lives as long as the membership, so the limits on memberships bound the table. */
+class Markers implements Table<MarkersOf> {
+  /** The markers of each person, by room key. People and markers are both ordered by last change. */
+  protected readonly byKey = new Map<PersonKey, Map<string, ReadMarker>>();
   /** How many markers all people have together. */
   size = 0;
 
-  constructor(private readonly state: ChatState) {}
+  constructor(protected readonly state: ChatState) {}
 
   restore(rows: readonly MarkersOf[]): void {
-    for (const { key, markers } of rows) this.put(key, markers);
+    for (const { key, markers } of rows) for (const marker of markers) this.put(key, marker);
   }
 
   rows(): readonly MarkersOf[] {
-    return Array.from(this.byKey, ([key, markers]) => ({ key, markers }));
+    const rows: MarkersOf[] = [];
+    for (const key of this.byKey.keys()) {
+      const all = this.of(key);
+      for (let at = 0; at < all.length; at += MARKERS_PER_ROW)
+        rows.push({ key, markers: all.slice(at, at + MARKERS_PER_ROW) });
+    }
+    return rows;
   }
 
   of(key: PersonKey): readonly ReadMarker[] {
-    return this.byKey.get(key) ?? [];
+    return [...(this.byKey.get(key)?.values() ?? [])];
   }
 
-  /** Moves a marker forward, never back. @param max how many markers the person may keep */
-  advance(key: PersonKey, { room, index }: ReadMarker, max = MAX_MARKERS_OF_ONE): void {
-    const known = this.of(key);
-    if (index <= (known.find((marker) => marker.room === room)?.index ?? 0)) return;
-    // Removing the entry first moves the person to the end of the table.
-    this.put(key, []);
-    this.put(key, [...known.filter((marker) => marker.room !== room), { room, index }].slice(-max));
-    if (this.state.isLegacy && this.size > LEGACY_MAX_MARKERS) this.evictOldest();
-    this.state.note(`${key} read ${room} ${index}`);
-    this.state.table(Pushes).touch(key);
+  /** @returns undefined if the person has no marker in the room with this key */
+  indexOf(key: PersonKey, room: string): number | undefined {
+    return this.byKey.get(key)?.get(room)?.index;
+  }
+
+  set(key: PersonKey, marker: ReadMarker): void {
+    this.put(key, marker);
+    this.state.note(`${key} read ${marker.room} ${marker.index}`);
+  }
+
+  onRoomLeft(key: PersonKey, room: string): void {
+    if (!this.state.isLegacy) this.remove(key, room);
   }
 
   onPersonRemoved(person: Person): void {
-    if (isBot(person) && !this.state.isLegacy) this.put(person.key, []);
+    if (isBot(person) && !this.state.isLegacy) this.onPersonForgotten(person.key);
   }
 
   onPersonForgotten(key: PersonKey): void {
-    this.put(key, []);
+    for (const { room } of this.of(key)) this.remove(key, room);
   }
 
-  /** Drops the read markers of a removed conversation. Other rooms are removed only if they never had messages, so have none. */
+  /** Drops the markers of a removed conversation. Other rooms are removed only if they never had messages, so have none. */
   onRoomRemoved(room: string): void {
-    if (!isConversation(room)) return;
-    const isKept = (marker: ReadMarker) => marker.room !== room;
-    for (const key of conversationOf(room)) this.put(key, this.of(key).filter(isKept));
+    if (isConversation(room)) for (const key of conversationOf(room)) this.remove(key, room);
   }
 
-  /** In 0.2.0 compatibility mode, a full table evicts the oldest marker of the person who read least recently. */
-  private evictOldest(): void {
-    const [key = ''] = this.byKey.keys();
-    this.put(key, this.of(key).slice(1));
+  protected remove(key: PersonKey, room: string): void {
+    const markers = this.byKey.get(key);
+    if (markers?.delete(room)) this.size -= 1;
+    if (markers?.size === 0) this.byKey.delete(key);
   }
 
-  private put(key: PersonKey, markers: readonly ReadMarker[]): void {
-    this.size += markers.length - this.of(key).length;
-    if (markers.length > 0) this.byKey.set(key, markers);
-    else this.byKey.delete(key);
+  private put(key: PersonKey, marker: ReadMarker): void {
+    const markers = this.byKey.get(key) ?? new Map<string, ReadMarker>();
+    // Deleting an entry first moves it to the end of its map.
+    if (!markers.delete(marker.room)) this.size += 1;
+    this.byKey.delete(key);
+    this.byKey.set(key, markers.set(marker.room, marker));
   }
 }
 
-/** Moves a read marker forward. It has no effect if the person has already read farther on another device. */
-const read = command('read', { room: text, index: count }, ({ state, person }, { room: name, index }): Result => {
+/** The last message that each person has read in each room. Without a marker, everything before their join counts as read. */
+export class ReadMarkers extends Markers {
+  static readonly format = formatOf('markers', 'read marker');
+
+  /** Moves a marker forward, never back. */
+  advance(key: PersonKey, { room, index }: ReadMarker): void {
+    if (index <= (this.indexOf(key, room) ?? 0)) return;
+    this.set(key, { room, index });
+    if (this.state.isLegacy) this.evictOldest(key);
+    this.state.table(Pushes).touch(key);
+  }
+
+  /** Enforces the limits of 0.2.0. If the whole table is full, the person who read least recently loses a marker. */
+  private evictOldest(reader: PersonKey): void {
+    const evict = (key = '') => this.remove(key, this.of(key)[0]?.room ?? '');
+    if (this.of(reader).length > MARKERS_PER_ROW) evict(reader);
+    if (this.size > LEGACY_MAX_MARKERS) evict(this.byKey.keys().next().value);
+  }
+}
+
+/** The last message of each conversation that a person has closed. A later message brings the conversation back. */
+export class ClosedConversations extends Markers {
+  static readonly format = { ...formatOf('closedConversations', 'closed conversation'), since: BUDGETS_VERSION };
+}
+
+/** Checks that a command names a message in one of the sender's rooms, applies `change`, and tells the sender's devices. */
+function changeMarker(
+  request: Request,
+  { room: name, index }: ReadMarker,
+  change: (marker: ReadMarker) => void,
+): Result {
+  const { application, state, person } = request;
   const room = roomOrConversation(state, person, name);
   if (!room) return notInRoom(name);
   if (index > room.messages) return noSuchMessage(room, name, index);
-  state.table(ReadMarkers).advance(person.key, { room: room.key, index }, maxMarkersOf(state, person.key));
+  change({ room: room.key, index });
+  application.onAttentionChanged(person.key, room.key);
+}
+
+/** Moves a read marker forward. It has no effect if the person has already read farther on another device. */
+const read = command(
+  'read',
+  { room: text, index: count },
+  (request, sent): Result =>
+    changeMarker(request, sent, (marker) => request.state.table(ReadMarkers).advance(request.person.key, marker)),
+);
+
+/** Moves a read marker back, so that this message and all later ones are unread. */
+const markUnread = command('mark-unread', { room: text, index: countFrom(1) }, (request, sent): Result => {
+  const [markers, { key }] = [request.state.table(ReadMarkers), request.person];
+  return changeMarker(request, sent, ({ room, index }) =>
+    markers.set(key, { room, index: Math.min(index - 1, markers.indexOf(key, room) ?? index) }));
 });
 
-/** How many read markers an account may keep. If an owner's bots are at their shared limit, a bot can only replace old ones. */
-function maxMarkersOf(state: ChatState, key: PersonKey): number {
-  const countOf = (account: PersonKey) => state.table(ReadMarkers).of(account).length;
-  const isFull =
-    payerOf(state, key) !== key && totalOf(botsInBudget(state, key), countOf) >= BOTS_FACTOR * MAX_MARKERS_OF_ONE;
-  return isFull ? Math.max(1, countOf(key)) : MAX_MARKERS_OF_ONE;
-}
+/** Marks a conversation as read up to `index`, and removes it from the sender's sidebar until it has a later message. */
+const closeConversation = command('close-conversation', { room: text, index: count }, (request, sent): Result => {
+  const { state, person } = request;
+  if (!isConversation(sent.room))
+    return { code: 'bad-room', message: 'only a direct message can be closed; /leave a room instead' };
+  return changeMarker(request, sent, (marker) => {
+    state.table(ReadMarkers).advance(person.key, marker);
+    state.table(ClosedConversations).set(person.key, marker);
+  });
+});
 
 /** Returns the index of the last message read in each room, in the order in which the rooms were last read. */
 const markers = query('markers', {
@@ -135,7 +197,11 @@ const markers = query('markers', {
   format: (rows) => listed('how far you have read', rows, ({ room, index }) => `${room}: message ${index}`),
 });
 
-export const readMarkers = feature({ commands: [internal(read)], queries: [markers], tables: [ReadMarkers] });
+export const readMarkers = feature({
+  commands: [read, since(BUDGETS_VERSION, markUnread), since(BUDGETS_VERSION, closeConversation)],
+  queries: [markers],
+  tables: [ReadMarkers, ClosedConversations],
+});
 
 /** A room with one person's read state. */
 export interface OwnRoom {

@@ -58,7 +58,7 @@ const deleteRoom = command(
     request.emit(room, { kind: 'room-deleted' });
     for (const key of room.members) {
       endMembership(state.editPerson(key), room.key, state.position);
-      for (const table of state.tables) table.onRoomLeft?.(key);
+      for (const table of state.tables) table.onRoomLeft?.(key, room.key);
     }
     const nobody = { members: [], moderators: [], invited: [], speakers: [], quiet: [], recentPosts: [] };
     state.markDeleted(room);
