@@ -171,7 +171,8 @@ const read = command(
 const markUnread = command('mark-unread', { room: text, index: countFrom(1) }, (request, sent): Result => {
   const [markers, { key }] = [request.state.table(ReadMarkers), request.person];
   return changeMarker(request, sent, ({ room, index }) =>
-    markers.set(key, { room, index: Math.min(index - 1, markers.indexOf(key, room) ?? index) }));
+    markers.set(key, { room, index: Math.min(index - 1, markers.indexOf(key, room) ?? index) }),
+  );
 });
 
 /** Marks a conversation as read up to `index`, and removes it from the sender's sidebar until it has a later message. */
