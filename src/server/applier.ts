@@ -147,6 +147,7 @@ export class Applier {
     invariant(session, `session ${opened.session} was opened but does not exist`);
     clients.open(client, session.person);
     client.device = session.device;
+    sendSettings(this.context, session.person, [client]);
     this.context.sendTo(client, {
       type: 'welcome',
       session: session.id,
@@ -159,7 +160,6 @@ export class Applier {
       rooms: listOwnRooms(chat, session.person),
       person: chat.people.get(session.person)?.number ?? 0,
     });
-    sendSettings(this.context, session.person, [client]);
   }
 
   /** The session was reopened on another server, so this server ends the client's assignment. */

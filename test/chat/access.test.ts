@@ -253,6 +253,7 @@ function setScene(stage: Stage): void {
     const levels = Object.values(PLACES).map(
       (room): Command => ({ type: 'level', room, level: room === PLACES.C ? 'mentions' : 'all' }),
     );
+    does(who, ...Object.values(PLACES).map((room): Command => ({ type: 'favourite', room, on: true })));
     does(who, ...marks, ...levels, { type: 'add-password', name: 'spare', code: code(`password of ${who}`) });
   }
   for (const who of ['removed', 'lost']) does('admin', { type: 'role', who, role: 'admin' });
@@ -314,6 +315,11 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'erase-person', who, confirmed: true },
     { type: 'read', room, index: 1 },
     { type: 'level', room, level: 'all' },
+    { type: 'favourite', room, on },
+    { type: 'keyword', text: 'word', on },
+    { type: 'ignore', nick: 'erin', on },
+    { type: 'pause', minutes: 1 },
+    { type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: 'UTC' },
     { type: 'join', room },
     { type: 'invite-to-room', room, nick: 'erin' },
     { type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true },
@@ -543,6 +549,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'room-directory':
     case 'markers':
     case 'levels':
+    case 'own-settings':
     case 'unread':
     case 'conversations':
       return lists('', room);

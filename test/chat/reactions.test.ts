@@ -1,7 +1,7 @@
 import type { Command } from '../../src/chat/commands';
 import type { MessageEvent } from '../../src/client/session/events';
 import { eventOf, withLater } from '../../src/client/session/rooms';
-import { badgesFor } from '../../src/client/text/relevance';
+import { badgesFor, type Ignored } from '../../src/client/text/relevance';
 import { ALICE, BOB, id, verdicts, World } from './world';
 
 const react = (emoji: string, more = {}): Command => ({
@@ -25,14 +25,14 @@ function messageOf({ history }: World): MessageEvent {
   return withLater(message as MessageEvent, history);
 }
 
-const titles = (world: World, ...ignored: string[]) => badgesFor(messageOf(world), ignored).map(({ title }) => title);
+const titles = (world: World, ...ignored: Ignored) => badgesFor(messageOf(world), ignored).map(({ title }) => title);
 
 test('a person counts once for each emoji, whatever they are called, and takes back only their own', () => {
   const world = withMessage();
   world.does(BOB, react('❤️'), react('👍'), { type: 'nick', nick: 'rob' }, react('👍'));
   world.does(ALICE, react('❤'), react('👍', { on: false }));
   expect(titles(world)).toEqual(['❤️ bob, alice', '👍 bob']);
-  expect(titles(world, 'bob')).toEqual(['❤️ alice']);
+  expect(titles(world, { person: 2, nick: 'rob' })).toEqual(['❤️ alice']);
   expect(badgesFor(messageOf(world), [], 1).map(({ label, command }) => [label, command?.on])).toEqual([
     ['❤️ 2', false],
     ['👍 1', true],

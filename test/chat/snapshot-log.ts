@@ -68,6 +68,13 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   { weight: 4, arbitrary: fc.record({ type: fc.constant('join' as const), room }) },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('edit' as const), room, index: fc.nat(3), text }) },
   { weight: 2, arbitrary: fc.record({ type: fc.constant('delete' as const), room, index: fc.nat(3) }) },
+  {
+    weight: 1,
+    arbitrary: fc.oneof(
+      fc.record({ type: fc.constant('favourite' as const), room, on: fc.boolean() }),
+      fc.record({ type: fc.constant('ignore' as const), nick: who, on: fc.boolean() }),
+    ),
+  },
   { weight: 3, arbitrary: fc.record({ type: fc.constantFrom('pin', 'pin', 'unpin'), room, index: fc.nat(2) }) },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('erase-person' as const), who, confirmed: fc.boolean() }) },
   {

@@ -12,6 +12,7 @@ import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
 import { DEFAULT_PREFERENCES, PREFERENCE_NAMES } from '../../src/config/preferences';
 import { changePreference, preferencesFile, readPreferences } from '../../src/config/preferences-file';
+import { removeLegacyPreferences } from '../../src/config/preferences-file';
 
 let folder: string;
 let file: string;
@@ -45,14 +46,13 @@ test('without a file, all preferences have their defaults', () => {
 });
 
 test('invalid and unknown preferences are reported with file and key, and the others are used', () => {
-  written('{"theme":"pink","timestamps":"seconds","histroy":5,"history":-1,"ignored":["a b"]}');
+  written('{"theme":"pink","timestamps":"seconds","histroy":5,"history":-1}');
   const { preferences, problems } = readPreferences(file);
   expect(preferences).toEqual({ ...DEFAULT_PREFERENCES, timestamps: 'seconds' });
   expect(problems).toEqual([
     `${file}: theme: found "pink", allowed: dark, light, 16, none`,
     `${file}: histroy: unknown key, allowed: ${PREFERENCE_NAMES.join(', ')}; did you mean history?`,
     `${file}: history: found -1, allowed: 0 to 500`,
-    `${file}: ignored: found a list of 1, allowed: at most 200 nicks`,
   ]);
 });
 
@@ -108,9 +108,12 @@ test.each([
   expect(readdirSync(folder)).toEqual([]);
 });
 
-test('a list is typed with spaces, and may be empty', () => {
-  expect(changed('ignored', ' bob  carla ')).toMatchObject({ ignored: ['bob', 'carla'] });
-  expect(changed('ignored', '')).toMatchObject({ ignored: [] });
+test('the lists of 0.2.0 are kept apart until they are removed', () => {
+  written('{"highlights":["deploy"],"ignored":["bob"]}');
+  const preferences = changed('theme', 'light');
+  expect(readPreferences(file)).toEqual({ preferences, problems: [], legacy: { highlights: ['deploy'], ignored: ['bob'] } });
+  expect(removeLegacyPreferences(file)).toBe('');
+  expect(readPreferences(file)).toEqual({ preferences, problems: [] });
 });
 
 test('a link to the file stays a link', () => {

@@ -113,6 +113,15 @@ describe('a message is pushed', () => {
     expect(story.active(false).pushes()).toEqual(['other 1', 'other 3']);
   });
 
+  test('only when a pause is over, or is ended', () => {
+    const story = new Story().does(BOB, { type: 'pause', minutes: 1 }).does(ANN, direct('one'));
+    expect(story.pushes()).toEqual([]);
+    expect(story.pass(story.sendQuery().againMs as number).pass(60_000).pushes()).toEqual(['@ann: one']);
+    expect(story.does(BOB, { type: 'pause', minutes: 60 }).does(ANN, direct('two')).pushes()).toEqual([]);
+    expect(story.sendQuery().againMs).toBeLessThanOrEqual(60_000);
+    expect(story.does(BOB, { type: 'pause', minutes: 0 }).pushes()).toEqual(['@ann: two']);
+  });
+
   test('again after a failure, with growing pauses; never to a subscription that is gone', () => {
     const story = new Story().does(ANN, say('bob'));
     const tries = [0, 1000, 1500, 3000, 1500].map((ms) => story.pass(ms).pushes('failed').length);

@@ -250,7 +250,7 @@ function formatSettings(own: OwnSettings, dateOf: DateOf): readonly string[] {
 }
 
 /** Returns one row with the sender's settings. The server also sends it unprompted (server/clients/settings-updates.ts). */
-const list = query('settings', {
+const list = query('own-settings', {
   row: ROW,
   answer: ({ state, person }) => [ownSettings(state, person)],
   format: (rows, _, dateOf) => rows.flatMap((row) => formatSettings(row, dateOf)),

@@ -4,7 +4,7 @@ import { localTimeZone } from '../text/dates';
 import { bareNick, inRoom, needs, onOrOff, post, queryRows } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 
-const SHOW = queryRows('settings');
+const SHOW = queryRows('own-settings');
 const MINUTES_IN: Readonly<Record<string, number>> = { m: 1, h: 60, d: 24 * 60 };
 
 export const SETTINGS: readonly CommandEntry[] = [
@@ -25,7 +25,7 @@ export const SETTINGS: readonly CommandEntry[] = [
       if (text === '') return SHOW;
       return /^(off)?$/.test(off) ? post({ type: 'keyword', text, on: off === '' }) : needs('keyword', 'one word');
     },
-    json: jsonForm('settings', {}, () => SHOW),
+    json: jsonForm('own-settings', {}, () => SHOW),
   },
   {
     name: 'ignore',

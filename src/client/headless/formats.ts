@@ -63,7 +63,7 @@ export function plainFormat(now: number): LineFormat {
     lastTime = time;
     return isNewDay ? [`-- ${formatDay(time)} --`, line] : [line];
   };
-  const onSettings = (event: AnswerEvent<'settings'>) => {
+  const onSettings = (event: AnswerEvent<'own-settings'>) => {
     const lines = event.isNews && !wasOnline ? [] : settingsLines(event, settings);
     settings = event.rows[0] ?? DEFAULT_SETTINGS;
     return notices(lines);
@@ -73,7 +73,7 @@ export function plainFormat(now: number): LineFormat {
     parse: (line, room) => ({ action: parseInput(line, room, 'plain'), id: '' }),
     show: (event, nick, recent) => {
       wasOnline ||= event.type === 'status' && event.state === 'online';
-      const isSettings = event.type === 'answer' && event.what === 'settings';
+      const isSettings = event.type === 'answer' && event.what === 'own-settings';
       const lines = isSettings ? onSettings(event) : linesOf(event, { nick, ignored: settings.ignored }, dated, recent);
       return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
     },

@@ -218,7 +218,7 @@ class Headless {
     this.noteState(event);
     if (event.type === 'welcome' && this.options.notify)
       this.client.sendQuery({ type: 'query', what: 'levels', name: '' }, LEVELS);
-    if (event.type === 'answer' && event.what === 'settings') this.settings = event.rows[0] ?? DEFAULT_SETTINGS;
+    if (event.type === 'answer' && event.what === 'own-settings') this.settings = event.rows[0] ?? DEFAULT_SETTINGS;
     if (event.type === 'answer' && event.what === 'levels') {
       this.levels = new Map(event.rows.map(({ room, level }) => [fold(room), level]));
       if (event.id === LEVELS.id) return this.maybeClose();

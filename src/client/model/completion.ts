@@ -74,7 +74,8 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (model: ChatModel) =
   [/^\/level +\S*$/i, () => LEVELS],
   [/^\/options +\S*$/i, () => [...OPTIONS.keys()]],
   [/^\/(msg|whois) +\S*$/i, rankedNicks],
-  [/^\/ignore +\S*$/i, (model) => [...new Set([...rankedNicks(model), ...model.settings.ignored])]],
+  [/^\/ignore +\S*$/i, (model) => [...new Set([...rankedNicks(model), ...model.settings.ignored.map(({ nick }) => nick)])]],
+  [/^\/keyword +\S*$/i, ({ settings }) => settings.keywords],
 ];
 
 /** Opens the menu, or selects its next candidate. @param by -1 selects the previous candidate */

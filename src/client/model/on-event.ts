@@ -193,7 +193,7 @@ function onPostError(model: ChatModel, id: string, reason: string): ChatModel | 
 /** Handles the answer to a query. Answers about open rooms update their topic and members, and are printed only on request. */
 function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   if (event.messages) return showListing(model, { ...event, messages: event.messages });
-  if (event.what === 'settings') return onSettings(model, event);
+  if (event.what === 'own-settings') return onSettings(model, event);
   if (event.what === 'levels') {
     const next = onLevels(model, event);
     if (event.id === LEVELS_ID) return next;

@@ -12,7 +12,7 @@ import type { RoomModel } from './room';
 import { changeRooms, notice, viewerOf } from './rooms';
 import { recountUnread } from './unread';
 
-export function onSettings(model: ChatModel, event: AnswerEvent<'settings'>): ChatModel {
+export function onSettings(model: ChatModel, event: AnswerEvent<'own-settings'>): ChatModel {
   const changed = { ...model, settings: event.rows[0] ?? DEFAULT_SETTINGS };
   const next = changeRooms(changed, (room) => recountUnread(room, viewerOf(changed)));
   const lines = event.isNews && model.connecting ? [] : settingsLines(event, model.settings);

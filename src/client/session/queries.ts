@@ -206,7 +206,7 @@ export class Queries {
   }
 
   onAnswer(answer: QueryReply): void {
-    if (answer.id === 0 && answer.type === 'answer' && (answer.what === 'levels' || answer.what === 'settings')) {
+    if (answer.id === 0 && answer.type === 'answer' && (answer.what === 'levels' || answer.what === 'own-settings')) {
       return this.out.emit({
         type: 'answer',
         what: answer.what,

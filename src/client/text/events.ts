@@ -234,7 +234,7 @@ export function answerLines(answer: AnswerEvent, ignored: Ignored = []): readonl
 }
 
 /** The person's settings: all of them if the user asked, and otherwise those that differ from `before`. */
-export function settingsLines(answer: AnswerEvent<'settings'>, before: OwnSettings): readonly string[] {
+export function settingsLines(answer: AnswerEvent<'own-settings'>, before: OwnSettings): readonly string[] {
   const known = answer.isNews ? answerLines({ ...answer, rows: [before] }) : [];
   return answerLines(answer).filter((line) => !known.includes(line));
 }

@@ -14,7 +14,7 @@ export function sendSettings(
   to: readonly AssignedClient[],
 ): void {
   if (to.length > 0 && chat.table(Settings).byPerson.has(person))
-    sendToAll(to, { type: 'answer', id: 0, what: 'settings', rows: [ownSettings(chat, person)] });
+    sendToAll(to, { type: 'answer', id: 0, what: 'own-settings', rows: [ownSettings(chat, person)] });
 }
 
 /** Call after each round. Clients get names, so a new name of a favourite room or of an ignored person is a change too. */

@@ -94,9 +94,9 @@ export class Conversation extends Component<{ chat: Chat }> {
   private get inputs(): readonly unknown[] {
     const { model, drafts } = this.props.chat;
     const { draft, cursor, people, ...room } = model.current;
-    const { nick, preferences, destination, time } = model;
+    const { nick, preferences, settings, destination, time } = model;
     const { about } = drafts.read('room');
-    return [...Object.values(room), nick, preferences, destination, dateOf(time), about, this.lastEntries];
+    return [...Object.values(room), nick, preferences, settings, destination, dateOf(time), about, this.lastEntries];
   }
 
   /** How many rows are rendered while the list is scrolled to the bottom. */
@@ -266,9 +266,9 @@ function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
 }
 
 /** The indexes of the rows to render. The range stops at any gap of unloaded messages, so that scrolling cannot skip it. */
-function entriesToDraw({ current: room, preferences }: ChatModel, lastEntries = SCREENS_AT_END * screenEntries()) {
+function entriesToDraw({ current: room, preferences, settings }: ChatModel, lastEntries = SCREENS_AT_END * screenEntries()) {
   const { entries, scrolled } = room;
-  const isShown = (entry: RoomEntry) => !isHidden(entry, preferences);
+  const isShown = (entry: RoomEntry) => !isHidden(entry, { joins: preferences.joins, ignored: settings.ignored });
   const screen = screenEntries();
   const drawn: number[] = [];
   let end = entries.length - (scrolled?.below ?? 0);

@@ -16,11 +16,11 @@ import { Modal } from './modal';
 const SWIPE_PX = 60;
 
 export function Viewer({ chat, message }: { chat: Chat; message: MessageEvent }) {
-  const { current, preferences } = chat.model;
+  const { current, settings } = chat.model;
   const [isZoomed, setZoomed] = useState(false);
   const swipeStartX = useRef<number>(undefined);
   const images = [...current.entries].filter(
-    (one): one is MessageEvent => one.type === 'message' && isPicture(one.file) && !isHidden(one, preferences),
+    (one): one is MessageEvent => one.type === 'message' && isPicture(one.file) && !isIgnored(settings.ignored, one),
   );
   const previous = images.findLast(({ index }) => index < message.index);
   const next = images.find(({ index }) => index > message.index);

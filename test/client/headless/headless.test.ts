@@ -8,7 +8,7 @@ import { thisMachine } from '../../../src/lib/machine';
 import { keyText } from '../../../src/lib/signer';
 import { person, personKey } from '../../people';
 import { CLUSTER, ModelTransport } from '../session/model-transport';
-import { LIMITS, NOBODY } from '../session/script';
+import { LIMITS } from '../session/script';
 
 interface Ended {
   readonly status: number;
@@ -59,7 +59,7 @@ async function run(
     transport: model.transport,
     machine: thisMachine,
     room: 'lobby',
-    format: plainFormat(0, NOBODY),
+    format: plainFormat(0),
     input: input instanceof Readable ? input : Readable.from([Buffer.from(input)]),
     output: new Writable({
       write(chunk, _, done) {
@@ -133,7 +133,7 @@ describe('lines from a pipe', () => {
   const text = lines.filter((line) => line !== '').map((line) => `lobby: ${line}`);
 
   test('are text even if they look like commands, with one hint about that', async () => {
-    for (const format of [plainFormat(0, NOBODY), jsonFormat]) {
+    for (const format of [plainFormat(0), jsonFormat]) {
       const model = new ModelTransport();
       const { status, complaints } = await run(`/etc\n${lines.join('\n')}\n`, { commands: false, format }, model);
       expect([status, said(model)]).toEqual([0, ['lobby: /etc', ...text]]);

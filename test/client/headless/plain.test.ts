@@ -3,11 +3,11 @@ import { plainFormat } from '../../../src/client/headless/formats';
 import type { AnswerEvent, ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import { eventText } from '../../../src/client/text/events';
 import { personRow, whoisRow } from '../rows';
-import { NOBODY } from '../session/script';
 import { message, roomEvent, TIME } from '../terminal/window-model';
+import { ignoring } from '../terminal/window-model';
 
 function shown(event: ClientEvent): string {
-  return plainFormat(TIME, NOBODY).show(event, 'alice');
+  return plainFormat(TIME).show(event, 'alice');
 }
 
 test.each<[string, ClientEvent, string]>([
@@ -145,7 +145,7 @@ test('text of others cannot control a terminal or break a line', () => {
 });
 
 test('the date is printed before the first message of a day, except today', () => {
-  const { show } = plainFormat(TIME, NOBODY);
+  const { show } = plainFormat(TIME);
   const dayMs = 86_400_000;
   const chatMessage = (text: string, days: number) => message({ text, time: TIME + days * dayMs });
   const history = [chatMessage('old', -3), chatMessage('older', -3), chatMessage('newer', -1)];
@@ -163,7 +163,7 @@ test('the date is printed before the first message of a day, except today', () =
 });
 
 test('/help lists the commands', () => {
-  expect(plainFormat(TIME, NOBODY).help('')).toMatch(/^\/join ROOM .*\n[\s\S]*\n$/);
+  expect(plainFormat(TIME).help('')).toMatch(/^\/join ROOM .*\n[\s\S]*\n$/);
 });
 
 describe('an ignored person', () => {
@@ -175,13 +175,15 @@ describe('an ignored person', () => {
   const history = { type: 'history', room: 'lobby', messages, more: false } as const;
 
   test('is not printed, whatever the case of the nick', () => {
-    const { show } = plainFormat(TIME, { ...NOBODY, ignored: ['bob'] });
+    const { show } = plainFormat(TIME);
+    show(ignoring('bob'), 'alice');
     expect(messages.map((event) => show(event, 'alice'))).toEqual(['', '09:10 #lobby <zoe> ho\n', '']);
     expect(show(history, 'alice')).toBe('09:10 #lobby <zoe> ho\n');
   });
 
   test('is left out of search results, which count the messages', () => {
-    const { show } = plainFormat(TIME, { ...NOBODY, ignored: ['bob'] });
+    const { show } = plainFormat(TIME);
+    show(ignoring('bob'), 'alice');
     const [rubbish, sense] = [message({ text: 'x rubbish' }), message({ nick: 'zoe', text: 'x' })];
     const found = (found: readonly MessageEvent[], before = 0) =>
       show(
@@ -204,30 +206,18 @@ describe('an ignored person', () => {
   });
 
   test('is still listed in /audit', () => {
-    const { show } = plainFormat(TIME, { ...NOBODY, ignored: ['bob'] });
+    const { show } = plainFormat(TIME);
+    show(ignoring('bob'), 'alice');
     const messages = [message({ room: AUDIT_ROOM, text: 'ban eve' })];
     expect(show({ type: 'history', room: AUDIT_ROOM, messages, more: false }, 'alice')).toContain('bob ban eve');
   });
 
-  test('is added by /ignore and removed by /unignore', () => {
-    const format = plainFormat(TIME, NOBODY);
-    const sendQuery = (line: string) => {
-      const { action } = format.parse(line, 'lobby');
-      return action.type === 'window' ? format.windowCommand?.(action.command, 'alice') : undefined;
-    };
-    expect(sendQuery('/ignore')).toBe('-- nobody is ignored\n');
-    expect(sendQuery('/ignore bob')).toBe('-- ignored: bob\n');
-    expect(format.show(message({}), 'alice')).toBe('');
-    expect(sendQuery('/ignore @BOB')).toBe('-- BOB is ignored already\n');
-    expect(sendQuery('/ignore Alice')).toBe('-- you cannot ignore yourself\n');
-    expect(sendQuery('/unignore zoe')).toBe('-- zoe is not ignored\n');
-    expect(sendQuery('/unignore Bob')).toBe('-- nobody is ignored\n');
-    expect(format.show(message({}), 'alice')).not.toBe('');
-  });
-
-  test('is not added if the configuration cannot be written', () => {
-    const format = plainFormat(TIME, { ignored: [], change: () => ({ problem: 'the disk is full' }) });
-    expect(format.windowCommand?.({ type: 'ignore', nick: 'bob' }, 'alice')).toBe('-- error: the disk is full\n');
-    expect(format.show(message({}), 'alice')).not.toBe('');
+  test('is announced only if the list changes while the client is online', () => {
+    const { show } = plainFormat(TIME);
+    expect(show(ignoring('bob'), 'alice')).toBe('');
+    show({ type: 'status', state: 'online', server: 1, reason: '' }, 'alice');
+    expect(show(ignoring('bob'), 'alice')).toBe('');
+    expect(show(ignoring(), 'alice')).toBe('-- nobody is ignored\n');
+    expect(show(message({}), 'alice')).not.toBe('');
   });
 });

@@ -2,7 +2,6 @@
 
 import type { Command } from '../../../src/chat/commands';
 import { runOf } from '../../../src/chat/events';
-import type { IgnoreList } from '../../../src/client/headless/formats';
 import type { SessionEffect } from '../../../src/client/session/effects';
 import type { ClientEvent } from '../../../src/client/session/events';
 import type { Query } from '../../../src/client/session/queries';
@@ -299,5 +298,3 @@ export function ownJoin(position: number, index: number, room = 'lobby', session
   return message(position, index, { kind: 'join', session, nick: 'alice', room, text: '' });
 }
 
-/** For line modes: nobody is ignored, and whoever is from then on is for the length of the test. */
-export const NOBODY: IgnoreList = { ignored: [], change: (ignored) => ({ ignored }) };

@@ -6,6 +6,7 @@ import { openWindow } from '../../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OTHER, OWN, roomEvent, Story } from './window-model';
+import { ignoring } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
@@ -97,8 +98,7 @@ describe('a new window', () => {
 
   test('does not open conversations with ignored people', () => {
     const story = new Story();
-    const preferences = { ...story.chat.preferences, ignored: ['Troll'] };
-    story.change({ preferences });
+    story.hear(ignoring('Troll'));
     story.hear({
       type: 'welcome',
       session: OWN,

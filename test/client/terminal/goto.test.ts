@@ -9,6 +9,7 @@ import { openWindow } from '../../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, roomEvent, Story, TIME } from './window-model';
+import { ignoring } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -490,13 +491,7 @@ test('messages that were fetched last are not dropped when there are too many', 
 describe('conversations', () => {
   test('with somebody who is ignored do not begin', () => {
     const story = Story.online();
-    const { preferences } = story.chat;
-    story.happen({
-      type: 'preference-set',
-      key: 'ignored',
-      result: { ...preferences, ignored: ['troll'] },
-      time: TIME,
-    });
+    story.hear(ignoring('troll'));
     story.hear(message({ room: '@troll', nick: 'troll', index: 1, position: 99 }));
     expect(story.rooms.map(({ name }) => name)).toEqual(['lobby']);
     expect(story.chat.position).toBe(99);

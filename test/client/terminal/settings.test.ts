@@ -6,6 +6,8 @@ import { view } from '../../../src/client/terminal/view/view';
 import { NOTIFY_PAUSE_MS } from '../../../src/client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../../src/config/preferences';
 import { message, OWN, roomEvent, Story, TIME } from './window-model';
+import { ignoring, settingsNews } from './window-model';
+import { localTimeZone } from '../../../src/client/text/dates';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -14,6 +16,12 @@ const SGR = /\u001b\[[\d;]*m/g;
 function preferring(preferences: Partial<Preferences>): Story {
   const story = Story.online();
   story.change({ preferences: { ...DEFAULT_PREFERENCES, ...preferences } });
+  return story;
+}
+
+function ignoringBob(): Story {
+  const story = Story.online();
+  story.change({ settings: { ...story.chat.settings, ignored: [{ person: 2, nick: 'BOB' }] } });
   return story;
 }
 
@@ -37,7 +45,6 @@ describe('/set', () => {
   test('lists all settings, or shows one', () => {
     expect(lastNotice(Story.online().enter('/set'))).toBe(
       'your settings\n  theme: dark\n  timestamps: time\n  panes: on\n  joins: on\n  mouse: off\n  notify: bell\n' +
-        '  highlights: not set\n  ignored: not set\n' +
         '  nick: not set\n  room: not set\n  history: not set',
     );
     expect(lastNotice(Story.online().enter('/set notify'))).toBe('notify: bell');
@@ -82,14 +89,36 @@ test('without joins, nobody sees who comes and goes', () => {
   expect(said(preferring({ joins: 'off' }))).toEqual(rest.slice(0, -1));
 });
 
-test('a highlight notifies and counts as the nick does', () => {
-  const story = preferring({ highlights: ['deploy'] }).happen({ type: 'focus', focused: false });
-  story.hear(message({ index: 2, text: 'the deploy failed' }));
-  expect(notifications(story)).toEqual(['bell synod #lobby: bob: the deploy failed']);
-  expect(story.rooms[0]).toMatchObject({ unread: 1, mentions: 1 });
-  story.happen({ type: 'preference-set', key: 'highlights', result: DEFAULT_PREFERENCES, time: TIME });
-  expect(story.rooms[0]).toMatchObject({ unread: 1, mentions: 0 });
-  expect(lastNotice(story)).toBe('highlights: not set');
+test.each([
+  { pausedUntil: TIME + 1 },
+  { quietHours: { from: '09:10', to: '09:11' }, timeZone: localTimeZone() },
+])('%j holds back the bell until it ends, but not the count', (pause) => {
+  const story = Story.online().hear(settingsNews(pause), message({ room: '@bob', index: 1, position: 5 }));
+  expect(notifications(story)).toEqual([]);
+  expect(story.rooms[1]).toMatchObject({ unread: 1, mentions: 1 });
+  story.happen({ type: 'client', event: message({ room: '@bob', index: 2, position: 6 }), time: TIME + 60_000 });
+  expect(notifications(story)).toHaveLength(1);
+});
+
+test.each([
+  ['/ignore @bob', { type: 'ignore', nick: 'bob', on: true }],
+  ['/unignore bob', { type: 'ignore', nick: 'bob', on: false }],
+  ['/keyword c++ off', { type: 'keyword', text: 'c++', on: false }],
+  ['/keyword two words', undefined],
+  ['/favourite', { type: 'favourite', room: 'lobby', on: true }],
+  ['/pause', { type: 'pause', minutes: 60 }],
+  ['/pause 2d', { type: 'pause', minutes: 2880 }],
+  ['/pause off', { type: 'pause', minutes: 0 }],
+  ['/pause 91d', undefined],
+  ['/pause soon', undefined],
+  ['/quiet-hours 22:00-7:00', { type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: localTimeZone() }],
+])('%s posts %j', (line, command) => {
+  expect(Story.online().enter(line).effects().find((effect) => effect.type === 'post')?.command).toEqual(command);
+});
+
+test('a change of the settings is announced, but not those that the person already had', () => {
+  expect(lastNotice(new Story().hear(ignoring('bob')))).toBeUndefined();
+  expect(lastNotice(Story.online().hear(ignoring('bob')))).toBe('ignored: bob');
 });
 
 test('Alt-T changes the timestamps, and wrapped rows stay aligned with their text', () => {
@@ -112,13 +141,13 @@ test('Alt-T changes the timestamps, and wrapped rows stay aligned with their tex
 test('positions before messages are aligned, and notices have none', () => {
   const story = Story.online({ columns: 60, rows: 12 }).press('M-t', 'M-t');
   story.hear(message({ index: 2, position: 9999 }), message({ index: 3, position: 123_456, text: 'a\nb' }));
-  story.enter('/ignore');
+  story.enter('/theme');
   expect(conversation(story).slice(1)).toEqual([
     '     1 -- alice has joined',
     '  9999 ✓ bob: hello',
     '123456 ✓ bob: a',
     '         ┊ b',
-    '       -- nobody is ignored',
+    '       -- theme: dark',
   ]);
   story.type('on its way').press('return');
   expect(conversation(story).find((row) => row.includes('on its way'))).toBe('       ◦ alice: on its way');
@@ -142,24 +171,8 @@ describe('themes', () => {
 });
 
 describe('/ignore', () => {
-  test('adds a nick to the configuration file, /unignore removes it', () => {
-    const story = preferring({ ignored: ['carla'] });
-    story.effects();
-    story
-      .enter('/ignore @bob')
-      .enter('/unignore CARLA')
-      .enter('/unignore bob')
-      .enter('/ignore alice')
-      .enter('/ignore Carla');
-    expect(story.effects()).toEqual([
-      { type: 'set-preference', key: 'ignored', text: 'carla bob' },
-      { type: 'set-preference', key: 'ignored', text: '' },
-    ]);
-    expect(lastNotice(story.enter('/ignore'))).toBe('ignored: carla');
-  });
-
   test('a search leaves out ignored people', () => {
-    const story = preferring({ ignored: ['BOB'] });
+    const story = ignoringBob();
     const messages = [message({ text: 'spam', index: 2 }), message({ nick: 'carla', text: 'no spam', index: 3 })];
     const found = messages.map((message) => ({ ...message, matches: [] }));
     story
@@ -169,7 +182,7 @@ describe('/ignore', () => {
   });
 
   test('messages of ignored people are neither shown nor counted, and cause no notification', () => {
-    const story = preferring({ ignored: ['BOB'] });
+    const story = ignoringBob();
     story.effects();
     story.hear(
       message({ text: 'alice: spam', index: 2 }),
@@ -180,23 +193,20 @@ describe('/ignore', () => {
     expect(conversation(story).slice(1)).toEqual(['09:10 -- alice has joined', '09:10 ✓ carla: hello']);
     expect(story.rooms.map(({ name, unread, mentions }) => [name, unread, mentions])).toEqual([['lobby', 0, 0]]);
     expect(notifications(story)).toEqual([]);
-    story.happen({ type: 'preference-set', key: 'ignored', result: DEFAULT_PREFERENCES, time: TIME });
+    story.hear(ignoring());
     expect(conversation(story).join('\n')).toMatch(/bob: alice: spam/);
   });
 
   test('unread counts change with the list of ignored people', () => {
     const story = Story.online().hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 0, position: 2 }));
     story.press('M-2').hear(message({ index: 2, position: 5, text: 'alice!' }), message({ index: 3, nick: 'zoe' }));
-    const prefer = (ignored: readonly string[]) => {
-      const result = { ...story.chat.preferences, ignored };
-      return story.happen({ type: 'preference-set', key: 'ignored', result, time: TIME }).rooms[0];
-    };
+    const prefer = (nicks: readonly string[]) => story.hear(ignoring(...nicks)).rooms[0];
     expect(prefer(['bob'])).toMatchObject({ unread: 1, mentions: 0 });
     expect(prefer([])).toMatchObject({ unread: 2, mentions: 1 });
   });
 
   test('scrolling skips ignored messages', () => {
-    const story = preferring({ ignored: ['bob'] });
+    const story = ignoringBob();
     for (let index = 2; index < 200; index += 1)
       story.hear(message({ nick: index % 2 === 0 ? 'bob' : 'carla', text: `line ${index}.`, index }));
     expect(conversation(story)).toHaveLength(21);

@@ -452,11 +452,11 @@ describe('earlier messages', () => {
     const said = (index: number) => message({ index, position: index, text: `said ${index}`, earlier: true });
     const types = (story: Story) =>
       [...room(story).entries].map((entry) => (entry.type === 'message' ? entry.text : entry.type));
-    const story = new Story().enter('/ignore').hear(said(2), said(3), said(3));
+    const story = new Story().enter('/theme').hear(said(2), said(3), said(3));
     expect(types(story)).toEqual(['said 2', 'said 3', 'notice']);
     story
       .hear(roomEvent({ nick: 'alice', session: OWN, index: 3, position: 4 }))
-      .enter('/ignore')
+      .enter('/theme')
       .hear(said(3));
     expect(types(story)).toEqual(['said 2', 'said 3', 'notice', 'room-event', 'notice']);
     for (const isFirst of [true, false]) {

@@ -7,6 +7,7 @@ import type { ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/s
 import type { Size, WindowEffect, WindowState } from '../../../src/client/terminal/state';
 import { openWindow, update, type WindowEvent } from '../../../src/client/terminal/update';
 import { personRow } from '../rows';
+import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/settings';
 
 /** 09:10 in the time zone of the tests. */
 export const TIME = new Date(2026, 10, 23, 9, 10).getTime();
@@ -29,6 +30,13 @@ export function message(fields: Partial<MessageEvent>): MessageEvent {
     ...fields,
   };
 }
+
+/** What the server sends after a change of the person's settings. */
+export function settingsNews(changed: Partial<OwnSettings>): ClientEvent {
+  return { type: 'answer', what: 'own-settings', name: '', rows: [{ ...DEFAULT_SETTINGS, ...changed }], isNews: true };
+}
+
+export const ignoring = (...nicks: string[]) => settingsNews({ ignored: nicks.map((nick) => ({ nick, person: 2 })) });
 
 export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
   const index = fields.index ?? 1;

@@ -5,7 +5,7 @@ import { plainFormat } from '../../../src/client/headless/formats';
 import type { ClusterEvent, WhyEvent } from '../../../src/client/session/events';
 import { clusterHealth, clusterLines, whyLines } from '../../../src/client/text/cluster';
 import { NO_TIMELINE, type ServerSummary, type SummaryState } from '../../../src/protocol/wire/client';
-import { eventsIn, NOBODY, requestsIn, Script } from '../session/script';
+import { eventsIn, requestsIn, Script } from '../session/script';
 import { Story, TIME } from '../terminal/window-model';
 
 const WHY: WhyEvent = {
@@ -132,10 +132,10 @@ describe('the answer', () => {
   });
 
   test('is printed by --plain', () => {
-    expect(plainFormat(TIME, NOBODY).show(CLUSTER, 'alice')).toMatch(
+    expect(plainFormat(TIME).show(CLUSTER, 'alice')).toMatch(
       /^-- all 3 servers are up; one may fail\n-- leader 2/,
     );
-    expect(plainFormat(TIME, NOBODY).show(WHY, 'alice')).toMatch(
+    expect(plainFormat(TIME).show(WHY, 'alice')).toMatch(
       /^-- position 1042 .*\n-- ballot 3\.2, led by server 2\n/,
     );
   });
