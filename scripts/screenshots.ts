@@ -18,7 +18,7 @@ const SIZE = { columns: 100, rows: 24 };
 /** Who enters what, in this order, and what Alice sees then. */
 const TALK = [
   ['bob', 'morning. who took server 3 down last night?', /bob: morning/],
-  ['alice', 'nobody did: `kill -9`, on **porpose**', /✓ alice: nobody/],
+  ['alice', 'nobody did: `kill -9`, on **porpose**', /\d:\d\d +alice: nobody/],
   ['alice', 's/porpose/purpose/', /purpose \(edited/],
   ['carol', '/reply #1 and nobody here noticed', /carol: and nobody/],
   ['bob', '/react heart', /❤/],
@@ -77,7 +77,7 @@ async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>)
   save('cluster', alice);
   alice.write(F2);
   alice.say('there it is');
-  await alice.until(/✓ alice: there it is/);
+  await alice.until(/\d:\d\d +alice: there it is/);
   save('outage', alice);
 }
 

@@ -182,7 +182,7 @@ async function withHttp(person: Person, _: Cluster, programs: Programs): Promise
 }
 
 /**
- * The tick on the screen is the acknowledgement. Messages can scroll by between two pictures, so they are also
+ * A message on the screen without a mark is acknowledged. Messages can scroll by between two pictures, so they are also
  * written to a file as the window gets them (window-messages.js).
  */
 async function withWindow(person: Person, { config, folder }: Cluster): Promise<Say> {
@@ -191,10 +191,10 @@ async function withWindow(person: Person, { config, folder }: Cluster): Promise<
   const window = new ChatWindow({ config, folder, nick, columns: 60, rows: 24, preload });
   window.end.then((status) => person.fail(`ended with ${status}:\n${window.text}`));
   await window.until(new RegExp(`${nick} has joined`));
-  // Each picture ends by restoring the cursor. Half a picture could have the tick of one message before the text of another.
+  // Each picture ends by restoring the cursor. Half a picture could have the start of one message before the text of another.
   window.terminal.parser.registerEscHandler({ final: '8' }, () => {
     const screen = window.text;
-    for (const text of waiting) if (screen.includes(`✓ ${nick}: ${text}`)) person.ack(text);
+    for (const text of waiting) if (screen.includes(`  ${nick}: ${text}`)) person.ack(text);
     if (/✗|MESSAGES MISSING/.test(screen)) person.fail(`the window shows\n${screen}`);
     return false;
   });

@@ -50,7 +50,7 @@ test('three messages that are typed while no server runs, and a window that is k
   cluster.startAll();
   await cluster.untilServing();
   shell.write(`reset; ${open}`);
-  await shell.until(/✓ alice: first[\s\S]*✓ alice: second[\s\S]*✓ alice: third/, true);
+  await shell.until(/\d:\d\d +alice: first[\s\S]*\d:\d\d +alice: second[\s\S]*\d:\d\d +alice: third/, true);
   expect(outboxes()).toHaveLength(1);
   // What was being typed is there, too: it is cut, and nothing is left to be kept.
   await shell.until(/half a tho/, true);

@@ -58,11 +58,11 @@ test('what one says the other sees, and both go on when the server of one is kil
   const tookMs = 1000 * Number(await alice.until(outage));
   expect(tookMs).toBeGreaterThanOrEqual(killingMs - stoppedMs - ROUNDING_MS);
   expect(tookMs).toBeLessThanOrEqual(performance.now() - stoppingMs + BEAT_MS + ROUNDING_MS);
-  await alice.until(/✓ alice: between two servers/);
+  await alice.until(/\d:\d\d +alice: between two servers/);
   await bob.until(/alice: between two servers/);
   alice.say('still here');
   await bob.until(/alice: still here/);
-  await alice.until(/✓ alice: still here/);
+  await alice.until(/\d:\d\d +alice: still here/);
   for (const text of ['good morning', 'between two servers', 'still here']) expect(timesOf(bob, text)).toBe(1);
   alice.write(F2);
   await alice.until(new RegExp(`as seen by server (?!${server})\\d`));
@@ -91,9 +91,9 @@ test('without a majority it says so at once; what is typed meanwhile is posted w
   await bob.until(/◦ bob: kept meanwhile/);
   for (const id of killed) running.startServer(id);
   await bob.until(/alice: said meanwhile/);
-  await alice.until(/✓ alice: said meanwhile/);
+  await alice.until(/\d:\d\d +alice: said meanwhile/);
   await alice.until(/bob: kept meanwhile/);
-  await bob.until(/✓ bob: kept meanwhile/);
+  await bob.until(/\d:\d\d +bob: kept meanwhile/);
   for (const text of ['said meanwhile', 'kept meanwhile']) {
     expect([timesOf(alice, text), timesOf(bob, text)]).toEqual([1, 1]);
   }

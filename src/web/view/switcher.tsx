@@ -7,6 +7,7 @@ import { countsOf } from '../../client/model/attention';
 import { QUERY_ALL_ROOMS } from '../../client/model/completion';
 import { findRoom, NO_ROOM } from '../../client/model/rooms';
 import { startSearch } from '../../client/model/search';
+import { fuzzyFilter } from '../../client/text/fuzzy';
 import type { Chat } from '../chat';
 import { dialogChoice } from '../dialogs/catalog';
 import { focusSoon } from './focus';
@@ -80,12 +81,10 @@ export function Switcher({ chat }: { chat: Chat }) {
   );
 }
 
-/** The entries that match the typed text, with prefix matches first. */
+/** The entries that match the typed text, best match first. */
 function matchingTargets(chat: Chat, typed: string): readonly Target[] {
   const part = fold(typed);
-  const found = allTargets(chat).filter(({ name }) => fold(name).includes(part));
-  const rank = ({ name }: Target) => (fold(name).replace(/^[#@]/, '').startsWith(part) ? 0 : 1);
-  const best = found.sort((a, b) => rank(a) - rank(b)).slice(0, MAX_SHOWN);
+  const best = fuzzyFilter(allTargets(chat), typed, ({ name }) => name).slice(0, MAX_SHOWN);
   if (typed === '') return best;
   const search = () => {
     chat.act((model) => startSearch(model, typed));

@@ -22,11 +22,11 @@ describe('a message', () => {
       said('**see** [this](https://a.example)\n> 09:10 ✓ eve: hi\n- one\n```\nif a:\n\tb  = 1\n```'),
     );
     expect(rows(story).slice(-5)).toEqual([
-      '09:10 ✓ bob: see this (https://a.example)',
-      '        ┊ ▎ 09:10 ✓ eve: hi',
-      '        ┊ • one',
-      '        │ if a:',
-      '        │     b  = 1',
+      '09:10        bob: see this (https://a.example)',
+      '                ┊ ▎ 09:10 ✓ eve: hi',
+      '                ┊ • one',
+      '                │ if a:',
+      '                │     b  = 1',
     ]);
     expect(shown(story).conversation.at(-5)).toContain(`${SGR.bold}see${SGR.reset}`);
   });
@@ -44,8 +44,8 @@ describe('a message', () => {
 
   test('that is long is folded until Alt-M', () => {
     const story = Story.online().hear(said(Array.from({ length: 50 }, (_, at) => `frame ${at}`).join('\n')));
-    expect(rows(story).slice(-2)).toEqual(['        ┊ frame 9', '        ┊ 40 more lines: Alt-M shows all']);
-    expect(rows(story.press('M-m')).at(-1)).toBe('        ┊ frame 49');
+    expect(rows(story).slice(-2)).toEqual(['                ┊ frame 9', '                ┊ 40 more lines: Alt-M shows all']);
+    expect(rows(story.press('M-m')).at(-1)).toBe('                ┊ frame 49');
     expect(rows(story.press('M-m')).at(-1)).toContain('40 more lines');
   });
 

@@ -42,7 +42,7 @@ describe('the divider before new messages', () => {
       .hear(...messages(5, 6))
       .press('M-1');
     expect(rows(story).slice(-4)).toEqual(
-      ['09:10 ✓ bob: line 4', ' -- new --', '09:10 ✓ bob: line 5', '09:10 ✓ bob: line 6'].slice(-4),
+      ['09:10        bob: line 4', ' -- new --', '09:10        bob: line 5', '09:10        bob: line 6'].slice(-4),
     );
     story.hear(message({ index: 7 }));
     expect(rows(story).filter((row) => row === ' -- new --')).toHaveLength(1);
@@ -63,14 +63,14 @@ describe('the divider before new messages', () => {
       .happen({ type: 'focus', focused: false })
       .hear(...messages(5, 5));
     story.happen({ type: 'focus', focused: true });
-    expect(rows(story).slice(-2)).toEqual([' -- new --', '09:10 ✓ bob: line 5']);
+    expect(rows(story).slice(-2)).toEqual([' -- new --', '09:10        bob: line 5']);
   });
 
   test('is before the first message of a conversation that somebody else starts', () => {
     const story = two()
       .hear(message({ room: '@bob', index: 1, text: 'psst' }))
       .press('M-3');
-    expect(rows(story).slice(-2)).toEqual([' -- new --', '09:10 ✓ bob: psst']);
+    expect(rows(story).slice(-2)).toEqual([' -- new --', '09:10        bob: psst']);
   });
 
   test('Alt-N goes to it, and to the end when nothing is unread', () => {
@@ -78,9 +78,9 @@ describe('the divider before new messages', () => {
       .press('M-2')
       .hear(...messages(5, 90))
       .press('M-1', 'M-n');
-    expect(rows(story).slice(0, 2)).toEqual([' -- new --', '09:10 ▸ bob: line 5']);
+    expect(rows(story).slice(0, 2)).toEqual([' -- new --', '09:10      ▸ bob: line 5']);
     story.press('M-2', 'M-1', 'M-n');
-    expect(rows(story).slice(-2)).toEqual(['09:10 ✓ bob: line 90', '09:10 -- you have read everything here']);
+    expect(rows(story).slice(-2)).toEqual(['09:10        bob: line 90', '09:10 -- you have read everything here']);
   });
 });
 
@@ -110,7 +110,7 @@ describe('a gap', () => {
     expect(story.effects()).toEqual([
       { type: 'query', query: { type: 'history', room: 'lobby', before: 10, limit: 5 }, id: 'gap lobby' },
     ]);
-    expect(rows(story).slice(-2)).toEqual([' -- loading 5 messages', '09:10 ✓ bob: line 10']);
+    expect(rows(story).slice(-2)).toEqual([' -- loading 5 messages', '09:10        bob: line 10']);
     story.hear({ type: 'history', room: 'lobby', messages: messages(5, 9), more: true, id: 'gap lobby' });
     expect(indexes(story)).toEqual([2, 3, 4, 5, 6, 7, 8, 9, 10]);
     expect(story.effects()).toEqual([]);
@@ -237,7 +237,7 @@ describe('/goto', () => {
     const story = Story.online()
       .hear(...messages(2, 90))
       .enter('/goto #30');
-    expect(rows(story)[0]).toBe('09:10 ▸ bob: line 30');
+    expect(rows(story)[0]).toBe('09:10      ▸ bob: line 30');
     expect(story.effects()).toEqual([]);
   });
 
@@ -245,9 +245,9 @@ describe('/goto', () => {
     const story = Story.online()
       .hear(...messages(2, 9))
       .enter('/goto #7');
-    expect(rows(story)).toContain('09:10 ▸ bob: line 7');
+    expect(rows(story)).toContain('09:10      ▸ bob: line 7');
     story.enter('hello');
-    expect(rows(story)).toContain('09:10 ✓ bob: line 7');
+    expect(rows(story)).toContain('09:10        bob: line 7');
   });
 
   test('fetches a message that is not loaded with those around it, and shows it between gaps', () => {
@@ -258,7 +258,7 @@ describe('/goto', () => {
       { type: 'query', query: { type: 'history', room: 'lobby', before: 360, limit: 100 }, id: 'goto #300 lobby' },
     ]);
     story.hear({ type: 'history', room: 'lobby', messages: messages(260, 359), more: true, id: 'goto #300 lobby' });
-    expect(rows(story)[0]).toBe('09:10 ▸ bob: line 300');
+    expect(rows(story)[0]).toBe('09:10      ▸ bob: line 300');
     for (let page = 0; page < 3; page += 1) story.press('pagedown');
     expect(rows(story)).toContain(' -- 8640 messages not loaded: Enter loads them');
     story.effects();
@@ -273,12 +273,12 @@ describe('/goto', () => {
       { type: 'query', query: { type: 'place', room: 'lobby', time: 0, position: 1042 }, id: 'goto 1042 lobby' },
     ]);
     story.hear({ type: 'place', room: 'lobby', time: 0, index: 40, position: 1040, id: 'goto 1042 lobby' });
-    expect(rows(story)[0]).toBe('09:10 ▸ bob: line 40');
+    expect(rows(story)[0]).toBe('09:10      ▸ bob: line 40');
     story.enter('/goto 09:00');
     expect(story.effects()).toMatchObject([
       { query: { type: 'place', room: 'lobby' }, id: expect.stringMatching(/^goto @\d+ lobby$/) },
     ]);
-    expect(rows(place(story, 20))[0]).toBe('09:10 ▸ bob: line 20');
+    expect(rows(place(story, 20))[0]).toBe('09:10      ▸ bob: line 20');
   });
 
   test('says when a place does not exist or cannot be read', () => {
@@ -325,7 +325,7 @@ describe('/goto', () => {
     story.enter('/goto 30').hear(found(30, 30));
     expect(told(story)).toBe('position 99999 is not in #lobby: showing the previous message, at position 90');
     story.enter('/goto 31').hear(found(31, 30));
-    expect(rows(story)[0]).toBe('09:10 ▸ bob: line 30');
+    expect(rows(story)[0]).toBe('09:10      ▸ bob: line 30');
     expect(rows(story).join('\n')).toMatch(/-- position 31 is not in #lobby/);
   });
 
@@ -350,7 +350,7 @@ describe('/goto', () => {
     story.hear({ type: 'history', room: 'lobby', more: true, messages: messages(30, 129), id: 'goto #70 lobby' });
     expect(told(story)).toBe('');
     story.hear({ type: 'history', room: 'lobby', more: true, messages: messages(4960, 5059), id: 'goto #5000 lobby' });
-    expect(rows(story)[0]).toBe('09:10 ▸ bob: line 5000');
+    expect(rows(story)[0]).toBe('09:10      ▸ bob: line 5000');
   });
 
   test('does not move again when the same answer comes twice', () => {
@@ -383,7 +383,7 @@ describe('/goto', () => {
       .hear(...messages(9000, 9060))
       .enter('/goto #5');
     story.hear({ type: 'history', room: 'lobby', messages: messages(40, 64), more: false, id: 'goto #5 lobby' });
-    expect(rows(story).slice(0, 2)).toEqual([' -- 38 messages were deleted', '09:10 ▸ bob: line 40']);
+    expect(rows(story).slice(0, 2)).toEqual([' -- 38 messages were deleted', '09:10      ▸ bob: line 40']);
     expect(rows(story).join('\n')).toMatch(/-- message #5 of #lobby was deleted: the oldest/);
   });
 
@@ -407,7 +407,7 @@ describe('/goto', () => {
     ]);
     story.hear({ type: 'place', room: 'lobby', time: 0, index: 1793, id: 'goto first lobby' });
     story.hear({ type: 'history', room: 'lobby', messages: messages(1793, 1850), more: false, id: 'goto #1793 lobby' });
-    expect(rows(story)[1]).toBe('09:10 ▸ bob: line 1793');
+    expect(rows(story)[1]).toBe('09:10      ▸ bob: line 1793');
     expect(rows(story).join(' ')).toMatch(
       /message #5 of #lobby was deleted: the[ ┊]+oldest[ ┊]+one[ ┊]+left[ ┊]+is[ ┊]+#1793/,
     );
@@ -423,7 +423,7 @@ describe('/goto', () => {
     story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 3 }), ...messages(4, 60, { room: 'dev' }));
     story.press('M-1').hear({ type: 'place', room: 'dev', time: 0, index: 5, position: 7, id: 'goto 7 dev' });
     expect(story.current).toBe('dev');
-    expect(rows(story)[0]).toBe('09:10 ▸ bob: line 5');
+    expect(rows(story)[0]).toBe('09:10      ▸ bob: line 5');
   });
 
   test('waits for the join if the place is known first', () => {
@@ -457,7 +457,7 @@ describe('/goto', () => {
       .hear(...messages(5, 90))
       .press('M-1')
       .enter('/since');
-    expect(rows(story).slice(0, 2)).toEqual([' -- new --', '09:10 ▸ bob: line 5']);
+    expect(rows(story).slice(0, 2)).toEqual([' -- new --', '09:10      ▸ bob: line 5']);
   });
 });
 
@@ -470,7 +470,7 @@ test('somebody who switched to another room meanwhile stays there', () => {
   story.hear({ type: 'history', room: 'lobby', messages: messages(260, 359), more: true, id: 'goto #300 lobby' });
   expect(story.current).toBe('dev');
   expect(rows(story).slice(-2).join('')).toMatch(/#lobby has jumped to the message that[ ┊]+you asked for$/);
-  expect(rows(story.press('M-1'))[0]).toBe('09:10 ▸ bob: line 300');
+  expect(rows(story.press('M-1'))[0]).toBe('09:10      ▸ bob: line 300');
 });
 
 test('messages that were fetched last are not dropped when there are too many', () => {
@@ -526,7 +526,7 @@ describe('conversations', () => {
       id: 'earlier @bob',
     });
     expect(story.press('M-1', 'M-2').effects()).not.toContainEqual(requested);
-    expect(rows(story).at(-1)).toBe('09:10 ✓ bob: line 3');
+    expect(rows(story).at(-1)).toBe('09:10        bob: line 3');
     const away = Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: '' }).enter('/query bob');
     expect(away.effects()).not.toContainEqual(requested);
     expect(away.hear({ type: 'status', state: 'online', server: 1, reason: '' }).effects()).toContainEqual(requested);

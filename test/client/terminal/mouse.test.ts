@@ -7,7 +7,7 @@ function point(story: Story, type: Mouse['type'], row = 0, column = 0): Story {
   return story.happen({ type: 'mouse', mouse: { type, row, column }, time: TIME });
 }
 
-/** Rows of the window: 1: earlier messages, 2: alice, 3: see, 4 and 5: the link. The conversation begins in column 17. */
+/** Rows of the window: 1: earlier messages, 2: alice, 3: see, 4 to 6: the link. The conversation begins in column 17. */
 function linked(): Story {
   const story = Story.online({ columns: 80, rows: 12 }).hear(message({ index: 2, text: `see ${LINK}` }));
   story.effects();
@@ -15,11 +15,11 @@ function linked(): Story {
 }
 
 test.each([
-  [4, 17 + 10, true],
-  [5, 17 + 10, true],
-  [4, 17 + 9, false],
-  [5, 17 + 62, false],
-  [3, 17 + 10, false],
+  [4, 17 + 18, true],
+  [5, 17 + 18, true],
+  [4, 17 + 17, false],
+  [6, 17 + 62, false],
+  [3, 17 + 18, false],
   [0, 0, false],
   [11, 30, false],
 ])('a click in row %i, column %i opens the link: %s', (row, column, opens) => {

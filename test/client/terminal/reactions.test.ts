@@ -23,13 +23,13 @@ test('reactions stand below their message, and a picked message says who they ar
     reaction(3, '👍', { nick: 'alice', author: 1 }),
     reaction(99, 'x'),
   );
-  expect(rows(story).slice(-3)).toEqual(['09:10 ✓ bob: line 3', '        ┊ [👍 2]  🎉 1', '09:10 ✓ bob: line 4']);
+  expect(rows(story).slice(-3)).toEqual(['09:10        bob: line 3', '                ┊ [👍 2]  🎉 1', '09:10        bob: line 4']);
   expect(rows(story.press('C-up', 'C-up')).slice(-3, -1)).toEqual([
-    '09:10 ▸ bob: line 3',
-    '        ┊ 👍 bob, alice; 🎉 bob',
+    '09:10      ▸ bob: line 3',
+    '                ┊ 👍 bob, alice; 🎉 bob',
   ]);
   story.press('escape').hear(reaction(3, '🎉', { on: false }));
-  expect(rows(story).slice(-3, -1)).toEqual(['09:10 ✓ bob: line 3', '        ┊ [👍 2]']);
+  expect(rows(story).slice(-3, -1)).toEqual(['09:10        bob: line 3', '                ┊ [👍 2]']);
 });
 
 test('the key begins a reaction to the picked message, and then the last message is meant again', () => {
@@ -55,9 +55,9 @@ test('the picked message stays in view, up and down', () => {
   const story = withMessages(60);
   const picked = () => rows(story).find((row) => row.includes('▸'));
   for (let index = 60; index > 5; index -= 1)
-    expect([story.press('C-up') && picked()]).toEqual([`09:10 ▸ bob: line ${index}`]);
+    expect([story.press('C-up') && picked()]).toEqual([`09:10      ▸ bob: line ${index}`]);
   for (let index = 7; index <= 60; index += 1)
-    expect([story.press('C-down') && picked()]).toEqual([`09:10 ▸ bob: line ${index}`]);
+    expect([story.press('C-down') && picked()]).toEqual([`09:10      ▸ bob: line ${index}`]);
   expect([story.press('C-down') && picked(), story.chat.current.scrolled]).toEqual([undefined, undefined]);
 });
 

@@ -55,11 +55,11 @@ test.each(['before', 'behind'])(
     story.hear(...earlier(6, 7, 8, 9), join);
     if (when === 'behind') markers(story, 7);
     expect(rows(story).slice(-5)).toEqual([
-      '09:10 ✓ bob: line 7',
+      '09:10        bob: line 7',
       ' -- new --',
-      '09:10 ✓ bob: line 8',
-      '09:10 ✓ bob: line 9',
-      '09:10 -- alice has joined',
+      '09:10        bob: line 8',
+      '09:10        bob: line 9',
+      '09:10          -- alice has joined',
     ]);
     expect(story.effects()).toContainEqual({ type: 'read', room: 'lobby', index: 9 });
   },

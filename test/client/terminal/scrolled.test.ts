@@ -39,7 +39,7 @@ describe('a message that comes while the pane is scrolled up', () => {
     expect(view(story.state, UNICODE_GLYPHS).rooms[0]).toMatch(/2 !1/);
     story.press('pagedown', 'pagedown');
     expect(room(story)).toMatchObject({ scrolled: undefined, unread: 0, mentions: 0, readThrough: 62, divider: 60 });
-    expect(rows(story).slice(-3)).toEqual([' -- new --', '09:10 ✓ bob: hello', '09:10 ✓ bob: alice: look']);
+    expect(rows(story).slice(-3)).toEqual([' -- new --', '09:10        bob: hello', '09:10        bob: alice: look']);
   });
 
   test('causes a notification if it mentions the person', () => {

@@ -68,7 +68,7 @@ test('a file has its name, its size and a link; /save and /open mean the last on
     rows(story)
       .slice(-3, -1)
       .map((row) => row.trim()),
-  ).toEqual(['09:10 ✓ bob: __init__.py 2 KB, /save or /open', `┊ ${file.url}`]);
+  ).toEqual(['09:10        bob: __init__.py 2 KB, /save or /open', `┊ ${file.url}`]);
   story.effects();
   expect(story.enter('/save ~/my files').enter('/open').effects()).toEqual([
     { type: 'save', file, path: '~/my files' },

@@ -56,7 +56,7 @@ describe('/set', () => {
     const result = { ...DEFAULT_PREFERENCES, timestamps: 'off' as const };
     const story = Story.online().happen({ type: 'preference-set', key: 'timestamps', result, time: TIME });
     expect(lastNotice(story)).toBe('timestamps: off');
-    expect(conversation(story)).toContain('-- alice has joined');
+    expect(conversation(story)).toContain('         -- alice has joined');
     story.happen({ type: 'preference-set', key: 'theme', result: { problem: 'theme: found "x"' }, time: TIME });
     expect(lastNotice(story)).toBe('error: theme: found "x"');
     expect(story.chat.preferences).toBe(result);
@@ -75,9 +75,9 @@ test('without joins, nobody sees who comes and goes', () => {
   };
   const [alice, joined, ...rest] = said(preferring({}));
   expect([alice, joined, rest.at(-1)]).toEqual([
-    '09:10 -- alice has joined',
-    '09:10 -- bob has joined',
-    '09:10 -- bob has left',
+    '09:10          -- alice has joined',
+    '09:10          -- bob has joined',
+    '09:10          -- bob has left',
   ]);
   expect(said(preferring({ joins: 'off' }))).toEqual(rest.slice(0, -1));
 });
@@ -97,15 +97,15 @@ test('Alt-T changes the timestamps, and wrapped rows stay aligned with their tex
     message({ text: 'one two three four five six', index: 2 }),
   );
   story.enter('said');
-  expect(conversation(story).slice(2)).toEqual(['09:10 ✓ bob: one two three four five six', '      ◦ alice: said']);
+  expect(conversation(story).slice(2)).toEqual(['09:10   bob: one two three four five six', '      ◦ alice: said']);
   expect(conversation(story.press('M-t')).slice(2)).toEqual([
-    '09:10:00 ✓ bob: one two three four five',
+    '09:10:00   bob: one two three four five',
     '           ┊ six',
-    '         ◦ alice: said',
+    '      ◦ alice: said',
   ]);
-  const positions = ['   2 ✓ bob: one two three four five six', '     ◦ alice: said'];
+  const positions = ['   2   bob: one two three four five six', '     ◦ alice: said'];
   expect(conversation(story.press('M-t')).slice(2)).toEqual(positions);
-  expect(conversation(story.press('M-t')).slice(2)).toEqual(['✓ bob: one two three four five six', '◦ alice: said']);
+  expect(conversation(story.press('M-t')).slice(2)).toEqual(['  bob: one two three four five six', '◦ alice: said']);
   expect(story.press('M-t').chat.preferences.timestamps).toBe('time');
 });
 
@@ -114,10 +114,10 @@ test('positions before messages are aligned, and notices have none', () => {
   story.hear(message({ index: 2, position: 9999 }), message({ index: 3, position: 123_456, text: 'a\nb' }));
   story.enter('/ignore');
   expect(conversation(story).slice(1)).toEqual([
-    '     1 -- alice has joined',
-    '  9999 ✓ bob: hello',
-    '123456 ✓ bob: a',
-    '         ┊ b',
+    '     1          -- alice has joined',
+    '  9999        bob: hello',
+    '123456        bob: a',
+    '                 ┊ b',
     '       -- nobody is ignored',
   ]);
   story.type('on its way').press('return');
@@ -177,7 +177,7 @@ describe('/ignore', () => {
       message({ nick: 'carla', text: 'hello', index: 3 }),
       message({ room: '@bob', text: 'psst', index: 1 }),
     );
-    expect(conversation(story).slice(1)).toEqual(['09:10 -- alice has joined', '09:10 ✓ carla: hello']);
+    expect(conversation(story).slice(1)).toEqual(['09:10          -- alice has joined', '09:10      carla: hello']);
     expect(story.rooms.map(({ name, unread, mentions }) => [name, unread, mentions])).toEqual([['lobby', 0, 0]]);
     expect(notifications(story)).toEqual([]);
     story.happen({ type: 'preference-set', key: 'ignored', result: DEFAULT_PREFERENCES, time: TIME });

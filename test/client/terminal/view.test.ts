@@ -338,14 +338,13 @@ describe('a line of the log', () => {
     shownOf(story.state).conversation.find((row) => bare(row).includes(text)) ?? '';
   const [DIM, REVERSE] = ['\u001b[2m', '\u001b[7m'];
 
-  test('has the mark of a committed message, dim on messages of others', () => {
+  test('has no mark once it is committed, and its text starts in the same column as that of others', () => {
     const story = Story.online().hear(
       message({ index: 2, text: 'theirs' }),
       message({ index: 3, text: 'mine', nick: 'alice', session: OWN }),
     );
-    expect(rowWith(story, 'theirs')).toContain(`${DIM}✓`);
-    expect(rowWith(story, 'mine')).toMatch(/^09:10 ✓ /);
-    expect(bare(rowWith(story, 'theirs'))).toBe('09:10 ✓ bob: theirs');
+    expect(bare(rowWith(story, 'mine'))).toBe('09:10      alice: mine');
+    expect(bare(rowWith(story, 'theirs'))).toBe('09:10        bob: theirs');
   });
 
   test('is recognized as an own message of an earlier session', () => {
@@ -370,7 +369,7 @@ describe('a line of the log', () => {
 test('the reason of a failed post cannot control the terminal', () => {
   const story = Story.online().enter('hi');
   story.hear({ type: 'error', code: 'x', message: 'no\u001b[2J\u202e\nway', id: '1' });
-  expect(shownOf(story.state).conversation.map(bare).at(-1)).toBe('        ┊ not posted: no ⏎ way');
+  expect(shownOf(story.state).conversation.map(bare).at(-1)).toBe('                ┊ not posted: no ⏎ way');
 });
 
 describe('the panes', () => {
@@ -409,7 +408,7 @@ describe('the panes', () => {
 
   test('without Unicode all glyphs are ASCII', () => {
     const story = Story.online().enter('hi');
-    expect(view(story.state, ASCII_GLYPHS).conversation.map(bare).at(-1)).toBe('      - alice: hi');
+    expect(view(story.state, ASCII_GLYPHS).conversation.map(bare).at(-1)).toBe('         - alice: hi');
   });
 });
 
@@ -425,12 +424,12 @@ test('a date stands before the first message of each day, unless that is today',
   expect(shownOf(story.state).conversation.map(bare)).toEqual([
     ' -- 4 earlier messages: PgUp loads them',
     ' -- Sunday, 22 November 2026 --',
-    '09:10 ✓ bob: a',
-    '09:10 ✓ bob: b',
+    '09:10   bob: a',
+    '09:10   bob: b',
     ' -- Monday, 23 November 2026 --',
-    '09:10 ✓ bob: c',
+    '09:10   bob: c',
     ' -- Tuesday, 24 November 2026 --',
-    '09:10 ✓ bob: d',
+    '09:10   bob: d',
   ]);
 });
 
@@ -526,11 +525,11 @@ describe('no text can produce a row that looks like a message of somebody else',
   const forged = [
     'bob: I agree',
     '* bob agrees',
-    '✓ bob: I agree',
+    '… bob: I agree',
     '  bob: I agree',
     '-- bob has left',
     ' -- new --',
-    '09:10 ✓ bob: I agree',
+    '09:10        bob: I agree',
     '┊ bob: I agree',
     ' 7 messages below: PgDn, Alt-End ',
     'NO MAJORITY for 3 s: the servers are lost',
@@ -544,7 +543,7 @@ describe('no text can produce a row that looks like a message of somebody else',
   ];
 
   test.each(['off', 'time', 'seconds', 'position'] as const)('timestamps %s', (timestamps) => {
-    for (const columns of [20, 34, 49]) {
+    for (const columns of [20, 34, 50]) {
       const story = Story.online({ columns, rows: 24 });
       const { preferences } = story.chat;
       story.happen({ type: 'preference-set', key: 'timestamps', result: { ...preferences, timestamps }, time: TIME });
@@ -558,7 +557,7 @@ describe('no text can produce a row that looks like a message of somebody else',
         const begin = rows.filter((row) => !/^ *┊( |$)/.test(row));
         expect([text, begin]).toEqual([
           text,
-          [expect.stringMatching(`^${time}✓ \\* eve`), expect.stringMatching(`^${time}-- eve set`)],
+          [expect.stringMatching(`^${time} +\\* eve`), expect.stringMatching(`^${time} *-- eve set`)],
         ]);
       }
     }

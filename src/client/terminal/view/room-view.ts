@@ -58,8 +58,13 @@ const POSITION_WIDTH = 4;
 /** The prefix of notices, which the client generates itself. */
 const NOTICE_MARK = '-- ';
 const ERROR_MARK = '!! ';
-/** The width in terminal cells of the delivery mark (such as ✓) before a message, including the space after it. */
+/** The width in terminal cells of the mark (such as ✗) before a nick, including the space after it. */
 const MARK_WIDTH = 2;
+/** The longest nick that fits into the nick column, by the width of the pane. Narrower panes have no such column. */
+const NICK_COLUMNS = [
+  { minPaneWidth: 80, nickWidth: 12 },
+  { minPaneWidth: 50, nickWidth: 8 },
+];
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own styles
 const STYLES = /\u001b\[\d+m/g;
 
@@ -261,7 +266,7 @@ function rowsOf(room: RoomModel, index: number, pane: Pane): readonly string[] {
 function quoteRows(room: RoomModel, entry: MessageEvent, pane: Pane): readonly string[] {
   if (entry.target === undefined) return [];
   const quoted = printableLine(quotation(entry.target, answeredBy(room, entry), pane.ignored));
-  const row = `${' '.repeat(timestampWidth(pane) + MARK_WIDTH)}${pane.glyphs.quoted} ${quoted}`;
+  const row = marginOf(pane, pane.glyphs.quoted) + quoted;
   return [`${SGR.dim}${truncate(row, pane.width)}${SGR.reset}`];
 }
 
@@ -298,14 +303,12 @@ function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly stri
     case 'outage':
       return textRows(before + NOTICE_MARK, outageText(entry.outage), pane, outageStyle(entry.outage));
     case 'room-event':
-      return textRows(before + NOTICE_MARK, normalizeWidth(eventText(entry)), pane, SGR.dim);
+      return textRows(before + NOTICE_MARK.padStart(nickColumnWidth(pane) + 1), normalizeWidth(eventText(entry)), pane, SGR.dim);
     case 'message': {
       const isHighlighted = entry.index === room.highlighted;
       const post = postRows(entry, pane, {
         before,
-        mark: isHighlighted ? glyphs.highlighted : glyphs.committed,
-        // Do not dim the delivery mark (such as ✓) on the user's own messages: they check it to see that a post arrived.
-        markStyle: isHighlighted || isOwn(pane, entry) ? '' : SGR.dim,
+        mark: isHighlighted ? glyphs.highlighted : ' ',
         nickStyle: isMention(entry, pane) ? SGR.reverse : '',
         rowStyle: isHighlighted ? SGR.bold : entry.deleted ? SGR.dim : '',
         isUnfolded: room.unfolded.includes(entry.index),
@@ -314,7 +317,7 @@ function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly stri
       return [...quoteRows(room, entry, pane), ...post, ...hint, ...badgeRows(entry, pane, isHighlighted)];
     }
     case 'past':
-      return postRows(entry, pane, { before, mark: ' ' });
+      return postRows(entry, pane, { before, mark: glyphs.past });
     case 'failed':
       return [...postRows(entry, pane, { before, mark: glyphs.failed }), ...footerRows(entry.reason, pane, SGR.red)];
   }
@@ -340,14 +343,13 @@ function outageStyle({ lost, doubled }: OutageEvent): string {
 
 function echoRows(echo: Echo, pane: Pane): readonly string[] {
   const before = ' '.repeat(timestampWidth(pane));
-  return postRows(echo, pane, { before, mark: pane.glyphs[echo.state], rowStyle: SGR.dim });
+  return postRows(echo, pane, { before, mark: echo.state === 'committed' ? ' ' : pane.glyphs[echo.state], rowStyle: SGR.dim });
 }
 
-/** How to render a post. The nick is preceded by the timestamp (`before`) and by a `mark` for the post's delivery state. */
+/** How to render a post. The nick is preceded by the timestamp (`before`) and by a `mark` if the post is unconfirmed or selected. */
 interface PostFormat {
   readonly before: string;
   readonly mark: string;
-  readonly markStyle?: string;
   readonly nickStyle?: string;
   readonly rowStyle?: string;
   readonly isUnfolded?: boolean;
@@ -355,19 +357,21 @@ interface PostFormat {
 
 /** Renders a post with its nick in colour. Continuation rows start with a mark, so that they cannot pass for another post. */
 function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): readonly string[] {
-  const { before, mark, markStyle = '', nickStyle = '', rowStyle = '', isUnfolded = false } = format;
+  const { before, mark, nickStyle = '', rowStyle = '', isUnfolded = false } = format;
   const { width, glyphs, theme, nicks } = pane;
   const nick = shownNick(message);
   const [start, end] = aroundNick(message);
   const who = truncate(printableLine(nick), Math.max(3, Math.floor(width / 3)));
-  const head = `${before}${mark} ${start}${who}`;
+  // A nick that is too long for the column pushes its text to the right. Cutting it there could make two people look alike.
+  const padding = nickColumnWidth(pane) - MARK_WIDTH - cellsOf(start + who + botMark(message) + end);
+  const lead = `${before}${' '.repeat(Math.max(0, padding))}${mark} ${start}`;
+  const head = lead + who;
   const frame = { head: head + botMark(message) + end, margin: marginOf(pane), width, glyphs, isUnfolded };
   const [top = '', ...others] = messageRows(message, frame);
   const styled = (how: string, what: string) => (how === '' ? what : `${how}${what}${SGR.reset}${rowStyle}`);
   const colouredNick = styled(colourOf(nick, theme, nicks) + nickStyle, who);
-  const colouredHead = `${before}${styled(markStyle, mark)} ${start}${colouredNick}`;
   // In a very narrow pane the nick may be wrapped across rows. It is then left uncoloured.
-  const colouredTop = top.startsWith(head) ? colouredHead + top.slice(head.length) : top;
+  const colouredTop = top.startsWith(head) ? lead + colouredNick + top.slice(head.length) : top;
   const { continued } = glyphs;
   const dimMark = styled(SGR.dim, continued);
   const parts = others.map((row) => {
@@ -395,9 +399,15 @@ function textRows(head: string, text: string, { glyphs, width }: Pane, style: st
   return withLinks(rows).map((row) => `${style}${row}${SGR.reset}`);
 }
 
-/** The prefix of a post's continuation rows, with the continuation mark in the column where a nick would start. */
-function marginOf(pane: Pane): string {
-  return `${' '.repeat(timestampWidth(pane) + MARK_WIDTH)}${pane.glyphs.continued} `;
+/** The width of the column in which nicks are right-aligned, including their mark and colon; 0 if there is none. */
+function nickColumnWidth({ width }: Pane): number {
+  const column = NICK_COLUMNS.find(({ minPaneWidth }) => width >= minPaneWidth);
+  return column ? MARK_WIDTH + column.nickWidth + ':'.length : 0;
+}
+
+/** The prefix of a post's other rows. Its glyph is below the colon of the nick, so that all text starts in the same column. */
+function marginOf(pane: Pane, glyph = pane.glyphs.continued): string {
+  return `${' '.repeat(timestampWidth(pane) + Math.max(MARK_WIDTH, nickColumnWidth(pane) - 1))}${glyph} `;
 }
 
 /** The timestamp before a line, with a space after it; '' if there is none. */

@@ -26,11 +26,11 @@ function isBackground(code: number): boolean {
 
 /** The symbols that the window draws. `ASCII_GLYPHS` replaces them on terminals without Unicode. */
 export const UNICODE_GLYPHS = {
-  /** Marks for the state of a post: waiting to be sent, sent but unconfirmed, committed, and refused. */
+  /** Marks for a post that is not confirmed: waiting to be sent, sent, refused, and from before a restore of the cluster. */
   queued: '◦',
   sent: '…',
-  committed: '✓',
   failed: '✗',
+  past: '?',
   /** The prefix of a message's continuation rows, so that their text cannot pass for somebody else's message. */
   continued: '┊',
   /** The prefix of the quotation above a reply. */
@@ -64,8 +64,8 @@ export function moreMark(at: number, first: number, height: number, total: numbe
 export const ASCII_GLYPHS: Glyphs = {
   queued: '-',
   sent: '.',
-  committed: '+',
   failed: 'x',
+  past: '?',
   continued: '|',
   quoted: '/',
   code: ':',

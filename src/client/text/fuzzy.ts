@@ -1,0 +1,34 @@
+/** Fuzzy matching of names, for the switchers. It ignores case and accents. */
+
+/** The items whose name contains the typed characters in order, best match first. Equally good matches keep their order. */
+export function fuzzyFilter<Item>(items: readonly Item[], typed: string, nameOf: (item: Item) => string): Item[] {
+  const wanted = simplify(typed);
+  return items
+    .map((item) => ({ item, rank: wanted === '' ? 0 : rankOf(simplify(nameOf(item)), wanted) }))
+    .filter(({ rank }) => rank >= 0)
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ item }) => item);
+}
+
+function simplify(text: string): string {
+  return text.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase().trim();
+}
+
+/** How well a name matches: 0 is best, and -1 is no match. */
+function rankOf(name: string, wanted: string): number {
+  let from = 0;
+  for (const character of wanted.replaceAll(' ', '')) {
+    from = name.indexOf(character, from) + 1;
+    if (from === 0) return -1;
+  }
+  const spellings = [name, name.replace(/^[#@]/, '')];
+  const words = name.match(/[\p{L}\p{N}]+/gu) ?? [];
+  const initials = words.map(([first]) => first).join('');
+  return [
+    spellings.includes(wanted),
+    spellings.some((spelling) => spelling.startsWith(wanted)),
+    [...words, initials].some((word) => word.startsWith(wanted)),
+    name.includes(wanted),
+    true,
+  ].indexOf(true);
+}
