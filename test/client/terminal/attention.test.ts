@@ -44,7 +44,10 @@ describe('a message', () => {
 
   test('that is long is folded until Alt-M', () => {
     const story = Story.online().hear(said(Array.from({ length: 50 }, (_, at) => `frame ${at}`).join('\n')));
-    expect(rows(story).slice(-2)).toEqual(['                ┊ frame 9', '                ┊ 40 more lines: Alt-M shows all']);
+    expect(rows(story).slice(-2)).toEqual([
+      '                ┊ frame 9',
+      '                ┊ 40 more lines: Alt-M shows all',
+    ]);
     expect(rows(story.press('M-m')).at(-1)).toBe('                ┊ frame 49');
     expect(rows(story.press('M-m')).at(-1)).toContain('40 more lines');
   });

@@ -24,7 +24,9 @@ test('a reply shows what it answers, and the answered message says so', () => {
   const story = withMessages().press('C-up', 'C-up', 'C-up', 'M-q').enter('an answer');
   expect(sent(story)).toMatchObject([{ type: 'say', text: 'an answer', target: 2 }]);
   story.hear(message({ index: 5, text: 'another answer', target: 2 }));
-  expect(rows(story)).toEqual(expect.arrayContaining(['                ┊ 1 reply', '                ┌ bob: a question']));
+  expect(rows(story)).toEqual(
+    expect.arrayContaining(['                ┊ 1 reply', '                ┌ bob: a question']),
+  );
 });
 
 test('a message that is answered and not loaded is fetched once, and follows later changes', () => {
@@ -96,5 +98,9 @@ test('a deletion from this window is confirmed', () => {
 
 test('all messages of somebody who is erased go', () => {
   const story = withMessages().hear(roomEvent({ event: 'erased', person: 1, position: 100, index: 4 } as RoomEvent));
-  expect(rows(story).slice(-3)).toEqual(['09:10        bob: a question', '09:10      alice: (deleted)', '09:10        bob: other']);
+  expect(rows(story).slice(-3)).toEqual([
+    '09:10        bob: a question',
+    '09:10      alice: (deleted)',
+    '09:10        bob: other',
+  ]);
 });

@@ -48,7 +48,12 @@ describe('a new window', () => {
     const again = roomEvent({ nick: 'alice', session: OWN, index: 5, position: 20, again: true });
     story.hear(...messages('lobby', 4, 5, { earlier: true }), again);
     expect(story.rooms.map(({ unread }) => unread)).toEqual([0, 3, 5]);
-    expect(rows(story).slice(-4)).toEqual(['09:10        bob: 3', ' -- new --', '09:10        bob: 4', '09:10        bob: 5']);
+    expect(rows(story).slice(-4)).toEqual([
+      '09:10        bob: 3',
+      ' -- new --',
+      '09:10        bob: 4',
+      '09:10        bob: 5',
+    ]);
     expect(story.effects()).toContainEqual({ type: 'read', room: 'lobby', index: 5 });
     expect(rows(story.press('M-3')).slice(-6, -4)).toEqual([' -- new --', '09:10        bob: 1']);
   });
@@ -149,7 +154,12 @@ describe('a conversation', () => {
       .hear(renamed, message({ room: '@rob', nick: 'rob', index: 3, position: 4 }));
     expect(names(story)).toEqual(['lobby', '@rob', '@carol']);
     expect(story.current).toBe('@rob');
-    const said = ['09:10        bob: 1', '09:10        bob: 2', '09:10          -- bob is now called rob', '09:10        rob: hello'];
+    const said = [
+      '09:10        bob: 1',
+      '09:10        bob: 2',
+      '09:10          -- bob is now called rob',
+      '09:10        rob: hello',
+    ];
     expect(rows(story).slice(-4)).toEqual(said);
     expect(story.press('return').effects()).toContainEqual(
       expect.objectContaining({ command: { type: 'direct', nick: 'rob', text: 'a draft', kind: 'message' } }),

@@ -23,7 +23,11 @@ test('reactions stand below their message, and a picked message says who they ar
     reaction(3, '👍', { nick: 'alice', author: 1 }),
     reaction(99, 'x'),
   );
-  expect(rows(story).slice(-3)).toEqual(['09:10        bob: line 3', '                ┊ [👍 2]  🎉 1', '09:10        bob: line 4']);
+  expect(rows(story).slice(-3)).toEqual([
+    '09:10        bob: line 3',
+    '                ┊ [👍 2]  🎉 1',
+    '09:10        bob: line 4',
+  ]);
   expect(rows(story.press('C-up', 'C-up')).slice(-3, -1)).toEqual([
     '09:10      ▸ bob: line 3',
     '                ┊ 👍 bob, alice; 🎉 bob',

@@ -101,7 +101,7 @@ test('Alt-T changes the timestamps, and wrapped rows stay aligned with their tex
   expect(conversation(story.press('M-t')).slice(2)).toEqual([
     '09:10:00   bob: one two three four five',
     '           ┊ six',
-    '      ◦ alice: said',
+    '         ◦ alice: said',
   ]);
   const positions = ['   2   bob: one two three four five six', '     ◦ alice: said'];
   expect(conversation(story.press('M-t')).slice(2)).toEqual(positions);
@@ -121,7 +121,7 @@ test('positions before messages are aligned, and notices have none', () => {
     '       -- nobody is ignored',
   ]);
   story.type('on its way').press('return');
-  expect(conversation(story).find((row) => row.includes('on its way'))).toBe('       ◦ alice: on its way');
+  expect(conversation(story).find((row) => row.includes('on its way'))).toBe('          ◦ alice: on its way');
 });
 
 describe('themes', () => {

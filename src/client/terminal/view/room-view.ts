@@ -303,7 +303,12 @@ function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly stri
     case 'outage':
       return textRows(before + NOTICE_MARK, outageText(entry.outage), pane, outageStyle(entry.outage));
     case 'room-event':
-      return textRows(before + NOTICE_MARK.padStart(nickColumnWidth(pane) + 1), normalizeWidth(eventText(entry)), pane, SGR.dim);
+      return textRows(
+        before + NOTICE_MARK.padStart(nickColumnWidth(pane) + 1),
+        normalizeWidth(eventText(entry)),
+        pane,
+        SGR.dim,
+      );
     case 'message': {
       const isHighlighted = entry.index === room.highlighted;
       const post = postRows(entry, pane, {
@@ -343,7 +348,11 @@ function outageStyle({ lost, doubled }: OutageEvent): string {
 
 function echoRows(echo: Echo, pane: Pane): readonly string[] {
   const before = ' '.repeat(timestampWidth(pane));
-  return postRows(echo, pane, { before, mark: echo.state === 'committed' ? ' ' : pane.glyphs[echo.state], rowStyle: SGR.dim });
+  return postRows(echo, pane, {
+    before,
+    mark: echo.state === 'committed' ? ' ' : pane.glyphs[echo.state],
+    rowStyle: SGR.dim,
+  });
 }
 
 /** How to render a post. The nick is preceded by the timestamp (`before`) and by a `mark` if the post is unconfirmed or selected. */
