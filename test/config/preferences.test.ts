@@ -11,8 +11,12 @@ import {
 import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
 import { DEFAULT_PREFERENCES, PREFERENCE_NAMES } from '../../src/config/preferences';
-import { changePreference, preferencesFile, readPreferences } from '../../src/config/preferences-file';
-import { removeLegacyPreferences } from '../../src/config/preferences-file';
+import {
+  changePreference,
+  preferencesFile,
+  readPreferences,
+  removeLegacyPreferences,
+} from '../../src/config/preferences-file';
 
 let folder: string;
 let file: string;
@@ -111,7 +115,11 @@ test.each([
 test('the lists of 0.2.0 are kept apart until they are removed', () => {
   written('{"highlights":["deploy"],"ignored":["bob"]}');
   const preferences = changed('theme', 'light');
-  expect(readPreferences(file)).toEqual({ preferences, problems: [], legacy: { highlights: ['deploy'], ignored: ['bob'] } });
+  expect(readPreferences(file)).toEqual({
+    preferences,
+    problems: [],
+    legacy: { highlights: ['deploy'], ignored: ['bob'] },
+  });
   expect(removeLegacyPreferences(file)).toBe('');
   expect(readPreferences(file)).toEqual({ preferences, problems: [] });
 });

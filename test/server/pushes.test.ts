@@ -116,7 +116,12 @@ describe('a message is pushed', () => {
   test('only when a pause is over, or is ended', () => {
     const story = new Story().does(BOB, { type: 'pause', minutes: 1 }).does(ANN, direct('one'));
     expect(story.pushes()).toEqual([]);
-    expect(story.pass(story.sendQuery().againMs as number).pass(60_000).pushes()).toEqual(['@ann: one']);
+    expect(
+      story
+        .pass(story.sendQuery().againMs as number)
+        .pass(60_000)
+        .pushes(),
+    ).toEqual(['@ann: one']);
     expect(story.does(BOB, { type: 'pause', minutes: 60 }).does(ANN, direct('two')).pushes()).toEqual([]);
     expect(story.sendQuery().againMs).toBeLessThanOrEqual(60_000);
     expect(story.does(BOB, { type: 'pause', minutes: 0 }).pushes()).toEqual(['@ann: two']);

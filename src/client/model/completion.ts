@@ -74,7 +74,10 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (model: ChatModel) =
   [/^\/level +\S*$/i, () => LEVELS],
   [/^\/options +\S*$/i, () => [...OPTIONS.keys()]],
   [/^\/(msg|whois) +\S*$/i, rankedNicks],
-  [/^\/ignore +\S*$/i, (model) => [...new Set([...rankedNicks(model), ...model.settings.ignored.map(({ nick }) => nick)])]],
+  [
+    /^\/ignore +\S*$/i,
+    (model) => [...new Set([...rankedNicks(model), ...model.settings.ignored.map(({ nick }) => nick)])],
+  ],
   [/^\/keyword +\S*$/i, ({ settings }) => settings.keywords],
 ];
 

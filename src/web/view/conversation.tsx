@@ -266,7 +266,10 @@ function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
 }
 
 /** The indexes of the rows to render. The range stops at any gap of unloaded messages, so that scrolling cannot skip it. */
-function entriesToDraw({ current: room, preferences, settings }: ChatModel, lastEntries = SCREENS_AT_END * screenEntries()) {
+function entriesToDraw(
+  { current: room, preferences, settings }: ChatModel,
+  lastEntries = SCREENS_AT_END * screenEntries(),
+) {
   const { entries, scrolled } = room;
   const isShown = (entry: RoomEntry) => !isHidden(entry, { joins: preferences.joins, ignored: settings.ignored });
   const screen = screenEntries();

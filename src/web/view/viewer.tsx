@@ -2,7 +2,7 @@
 
 import { useRef, useState } from 'preact/hooks';
 import type { Attachment } from '../../chat/attachments';
-import { isHidden, shownNick } from '../../client/model/messages';
+import { shownNick } from '../../client/model/messages';
 import type { MessageEvent } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
 import { formatBytes } from '../../lib/format';
@@ -12,6 +12,7 @@ import { isPicture } from './files';
 import { Icon, IconButton } from './icon';
 import { dayOf } from './message';
 import { Modal } from './modal';
+import { isIgnored } from '../../client/text/relevance';
 
 const SWIPE_PX = 60;
 

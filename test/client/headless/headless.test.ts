@@ -238,7 +238,8 @@ describe('a person', () => {
   });
 
   test('is notified once for many messages, and never of ignored people', async () => {
-    const model = new ModelTransport(3);
+    const model = new ModelTransport(4);
+    await run('', { nick: 'bob', signer: person(2) }, model);
     const input = new PassThrough();
     let notifications = 0;
     const notify = () => {

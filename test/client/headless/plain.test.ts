@@ -3,8 +3,7 @@ import { plainFormat } from '../../../src/client/headless/formats';
 import type { AnswerEvent, ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import { eventText } from '../../../src/client/text/events';
 import { personRow, whoisRow } from '../rows';
-import { message, roomEvent, TIME } from '../terminal/window-model';
-import { ignoring } from '../terminal/window-model';
+import { ignoring, message, roomEvent, TIME } from '../terminal/window-model';
 
 function shown(event: ClientEvent): string {
   return plainFormat(TIME).show(event, 'alice');

@@ -21,6 +21,7 @@ import { hashOfCode, NONCE_BYTES, sessionOf } from '../../../src/protocol/wire/p
 import { viewOf } from '../../../src/server/clients/delivery';
 import { lastMessages } from '../../../src/store/history/reading';
 import { wasIn } from '../../chat/queries';
+import { ownSettings, Settings } from '../../../src/chat/features/settings';
 
 export interface Upward {
   readonly frame: ClientFrame;
@@ -270,6 +271,8 @@ export class ModelCluster {
       }
     }
     for (const entry of this.entries) {
+      if (chat.table(Settings).changed.has(entry.person))
+        this.answer(entry, { type: 'answer', id: 0, what: 'own-settings', rows: [ownSettings(chat, entry.person)] });
       const mine = applied.runs.filter((_, index) => applied.audiences[index]?.includes(entry.person));
       if (entry.live && mine.length > 0) {
         const epoch = chat.epochs.at(eventsOf(mine).at(-1)?.position ?? 0);

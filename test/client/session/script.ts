@@ -297,4 +297,3 @@ export function message(position: number, index: number, fields: Partial<WireEve
 export function ownJoin(position: number, index: number, room = 'lobby', session = SESSION): WireEvent {
   return message(position, index, { kind: 'join', session, nick: 'alice', room, text: '' });
 }
-

@@ -1,5 +1,6 @@
 /** For tests: a window's state after a story of events. */
 
+import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/settings';
 import type { ChatModel } from '../../../src/client/model/model';
 import type { RoomModel } from '../../../src/client/model/room';
 import { roomsOf } from '../../../src/client/model/rooms';
@@ -7,7 +8,6 @@ import type { ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/s
 import type { Size, WindowEffect, WindowState } from '../../../src/client/terminal/state';
 import { openWindow, update, type WindowEvent } from '../../../src/client/terminal/update';
 import { personRow } from '../rows';
-import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/settings';
 
 /** 09:10 in the time zone of the tests. */
 export const TIME = new Date(2026, 10, 23, 9, 10).getTime();

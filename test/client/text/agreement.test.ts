@@ -132,12 +132,8 @@ describe('the answer', () => {
   });
 
   test('is printed by --plain', () => {
-    expect(plainFormat(TIME).show(CLUSTER, 'alice')).toMatch(
-      /^-- all 3 servers are up; one may fail\n-- leader 2/,
-    );
-    expect(plainFormat(TIME).show(WHY, 'alice')).toMatch(
-      /^-- position 1042 .*\n-- ballot 3\.2, led by server 2\n/,
-    );
+    expect(plainFormat(TIME).show(CLUSTER, 'alice')).toMatch(/^-- all 3 servers are up; one may fail\n-- leader 2/);
+    expect(plainFormat(TIME).show(WHY, 'alice')).toMatch(/^-- position 1042 .*\n-- ballot 3\.2, led by server 2\n/);
   });
 });
 
