@@ -238,9 +238,9 @@ function applyNewCommand(
   } else if (session.person === HOST_ADMIN && !HOST_ADMIN_COMMANDS.has(command.type)) {
     for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, NOT_A_MEMBER);
   } else if (command.type === 'messages') {
-    const { type, room, texts, kind, tags, target } = command;
+    const { type, room, texts, kind, tags, target, inRoom } = command;
     // Copying field by field is much faster than spreading.
-    const messages = { type, room, texts: texts.slice(repeated, texts.count), kind, tags, target };
+    const messages = { type, room, texts: texts.slice(repeated, texts.count), kind, tags, target, inRoom };
     for (const { count, refusal } of applyMessages(application, session, messages)) {
       addOutcome(count, refusal ? position : position + 1, refusal);
       if (!refusal) position += count;

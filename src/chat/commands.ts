@@ -35,6 +35,7 @@ import { UploadedChunk } from './features/uploads';
 import { ID, Name, PersonKey, SessionId } from './ids';
 import { ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS } from './limits';
 import { hasLogId, LogId } from './log-id';
+import { staysInThread, THREADS_VERSION } from './replies';
 import { Texts } from './text';
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
@@ -120,12 +121,12 @@ export function toGroupCommands(commands: readonly Command[]): readonly GroupCom
       together.push(command);
       return;
     }
-    const { room, text: messageText, kind, tags, target } = command;
+    const { room, text: messageText, kind, tags, target, inRoom } = command;
     texts.push(messageText);
     const next = commands[at + 1];
     const isSame = next?.type === 'say' && next.room === room && next.kind === kind;
     if (isSame && (tags ?? target ?? next.tags ?? next.target) === undefined) return;
-    together.push({ type: 'messages', room, texts: Texts.of(texts), kind, tags, target });
+    together.push({ type: 'messages', room, texts: Texts.of(texts), kind, tags, target, inRoom });
     texts = [];
   });
   return together;
@@ -174,7 +175,9 @@ const SINCE = new Map<string, number | undefined>(
 
 /** The minimum protocol version that the log must have enabled to accept these commands; 0 for any. */
 export function versionNeededBy({ commands }: { readonly commands: readonly (Command | GroupCommand)[] }): number {
-  return commands.flatMap(carriedBy).reduce((needed, { type }) => Math.max(needed, SINCE.get(type) ?? 0), 0);
+  const versionOf = (one: { readonly type: string }) =>
+    SINCE.get(one.type) ?? (staysInThread(one) ? THREADS_VERSION : 0);
+  return commands.flatMap(carriedBy).reduce((needed, one) => Math.max(needed, versionOf(one)), 0);
 }
 
 /**
@@ -182,6 +185,14 @@ export function versionNeededBy({ commands }: { readonly commands: readonly (Com
  * every version can decode, and which they refuse without side effects when an ordinary client sends it.
  */
 export const PLACEHOLDER: Command = { type: 'pushed', subscription: 0, result: 'done', shown: 0, ended: [] };
+
+/** What a client sends instead of a command that is too new for the log. A reply is still posted, but is shown in the room. */
+export function fallbackFor(command: Command): Command {
+  if (carriedBy(command).some(({ type }) => SINCE.get(type))) return PLACEHOLDER;
+  const inRoom = <One extends Command>(one: One): One => (staysInThread(one) ? { ...one, inRoom: true } : one);
+  if (command.type === 'once') return { ...command, command: inRoom(command.command) };
+  return command.type === 'advance' ? { ...command, answers: command.answers.map(inRoom) } : inRoom(command);
+}
 
 /** The first value of a new cluster. Its random id distinguishes this log from all others. */
 const LogIdEntry = typed('log-id', {

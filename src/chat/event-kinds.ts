@@ -99,6 +99,17 @@ export function decodeDetails(kind: EventKind, json = '{}'): object | undefined 
   }
 }
 
+/**
+ * The details of a `reply` event from the history's indexes. `isListed`: the reply is in the list of its thread. Replies of 0.2.0
+ * are not, because both versions must write the same files for them.
+ */
+export function replyIn({ details }: { readonly details?: string | undefined }): {
+  replyIndex: number;
+  isListed?: boolean;
+} {
+  return { replyIndex: 0, ...decodeDetails('reply', details) };
+}
+
 // ---- For those who show events ------------------------------------------------------------------------------------
 
 /** Formats an event as one sentence. @param event with its details decoded */

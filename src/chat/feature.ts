@@ -92,6 +92,7 @@ export interface Happened {
   readonly text: string;
   /** The index of the earlier message that the event refers to. */
   readonly target?: number | undefined;
+  readonly time?: number;
 }
 
 export interface EventDescription<Kind extends string, Details extends Fields, Marks extends object> {

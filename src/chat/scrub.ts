@@ -1,7 +1,9 @@
 /** Strips erased content from events (ADR 37). */
+
 import type { Erasure } from './erasure';
-import { ALL_MESSAGE_KINDS, isPostedMessage, outlivesTarget, WITH_ERASED_TEXT } from './event-kinds';
+import { ALL_MESSAGE_KINDS, isPostedMessage, outlivesTarget, replyIn, WITH_ERASED_TEXT } from './event-kinds';
 import { changeMessages, type EventRun, sliceRun } from './events';
+import { replyDetailsIn } from './replies';
 import { Texts } from './text';
 
 const BLANK = { kind: 'deleted', texts: Texts.of(['']), details: undefined } as const;
@@ -21,6 +23,10 @@ export function scrub(erasure: Erasure, run: EventRun, room = run.room): readonl
     const isBelow = position <= floor.position || (index < floor.index && (index > 0 || target === 0));
     const losesTarget = target > 0 && (isOfErased || target <= floor.index || erasure.hasMessage(room, target));
     if (isBelow || (losesTarget && !outlivesTarget(run.kind))) return [];
+    if (run.kind === 'reply') {
+      const { replyIndex, isListed } = replyIn(run);
+      if (isListed && (isOfErased || replyIndex <= floor.index || erasure.hasMessage(room, replyIndex))) return [];
+    }
     const losesText = isOfErased && WITH_ERASED_TEXT.has(run.kind) && texts.bytes.length > 0;
     return [losesText ? { ...run, texts: BLANK.texts } : run];
   }
@@ -28,7 +34,15 @@ export function scrub(erasure: Erasure, run: EventRun, room = run.room): readonl
   if (below >= texts.count) return [];
   const kept = sliceRun(run, below, texts.count);
   if (!isPostedMessage(run) || run.kind === 'deleted') return [kept];
-  return changeMessages(kept, (index) => (isOfErased || erasure.hasMessage(room, index) ? BLANK : undefined));
+  return changeMessages(kept, (index) =>
+    isOfErased || erasure.hasMessage(room, index) ? tombstoneOf(run) : undefined,
+  );
+}
+
+/** A deleted reply stays in its thread, so that its tombstone does not appear in the room. */
+function tombstoneOf(run: EventRun): Partial<EventRun> {
+  const details = run.target ? JSON.stringify(replyDetailsIn(run.details)) : '{}';
+  return details === '{}' ? BLANK : { ...BLANK, details };
 }
 
 /** These runs as readers may see them, with all erased content removed. */

@@ -60,6 +60,8 @@ export interface ImportedEvent {
 export interface ImportedMessage {
   readonly index: number;
   readonly author: number;
+  /** For a reply: the index of the first message of its thread. */
+  readonly root?: number | undefined;
 }
 
 /** How a table is stored in a snapshot. */

@@ -8,6 +8,7 @@ import { Files, type StoredFile } from '../../chat/features/uploads';
 import { HOST_ADMIN, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
+import { replyDetailsIn } from '../../chat/replies';
 import { conversationOf } from '../../chat/rooms';
 import { runsOf } from '../../store/history/block';
 import { History } from '../../store/history/history';
@@ -39,6 +40,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
         // Skip events that the chat no longer retains. History files may still contain events of conversations that have ended.
         if (!chat.keeps(event) || (!kind && target <= deleted)) continue;
         const details = { ...decodeDetails(run.kind, run.details) };
+        const { root = 0, threadOnly } = replyDetailsIn(run.details);
         const attached = 'file' in details ? (details.file as Attachment) : undefined;
         const file = attached && chat.table(Files).ofMessage(run.room, index);
         if (file) yield* chunksOfFile(file, eventFields, history, backup);
@@ -47,7 +49,8 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
             type: 'message',
             ...eventFields,
             id: index - deleted,
-            ...(target > deleted && { target: target - deleted }),
+            ...(target > deleted && { target: target - deleted, ...(threadOnly && { threadOnly }) }),
+            ...(root > deleted && { root: root - deleted }),
             kind,
             text,
             ...('bot' in details && details.bot === true && { bot: true }),

@@ -99,6 +99,8 @@ export const ChatRecord = z.discriminatedUnion('type', [
     ...eventFields,
     id: count.optional(),
     target: count.optional(),
+    root: count.optional(),
+    threadOnly: z.boolean().optional(),
     kind: z.enum(EXPORTED_MESSAGE_KINDS).default('message'),
     text: z.string(),
     bot: z.boolean().optional(),

@@ -39,12 +39,14 @@ export async function importFiles(input: string, backup: Backup, options: Import
     let [bytes, orphans] = [0, 0];
     const add = (record: RecordOf<'message' | 'event'>, key: number) => {
       const name = nameOfMessage(record, record.type === 'message' ? record.id : undefined);
-      const target = record.target === undefined ? undefined : targets.get(nameOfMessage(record, record.target));
+      const target = targetsOf(record)
+        .map((one) => targets.get(one))
+        .find(Boolean);
       const runs =
-        record.type === 'message' ? chat.addMessage(record, key, target?.index) : chat.addEvent(record, key, target);
+        record.type === 'message' ? chat.addMessage(record, key, target) : chat.addEvent(record, key, target);
       const [first] = runs;
       if (record.type === 'message' && targets.has(name))
-        targets.set(name, first && { index: first.index, author: first.author });
+        targets.set(name, first && { index: first.index, author: first.author, root: target?.root ?? target?.index });
       else if (record.type === 'event' && runs.length === 0) orphans += 1;
       return runs;
     };
@@ -91,8 +93,7 @@ function collect(
   for (const record of records) {
     catalogue.add(record, input);
     if (record.type !== 'message' && record.type !== 'event' && record.type !== 'chunk') continue;
-    if (record.type !== 'chunk' && record.target !== undefined)
-      targets.set(nameOfMessage(record, record.target), undefined);
+    if (record.type !== 'chunk') for (const name of targetsOf(record)) targets.set(name, undefined);
     const room = roomOf(record);
     const time = Math.max(record.time, latest.get(room) ?? 0);
     latest.set(room, time);
@@ -108,4 +109,10 @@ function sourceAt(input: string, { tell }: ImportOptions): { origin: Origin; rec
     throw badInput(input, 'is not a Slack export; name the folder that has users.json, or a file of JSON Lines');
   const slack = new SlackExport(input, tell);
   return { origin: slack.origin, records: slack.records() };
+}
+
+/** The names of the messages that a record may refer to. A reply to a deleted reply falls back on the root, to stay in its thread. */
+function targetsOf(record: RecordOf<'message' | 'event'>): readonly string[] {
+  const ids = [record.target, record.type === 'message' ? record.root : undefined];
+  return ids.flatMap((id) => (id === undefined ? [] : nameOfMessage(record, id)));
 }

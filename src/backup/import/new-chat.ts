@@ -90,14 +90,15 @@ export class NewChat {
   /**
    * Imports a message. A text that is too long is split into several messages, and an empty one is dropped.
    * @param monotonicTime the monotonic time from which the message's age counts; never below that of the previous message
-   * @param target the new index of the message that this one replies to
+   * @param target the message that this one replies to
    */
-  addMessage(record: RecordOf<'message'>, monotonicTime: number, target?: number): readonly EventRun[] {
+  addMessage(record: RecordOf<'message'>, monotonicTime: number, target?: ImportedMessage): readonly EventRun[] {
     const { room, time, nick, kind, text, bot, file: named } = record;
     const { state } = this;
     const { textBytes } = state.limits;
     const application = state.newApplication(IMPORT_ROUND, time, Math.min(monotonicTime, state.monotonicTime));
     const author = this.authorOf(nick);
+    const reply = target && { target: target.index, root: target.root, threadOnly: record.threadOnly === true };
     const whole = clean(text);
     const found = named && kind === 'message' ? state.table(Files).get(named.id) : undefined;
     let file = found?.room === '' && isWhole(found) ? found : undefined;
@@ -107,7 +108,7 @@ export class NewChat {
       if (part.trim() === '') continue;
       const place = this.roomOf(room);
       const details = { bot: bot || undefined, file: file && named && attachmentOf(file, named) };
-      application.addEvent(place, author, { kind, text: part, target, ...details });
+      application.addEvent(place, author, { kind, text: part, ...reply, ...details });
       if (file) state.table(Files).set({ ...file, room: place.key, messageIndex: place.messages });
       file = undefined;
     }

@@ -191,7 +191,7 @@ export class SlackExport {
         time,
         nick: this.authors.of(message),
         id: this.messages,
-        ...(target && { target }),
+        ...(target && { target, ...(!subtype?.endsWith('_broadcast') && { threadOnly: true }) }),
         kind: kindOf(subtype),
         ...(this.authors.isOfBot(message) && { bot: true }),
         text,

@@ -1,6 +1,6 @@
 /** Replies to, edits of and deletions of a posted message (ADR 37). */
 
-import { count, text } from '../../lib/schema';
+import { count, flag, listOf, optional, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
 import type { CheckedMessage } from '../events';
@@ -10,6 +10,7 @@ import { MAX_UNERASED, MAX_UNERASED_OF_ONE } from '../limits';
 import { AUDIT_ROOM, isConversation } from '../names';
 import { checkedMessage, notInRoom, refuseInRoom, requireStrictModerator, roomOrConversation } from '../preconditions';
 import type { Refusal } from '../refusals';
+import { formatReplyCount, REPLY_DETAILS, type ThreadSummary, withReply } from '../replies';
 import { refuseText } from '../text';
 import { mayRead } from '../visibility';
 
@@ -78,6 +79,7 @@ type Deleted = { readonly deleted?: true };
 type Edited = { readonly edited?: boolean };
 /** The indexes of the replies to a message. */
 type Replied = { readonly replies?: readonly number[] };
+type Summarized = { readonly thread?: ThreadSummary | undefined };
 
 /** The field values that turn a message into a tombstone when it is deleted. */
 export const DELETED = {
@@ -102,17 +104,31 @@ export const messageChanges = feature({
       outlivesTarget: true,
     }),
     // The tombstone that replaces a deleted message in the history. Never in the log.
-    messageKind('deleted', 'posted', {}),
-    // The entry that links a reply to its parent message in the history's index. Never in the log.
+    messageKind('deleted', 'posted', REPLY_DETAILS),
+    // The entry that links a reply to the root of its thread in the history's index. Never in the log.
     event('reply', {
-      details: { replyIndex: count },
+      details: { replyIndex: count, isListed: optional(flag) },
       format: ({ nick, target }) => `${nick} replied to message ${target}`,
-      onTarget: ({ replies = [] }: Replied, { replyIndex }): Replied => ({
+      onTarget: (
+        { replies = [], thread }: Replied & Summarized,
+        { replyIndex, nick, time = 0 },
+      ): Replied & Summarized => ({
+        thread: withReply(thread, { index: replyIndex, nick, time }),
         replies: replies.includes(replyIndex) ? replies : [...replies, replyIndex].slice(-MAX_REPLIES),
       }),
-      badges: ({ replies = [] }: Replied) => {
-        const label = replies.length === 1 ? '1 reply' : `${replies.length} replies`;
-        return replies.length === 0 ? [] : [{ label, title: label, isOwn: false, opensThread: true }];
+      outlivesTarget: true,
+    }),
+    // The summary of a thread, which a server adds to a page of the history. It replaces what the `reply` events before it added up
+    // to, because a page has only the latest of those. Never stored.
+    event('thread', {
+      details: { count, nicks: listOf(text), lastTime: count, lastIndex: count },
+      format: ({ target, count }) => `message ${target} has ${formatReplyCount(count)}`,
+      onTarget: (_: Summarized, { count, nicks, lastTime, lastIndex }): Summarized => ({
+        thread: { count, nicks, lastTime, lastIndex },
+      }),
+      badges: ({ thread }: Summarized) => {
+        const label = thread && formatReplyCount(thread.count);
+        return label ? [{ label, title: label, isOwn: false, opensThread: true }] : [];
       },
       outlivesTarget: true,
     }),

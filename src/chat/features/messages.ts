@@ -1,6 +1,6 @@
 /** Messages in rooms, and direct messages. */
 
-import { checked, count, countFrom, flag, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
+import { checked, count, flag, type Of, oneOf, optional, text, textTo } from '../../lib/schema';
 import { type Application, roomOfKey } from '../application';
 import { Attachment } from '../attachments';
 import { command, event, feature, internal, listed, messageKind, query, type Result } from '../feature';
@@ -9,6 +9,7 @@ import { isConversation, nicksIn, numberIn } from '../names';
 import { isBot, type Person } from '../people';
 import { noSuchMessage, notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf } from '../preconditions';
 import type { Refusal } from '../refusals';
+import { postCommand, REPLY_DETAILS, threadOnlyOf, typedPost, WireTarget } from '../replies';
 import { conversationOf, type EditableRoom, type Room } from '../rooms';
 import type { EditableSession } from '../sessions';
 import type { ChatState } from '../state';
@@ -22,24 +23,24 @@ export type MessageKind = Of<typeof MessageKind>;
 /** The message tags that an IRC client sent, in their IRC encoding. */
 const tags = optional(textTo(MAX_TAGS_BYTES));
 /** The index of the message replied to, even a deleted one. An invalid index is refused, or ignored if IRC `tags` are set. */
-const target = optional(countFrom(1));
+const target = WireTarget;
 /** Extra fields of a message. `edited` marks a stored message returned with its latest text, and `bot` a bot or webhook post. */
-const DETAILS = { tags, edited: optional(flag), bot: optional(flag) };
+const DETAILS = { tags, edited: optional(flag), bot: optional(flag), ...REPLY_DETAILS };
 
 /** The client-side form of a message to a room. On the wire, consecutive ones are batched into one command. */
-export const Say = typed('say', { room: text, text, kind: MessageKind, tags, target });
+export const Say = typedPost('say', { room: text, text, kind: MessageKind, tags, target });
 
 const MESSAGES_FIELDS = { room: text, texts: textsTo(MAX_GROUP_COMMANDS), kind: MessageKind, tags, target };
 /** A batch of messages. Each text has its own sequence number and result, so apply.ts handles this command specially. */
 const Messages = checked(
-  { ...typed('messages', MESSAGES_FIELDS), type: 'messages', isPublic: false } as const,
+  { ...typedPost('messages', MESSAGES_FIELDS), type: 'messages', isPublic: false } as const,
   (sent) => (sent.tags ?? sent.target) === undefined || sent.texts.count === 1,
   'a reply or a message with IRC tags cannot be batched with other messages',
 );
 export type Messages = Of<typeof Messages>;
 
 /** A direct message to one person, or to several (`bob,carol`). The recipients need not be online. */
-const direct = command('direct', { nick: text, text, kind: MessageKind, tags, target }, (request, sent): Result => {
+const direct = postCommand('direct', { nick: text, text, kind: MessageKind, tags, target }, (request, sent): Result => {
   const { application, state, person } = request;
   const refusal =
     refuseText(sent.text, state.limits) ?? refuseTags(sent.tags, state.limits) ?? refuseMuted(state, person.key);
@@ -50,7 +51,7 @@ const direct = command('direct', { nick: text, text, kind: MessageKind, tags, ta
   if (other) return other;
   state.edit(request.author.session).messages += 1;
   const room = roomOfKey(state, key, key, person);
-  return request.emit(room, { ...sent, target: targetIn(room, sent) });
+  return request.emit(room, { ...sent, ...replyIn(state, room, sent) });
 });
 
 /** Sends IRC tags without a message (TAGMSG) to a room or to `@nick`. Only IRC clients receive them. */
@@ -97,7 +98,7 @@ export function refuseTags(written: string | undefined, { textBytes }: Pick<Chat
   return refuseText(written, { textBytes: Math.min(textBytes, MAX_TAGS_BYTES) }, 'the text of the tags');
 }
 
-type ReplyFields = Pick<Messages, 'tags' | 'target'>;
+type ReplyFields = Pick<Messages, 'tags' | 'target' | 'inRoom'>;
 
 /** Refuses a reply to a nonexistent message. Replies with IRC tags are exempt, as an IRC client may cite any message ID. */
 export function refuseTarget(room: Room | undefined, name: string, { tags, target = 0 }: ReplyFields): Result {
@@ -105,8 +106,10 @@ export function refuseTarget(room: Room | undefined, name: string, { tags, targe
   return target > messages && tags === undefined ? noSuchMessage({ messages }, name, target) : undefined;
 }
 
-function targetIn({ messages }: Room, { target }: ReplyFields): number | undefined {
-  return target !== undefined && target <= messages ? target : undefined;
+/** The fields that make a message a reply; none if its target does not exist. */
+function replyIn(state: ChatState, room: Room | undefined, sent: ReplyFields) {
+  const target = room && sent.target !== undefined && sent.target <= room.messages ? sent.target : undefined;
+  return { target, threadOnly: target === undefined ? undefined : threadOnlyOf(state, sent) };
 }
 
 /**
@@ -165,17 +168,12 @@ export function applyMessages(
   const person = state.people.get(session.person) as Person;
   const room = roomOf(state, person, messages.room);
   const bot = isBot(person) || undefined;
-  const details = (messages.tags || bot) && JSON.stringify({ tags: messages.tags, bot });
+  const { target, threadOnly } = replyIn(state, room, messages);
+  const hasDetails = messages.tags || bot || threadOnly !== undefined;
+  const details = hasDetails ? JSON.stringify({ tags: messages.tags, bot, threadOnly }) : undefined;
   const post = (from: number, to: number): MessagesResult => {
     const author = { session: session.id, seq: session.lastSeq + 1 + from, nick: person.nick, number: person.number };
-    application.addRun(
-      room as EditableRoom,
-      author,
-      kind,
-      texts.slice(from, to),
-      room && targetIn(room, messages),
-      details,
-    );
+    application.addRun(room as EditableRoom, author, kind, texts.slice(from, to), target, details);
     session.messages += to - from;
     return { count: to - from };
   };

@@ -30,6 +30,7 @@ import { isConversation } from '../names';
 import type { Person } from '../people';
 import { budgetName, notInRoom, refuseInRoom, refuseMuted, refuseRoom, requireVoice, roomOf } from '../preconditions';
 import type { Refusal } from '../refusals';
+import { postCommand, threadOnlyOf, WireTarget } from '../replies';
 import type { Mark } from '../retention';
 import { maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
@@ -251,7 +252,7 @@ const cancelUpload = command('cancel-upload', { file: FileId }, ({ state, person
  * Posts an uploaded file. An empty `text` defaults to the file name. `isLink`: the text contains the file's URL, and is posted
  * without an attachment if the file is not a finished upload of the sender.
  */
-const share = command(
+const share = postCommand(
   'share',
   {
     room: text,
@@ -260,7 +261,7 @@ const share = command(
     text,
     width: optional(Pixels),
     height: optional(Pixels),
-    target: optional(countFrom(1)),
+    target: WireTarget,
     isLink: optional(flag),
   },
   (request, sent): Result => {
@@ -278,7 +279,13 @@ const share = command(
     if (refusal) return refusal;
     const room = roomOfKey(state, key, key, person);
     state.edit(request.author.session).messages += 1;
-    request.emit(room, { kind: 'message', text, target: sent.target, file: file && attachmentOf(file, sent) });
+    request.emit(room, {
+      kind: 'message',
+      text,
+      target: sent.target,
+      threadOnly: threadOnlyOf(state, sent),
+      file: file && attachmentOf(file, sent),
+    });
     if (file) state.table(Files).set({ ...file, room: key, messageIndex: room.messages });
   },
 );

@@ -48,8 +48,8 @@ export type WindowCommand =
 export const JOIN_FIRST = 'join a room first: /join NAME';
 
 /** Posts to a room, or to `@nick` or `@bob,carol`. @param target the index of the message to reply to; 0: the selected or last one */
-export function say(room: string, text: string, kind: MessageKind, target?: number): Action {
-  const content = { text, kind, ...(target !== undefined && { target }) };
+export function say(room: string, text: string, kind: MessageKind, target?: number, alsoInRoom = false): Action {
+  const content = { text, kind, ...(target !== undefined && { target, ...(alsoInRoom && { inRoom: true }) }) };
   if (isConversation(room)) return post({ type: 'direct', nick: room.slice(1), ...content });
   return inRoom(room, (name) => post({ type: 'say', room: name, ...content }));
 }

@@ -75,9 +75,16 @@ const MAX_QUOTED_UNITS = 33;
 export const JSON_FORMS: readonly JsonForm[] = [
   jsonForm(
     'post',
-    { text, room: optional(text), action: optional(flag), notice: optional(flag), target: optional(countFrom(1)) },
+    {
+      text,
+      room: optional(text),
+      action: optional(flag),
+      notice: optional(flag),
+      target: optional(countFrom(1)),
+      inRoom: optional(flag),
+    },
     ({ text, ...how }, room) => {
-      return say(room, text, how.action ? 'action' : how.notice ? 'notice' : 'message', how.target);
+      return say(room, text, how.action ? 'action' : how.notice ? 'notice' : 'message', how.target, how.inRoom);
     },
   ),
   jsonForm('command', { text, room: optional(text) }, ({ text }, room) => parseInput(text, room, 'json')),

@@ -3,7 +3,7 @@
 import type { Command } from '../../chat/commands';
 import { isConversation } from '../../chat/names';
 import { LEVELS } from '../../chat/notification-levels';
-import { count, optional, text } from '../../lib/schema';
+import { count, countFrom, optional, text } from '../../lib/schema';
 import { emojiOf, withEmoji } from '../text/emoji';
 import {
   type Action,
@@ -75,15 +75,29 @@ export const MESSAGING: readonly CommandEntry[] = [
   {
     name: 'reply',
     usage: '[#INDEX] TEXT',
-    help: 'reply to the selected or last message',
+    help: 'reply in the thread of the selected or last message',
     action: (typed, _, room) => withMessage('reply', typed, (index, text) => say(room, text, 'message', index)),
     onMessage: { title: 'Reply', key: 'q', start: ({ index }) => `/reply #${index} ` },
   },
   {
+    name: 'also',
+    usage: '[#INDEX] TEXT',
+    help: 'reply, and also send the reply to the room',
+    action: (typed, _, room) => withMessage('also', typed, (index, text) => say(room, text, 'message', index, true)),
+  },
+  {
     ...takingIndex('thread', (room, index) => sendQuery({ type: 'thread', room, index })),
     help: 'show the thread of a message',
-    json: jsonForm('thread', { room: optional(text), index: count }, ({ index }, room) =>
-      sendQuery({ type: 'thread', room, index }),
+    json: jsonForm(
+      'thread',
+      {
+        room: optional(text),
+        index: count,
+        before: optional(count),
+        after: optional(countFrom(1)),
+        limit: optional(count),
+      },
+      (page, room) => sendQuery({ type: 'thread', ...page, room }),
     ),
     onMessage: { title: 'Thread', key: 'o' },
   },

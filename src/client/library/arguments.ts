@@ -23,10 +23,10 @@ export function checkSignal(signal: unknown): void {
 }
 
 export function messageCommandOf(room: string, text: string, options: PostOptions = {}): CommandOf<'say' | 'direct'> {
-  const { target, isNotice } = options;
+  const { target, inRoom, isNotice } = options;
   checkTexts({ room, text });
   if (target !== undefined) checkNumber('target', target, 1);
-  const message = { text, kind: isNotice ? 'notice' : 'message', target } as const;
+  const message = { text, kind: isNotice ? 'notice' : 'message', target, ...(inRoom && { inRoom: true }) } as const;
   return isConversation(room) ? { type: 'direct', nick: room.slice(1), ...message } : { type: 'say', room, ...message };
 }
 

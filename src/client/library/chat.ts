@@ -52,6 +52,8 @@ export type ChatEvent = Message | RoomEvent;
 export interface PostOptions {
   /** The index of the message to reply to. */
   readonly target?: number;
+  /** Shows the reply in the room as well. By default it stays in its thread. */
+  readonly inRoom?: boolean;
   readonly isNotice?: boolean;
 }
 
@@ -103,6 +105,8 @@ export interface UploadOptions {
   readonly text?: string;
   /** The index of the message to reply to. */
   readonly target?: number;
+  /** Shows the reply in the room as well. By default it stays in its thread. */
+  readonly inRoom?: boolean;
   /** Called with the number of bytes that a majority of the servers has stored so far. */
   readonly onProgress?: (sent: number) => void;
   readonly signal?: AbortSignal;

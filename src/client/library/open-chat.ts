@@ -180,14 +180,14 @@ class OpenChat implements Chat {
   }
 
   async upload(room: string, name: string, content: Blob | Uint8Array, options: UploadOptions = {}) {
-    const { text, target, onProgress, signal } = options;
+    const { text, target, inRoom, onProgress, signal } = options;
     checkTexts({ room, name });
     const blob =
       content instanceof Blob ? content : ArrayBuffer.isView(content) && new Blob([content as Uint8Array<ArrayBuffer>]);
     if (!blob) throw badOption('content', 'a Blob or a Uint8Array');
     const read = async (offset: number, length: number) =>
       new Uint8Array(await blob.slice(offset, offset + length).arrayBuffer());
-    const file = { room, name: safeName(name), bytes: blob.size, read, text, target };
+    const file = { room, name: safeName(name), bytes: blob.size, read, text, target, inRoom };
     const onStep = ({ sent, isOver }: UploadEvent) => !isOver && queueMicrotask(() => onProgress?.(sent));
     const { position } = await this.request(() => this.session.upload(file, onStep, signal));
     return { position };

@@ -59,6 +59,10 @@ export interface MessageEvent extends MessageMarks {
   readonly seq: number;
   /** The index of the message that this one replies to. */
   readonly target?: number;
+  /** The index of the first message of this reply's thread, if that is not `target`. */
+  readonly root?: number;
+  /** Whether this reply is shown only in its thread, and not in the room. */
+  readonly threadOnly?: boolean;
   /** The attached file. If the sender wrote no text, `text` is the file's name. */
   readonly file?: Attachment | undefined;
   /** Posted by a bot or a webhook. */
@@ -262,13 +266,18 @@ export interface UploadEvent {
   readonly isOver?: true;
 }
 
-/** A thread: a message and all messages connected to it by replies, oldest first. */
+/** A page of a thread. */
 export interface ThreadEvent extends Reply {
   readonly type: 'thread';
   readonly room: string;
+  /** The index of the thread's first message. */
+  readonly root: number;
+  /** The first message, unless it has expired, and then consecutive replies, oldest first. */
   readonly messages: readonly MessageEvent[];
-  /** Whether the thread has more messages than these. */
+  /** Whether the thread has earlier replies than these. */
   readonly more: boolean;
+  /** Whether the thread has later replies than these. */
+  readonly moreAfter: boolean;
 }
 
 /** The user's inbox: unread direct conversations and recent mentions, excluding muted rooms. */

@@ -6,6 +6,7 @@
  * An answer is emitted as an event, unless the query has an `onAnswer` callback.
  */
 
+import { changesTarget } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
 import { type ClientLimits, isSendableName, MAX_QUERIES, MAX_THREAD_MESSAGES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
@@ -35,6 +36,7 @@ import type { SearchQuery } from './searches';
 /** The type of the server's reply to each type of query. */
 const REPLY_TYPES = {
   history: 'history',
+  thread: 'thread',
   search: 'found',
   query: 'answer',
   why: 'why',
@@ -51,9 +53,11 @@ type WithoutId<Full> = Full extends SentQuery ? Omit<Full, 'id'> : never;
 export type Query = PlainQuery | SearchQuery | ThreadQuery | { readonly type: 'inbox' };
 export type QuietQuery = Extract<SingleQuery, { readonly type: 'chunk' | 'content' | 'pushes' }>;
 type SingleQuery = WithoutId<SentQuery>;
-type PlainQuery = Exclude<SingleQuery, QuietQuery | { readonly type: 'search' }>;
-/** Fetches the thread of the message with this index; 0 means the room's last message. */
-type ThreadQuery = { readonly type: 'thread'; readonly room: string; readonly index: number };
+type PlainQuery = Exclude<SingleQuery, QuietQuery | { readonly type: 'search' | 'thread' }>;
+/** Fetches a page of the thread of the message with this index; 0 means the room's last message. By default, the last page. */
+type ThreadQuery = { readonly type: 'thread'; readonly room: string; readonly index: number } & {
+  readonly [Name in 'before' | 'after' | 'limit']?: number | undefined;
+};
 
 export type ReplyTo<Type extends SentQuery['type']> = Extract<
   ServerMessage,
@@ -150,24 +154,8 @@ export class Queries {
     else this.sendQuery({ type: 'cluster' }, { onError: () => onServers([]) }, ({ servers }) => onServers(servers));
   }
 
-  /** Fetches a thread one message at a time, breadth-first: each message lists its parent and its replies. */
-  thread({ room, index }: ThreadQuery, options: QueryOptions): void {
-    const { origin } = options;
-    const found: MessageEvent[] = [];
-    const wanted = new Set([index]);
-    const indexes = wanted.values();
-    const onMessage = (message: MessageEvent | undefined): void => {
-      if (message && !found.some((one) => one.index === message.index)) {
-        found.push(message);
-        for (const linked of [message.target ?? [], message.replies ?? []].flat()) wanted.add(linked);
-      }
-      const { done, value } = indexes.next();
-      if (!done && found.length < MAX_THREAD_MESSAGES) return this.fetchMessage(room, value, { origin }, onMessage);
-      if (found.length === 0) return this.out.emitError('no-such-message', 'there is no such message', origin);
-      const messages = found.sort((a, b) => a.index - b.index);
-      this.out.emit({ type: 'thread', room, messages, more: !done, ...idOf(origin) });
-    };
-    this.fetchMessage(room, indexes.next().value as number, options, onMessage);
+  thread({ before = 0, after = 0, limit = MAX_THREAD_MESSAGES, ...query }: ThreadQuery, options: QueryOptions): void {
+    this.sendQuery({ ...query, before, after, limit }, options);
   }
 
   /** Sends a query that lists messages by index, such as a room's pins, then fetches each. Deleted messages are left out. */
@@ -305,6 +293,13 @@ export class Queries {
           .flatMap((event) => eventOf(event) ?? [])
           .map((message) => (message.type === 'message' ? withLater(message, later) : message));
         return { type: 'history', room: name, messages, more: answer.more };
+      }
+      case 'thread': {
+        const { root, more, moreAfter } = answer;
+        const events = eventsOf(answer.runs);
+        const later = events.filter(({ kind }) => changesTarget(kind));
+        const messages = events.map(eventOf).flatMap((one) => (one?.type === 'message' ? withLater(one, later) : []));
+        return { type: 'thread', room: name, root, messages, more, moreAfter };
       }
       case 'answer': {
         if (answer.what === 'markers') return { type: 'markers', markers: answer.rows };

@@ -324,8 +324,9 @@ export function withLater(message: MessageEvent, later: readonly WireEvent[]): M
 export function afterLater(message: MessageEvent, later: MessageEvent | RoomEvent): MessageEvent {
   if (later.type === 'room-event' && later.event === 'erased')
     return message.author === later.person && !message.deleted ? amended(message, 'delete', later) : message;
-  if (later.target !== message.index) return message;
-  if (later.type === 'room-event') return amended(message, later.event, later);
+  if (later.type === 'room-event')
+    return later.target === message.index ? amended(message, later.event, later) : message;
+  if ((later.root ?? later.target) !== message.index || later.deleted) return message;
   return amended(message, 'reply', { ...later, ...{ replyIndex: later.index } });
 }
 

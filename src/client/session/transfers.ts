@@ -23,6 +23,8 @@ export interface FileToSend {
   readonly text?: string | undefined;
   /** The index of the message that this one replies to. */
   readonly target?: number | undefined;
+  /** Whether the reply is shown in the room as well as in its thread. */
+  readonly inRoom?: boolean | undefined;
   /** For an image: its size in pixels, and a thumbnail. */
   readonly width?: number | undefined;
   readonly height?: number | undefined;
@@ -129,7 +131,7 @@ export class Transfers {
 
   private async execute(upload: Upload): Promise<void> {
     const { file, secret } = upload;
-    const { room, name, bytes, text = '', target, width, height } = file;
+    const { room, name, bytes, text = '', target, inRoom, width, height } = file;
     const id = idOfSecret(secret);
     const cancelled = new Promise<never>((_, reject) => {
       this.interrupt = () => reject(new Error('cancelled'));
@@ -143,7 +145,7 @@ export class Transfers {
       upload.isPosted = true;
       if (upload.isCancelled) await cancelled;
       if (room !== '' && !file.isUnposted)
-        ack = await this.post({ type: 'share', room, file: id, name, text, target, width, height });
+        ack = await this.post({ type: 'share', room, file: id, name, text, target, inRoom, width, height });
       this.end(upload, ack);
     } catch (error) {
       this.post({ type: 'cancel-upload', file: id }).catch(() => {});

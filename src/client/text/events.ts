@@ -114,7 +114,7 @@ export function erasedText({ erased, servers }: ErasedEvent): string {
 
 /** Formats a thread, each message with its index and date. */
 export function threadLines({ room, messages, more }: ThreadEvent, ignored: readonly string[]): readonly string[] {
-  const head = `a thread in ${roomLabel(room)}: ${counted(messages.length, 'message')}${more ? ', and more' : ''}`;
+  const head = `a thread in ${roomLabel(room)}: ${counted(messages.length, 'message')}${more ? ', without the earlier replies' : ''}`;
   const rows = withoutIgnored(ignored, messages).map((message) => {
     const { target } = message;
     return listedLine(message, target === undefined || target === messages[0]?.index ? '' : `[re #${target}] `);

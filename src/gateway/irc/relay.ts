@@ -54,9 +54,19 @@ function addresseeOf({ room, author }: MessageEvent | RoomEvent, { me }: Recipie
   return isTwoPersonConversation(room) && author !== me.author ? me.nick : targetOf(room);
 }
 
-/** Whether a reply is prefixed with a quotation of the message that it answers, because the client cannot read the reply tag. */
+/**
+ * Whether a client can be expected to show the reply tag. No capability says so: WeeChat asks for `message-tags`, but ignores this
+ * tag. A client that shows replies tracks messages by their IDs, so it also asks for the history or for labeled responses.
+ */
+function showsReplies(capabilities: ReadonlySet<string>): boolean {
+  return (
+    capabilities.has('message-tags') && (capabilities.has('draft/chathistory') || capabilities.has('labeled-response'))
+  );
+}
+
+/** Whether a reply is prefixed with a quotation of the message that it answers, because the client ignores the reply tag. */
 export function needsQuotation({ room, index, target }: MessageEvent, capabilities: ReadonlySet<string>): boolean {
-  if (target === undefined || capabilities.has('message-tags')) return false;
+  if (target === undefined || showsReplies(capabilities)) return false;
   // Between two people, a reply to the previous message is clear without a quotation.
   return !(isTwoPersonConversation(room) && target === index - 1);
 }

@@ -123,6 +123,8 @@ export const ClientRequest = union(
   /** The person has started or stopped using this device. No response. Their pushes are held back while they are active. */
   typed('active', { on: flag }),
   PushesRequest,
+  /** Replies in the thread of message `index`: the first after the index `after`, or else the last before `before` (0: the end). */
+  typed('thread', { id: count, room: text, index: count, before: count, after: count, limit: count }),
 );
 export type ClientRequest = Of<typeof ClientRequest>;
 
@@ -289,6 +291,11 @@ export const ServerMessage = union(
   PushesAnswer,
   /** Prompts the push gateway to poll again, because the response to `pushes` may have changed. */
   typed('pushes-due', {}),
+  /**
+   * The response to `thread`: the root and a page of replies, each followed by the events that target it. `more` and `moreAfter`:
+   * whether there are earlier and later replies.
+   */
+  typed('thread', { id: count, root: count, runs: WireRuns, more: flag, moreAfter: flag }),
 );
 export type ServerMessage = Of<typeof ServerMessage>;
 

@@ -16,6 +16,7 @@ import { withoutErased } from '../../chat/scrub';
 import { refuseQuery } from '../../chat/search-query';
 import { utf8Length } from '../../chat/text';
 import { mayRead, missedRanges } from '../../chat/visibility';
+import { MAX_THREAD_MESSAGES } from '../../config/client-limits';
 import { unreachable } from '../../lib/assert';
 import { NO_BALLOT } from '../../paxos/ballot';
 import { decodeGroup } from '../../protocol/wire/batch';
@@ -30,14 +31,8 @@ import {
 import type { Assignment } from '../../protocol/wire/frames';
 import type { History } from '../../store/history/history';
 import { firstMessage, positionOf, type RoomSpan } from '../../store/history/message-lookup';
-import {
-  eventOfRoom,
-  isMessage,
-  type Missed,
-  readMissed,
-  readPageWithLater,
-  thinned,
-} from '../../store/history/reading';
+import { eventOfRoom, isMessage, MAX_LATER, type Missed, readMissed, thinned } from '../../store/history/reading';
+import { type RoomView, readPageWithThreads, readThread } from '../../store/history/threads';
 import type { Work } from '../../store/journal/file-tasks';
 import { type Find, type IndexResult, NO_PROGRESS } from '../../store/search/tasks';
 import type { ServerContext } from '../context';
@@ -56,7 +51,7 @@ import type { Uploads } from './uploads';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
 
-type Query = RequestOf<'read' | 'history' | 'search' | 'query' | 'why' | 'place' | 'chunk' | 'pushes'>;
+type Query = RequestOf<'read' | 'history' | 'thread' | 'search' | 'query' | 'why' | 'place' | 'chunk' | 'pushes'>;
 type Done = (bytes: number) => void;
 
 /** Upper bound on the encoded size of a run of events, excluding its texts. */
@@ -169,6 +164,8 @@ export class ClientRequests {
         return this.onRead(client, request, done);
       case 'history':
         return this.onHistory(client, request, done);
+      case 'thread':
+        return this.onThread(client, request, done);
       case 'search':
         return this.onSearch(client, request, done);
       case 'query':
@@ -294,17 +291,10 @@ export class ClientRequests {
   }
 
   private onHistory(client: AssignedClient, { id, room, before, limit }: RequestOf<'history'>, done: Done): void {
-    const { chat, options } = this.context;
     const key = this.readable(client, id, room);
     if (key === undefined) return done(0);
-    const query = {
-      room: key,
-      before: before === 0 ? Number.POSITIVE_INFINITY : before,
-      limit: Math.min(Math.max(limit, 1), options.limits.server.pageEvents),
-      floor: chat.floorOf(key),
-      floorIndex: (chat.roomsByKey.get(key) as Room).floor.index,
-    };
-    const reading = () => readPageWithLater(this.context.history, query);
+    const size = Math.min(Math.max(limit, 1), this.context.options.limits.server.pageEvents);
+    const reading = () => readPageWithThreads(this.roomView(key), before || Number.POSITIVE_INFINITY, size);
     this.read(client, id, done, reading, (page) => {
       // Limit other events to half the page, to leave room for messages. A page without any would look like the room's beginning.
       const all = this.shown(page.runs);
@@ -319,6 +309,36 @@ export class ClientRequests {
       this.context.sendTo(client, { type: 'history', id, room, ...seen, more: page.more || cut });
       return bytesOf(fitting) + bytesOf(later);
     });
+  }
+
+  private onThread(client: AssignedClient, request: RequestOf<'thread'>, done: Done): void {
+    const { id, room, after } = request;
+    const key = this.readable(client, id, room);
+    if (key === undefined) return done(0);
+    const index = request.index || (this.context.chat.roomsByKey.get(key) as Room).messages;
+    const limit = Math.min(Math.max(request.limit, 1), MAX_THREAD_MESSAGES);
+    const reading = () => readThread(this.roomView(key), { ...request, index, limit });
+    this.read(client, id, done, reading, ({ root, first, replies, hasNext, hasPrevious }) => {
+      if (this.readable(client, id, room) === undefined) return 0;
+      let later = 0;
+      const kept = replies.slice(0, this.fitting(replies.flat().filter(isMessage)).length).filter(({ length }, at) => {
+        later += length - 1;
+        return at === 0 || later <= MAX_LATER;
+      });
+      const isCut = hasNext || kept.length < replies.length;
+      const runs = this.seenBy(client.person, this.shown([first, ...(after ? kept : kept.toReversed())].flat()));
+      const [more, moreAfter] = after ? [hasPrevious, isCut] : [isCut, hasPrevious];
+      if (runs.length > 0 || hasPrevious)
+        this.context.sendTo(client, { type: 'thread', id, root, runs, more, moreAfter });
+      else this.sendError(client, id, 'no-such-message', formatNotFound({ room, index, position: 0 }));
+      return bytesOf(runs);
+    });
+  }
+
+  private roomView(room: string): RoomView {
+    const { chat, history } = this.context;
+    const floors = { floor: chat.floorOf(room), floorIndex: chat.roomsByKey.get(room)?.floor.index ?? 0 };
+    return { history, room, ...floors, shown: (runs) => this.shown(runs), nickNow: (run) => chat.nickNow(run) };
   }
 
   private onSearch(client: AssignedClient, request: RequestOf<'search'>, done: Done): void {
@@ -487,7 +507,7 @@ export class ClientRequests {
   }
 }
 
-function formatNotFound({ room, index, position }: RequestOf<'why'>): string {
+function formatNotFound({ room, index, position }: Omit<RequestOf<'why'>, 'type' | 'id'>): string {
   if (index > 0) return `${room} has no message ${index}, or no longer keeps it`;
   return position === 0 ? `${room} has no messages yet` : `position ${position} is not in ${room}`;
 }

@@ -233,7 +233,7 @@ export function* editedMessage(history: History, room: string, index: number): W
  * Reads the edits, reactions and replies in the index `key`, at positions in (after, through]. If they exceed the index's size
  * limits, only the latest are returned. Damaged data is skipped.
  */
-function* readIndex(history: History, key: string, after: number, through: number): Work<readonly EventRun[]> {
+export function* readIndex(history: History, key: string, after: number, through: number): Work<readonly EventRun[]> {
   const hash = hashOf(key);
   const runs: EventRun[] = [];
   const { sources } = history;

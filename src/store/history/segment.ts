@@ -14,14 +14,14 @@
  */
 
 import { Digest } from '../../chat/digest';
-import { SEARCHED } from '../../chat/event-kinds';
+import { ALL_MESSAGE_KINDS, replyIn, SEARCHED } from '../../chat/event-kinds';
 import { type EventRun, lastPositionOf, sliceRun } from '../../chat/events';
 import { count, type Of, record, text } from '../../lib/schema';
 import { call, type Work } from '../journal/file-tasks';
 import { CHUNK_EXTRA_BYTES } from '../journal/storage';
 import { BLOCK_BYTES, BLOCK_EVENTS, type Block, BlockWriter, blocksIn, blocksOfRuns, writeBlock } from './block';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
-import { indexKey, isIndex, TargetIndex } from './target-index';
+import { asReply, indexKey, TargetIndex, threadKey } from './target-index';
 
 /** A chunk is closed once it reaches this size. Segments are always read in whole chunks. */
 export const CHUNK_BYTES = 16 * 1024;
@@ -204,10 +204,19 @@ export class Events {
   }
 
   add(run: EventRun): void {
-    const { room, target } = run;
     this.through = lastPositionOf(run);
-    if (target) this.eventsOf(indexKey(room, target)).index?.add(run);
-    const events = this.eventsOf(room);
+    if (run.target) this.addToIndexes(ALL_MESSAGE_KINDS.has(run.kind) ? asReply(run) : run);
+    this.write(run);
+  }
+
+  private addToIndexes(run: EventRun): void {
+    const { room, target = 0 } = run;
+    this.eventsOf(indexKey(room, target), true).index?.add(run);
+    if (run.kind === 'reply' && replyIn(run).isListed) this.write({ ...run, room: threadKey(room, target), index: 0 });
+  }
+
+  private write(run: EventRun): void {
+    const events = this.eventsOf(run.room);
     if (SEARCHED.has(run.kind)) events.lastSearched = this.through;
     for (const part of cut(run)) {
       const block = events.writer.add(part);
@@ -215,10 +224,10 @@ export class Events {
     }
   }
 
-  private eventsOf(room: string): RoomEvents {
+  private eventsOf(room: string, isTargetIndex = false): RoomEvents {
     const known = this.rooms.get(room);
     if (known) return known;
-    const [hash, index] = [hashOf(room), isIndex(room) ? new TargetIndex(room) : undefined];
+    const [hash, index] = [hashOf(room), isTargetIndex ? new TargetIndex(room) : undefined];
     const events = { room, hash, blocks: [], writer: new BlockWriter(), index, lastSearched: 0 };
     this.rooms.set(room, events);
     this.buckets[Math.floor((hash * BUCKETS) / 2 ** HASH_BITS)]?.push(events);

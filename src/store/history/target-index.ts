@@ -3,10 +3,13 @@
  * segment stores a second copy of each such event in an index, with one index per fixed-size range of a room's messages. An index
  * is stored like a room, so the segment's directory shows whether it is present. An index holds no messages: a reply is
  * represented by a `reply` event, and all events have the message index 0.
+ *
+ * A target index is bounded. So each thread also has a list of all its `reply` events, which is stored in the same way.
  */
 
 import { ALL_MESSAGE_KINDS, encodeDetails } from '../../chat/event-kinds';
 import { changeMessages, type EventRun } from '../../chat/events';
+import { replyDetailsIn } from '../../chat/replies';
 import { Texts } from '../../chat/text';
 
 /**
@@ -27,7 +30,12 @@ export function indexKey(room: string, index: number): string {
   return `${room}${SEPARATOR}${Math.floor(index / INDEXED_MESSAGES)}`;
 }
 
-/** Returns the room's key, given either that key or one made by `indexKey`. */
+/** The key of the list of all replies in a thread. */
+export function threadKey(room: string, root: number): string {
+  return `${room}${SEPARATOR}t${root}`;
+}
+
+/** Returns the room's key, given either that key or one made by `indexKey` or `threadKey`. */
 export function roomOfIndex(key: string): string {
   return key.split(SEPARATOR)[0] as string;
 }
@@ -52,7 +60,7 @@ export class TargetIndex {
   }
 
   add(run: EventRun): void {
-    const entry = { ...run, ...(ALL_MESSAGE_KINDS.has(run.kind) && asReply(run)), room: this.key, index: 0 };
+    const entry = { ...run, room: this.key, index: 0 };
     if (run.kind === 'edit') return void this.edits.set(run.target, entry);
     // The author of an imported message may have no numeric ID, so fall back to the nick.
     const author = run.author || run.nick;
@@ -63,8 +71,15 @@ export class TargetIndex {
   }
 }
 
-function asReply({ index }: EventRun): Pick<EventRun, 'kind' | 'texts' | 'details'> {
-  return { kind: 'reply', texts: Texts.of(['']), details: encodeDetails({ kind: 'reply', replyIndex: index }) };
+/** The `reply` event that stands for a reply in the indexes. Its target is the root of the thread. */
+export function asReply(run: EventRun): EventRun {
+  const { root = run.target, threadOnly } = replyDetailsIn(run.details);
+  const details = encodeDetails({
+    kind: 'reply',
+    replyIndex: run.index,
+    isListed: threadOnly !== undefined || undefined,
+  });
+  return { ...run, kind: 'reply', index: 0, target: root, texts: Texts.of(['']), details };
 }
 
 /** Applies the latest edits to the messages in `runs`. @param later the events that target them, ordered by position */

@@ -70,7 +70,14 @@ test('no copy of a deleted message stays: not in a quotation, a search, a thread
   const story = Story.online().enter('teh secret');
   const chatMessage: MessageEvent = { ...own(2, 'teh secret'), session: story.chat.session };
   const reply = message({ index: 3, text: 'oh', target: 2 });
-  story.hear(chatMessage, reply, { type: 'thread', room: 'lobby', messages: [chatMessage, reply], more: false });
+  story.hear(chatMessage, reply, {
+    type: 'thread',
+    root: 1,
+    moreAfter: false,
+    room: 'lobby',
+    messages: [chatMessage, reply],
+    more: false,
+  });
   story.enter('/search teh').hear({
     type: 'found',
     id: 'search 0 teh',

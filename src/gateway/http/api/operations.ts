@@ -90,7 +90,7 @@ const POST: JsonForm = { ...formOf('post'), fields: { ...formOf('post').fields, 
 
 /** The OpenAPI summaries, by command type. */
 const SUMMARIES: Readonly<Record<string, string>> = {
-  post: 'post a message in a room, or to @nick; target is the index of a message that it answers',
+  post: 'post a message in a room, or to @nick; with target, reply in the thread of that message, and with inRoom in the room too',
   read: 'mark a room as read up to a message',
   join: 'join a room; a missing one is created, unless create is false',
   leave: 'leave a room',
@@ -304,7 +304,11 @@ function queryOperation(type: keyof typeof RESULTS, summary: string, needed: Fie
 
 const SESSION_QUERIES = [
   queryOperation('history', 'messages and room events before an index, or the latest ones', ROOM),
-  queryOperation('thread', 'a message with all that it answers, and all replies to it', ROOM),
+  queryOperation(
+    'thread',
+    'the first message of a thread and its latest replies, or those before or after an index',
+    ROOM,
+  ),
   queryOperation('search', 'messages with these words, in one room or in all'),
   queryOperation('inbox', 'mentions of you, and unread conversations'),
   queryOperation('place', 'the first message at or after a time', ROOM),
@@ -365,4 +369,10 @@ export const OPERATIONS: readonly Operation[] = [
 
 /** The query parameters of `/api/events` and `/api/upload`. These routes stream, so they are not in `OPERATIONS`. */
 export const EVENTS_FIELDS = { consumer: optional(ConsumerName) };
-export const UPLOAD_FIELDS = { ...ROOM, name: text, text: optional(text), target: optional(count) };
+export const UPLOAD_FIELDS = {
+  ...ROOM,
+  name: text,
+  text: optional(text),
+  target: optional(count),
+  inRoom: optional(flag),
+};

@@ -45,6 +45,9 @@ const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['messages'][num
   invitation: optional(text),
   tags: optional(text),
   file: optional(record({ ...fieldsOf(Attachment), url: optional(text) })),
+  root: optional(count),
+  threadOnly: optional(flag),
+  thread: optional(record({ count, nicks: listOf(text), lastTime: count, lastIndex: count })),
   replies: optional(listOf(count)),
   reactions: optional(listOf(record({ emoji: text, by: listOf(record({ nick: text, author: optional(count) })) }))),
   pinnedBy: optional(text),
@@ -91,7 +94,13 @@ export const MESSAGES = arrayOf(ref('Message'));
 /** The response schemas of the built-in GET operations, by operation name. */
 export const RESULTS = {
   history: { room: text, messages: arrayOf(ref('Event')), more: flag } satisfies Describes<events.HistoryEvent>,
-  thread: { room: text, messages: MESSAGES, more: flag } satisfies Describes<events.ThreadEvent>,
+  thread: {
+    room: text,
+    root: count,
+    messages: MESSAGES,
+    more: flag,
+    moreAfter: flag,
+  } satisfies Describes<events.ThreadEvent>,
   search: {
     room: text,
     text,

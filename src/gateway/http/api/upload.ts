@@ -18,10 +18,16 @@ const READ_BYTES = 64 * 1024;
 export async function upload(request: PendingRequest, caller: Caller, url: string): Promise<Response> {
   const { session } = caller;
   const { query, content } = await sourceOf(request, caller);
-  const { room, name: wanted, text = '', target } = fromQuery(UPLOAD_FIELDS, query) as ValuesOf<typeof UPLOAD_FIELDS>;
+  const {
+    room,
+    name: wanted,
+    text = '',
+    target,
+    inRoom,
+  } = fromQuery(UPLOAD_FIELDS, query) as ValuesOf<typeof UPLOAD_FIELDS>;
   const name = safeName(wanted);
   const key = keyOf(request.http.incoming.headers, caller);
-  const hash = createHash('sha256').update(JSON.stringify([room, name, text, target]));
+  const hash = createHash('sha256').update(JSON.stringify([room, name, text, target, ...(inRoom ? [inRoom] : [])]));
   const read = async (offset: number, length: number) => {
     const bytes = await content.read(offset, length);
     if (key) hash.update(bytes);
@@ -31,7 +37,7 @@ export async function upload(request: PendingRequest, caller: Caller, url: strin
   const isRetry = key && (await isUsed(key, request, caller));
   const id = isRetry ? await discard(file, request) : await storeFile(request, session, file);
   try {
-    const command = { type: 'share', room, file: id, name, text, target } as const;
+    const command = { type: 'share', room, file: id, name, text, target, inRoom } as const;
     request.markSubmitted();
     const { position } = orThrow(await caller.post(command, key, () => caller.hashOf('upload', hash.digest())));
     const posted = key ? await fileAt(position, room, caller) : { id, name };

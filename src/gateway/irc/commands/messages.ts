@@ -95,14 +95,14 @@ function post(
     const message = {
       text,
       kind,
-      ...(tagText !== '' && !tagError && { tags: tagText, target: targetIn(name, relayed) }),
+      ...(tagText !== '' && !tagError && { tags: tagText, target: targetIn(name, relayed), inRoom: true }),
     };
     const plainMessage: Command = isConversation(name)
       ? { type: 'direct', nick: name.slice(1), ...message }
       : { type: 'say', room: name, ...message };
     const upload = kind === 'message' ? uploadIn(text) : undefined;
     const command: Command = upload
-      ? { type: 'share', room: name, text, ...upload, target: message.target, isLink: true }
+      ? { type: 'share', room: name, text, ...upload, target: message.target, inRoom: true, isLink: true }
       : plainMessage;
     const outcome = await connection.session.say(command, (posted, { resends }) =>
       connection.delivery.echo(posted, reply, resends),
