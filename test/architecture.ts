@@ -28,6 +28,7 @@ const WHAT_IS_SAID: readonly string[] = [
   'epochs',
   'erasure',
   'scrub',
+  'replies',
   'refusals',
   'cluster',
   'notification-levels',

@@ -110,3 +110,6 @@ export function withReply(
 export function formatReplyCount(count: number): string {
   return count === 1 ? '1 reply' : `${count}${count < MAX_COUNTED_REPLIES ? '' : '+'} replies`;
 }
+
+/** Max replies in one page of a thread. */
+export const MAX_THREAD_MESSAGES = 200;

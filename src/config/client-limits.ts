@@ -38,8 +38,6 @@ export const MAX_QUERIES = 256;
 export const MAX_DELAYED_EVENTS = 10_000;
 /** Max messages in one page of history. The servers enforce the same limit. */
 export const MAX_PAGE_MESSAGES = 500;
-/** Max replies in one page of a thread. */
-export const MAX_THREAD_MESSAGES = 200;
 /** Max count and max bytes of pending commands that are saved for the next process to resume. */
 export const MAX_SAVED_COMMANDS = 10_000;
 export const MAX_SAVED_BYTES = 8 * 1024 * 1024;

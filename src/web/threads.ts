@@ -1,11 +1,11 @@
 /** The state of the thread panel. A thread is a message with the messages that it replies to, and all their replies. */
 
 import { fold } from '../chat/names';
+import { MAX_THREAD_MESSAGES } from '../chat/replies';
 import { sendQuery } from '../client/model/effects';
 import { answeredBy, changeList } from '../client/model/message-changes';
 import type { ClientEvent, MessageEvent, RoomEvent, ThreadEvent } from '../client/session/events';
 import { isInSameRoom } from '../client/text/recent-messages';
-import { MAX_THREAD_MESSAGES } from '../config/client-limits';
 import type { Chat } from './chat';
 
 export type Thread = Pick<ThreadEvent, 'messages' | 'more'>;

@@ -8,7 +8,8 @@
 
 import { changesTarget } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
-import { type ClientLimits, isSendableName, MAX_QUERIES, MAX_THREAD_MESSAGES } from '../../config/client-limits';
+import { MAX_THREAD_MESSAGES } from '../../chat/replies';
+import { type ClientLimits, isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import { type Ballot, showBallot } from '../../paxos/ballot';
 import {
