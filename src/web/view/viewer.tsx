@@ -5,6 +5,7 @@ import type { Attachment } from '../../chat/attachments';
 import { shownNick } from '../../client/model/messages';
 import type { MessageEvent } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
+import { isIgnored } from '../../client/text/relevance';
 import { formatBytes } from '../../lib/format';
 import type { Chat } from '../chat';
 import { Avatar, Nick } from './avatar';
@@ -12,7 +13,6 @@ import { isPicture } from './files';
 import { Icon, IconButton } from './icon';
 import { dayOf } from './message';
 import { Modal } from './modal';
-import { isIgnored } from '../../client/text/relevance';
 
 const SWIPE_PX = 60;
 

@@ -7,6 +7,7 @@ import type { Entry } from '../../../src/chat/commands';
 import { isPostedMessage } from '../../../src/chat/event-kinds';
 import { type ChatEvent, type EventRun, eventsOf, type Opened, type Outcome, runOf } from '../../../src/chat/events';
 import { listOwnRooms } from '../../../src/chat/features/read-markers';
+import { ownSettings, Settings } from '../../../src/chat/features/settings';
 import type { PersonKey } from '../../../src/chat/ids';
 import { ChatMachine } from '../../../src/chat/machine';
 import type { Refusal } from '../../../src/chat/refusals';
@@ -21,7 +22,6 @@ import { hashOfCode, NONCE_BYTES, sessionOf } from '../../../src/protocol/wire/p
 import { viewOf } from '../../../src/server/clients/delivery';
 import { lastMessages } from '../../../src/store/history/reading';
 import { wasIn } from '../../chat/queries';
-import { ownSettings, Settings } from '../../../src/chat/features/settings';
 
 export interface Upward {
   readonly frame: ClientFrame;

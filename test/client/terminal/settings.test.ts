@@ -88,16 +88,16 @@ test('without joins, nobody sees who comes and goes', () => {
   expect(said(preferring({ joins: 'off' }))).toEqual(rest.slice(0, -1));
 });
 
-test.each([
-  { pausedUntil: TIME + 1 },
-  { quietHours: { from: '09:10', to: '09:11' }, timeZone: localTimeZone() },
-])('%j holds back the bell until it ends, but not the count', (pause) => {
-  const story = Story.online().hear(settingsNews(pause), message({ room: '@bob', index: 1, position: 5 }));
-  expect(notifications(story)).toEqual([]);
-  expect(story.rooms[1]).toMatchObject({ unread: 1, mentions: 1 });
-  story.happen({ type: 'client', event: message({ room: '@bob', index: 2, position: 6 }), time: TIME + 60_000 });
-  expect(notifications(story)).toHaveLength(1);
-});
+test.each([{ pausedUntil: TIME + 1 }, { quietHours: { from: '09:10', to: '09:11' }, timeZone: localTimeZone() }])(
+  '%j holds back the bell until it ends, but not the count',
+  (pause) => {
+    const story = Story.online().hear(settingsNews(pause), message({ room: '@bob', index: 1, position: 5 }));
+    expect(notifications(story)).toEqual([]);
+    expect(story.rooms[1]).toMatchObject({ unread: 1, mentions: 1 });
+    story.happen({ type: 'client', event: message({ room: '@bob', index: 2, position: 6 }), time: TIME + 60_000 });
+    expect(notifications(story)).toHaveLength(1);
+  },
+);
 
 test.each([
   ['/ignore @bob', { type: 'ignore', nick: 'bob', on: true }],
@@ -112,7 +112,12 @@ test.each([
   ['/pause soon', undefined],
   ['/quiet-hours 22:00-7:00', { type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: localTimeZone() }],
 ])('%s posts %j', (line, command) => {
-  expect(Story.online().enter(line).effects().find((effect) => effect.type === 'post')?.command).toEqual(command);
+  expect(
+    Story.online()
+      .enter(line)
+      .effects()
+      .find((effect) => effect.type === 'post')?.command,
+  ).toEqual(command);
 });
 
 test('a change of the settings is announced, but not those that the person already had', () => {
