@@ -55,7 +55,7 @@ export const jsonFormat: LineFormat = {
 /** @param now milliseconds since the epoch; no date heading is printed until a message from another day appears */
 export function plainFormat(now: number): LineFormat {
   let settings: OwnSettings = DEFAULT_SETTINGS;
-  let wasOnline = false;
+  let isOpen = false;
   let lastTime = now;
   /** Inserts a date heading before the first message of each day. */
   const dated = (time: number, line: string) => {
@@ -64,7 +64,7 @@ export function plainFormat(now: number): LineFormat {
     return isNewDay ? [`-- ${formatDay(time)} --`, line] : [line];
   };
   const onSettings = (event: AnswerEvent<'own-settings'>) => {
-    const lines = event.isNews && !wasOnline ? [] : settingsLines(event, settings);
+    const lines = event.isNews && !isOpen ? [] : settingsLines(event, settings);
     settings = event.rows[0] ?? DEFAULT_SETTINGS;
     return notices(lines);
   };
@@ -72,7 +72,7 @@ export function plainFormat(now: number): LineFormat {
     errorsAreEvents: false,
     parse: (line, room) => ({ action: parseInput(line, room, 'plain'), id: '' }),
     show: (event, nick, recent) => {
-      wasOnline ||= event.type === 'status' && event.state === 'online';
+      isOpen ||= event.type === 'welcome';
       const isSettings = event.type === 'answer' && event.what === 'own-settings';
       const lines = isSettings ? onSettings(event) : linesOf(event, { nick, ignored: settings.ignored }, dated, recent);
       return lines.length === 0 ? '' : `${lines.join('\n')}\n`;

@@ -214,7 +214,7 @@ describe('an ignored person', () => {
   test('is announced only if the list changes while the client is online', () => {
     const { show } = plainFormat(TIME);
     expect(show(ignoring('bob'), 'alice')).toBe('');
-    show({ type: 'status', state: 'online', server: 1, reason: '' }, 'alice');
+    show({ type: 'welcome', session: '', server: 1, nick: 'alice', person: 1, position: 0, rooms: [] }, 'alice');
     expect(show(ignoring('bob'), 'alice')).toBe('');
     expect(show(ignoring(), 'alice')).toBe('-- nobody is ignored\n');
     expect(show(message({}), 'alice')).not.toBe('');
