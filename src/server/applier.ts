@@ -24,6 +24,7 @@ import { deliveriesOf, messagesOf } from './clients/delivery';
 import { payerFor } from './clients/invitation-tree-rate';
 import type { PresenceUpdates } from './clients/presence-updates';
 import { sendChangedSettings, sendSettings } from './clients/settings-updates';
+import { sendSidebarChanges } from './clients/sidebar';
 import type { ServerContext } from './context';
 import type { Checkpoints } from './disk/checkpoints';
 import type { PushRequests } from './push/push-requests';
@@ -94,6 +95,7 @@ export class Applier {
       const epoch = this.context.chat.epochs.at(lastPositionOf(runs.at(-1) as WireRun));
       this.context.sendToAll(clients, { type: 'deliver', epoch, runs });
     }
+    sendSidebarChanges(this.context, result);
     this.presence.onChanged(result.changed);
     this.pushes.onApplied(result);
     for (const person of result.newLevels) this.sendLevels(person);

@@ -340,6 +340,7 @@ export class Member {
       case 'cluster':
       case 'place':
       case 'markers':
+      case 'sidebar':
       case 'invited':
       case 'upload':
         break;

@@ -29,7 +29,7 @@ export type Action =
 export type WindowCommand =
   /** Changes a setting. An empty value shows the setting, and an empty key shows all settings. */
   | { readonly type: 'set'; readonly key: string; readonly value: string }
-  | { readonly type: 'clear' }
+  | { readonly type: 'clear' | 'latest' | 'read-all' }
   /** Shows the results of the last search again. */
   | { readonly type: 'found' }
   /** Uploads a file to the current room. `path` is as the user typed it. */

@@ -95,6 +95,7 @@ export const JSON_FORMS: readonly JsonForm[] = [
   HISTORY_JSON,
   ...PEOPLE_JSON,
   ...BOTS_JSON,
+  jsonForm('sidebar', { room: optional(text) }, ({ room = '' }) => sendQuery({ type: 'sidebar', room })),
   jsonForm('place', { time: count, room: optional(text) }, ({ time }, room) =>
     sendQuery({ type: 'place', room, time, position: 0 }),
   ),

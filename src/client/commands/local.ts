@@ -27,6 +27,20 @@ export const LOCAL: readonly CommandEntry[] = [
     action: (place) => window({ type: 'goto', place }),
   },
   {
+    name: 'latest',
+    usage: '',
+    ...onlyInWindow('the latest message is always printed last'),
+    help: 'jump to the latest message, and mark this room as read',
+    action: () => window({ type: 'latest' }),
+  },
+  {
+    name: 'readall',
+    usage: '',
+    ...onlyInWindow('use the window or the web app'),
+    help: 'mark all rooms, direct messages and threads as read',
+    action: () => window({ type: 'read-all' }),
+  },
+  {
     name: 'open',
     usage: '[NUMBER]',
     ...onlyInWindow('open links with your terminal'),

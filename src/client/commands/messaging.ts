@@ -144,6 +144,11 @@ export const MESSAGING: readonly CommandEntry[] = [
     onMessage: { title: 'Copy', key: 'w' },
   },
   {
+    ...takingIndex('unread', (room, index) => post({ type: 'mark-unread', room, index })),
+    help: 'mark the selected or last message as unread, with all later ones',
+    onMessage: { title: 'Mark unread', key: 'u', menuLabel: () => 'Mark unread' },
+  },
+  {
     name: 'upload',
     usage: 'PATH',
     ...onlyInWindow('use synod post --file PATH'),

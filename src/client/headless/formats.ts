@@ -129,6 +129,7 @@ function linesOf(
     case 'restored':
     case 'place': // The line-based client never requests these events.
     case 'markers':
+    case 'sidebar':
     case 'typing':
     case 'upload':
     case 'ended':

@@ -6,6 +6,7 @@ import type { DetailedOther, MessageMarks } from '../../chat/event-kinds';
 import type { Happened } from '../../chat/feature';
 import type { QueryKind, RowOf } from '../../chat/queries';
 import type { JsonOf } from '../../lib/schema';
+import type { SidebarRow } from '../../protocol/wire/sidebar';
 import type { SynodError } from './error';
 
 type AsJson<One> = One extends { readonly type: infer Type; readonly fields: infer Fields }
@@ -202,6 +203,9 @@ export interface Chat extends AsyncIterable<ChatEvent> {
    * @throws SynodError `bad-text`, `no-such-room`, `closed`
    */
   search(text: string, options?: { readonly before?: number; readonly limit?: number }): Promise<Found>;
+
+  /** Your rooms in the order of joining, then your direct conversations, the latest first, each with its unread counts. */
+  sidebar(): Promise<readonly SidebarRow[]>;
 
   /** Queries the current state of the chat: `query('names', 'ops')`, `query('rooms')`, `query('locks')`, … */
   query<What extends QueryKind>(what: What, name?: string): Promise<readonly RowOf<What>[]>;

@@ -216,6 +216,10 @@ class OpenChat implements Chat {
     return { messages, before: found.before, isComplete: found.indexed === undefined };
   }
 
+  async sidebar(): ReturnType<Chat['sidebar']> {
+    return (await this.request(() => this.session.sendQuery({ type: 'sidebar', room: '' }))).rows;
+  }
+
   async query<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[]> {
     checkTexts({ name });
     if (!isQueryKind(what)) throw badOption('what', 'the name of a query');

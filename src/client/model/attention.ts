@@ -7,7 +7,7 @@ import { linkTo } from '../commands/history-location';
 import type { AnswerEvent, InboxEvent, TypingEvent } from '../session/events';
 import { latestOf } from '../session/mention-queries';
 import { isIgnored, isMention, withoutIgnored } from '../text/relevance';
-import { type Effect, noEffects, sendQuery, type Updated } from './effects';
+import { noEffects, type Updated } from './effects';
 import { goToPlace } from './goto';
 import { messagesIn } from './messages';
 import type { ChatModel } from './model';
@@ -39,12 +39,8 @@ export const NO_ATTENTION: Attention = {
 const MAX_TYPISTS = 32;
 /** Max people whom the typing indicator lists by name. */
 const MAX_NAMED = 2;
-/** The ID of the automatic query for notification levels, whose answer is not printed. */
-export const LEVELS_ID = 'levels';
 
 // ---- Levels -------------------------------------------------------------------------------------------------------
-
-export const QUERY_LEVELS: Effect = sendQuery({ type: 'query', what: 'levels', name: '' }, LEVELS_ID);
 
 const LEVEL_TEXTS: Readonly<Record<Level, string>> = {
   all: 'every message here notifies you',
@@ -66,9 +62,12 @@ export function announceLevelChange({ current: before }: ChatModel, model: ChatM
   return level === before.level ? model : notice(model, LEVEL_TEXTS[level]);
 }
 
-/** The unread and mention counts to show in a room list. They are zero for a muted room. */
-export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'> {
-  return room.level === 'muted' ? { unread: 0, mentions: 0 } : room;
+/** The counts to show in a room list, including followed threads; zero for a muted room. `isCapped`: there may be more. */
+export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'> & { readonly isCapped: boolean } {
+  if (room.level === 'muted' || room.isKicked) return { unread: 0, mentions: 0, isCapped: false };
+  const { replies = 0, replyMentions = 0, capped = false, messages = 0 } = room.counted ?? {};
+  const isCapped = capped && room.unread > 0 && (room.readThrough ?? 0) < messages;
+  return { unread: room.unread + replies, mentions: room.mentions + replyMentions, isCapped };
 }
 
 // ---- The inbox ----------------------------------------------------------------------------------------------------

@@ -2,14 +2,11 @@
 
 import { isConversation } from '../../chat/names';
 import type { DiscontinuityEvent, StatusEvent } from '../session/events';
-import { QUERY_LEVELS } from './attention';
-import { andThen, noEffects, type Updated } from './effects';
-import { fetchLastMessages } from './fetch-messages';
-import { queriesAbout } from './joining';
+import { noEffects, sendQuery, type Updated } from './effects';
 import type { ChatModel } from './model';
-import { queryMarkers } from './read-markers';
 import { isJoined } from './room';
-import { roomsOf } from './rooms';
+import { changeCurrent, changeRooms } from './rooms';
+import { querySidebar } from './sidebar';
 
 export interface Connection {
   readonly connection: StatusEvent;
@@ -57,12 +54,16 @@ export function onStatus(model: ChatModel, connection: StatusEvent): Updated {
     nextTry: undefined,
   };
   if (!isOnline || model.connection.state === 'online') return noEffects(next);
-  const updated = andThen(queryMarkers(next), refreshJoinedRooms);
-  return model.connecting ? andThen(updated, fetchLastMessages) : updated;
+  // The row of the room on screen comes first, so that opening it does not wait until all rooms are counted.
+  const effects = model.connecting ? [querySidebar(model.current.name), querySidebar('')] : [];
+  // The server does not replay changes of presence, so member lists are out of date.
+  return { model: changeRooms(next, (room) => (room.hasPeople ? { ...room, hasPeople: false } : room)), effects };
 }
 
-/** Refetches members, topics and notification levels after a reconnect, as the server does not replay all missed changes. */
-function refreshJoinedRooms(model: ChatModel): Updated {
-  const joined = roomsOf(model).filter((room) => isJoined(room) && !isConversation(room.name));
-  return { model, effects: [QUERY_LEVELS, ...joined.flatMap(({ name }) => queriesAbout(name))] };
+/** Fetches the members of the room that is shown, unless they are known. */
+export function fetchPeople(model: ChatModel): Updated {
+  const { name, hasPeople } = model.current;
+  if (hasPeople || !isJoined(model.current) || isConversation(name)) return noEffects(model);
+  const effects = [sendQuery({ type: 'query', what: 'names', name })];
+  return { model: changeCurrent(model, (room) => ({ ...room, hasPeople: true })), effects };
 }

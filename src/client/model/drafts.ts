@@ -1,5 +1,5 @@
 /** Drafts: the unsent text of each room. They are saved for the next run, and survive the closing of their room. Pure. */
-import { isConversation, roomLabel } from '../../chat/names';
+import { roomLabel } from '../../chat/names';
 import { MAX_NAME_UNITS } from '../../config/client-limits';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
@@ -34,7 +34,7 @@ export function setDraft(model: ChatModel, draft: string, cursor: number, room =
 }
 
 /**
- * The drafts to save. Direct conversations are saved even without a draft, because nothing else records that they were open.
+ * The drafts to save.
  * @param unsentIn returns the text to save for a room; a UI overrides it if it keeps unsent text outside `room.draft`
  */
 export function draftsOf(model: ChatModel, unsentIn = (room: RoomModel) => room.draft): Drafts {
@@ -47,7 +47,7 @@ export function draftsOf(model: ChatModel, unsentIn = (room: RoomModel) => room.
     if (kept.length >= MAX_DRAFTS) break;
     // Skip an overlong name, because it would make the whole file of drafts fail validation when it is loaded.
     if (name.length > MAX_NAME_UNITS) continue;
-    if ((fits && text !== '') || isConversation(name)) kept.push({ name, text: fits ? text : '' });
+    if (fits && text !== '') kept.push({ name, text });
   }
   return kept;
 }

@@ -42,8 +42,8 @@ type ViewEffect =
   | { readonly type: 'open-link'; readonly address: string }
   /** Show the list of slash commands: those reserved for admins if `admins` is set, and otherwise the rest. */
   | { readonly type: 'help'; readonly admins: boolean }
-  /** A jump has put the room's highlighted message at the bottom of the screen. The UI may scroll it to a better place. */
-  | { readonly type: 'reveal'; readonly room: string };
+  /** A jump has put the message with this index at the bottom of the screen. The UI may scroll it to a better place. */
+  | { readonly type: 'reveal'; readonly room: string; readonly index: number };
 
 export interface Updated<Model = ChatModel, Wanted = Effect> {
   readonly model: Model;

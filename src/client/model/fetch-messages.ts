@@ -2,7 +2,7 @@
 
 import { isConversation } from '../../chat/names';
 import type { ErrorEvent, HistoryEvent } from '../session/events';
-import { andThen, noEffects, sendQuery, type Updated } from './effects';
+import { noEffects, sendQuery, type Updated } from './effects';
 import { finishJump, isPageForJump } from './goto';
 import {
   findAfter,
@@ -40,19 +40,23 @@ export function scrollTo(model: ChatModel, scrolled: Scrolled | undefined, reser
 }
 
 /**
- * Fetches the latest messages of the current room if none are loaded. A room that is still being joined is skipped, because the
+ * Fetches the latest messages of the current room when it is first shown. A room that is still being joined is skipped, because the
  * session fetches its history as part of the join.
  */
 export function fetchFirstMessages(model: ChatModel): Updated {
-  const { name, entries, readThrough, earlier } = model.current;
+  const { name, readThrough, earlier } = model.current;
   const isOpen = isConversation(name) || readThrough !== undefined;
-  return isOpen && earlier === 'unrequested' && !firstLoggedEntry(entries) ? fetchEarlier(model) : noEffects(model);
+  return isOpen && earlier === 'unrequested' ? fetchEarlier(model) : noEffects(model);
 }
 
-/** Fetches the latest messages of all rooms that the user was already in at startup, so that unread ones can be counted. */
-export function fetchLastMessages(model: ChatModel): Updated {
-  const joined = roomsOf(model).filter(({ name, readThrough }) => readThrough !== undefined || isConversation(name));
-  return joined.reduce<Updated>((done, room) => andThen(done, (next) => fetchEarlier(next, room)), noEffects(model));
+/** Fetches unread messages that are missing just below the view, so that the user can read on without skipping any. */
+export function fetchUnreadAhead({ current: was }: ChatModel, model: ChatModel): Updated {
+  const room = model.current;
+  if (room.unread === 0 || !room.scrolled || room.readThrough === was.readThrough) return noEffects(model);
+  const from = viewEnd(room) - 1;
+  for (let at = from; at < Math.min(from + HISTORY_MESSAGES, room.entries.length); at += 1)
+    if (gapBefore(room, at) > 0) return fetchGap(model, room, at, 'first');
+  return noEffects(model);
 }
 
 function fetchEarlier(model: ChatModel, room = model.current): Updated {
@@ -106,10 +110,7 @@ export function onHistory(model: ChatModel, event: HistoryEvent): Updated {
   if (!before) return noEffects(model);
   const isForGoto = isPageForJump(model, event);
   const viewer = viewerOf(model, before);
-  // Setting `seesEnd` makes `afterHistory` skip counting unread messages. Never skip that for a room's first page, which the
-  // user has not seen, unless the page is for `/goto`: such a page is counted later, once the jump is complete.
-  const seesEnd = isForGoto || (viewer.seesEnd && firstLoggedEntry(before.entries) !== undefined);
-  const next = replaceRoom(model, before, afterHistory(before, event, { ...viewer, seesEnd }));
+  const next = replaceRoom(model, before, afterHistory(before, event, viewer));
   if (isForGoto) return finishJump(next, event);
   return event.id === GAP + before.name ? continueGap(next, event) : noEffects(next);
 }

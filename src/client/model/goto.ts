@@ -14,16 +14,16 @@ import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import {
   changeCurrent,
+  changeRoom,
   errorNotice,
   findRoom,
   NO_ROOM,
   notice,
-  openRoom,
   replaceRoom,
   showRoom,
   viewerOf,
 } from './rooms';
-import { firstUnreadAfter, recountUnread } from './unread';
+import { firstUnreadAfter } from './unread';
 
 export interface Destination {
   /** The ID of the latest query for this jump. Answers to earlier queries are ignored. */
@@ -32,8 +32,8 @@ export interface Destination {
   readonly index: number | undefined;
   /** The destination's room, while the jump waits for that room to be joined. */
   readonly joining?: string;
-  /** The key of the room whose unread count is stale, because this jump has just loaded messages into it. */
-  readonly uncounted?: string;
+  /** Set if a room opens at its first unread message. That message is not selected. */
+  readonly isOpening?: true;
   /** The key of the room that was shown when the user started the jump. */
   readonly from: string;
   /** The log position that the user typed; undefined for other kinds of destination. */
@@ -59,6 +59,11 @@ export function goToFirstUnread(model: ChatModel): Updated {
   return goToIndex(startJump(model), name, firstUnreadAfter(room, after, viewerOf(model)));
 }
 
+/** Opens the current room at its first unread message, which has this index. */
+export function showFirstUnread(model: ChatModel, index: number): Updated {
+  return goToIndex(changeDestination(startJump(model), { isOpening: true }), model.current.name, index);
+}
+
 /** Jumps to a message. @param typed `unread`, a log position, an index, a time or a link */
 export function goToPlace(model: ChatModel, typed: string): Updated {
   if (typed === 'unread') return goToFirstUnread(model);
@@ -74,7 +79,14 @@ export function goToPlace(model: ChatModel, typed: string): Updated {
   const target = isTime ? { time: place.time, position: 0 } : { time: 0, position: place.position };
   const effect = sendQuery({ type: 'place', room, ...target }, id);
   if (findRoom(model, room)) return { model: going, effects: [effect] };
-  if (isConversation(room)) return { model: showRoom(openRoom(going, room), room), effects: [effect] };
+  if (isConversation(room))
+    return {
+      model: showRoom(
+        changeRoom(going, room, (opened) => ({ ...opened, opensAtUnread: false })),
+        room,
+      ),
+      effects: [effect],
+    };
   // Only members may query a room, so join it first.
   const joining = { ...going, joinedFrom: model.current.key };
   return { model: joining, effects: [joinRoom(room, false), effect] };
@@ -89,7 +101,10 @@ function roomOfPlace({ search, current, nick }: ChatModel, place: HistoryLocatio
 
 /** Starts a jump. @param position the log position that the user typed, if any */
 function startJump(model: ChatModel, id = '', position?: number): ChatModel {
-  return { ...model, destination: { id, from: model.current.key, position, index: undefined, remark: '' } };
+  // The destination takes precedence over the first unread message.
+  const next =
+    model.current.key === NO_ROOM ? model : changeCurrent(model, (room) => ({ ...room, opensAtUnread: false }));
+  return { ...next, destination: { id, from: model.current.key, position, index: undefined, remark: '' } };
 }
 
 function gotoId(room: string, place: string): string {
@@ -171,7 +186,7 @@ export function finishJump(model: ChatModel, event: HistoryEvent): Updated {
   const { name } = room;
   const { id = '', index = 0 } = model.destination ?? {};
   // Clear the query ID, so that a duplicate answer does not scroll the view again.
-  const arrived = changeDestination(model, { id: '', uncounted: room.key });
+  const arrived = changeDestination(model, { id: '' });
   const at = findAfter(room.entries, index - 1);
   const entry = at === undefined ? undefined : room.entries.at(at);
   if (at === undefined || entry?.type !== 'message') {
@@ -190,36 +205,21 @@ export function finishJump(model: ChatModel, event: HistoryEvent): Updated {
   return continueWith(changeDestination(model, { remark }), oldestMessage, gotoId(name, 'first'));
 }
 
-/**
- * Counts the unread messages among those fetched for a jump. This runs after the visible ones have been marked as read.
- * @param seen the model after the visible messages were marked as read
- */
-export function recountAfterJump(before: ChatModel, seen: ChatModel): ChatModel {
-  if (seen.destination?.uncounted === undefined) return seen;
-  const { uncounted, ...destination } = seen.destination;
-  const model = { ...seen, destination };
-  const room = model.rooms.get(uncounted);
-  const viewer = viewerOf(model, room);
-  if (!room || viewer.seesEnd) return model;
-  const counted = recountUnread(room, viewer);
-  const { unread, divider } = before.rooms.get(uncounted) ?? room;
-  // If the room had unread messages before the jump, keep the "new messages" divider where it was.
-  return replaceRoom(model, room, unread > 0 && counted.unread > 0 ? { ...counted, divider } : counted);
-}
-
 /** Scrolls to a message and highlights it. @param at its offset in the timeline */
 function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
   const { key, name, entries } = room;
   const entry = entries.at(at);
   const highlighted = entry?.type === 'message' ? entry.index : undefined;
   const scrolled = { below: entries.length - 1 - at, hidden: 0, notices: [] };
-  const moved = replaceRoom(model, room, { ...room, highlighted, scrolled });
+  const effects = [{ type: 'reveal', room: key, index: highlighted ?? 0 } as const];
+  if (model.destination?.isOpening) return { model: replaceRoom(model, room, { ...room, scrolled }), effects };
+  const moved = replaceRoom(model, room, { ...room, highlighted, scrolled, opensAtUnread: false });
   // Stay in the current room if the user switched to it during the jump. Otherwise their typing could go to the wrong room.
   const isWanted = model.current.key === key || model.current.key === model.destination?.from;
   return {
     model: isWanted
       ? showRemark(showRoom(moved, key))
       : notice(moved, `${roomLabel(name)} has jumped to the message that you asked for`),
-    effects: [{ type: 'reveal', room: key }],
+    effects,
   };
 }

@@ -1,12 +1,23 @@
 /** Which rooms the person is in, and which one is shown at the start and after a join. Pure. */
+
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import type { RoomEvent, WelcomeEvent } from '../session/events';
-import { isIgnored } from '../text/relevance';
 import { moveDraftToRoom } from './drafts';
 import { type Effect, joinRoom, noEffects, sendQuery, type Updated } from './effects';
 import type { ChatModel } from './model';
-import type { RoomModel } from './room';
-import { changeRoom, closeRoom, findRoom, inOrder, NO_ROOM, notIn, notice, roomsOf, showRoom } from './rooms';
+import {
+  changeRoom,
+  closeRoom,
+  findRoom,
+  inDisplayOrder,
+  inOrder,
+  NO_ROOM,
+  notIn,
+  notice,
+  roomsOf,
+  showRoom,
+} from './rooms';
+import { querySidebar } from './sidebar';
 
 export interface Joining {
   /** The room to join if the server reports that the user is in no room; undefined after that report. */
@@ -19,15 +30,9 @@ export interface Joining {
   readonly otherRooms: readonly string[];
 }
 
-/** The ID of the automatic query for a topic, whose answer is not printed. */
-export const TOPIC_ID = 'topic';
-
-/** The queries for a room's members and topic. */
+/** The queries for a room's members, topic and read marker. */
 export function queriesAbout(name: string): readonly Effect[] {
-  return [
-    sendQuery({ type: 'query', what: 'names', name }),
-    sendQuery({ type: 'query', what: 'rooms', name }, TOPIC_ID),
-  ];
+  return [sendQuery({ type: 'query', what: 'names', name }), querySidebar(name)];
 }
 
 /** Handles the user's join of a room, on this or another device: switches to the room, or else adds a notice. */
@@ -60,16 +65,18 @@ export function onWelcome(model: ChatModel, { nick, person, session, position, r
     position: Math.max(model.position, position),
     onlineAfter: model.onlineAfter ?? position,
   };
-  const wanted = rooms.filter(
-    (name) => !isConversation(name) || !isIgnored(model.settings.ignored, { nick: name.slice(1) }),
-  );
-  const opened = wanted.reduce(openJoinedRoom, next);
+  // Conversations are opened by their rows of the sidebar.
+  const opened = rooms.filter((name) => !isConversation(name) || findRoom(next, name)).reduce(openJoinedRoom, next);
   return orDefaultRoom(model.session === '' ? inJoinedOrder(closeStaleRooms(opened, rooms), rooms) : opened);
 }
 
-/** Opens a room that the user is in. It counts as entirely unread until its read marker arrives. */
+/** Opens a room that the user is in. */
 function openJoinedRoom(model: ChatModel, name: string): ChatModel {
-  return changeRoom(model, name, (room) => ({ ...room, name, readThrough: room.readThrough ?? 0 }));
+  return changeRoom(model, name, (room) => ({
+    ...room,
+    name,
+    ...(room.readThrough === undefined && { readThrough: 0, awaitsMarker: true }),
+  }));
 }
 
 /** Closes rooms restored from the browser's cache that the user is no longer in, unless they have pending posts. */
@@ -85,8 +92,7 @@ function closeStaleRooms(model: ChatModel, joined: readonly string[]): ChatModel
 /** Sorts rooms in join order, then direct conversations, so that the room list is numbered alike in all the user's clients. */
 function inJoinedOrder(model: ChatModel, joined: readonly string[]): ChatModel {
   const all = [...new Set([...joined.flatMap((name) => findRoom(model, name) ?? []), ...model.rooms.values()])];
-  const isRoom = ({ name }: RoomModel) => !isConversation(name);
-  return inOrder(model, [...all.filter(isRoom), ...all.filter((room) => !isRoom(room))]);
+  return inDisplayOrder(inOrder(model, all));
 }
 
 /** If the user chose no room at startup, shows one that they are in, or joins the default room if they are in none. */

@@ -11,7 +11,6 @@ import {
   findMessage,
   type Listing,
   type LoggedEntry,
-  lastLoggedEntry,
   messageAt,
   type NoticeEntry,
   type RoomEntry,
@@ -19,7 +18,7 @@ import {
   viewEnd,
 } from './messages';
 import type { ChatModel } from './model';
-import type { RoomModel } from './room';
+import { conversationOf, type RoomModel } from './room';
 import { changeCurrent, changeRooms, findRoom, replaceRoom, roomsOf, viewerOf } from './rooms';
 import { recountUnread } from './unread';
 
@@ -35,7 +34,7 @@ const QUOTE = 'quote ';
 export function changeMessages(model: ChatModel, event: RoomEvent): ChatModel {
   const { conversation } = event;
   // A direct conversation is named after a nick, which may have changed while offline. So also look it up by its ID.
-  const renamed = () => roomsOf(model).find((one) => lastLoggedEntry(one)?.conversation === conversation);
+  const renamed = () => roomsOf(model).find((one) => conversationOf(one) === conversation);
   const room = findRoom(model, event.room) ?? (conversation === undefined ? undefined : renamed());
   if (!changesText(event)) return room ? replaceRoom(model, room, changeTarget(room, event)) : model;
   const changed = room ? replaceRoom(model, room, changeTexts(room, event, model)) : model;

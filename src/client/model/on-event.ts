@@ -15,7 +15,7 @@ import {
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
-import { announceLevelChange, LEVELS_ID, onInbox, onLevels, onTyping } from './attention';
+import { announceLevelChange, onInbox, onLevels, onTyping } from './attention';
 import { onAllRooms } from './completion';
 import { onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';
@@ -23,12 +23,11 @@ import { addEcho, afterPostUpdate, failEcho, roomOfPost } from './echoes';
 import { joinId, noEffects, sendQuery, type Updated } from './effects';
 import { onFetchError, onHistory } from './fetch-messages';
 import { onGotoError, onPlace } from './goto';
-import { onWelcome, TOPIC_ID } from './joining';
+import { onWelcome } from './joining';
 import { onQuoted, showListing } from './message-changes';
 import { appendNotice } from './messages';
 import type { ChatModel } from './model';
 import { onMessage, onRoomEvent } from './on-message';
-import { onMarkers, onMarkersError } from './read-markers';
 import { afterAnswer, forgetLog } from './room';
 import {
   changeCurrent,
@@ -43,6 +42,7 @@ import {
 } from './rooms';
 import { onFound, onSearchError } from './search';
 import { onSettings } from './settings';
+import { onSidebar } from './sidebar';
 import { onUpload } from './uploads';
 
 const JOIN_REFUSALS = ['bad-room', 'invite-only', 'room-renamed', 'too-many-rooms'];
@@ -75,8 +75,8 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : onSearchError(model, event), event));
     case 'answer':
       return noEffects(onAnswer(model, event));
-    case 'markers':
-      return noEffects(onMarkers(model, event));
+    case 'sidebar':
+      return noEffects(onSidebar(model, event));
     case 'place':
       return onPlace(model, event);
     case 'cluster':
@@ -101,6 +101,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(notice(model, whyLines(event).join('\n')));
     case 'invited':
       return noEffects(notice(model, ...invitationLines(event)));
+    case 'markers':
     case 'erased':
     case 'ended':
       return noEffects(model);
@@ -122,8 +123,6 @@ function forgetLogs(model: ChatModel): ChatModel {
   return {
     ...changeRooms(model, forgetLog),
     position: 0,
-    readMarkers: undefined,
-    areMarkersRequested: false,
     alarm: undefined,
     settings: DEFAULT_SETTINGS,
     allRooms: [],
@@ -158,7 +157,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
     if (without) return errorNotice(restoreRefusedInput(without, id), `not posted: ${message}`);
   }
   const failed = onPostError(model, id, code === UNCONFIRMED ? message : `not posted: ${message}`);
-  return failed ?? errorNotice(restoreRefusedInput(onMarkersError(model, id), id), `error: ${message}`);
+  return failed ?? errorNotice(restoreRefusedInput(model, id), `error: ${message}`);
 }
 
 /** Closes the empty conversation that a failed `/msg` opened. @returns undefined if none can be closed without losing text */
@@ -196,7 +195,6 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   if (event.what === 'own-settings') return onSettings(model, event);
   if (event.what === 'levels') {
     const next = onLevels(model, event);
-    if (event.id === LEVELS_ID) return next;
     // If the server pushed the notification levels (`isNews`), report only a change. If the user asked for them, print them all.
     return event.isNews ? announceLevelChange(model, next) : notice(next, answerLines(event).join('\n'));
   }
@@ -206,7 +204,7 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   const isTopic = event.what === 'rooms' && event.name !== '';
   const room = isTopic || event.what === 'names' ? findRoom(model, event.name) : undefined;
   const next = room ? replaceRoom(model, room, afterAnswer(room, event)) : model;
-  if (isTopic) return event.id === TOPIC_ID ? next : notice(next, text + topicSetter(model, event));
+  if (isTopic) return notice(next, text + topicSetter(model, event));
   return !room || room.namesRequested ? notice(next, text) : next;
 }
 

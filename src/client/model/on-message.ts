@@ -1,7 +1,7 @@
 /** Applies an incoming message or room event to the model. For speed, its room is looked up and replaced only once. Pure. */
 
 import { changesTarget } from '../../chat/event-kinds';
-import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
+import { conversationName, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
 import type { Level } from '../../chat/notification-levels';
 import { isPaused } from '../../chat/quiet-hours';
 import { counted } from '../../lib/format';
@@ -22,16 +22,17 @@ import {
   changeRooms,
   closeRoom,
   findRoom,
+  inDisplayOrder,
   notice,
   renameRoom,
   replaceRoom,
   roomsOf,
   roomToOpen,
   viewerOf,
+  withCurrentName,
 } from './rooms';
+import { isIdle, MAX_CONVERSATIONS, recountOnServer } from './sidebar';
 
-/** Max open direct conversations. Anybody can open one by messaging the user, so the list could otherwise grow unbounded. */
-const MAX_CONVERSATIONS = 100;
 /** The longest notification, in characters. It is only a hint, not the whole message. */
 const MAX_NOTIFICATION_CHARS = 120;
 
@@ -49,9 +50,12 @@ export function onMessage(earlier: ChatModel, event: MessageEvent): Updated {
 
 function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Updated {
   const viewer = viewerOf(before, room);
-  const { model: longer, effects } = fetchNewGap(afterMessage(changeTarget(room, event), event, viewer));
+  const { model: longer, effects: gap } = fetchNewGap(afterMessage(changeTarget(room, event), event, viewer));
+  const effects = [...gap, ...recountOnServer(room, event)];
   const stopped = before.typists.length > 0 ? onTyping(before, { ...event, on: false }) : before;
-  const changed = replaceRoom(stopped, room, longer);
+  const changed = isConversation(room.name)
+    ? inDisplayOrder(replaceRoom(stopped, room, { ...longer, latest: Math.max(room.latest, event.position) }))
+    : replaceRoom(stopped, room, longer);
   const isOwnInvitation = event.invitation !== undefined && event.session === before.session;
   const model = isOwnInvitation
     ? notice(changed, `you invited ${event.room.slice(1)} to #${event.invitation}`)
@@ -64,13 +68,12 @@ function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Up
 /** Resets a direct conversation if a new person has taken the partner's nick. The sign is that message numbers restart at 1. */
 function resetReusedConversation(model: ChatModel, { room: name, index, position, earlier }: MessageEvent): ChatModel {
   if (index !== 1 || earlier || !isConversation(name)) return model;
-  const unmarked = { ...model, readMarkers: model.readMarkers && new Map(model.readMarkers).set(fold(name), 0) };
   const room = findRoom(model, name);
-  if (!room) return unmarked;
-  const last = lastLoggedEntry(room);
-  if (!last || last.index === 0 || last.position >= position) return model;
+  const last = room && lastLoggedEntry(room);
+  const latest = last?.index ? last.position : room?.latest;
+  if (!room || !latest || latest >= position) return model;
   const text = `the username ${name.slice(1)} now belongs to somebody else`;
-  return replaceRoom(unmarked, room, appendNotice(forgetLog(room), { type: 'notice', text, time: model.time }, text));
+  return replaceRoom(model, room, appendNotice(forgetLog(room), { type: 'notice', text, time: model.time }, text));
 }
 
 /**
@@ -79,7 +82,7 @@ function resetReusedConversation(model: ChatModel, { room: name, index, position
  */
 function closeIdleConversation(model: ChatModel): ChatModel {
   const all = roomsOf(model).filter((room) => isConversation(room.name));
-  const idle = all.filter((room) => room !== model.current && room.echoes.length === 0 && room.draft === '');
+  const idle = all.filter((room) => isIdle(model, room)).reverse();
   const oldest = idle.find(({ unread }) => unread === 0) ?? idle[0];
   if (all.length < MAX_CONVERSATIONS || !oldest) return model;
   const { unread, name } = oldest;
@@ -112,10 +115,12 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
     const nick = event.event === 'nick' ? event.text : before.nick;
     return noEffects({ ...changeRooms(before, (room) => afterPresence(room, event)), nick });
   }
-  if (event.event === 'delete' && event.session === before.session) {
-    return noEffects(notice(changeMessages(before, event), 'Message deleted'));
+  if (changesTarget(event.event) || event.event === 'erased') {
+    const changed = changeMessages(before, event);
+    const isOwnDeletion = event.event === 'delete' && event.session === before.session;
+    const effects = recountOnServer(findRoom(before, event.room), event);
+    return { model: isOwnDeletion ? notice(changed, 'Message deleted') : changed, effects };
   }
-  if (changesTarget(event.event) || event.event === 'erased') return noEffects(changeMessages(before, event));
   if (event.again) return noEffects(showJoined(before, event) ?? before);
   const isOwnAction = event.nick === before.nick;
   if (isOwnAction && event.event === 'leave') return noEffects(leaveRoom(before, event.room));
@@ -138,17 +143,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
 }
 
 function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
-  const without = leaveRoom(model, room);
-  // Reset the read marker, because a new room may reuse the name.
-  const readMarkers = without.readMarkers && new Map(without.readMarkers).set(fold(room), 0);
-  return notice({ ...without, readMarkers }, `${nick} deleted ${roomLabel(room)}`);
-}
-
-/** Renames an open direct conversation to the room name in the event. The name changes when a participant changes their nick. */
-function withCurrentName(model: ChatModel, { room, conversation }: MessageEvent | RoomEvent): ChatModel {
-  if (conversation === undefined || findRoom(model, room)) return model;
-  const known = roomsOf(model).find((one) => lastLoggedEntry(one)?.conversation === conversation);
-  return known ? renameRoom(model, known.name, room) : model;
+  return notice(leaveRoom(model, room), `${nick} deleted ${roomLabel(room)}`);
 }
 
 /** Renames a direct conversation after a nick change, because it is named after the other participants. */

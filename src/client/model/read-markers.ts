@@ -1,124 +1,110 @@
-/** Syncs read markers (each room's last read message) between the user's devices, by sending and polling them. Pure. */
-import { fold } from '../../chat/names';
-import type { MarkersEvent } from '../session/events';
-import { type Effect, noEffects, sendQuery, type Updated } from './effects';
-import { loggedEntryBefore, viewEnd } from './messages';
+/** Decides what the user has read, opens a room at its first unread message, and sends read markers to the servers. Pure. */
+import type { Command } from '../../chat/commands';
+import { type Effect, noEffects, type Updated } from './effects';
+import { showFirstUnread } from './goto';
+import { lastLoggedEntry, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
-import type { RoomModel, Scrolled } from './room';
-import { changeCurrent, changeRooms, isLooking, roomsOf, viewerOf } from './rooms';
-import { applyReadMarker, firstUnreadAfter, markAllRead, markReadTo } from './unread';
+import { isJoined, type RoomModel, type Scrolled } from './room';
+import { changeCurrent, changeRooms, isLooking, isUpToDate, roomsOf, viewerOf } from './rooms';
+import { firstUnreadAfter, lastIndexOf, loadedThrough, markAllRead, markReadTo } from './unread';
 
 export interface ReadMarkers {
-  /** The servers' copy of the user's read markers, by room key; undefined until the servers have answered. */
-  readonly readMarkers: ReadonlyMap<string, number> | undefined;
   /** The rooms whose read position moved during the current update. `sendReadMarkers` empties this list. */
   readonly newlyRead: readonly RoomModel[];
-  readonly areMarkersRequested: boolean;
-  /** When the read markers were last queried, in milliseconds since the epoch. */
-  readonly markersRequestedAt: number;
-  /** Seconds (timer ticks) until the read markers are queried again; 0 if no such query is scheduled. */
-  readonly markersInTicks: number;
 }
 
-export const NO_MARKERS: ReadMarkers = {
-  readMarkers: undefined,
-  newlyRead: [],
-  areMarkersRequested: false,
-  markersRequestedAt: 0,
-  markersInTicks: 0,
-};
-
-/**
- * Implemented by the view: returns the indexes of the first and last visible message while the current room is scrolled up. It
- * may return undefined if the first unread message is not visible.
- */
+/** Implemented by the view: the indexes of the current room's first and last visible message; undefined if it cannot tell. */
 export type VisibleMessages = (model: ChatModel, scrolled: Scrolled) => readonly [number, number] | undefined;
 
-/** Polling interval for read markers while any room has unread messages, in milliseconds. */
-const MARKERS_MS = 60_000;
-/** The delay before read markers are queried a second time, in seconds. It lets another device's update reach the servers. */
-const SOON_TICKS = 3;
+const AT_END: Scrolled = { below: 0, hidden: 0, notices: [] };
 
-const ID = 'markers';
-
-export function hasUnread(model: ChatModel): boolean {
-  return roomsOf(model).some(({ unread }) => unread > 0);
-}
-
-/** Queries the read markers, to learn what the user has read on other devices. */
-export function queryMarkers(model: ChatModel): Updated {
-  if (model.areMarkersRequested || model.connection.state !== 'online') return noEffects(model);
-  const effects = [sendQuery({ type: 'query', what: 'markers', name: '' }, ID)];
-  return { model: { ...model, areMarkersRequested: true, markersRequestedAt: model.time }, effects };
-}
-
-/** Queries the read markers now and again shortly, because the first query may race with another device's update. */
-export function queryMarkersTwice(model: ChatModel): Updated {
-  return queryMarkers({ ...model, markersInTicks: SOON_TICKS });
-}
-
-/** Polls the read markers periodically, because messages that are unread here may have been read on another device. */
-export function queryMarkersAgain(model: ChatModel): Updated {
-  // An absolute difference, because this machine's clock may have been set back.
-  const isDue = Math.abs(model.time - model.markersRequestedAt) >= MARKERS_MS;
-  const next = { ...model, markersInTicks: Math.max(0, model.markersInTicks - 1) };
-  return model.markersInTicks === 1 || (isDue && hasUnread(model)) ? queryMarkers(next) : noEffects(next);
-}
-
-/** Handles a failed query for read markers, so that it can be retried. Errors of other queries are ignored. */
-export function onMarkersError(model: ChatModel, id: string): ChatModel {
-  return id === ID ? { ...model, areMarkersRequested: false } : model;
-}
-
-export function onMarkers(model: ChatModel, { markers }: MarkersEvent): ChatModel {
-  const isFirst = model.readMarkers === undefined;
-  const readMarkers = new Map(markers.map(({ room, index }) => [fold(room), index]));
-  const viewer = viewerOf(model);
-  const marked = changeRooms({ ...model, areMarkersRequested: false, readMarkers }, (room) => {
-    const index = readMarkers.get(room.key);
-    return index === undefined ? room : applyReadMarker(room, index, isFirst, room === model.current, viewer);
-  });
-  // Sending read markers was held back until this first answer from the servers, so check every room for an unsent one.
-  return isFirst ? { ...marked, newlyRead: roomsOf(marked) } : marked;
-}
-
-/** Marks messages as read up to the last visible one, unless the room is scrolled up and has unread messages above the view. */
-export function markVisibleRead(model: ChatModel, visible: VisibleMessages): ChatModel {
+/**
+ * Marks messages as read up to the last visible one, unless that would skip an unread one. If the user has just turned to the
+ * room and its first unread message is above the view, scrolls there instead.
+ */
+export function markVisibleRead(before: ChatModel, model: ChatModel, visible: VisibleMessages): Updated {
   const room = model.current;
-  if (room.readThrough === undefined || !isLooking(model)) return model;
-  const { scrolled, entries, readThrough } = room;
-  // This runs after every event, so return early, without calling the view, if there is nothing to mark.
-  const max = loggedEntryBefore(entries, viewEnd(room))?.index ?? 0;
-  if (max <= readThrough && (scrolled || room.unread === 0)) return model;
-  if (!scrolled) return changeCurrent(model, markAllRead);
-  const [first, through] = visible(model, scrolled) ?? [0, 0];
-  if (through <= readThrough) return model;
-  // Mark nothing as read if the user skipped unread messages above the view, because those would be marked too.
+  const { scrolled, readThrough, unread, opensAtUnread } = room;
+  if (readThrough === undefined || room.awaitsMarker || room.isKeptUnread || !isLooking(model)) return noEffects(model);
+  if (unread === 0) return noEffects(lastIndexOf(room) > readThrough ? changeCurrent(model, markAllRead) : model);
+  const last = lastLoggedEntry(room)?.index;
+  if (last === undefined || (opensAtUnread && room.earlier === 'requested')) return noEffects(model);
+  if (hasScrolledToEnd(before, model)) return noEffects(changeCurrent(model, markAllRead));
   const viewer = viewerOf(model);
-  const follows = first <= firstUnreadAfter(room, readThrough, viewer);
-  return follows ? changeCurrent(model, (same) => markReadTo(same, through, viewer)) : model;
+  const firstUnread = firstUnreadAfter(room, readThrough, viewer);
+  const [top, bottom] = visible(model, scrolled ?? AT_END) ?? [Number.POSITIVE_INFINITY, 0];
+  const seen = top <= firstUnread ? loadedThrough(room, firstUnread - 1, ({ index }) => index <= bottom) : 0;
+  const placed = opensAtUnread ? changeCurrent(model, (same) => ({ ...same, opensAtUnread: false })) : model;
+  // While missed messages are replayed, each one is at the bottom of the screen for too short a time to be read.
+  if (!isUpToDate(model) && model.position !== before.position) return noEffects(model);
+  if (seen >= firstUnread) return noEffects(changeCurrent(placed, (same) => markReadTo(same, seen, viewer)));
+  return opensAtUnread && !scrolled ? showFirstUnread(placed, firstUnread) : noEffects(placed);
 }
 
-/** Sends a read marker for each room in `newlyRead` in which the user has read further than the servers have recorded. */
+/** Whether the user went to the end of the room on purpose, and not by jumping to a message there or by posting. */
+function hasScrolledToEnd({ current: was, posts }: ChatModel, model: ChatModel): boolean {
+  const { key, scrolled, highlighted } = model.current;
+  return was.key === key && was.scrolled !== undefined && !scrolled && !highlighted && posts === model.posts;
+}
+
+/** Scrolls to the end of the current room, and marks it as read. */
+export function jumpToLatest(model: ChatModel): Updated {
+  return noEffects(changeCurrent(model, (room) => scrollToEnd(hasMarker(room) ? markAllRead(room) : room)));
+}
+
+/** Marks a message of the current room as unread, with all later ones. They stay unread until the user returns to the room. */
+export function markUnread(model: ChatModel, index: number): Updated {
+  const { name, readThrough = index } = model.current;
+  const read = Math.min(readThrough, index - 1);
+  const next = changeCurrent(model, (room) => ({
+    ...markReadTo(room, read, viewerOf(model)),
+    divider: read,
+    sentMarker: read,
+    isKeptUnread: true,
+    highlighted: undefined,
+  }));
+  // The command only moves a marker back, so the servers must first know how far the user had read.
+  const catchUp = read > model.current.sentMarker ? [post({ type: 'read', room: name, index: read })] : [];
+  return { model: next, effects: [...catchUp, post({ type: 'mark-unread', room: name, index: read + 1 })] };
+}
+
+/** Marks all rooms, conversations and threads as read, up to the last message that this client knows of. */
+export function markEverythingRead(model: ChatModel): Updated {
+  const threads = roomsOf(model)
+    .filter((room) => hasMarker(room) && (room.counted?.replies || room.counted?.replyMentions))
+    .map((room) => post({ type: 'read-thread', room: room.name, root: 0, index: lastIndexOf(room) }));
+  const read = changeRooms(model, (room) => (hasMarker(room) ? { ...markAllRead(room), divider: undefined } : room));
+  const flushed = flushReadMarkers(read);
+  return { model: flushed.model, effects: [...flushed.effects, ...threads] };
+}
+
+/** Queues a read marker for each room in `newlyRead` in which the user has read further than the servers know. */
 export function sendReadMarkers(model: ChatModel): Updated {
-  const { readMarkers, newlyRead } = model;
-  if (newlyRead.length === 0) return noEffects(model);
-  const effects = newlyRead
-    .filter(({ key }, at) => at === newlyRead.findLastIndex((room) => room.key === key))
-    .filter(({ key, readThrough = 0 }) => readMarkers && readThrough > (readMarkers.get(key) ?? 0))
+  if (model.newlyRead.length === 0) return noEffects(model);
+  const effects = [...new Set(model.newlyRead.flatMap(({ key }) => model.rooms.get(key) ?? []))]
+    .filter(isAhead)
     .map(({ name, readThrough = 0 }): Effect => ({ type: 'read', room: name, index: readThrough }));
   return { model: { ...model, newlyRead: [] }, effects };
 }
 
 /** Posts read markers immediately. The session's periodic batch would be too late for a user who is switching devices. */
 export function flushReadMarkers(model: ChatModel): Updated {
-  if (!model.readMarkers || model.connection.state !== 'online' || model.quitting) return noEffects(model);
-  const readMarkers = new Map(model.readMarkers);
-  const effects: Effect[] = [];
-  for (const { key, name: room, readThrough: index = 0, isKicked } of model.rooms.values()) {
-    if (isKicked || index <= (readMarkers.get(key) ?? 0)) continue;
-    readMarkers.set(key, index);
-    effects.push({ type: 'post', command: { type: 'read', room, index }, id: '' });
-  }
-  return { model: { ...model, readMarkers }, effects };
+  if (model.connection.state !== 'online' || model.quitting) return noEffects(model);
+  const effects = roomsOf(model)
+    .filter(isAhead)
+    .map(({ name, readThrough = 0 }) => post({ type: 'read', room: name, index: readThrough }));
+  const next = changeRooms(model, (room) => (isAhead(room) ? { ...room, sentMarker: room.readThrough ?? 0 } : room));
+  return { model: next, effects };
+}
+
+function hasMarker(room: RoomModel): boolean {
+  return isJoined(room) && !room.awaitsMarker;
+}
+
+function isAhead(room: RoomModel): boolean {
+  return hasMarker(room) && (room.readThrough ?? 0) > room.sentMarker;
+}
+
+function post(command: Command): Effect {
+  return { type: 'post', command, id: '' };
 }

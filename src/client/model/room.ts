@@ -2,6 +2,7 @@
 
 import { fold, isConversation, nicksIn } from '../../chat/names';
 import { type Level, usualLevel } from '../../chat/notification-levels';
+import type { SidebarRow } from '../../protocol/wire/sidebar';
 import type { AnswerEvent, HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
 import { eventText, shownText } from '../text/events';
@@ -44,7 +45,21 @@ export interface RoomModel {
   readonly unfolded: readonly number[];
   /** The people in the room, in the order of joining. */
   readonly people: readonly Person[];
-  /** How many messages of others are unread, including those that are not loaded. */
+  /** Whether the members were queried since the last reconnect. That happens when the room is shown. */
+  readonly hasPeople: boolean;
+  /** The position of a conversation's last message, by which conversations are sorted; 0 if it is unknown. */
+  readonly latest: number;
+  /** The server's latest count of the unread messages. */
+  readonly counted: SidebarRow | undefined;
+  /** Whether the user is a member whose read marker has not arrived yet. Until then nothing is counted or marked as read. */
+  readonly awaitsMarker: boolean;
+  /** The read marker that the servers have, or that is on its way to them. */
+  readonly sentMarker: number;
+  /** Whether to scroll to the first unread message when the user next looks at the room. */
+  readonly opensAtUnread: boolean;
+  /** Set by "Mark unread": looking at the room marks nothing as read until the user has left it. */
+  readonly isKeptUnread: boolean;
+  /** How many messages of others are unread outside of threads, including those that are not loaded. */
   readonly unread: number;
   /** How many of the unread messages mention the user or are direct messages. */
   readonly mentions: number;
@@ -112,6 +127,13 @@ const MAX_COLOURS = 20;
 /** The initial values of the room fields that must be reset if the cluster is recreated or restored from a backup. */
 const INITIAL_LOG_STATE = {
   isKicked: false,
+  hasPeople: false,
+  latest: 0,
+  counted: undefined,
+  awaitsMarker: false,
+  sentMarker: 0,
+  opensAtUnread: true,
+  isKeptUnread: false,
   unread: 0,
   mentions: 0,
   readThrough: undefined,
@@ -175,7 +197,15 @@ export function afterRoomEvent(room: RoomModel, event: RoomEvent, viewer: RoomVi
   };
   if (!isOwn || event.event !== 'join' || room.people.length > 0) return next;
   // If the user has never read this room, nothing from before the join counts as unread.
-  return recountUnread({ ...next, readThrough: next.readThrough || event.index }, viewer);
+  const readThrough = next.readThrough || event.index;
+  // The session has fetched the latest messages as part of the join.
+  const earlier = next.earlier === 'unrequested' ? 'maybe' : next.earlier;
+  return recountUnread({ ...next, readThrough, earlier, hasPeople: true }, viewer);
+}
+
+/** The ID of a direct conversation, which stays the same when a participant changes their nick. */
+export function conversationOf(room: RoomModel): number | undefined {
+  return lastLoggedEntry(room)?.conversation ?? room.counted?.conversation;
 }
 
 /** Whether the servers have confirmed that the user is in the room, and the user has not been kicked since. */
@@ -195,7 +225,7 @@ export function afterHistory(room: RoomModel, { id, messages, more }: HistoryEve
   const echoes = room.echoes.filter(({ position }) => !positions.has(position));
   const hasReplies = room.hasReplies || messages.some(({ target }) => target);
   const longer = { ...insertEntries(room, messages), echoes, earlier, deletedThrough, hasReplies };
-  const counted = viewer.seesEnd ? longer : recountUnread(longer, viewer);
+  const counted = recountUnread(longer, viewer);
   // If the timeline is too long, evict from the end opposite to the page that was just fetched.
   return isOldest ? dropNewest(counted, MAX_ENTRIES_SCROLLED) : dropOldest(counted, MAX_ENTRIES_SCROLLED);
 }
@@ -220,6 +250,8 @@ export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
     ...both,
     echoes: [...room.echoes, ...other.echoes].filter(({ position }) => !hasMessage(both.entries, position)),
     readThrough: room.readThrough ?? other.readThrough,
+    counted: room.counted ?? other.counted,
+    latest: Math.max(room.latest, other.latest),
     failed: [...room.failed, ...other.failed],
     hasReplies: room.hasReplies || other.hasReplies,
     unread: room.unread + other.unread,

@@ -1,9 +1,9 @@
 /** Operations on the set of open rooms: find, update, open, close and show. Pure. */
-import { fold } from '../../chat/names';
+import { fold, isConversation } from '../../chat/names';
 import { sanitizeWithTabs } from '../text/sanitize';
 import { appendNotice, type NoticeEntry } from './messages';
 import type { ChatModel } from './model';
-import { newRoom, type RoomModel, type RoomViewer, withConversation, withoutOldDivider } from './room';
+import { conversationOf, newRoom, type RoomModel, type RoomViewer, withConversation, withoutOldDivider } from './room';
 
 /** The name of the placeholder room that is shown while the user is in no room. It holds only notices. */
 export const NO_ROOM = '';
@@ -18,8 +18,8 @@ export function findRoom({ rooms }: ChatModel, name: string): RoomModel | undefi
   return rooms.get(fold(name));
 }
 
-/** Builds a room's initial state from its saved draft, read marker and notification level. Does not add it to the model. */
-export function roomToOpen({ current, drafts, draftIds, readMarkers, levels }: ChatModel, name: string): RoomModel {
+/** Builds a room's initial state from its saved draft and notification level. Does not add it to the model. */
+export function roomToOpen({ current, drafts, draftIds, levels }: ChatModel, name: string): RoomModel {
   const room = newRoom(name, draftIds);
   if (room.key === current.key) return current;
   const draft = sanitizeWithTabs(drafts.find((each) => fold(each.name) === room.key)?.text ?? '');
@@ -27,7 +27,6 @@ export function roomToOpen({ current, drafts, draftIds, readMarkers, levels }: C
     ...room,
     draft,
     cursor: draft.length,
-    readThrough: readMarkers?.get(room.key),
     level: levels.get(room.key) ?? room.level,
   };
 }
@@ -70,6 +69,25 @@ export function inOrder(model: ChatModel, rooms: readonly RoomModel[]): ChatMode
   return { ...model, rooms: new Map(rooms.map((room) => [room.key, room])) };
 }
 
+/** Sorts the list as on all the user's devices: rooms first, then conversations with the latest message first. */
+export function inDisplayOrder(model: ChatModel): ChatModel {
+  const isDirect = ({ name }: RoomModel) => Number(isConversation(name));
+  return inOrder(
+    model,
+    roomsOf(model).toSorted((a, b) => isDirect(a) - isDirect(b) || b.latest - a.latest),
+  );
+}
+
+/** Gives an open direct conversation its present name, which changes when a participant changes their nick. */
+export function withCurrentName(
+  model: ChatModel,
+  { room, conversation }: { readonly room: string; readonly conversation?: number },
+): ChatModel {
+  if (!conversation || findRoom(model, room)) return model;
+  const known = roomsOf(model).find((one) => conversationOf(one) === conversation);
+  return known ? renameRoom(model, known.name, room) : model;
+}
+
 /** Renames a room or conversation. If one with the new name is open, the two are merged at the earlier place in the list. */
 export function renameRoom(model: ChatModel, from: string, to: string): ChatModel {
   const [room, other] = [findRoom(model, from), findRoom(model, to)];
@@ -89,10 +107,8 @@ export function closeRoom(model: ChatModel, name: string): ChatModel {
   if (!closed) return model;
   const all = roomsOf(model);
   const others = all.filter((room) => room !== closed);
-  const { readMarkers: markers, draftIds } = model;
-  // Remember the read position in case the room is reopened.
-  const readMarkers = markers && closed.readThrough ? new Map(markers).set(closed.key, closed.readThrough) : markers;
-  const without = { ...inOrder(model, others), readMarkers };
+  const { draftIds } = model;
+  const without = inOrder(model, others);
   if (model.current !== closed) return without;
   const next = others[Math.max(0, all.indexOf(closed) - 1)];
   return { ...without, current: next ?? newRoom(NO_ROOM, draftIds), draftIds: draftIds + 1 };
@@ -104,7 +120,12 @@ export function showRoom(model: ChatModel, name: string): ChatModel {
   const { key } = model.current;
   if (!room || room.key === key) return model;
   if (!model.rooms.has(key)) return { ...model, current: room };
-  const left = changeCurrent(model, (same) => ({ ...withoutOldDivider(same), highlighted: undefined }));
+  const left = changeCurrent(model, (same) => ({
+    ...withoutOldDivider(same),
+    highlighted: undefined,
+    opensAtUnread: true,
+    isKeptUnread: false,
+  }));
   return { ...left, current: room, previous: key };
 }
 
@@ -138,10 +159,15 @@ export function isLooking({ focused, covered, connecting }: ChatModel): boolean 
   return focused && !covered && !connecting;
 }
 
+/** Whether messages arrive as they are posted. Otherwise they are missed ones, which are replayed after a reconnect. */
+export function isUpToDate({ connection: { state } }: ChatModel): boolean {
+  return state === 'online' || state === 'slowed' || state === 'no-majority';
+}
+
 /** Collects the information about the user that a room needs to count unread messages and mentions. */
 export function viewerOf(model: ChatModel, room = model.current): RoomViewer {
   const { session, nick, settings, current, onlineAfter } = model;
   const { ignored, keywords: highlights } = settings;
-  const seesEnd = isLooking(model) && room.key === current.key && !room.scrolled;
+  const seesEnd = isLooking(model) && isUpToDate(model) && room.key === current.key && !room.scrolled;
   return { session, nick, ignored, highlights, onlineAfter, seesEnd };
 }

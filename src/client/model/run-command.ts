@@ -26,10 +26,11 @@ import { List } from './list';
 import { findMessage, lastMessageOf, loggedEntryBefore, messageAt, messagesIn, scrollToEnd, viewEnd } from './messages';
 import type { ChatModel } from './model';
 import { setPreference } from './preferences';
+import { jumpToLatest, markEverythingRead, markUnread } from './read-markers';
 import type { RoomModel } from './room';
 import { changeCurrent, changeRoom, errorNotice, findRoom, notIn, notice, openRoom, showRoom } from './rooms';
 import { startSearch } from './search';
-import { markAllRead } from './unread';
+import { lastIndexOf, markAllRead } from './unread';
 
 export interface Posting {
   /** A counter of posted commands, whose value is the ID of the latest one. */
@@ -149,9 +150,8 @@ function runCommand(model: ChatModel, command: Command): Updated {
     // Do not create a missing room unless the user said so: the name may be a typo.
     return post(next, { ...command, create: command.create ?? false });
   }
-  // A direct conversation has no membership on the servers, so leaving it only closes it locally.
-  if (command.type === 'leave' && isConversation(command.room))
-    return noEffects(closeConversation(model, command.room));
+  // A direct conversation has no membership on the servers, so leaving it only closes it.
+  if (command.type === 'leave' && isConversation(command.room)) return closeConversation(model, command.room);
   if ('index' in command) return postAboutMessage(model, command);
   if ('target' in command) return post(pick(model, undefined), command);
   if (command.type !== 'leave') return post(model, command);
@@ -166,6 +166,7 @@ function nextPostId({ posts }: ChatModel): string {
 function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly index: number }>): Updated {
   const index = command.index || targetMessageIndex(model.current);
   if (!index) return noEffects(errorNotice(model, NO_MESSAGE));
+  if (command.type === 'mark-unread') return markUnread(model, index);
   const text = command.type === 'edit' && { text: withEmoji(command.text) };
   // Deselect the selected message, unless the user clicked a reaction: a click does not act on the selection.
   const isClick = command.type === 'react' && command.index > 0;
@@ -255,13 +256,14 @@ function runAfterReview(model: ChatModel, action: Action, typed: string): Update
 }
 
 /** Closes a conversation, unless it has a pending post, whose outcome the user would then never see. */
-function closeConversation(model: ChatModel, name: string): ChatModel {
-  const isPosting = findRoom(model, name)?.echoes.some(({ state }) => state !== 'committed');
-  if (!isPosting) return leaveRoom(model, name);
-  return notice(
-    model,
-    `your last message to ${name.slice(1)} is still being sent: /leave again in a moment, or /cancel it first`,
-  );
+function closeConversation(model: ChatModel, name: string): Updated {
+  const room = findRoom(model, name);
+  if (room?.echoes.some(({ state }) => state !== 'committed')) {
+    const text = `your last message to ${name.slice(1)} is still being sent: /leave again in a moment, or /cancel it first`;
+    return noEffects(notice(model, text));
+  }
+  const command = { type: 'close-conversation', room: name, index: room ? lastIndexOf(room) : 0 } as const;
+  return { model: leaveRoom(model, name), effects: command.index > 0 ? [{ type: 'post', command, id: '' }] : [] };
 }
 
 function switchTo(model: ChatModel, name: string): ChatModel {
@@ -343,6 +345,10 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
       return setPreference(model, command.key, command.value);
     case 'clear':
       return noEffects(changeCurrent(model, clear));
+    case 'latest':
+      return jumpToLatest(model);
+    case 'read-all':
+      return markEverythingRead(model);
     case 'goto':
       return goToPlace(model, command.place);
     case 'found':

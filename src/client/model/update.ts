@@ -11,22 +11,14 @@ import { DEFAULT_PREFERENCES, PREFERENCE_NAMES, type PreferenceName, type Prefer
 import type { ClientEvent } from '../session/events';
 import { NO_ATTENTION, tellTyping } from './attention';
 import { NO_COMPLETION } from './completion';
-import { firstConnection } from './connection';
+import { fetchPeople, firstConnection } from './connection';
 import type { Drafts } from './drafts';
 import { andThen, joinRoom, noEffects, type Updated } from './effects';
-import { fetchFirstMessages } from './fetch-messages';
-import { goToPlace, recountAfterJump } from './goto';
+import { fetchFirstMessages, fetchUnreadAhead } from './fetch-messages';
+import { goToPlace } from './goto';
 import { fetchQuoted } from './message-changes';
 import type { ChatModel } from './model';
-import {
-  flushReadMarkers,
-  markVisibleRead,
-  NO_MARKERS,
-  queryMarkersAgain,
-  queryMarkersTwice,
-  sendReadMarkers,
-  type VisibleMessages,
-} from './read-markers';
+import { flushReadMarkers, markVisibleRead, sendReadMarkers, type VisibleMessages } from './read-markers';
 import { newRoom, withoutOldDivider } from './room';
 import { changeCurrent, NO_ROOM, notice, openRoom, showRoom } from './rooms';
 import { INITIAL_POSTING } from './run-command';
@@ -57,7 +49,7 @@ export interface Opening {
 
 export function opening(options: Opening, time: number): Updated {
   const { room, greeting, link, drafts = [], isDefaultRoom = false, otherRooms = [] } = options;
-  // Rooms are opened once they are joined. Direct conversations saved by the previous run are reopened immediately.
+  // Rooms are opened once they are joined. Direct conversations with a saved draft are reopened immediately.
   const names = [room, ...drafts.map(({ name }) => name).filter(isConversation)];
   const opened = showRoom(names.reduce(openRoom, emptyModel(options, time)), room);
   const joining: Updated = {
@@ -72,7 +64,7 @@ function emptyModel(options: Opening, time: number): ChatModel {
   return {
     ...firstConnection(time, options.startsCluster),
     ...INITIAL_POSTING,
-    ...NO_MARKERS,
+    newlyRead: [],
     ...NO_COMPLETION,
     ...NO_ATTENTION,
     nick,
@@ -116,25 +108,27 @@ export function afterChange(
   const { current, connection } = changed;
   const mayLackMessages =
     connection.state === 'online' && (current.name !== before.current.name || before.connection.state !== 'online');
-  const fetched = mayLackMessages ? fetchFirstMessages(changed) : noEffects(changed);
+  const fetched = mayLackMessages ? andThen(fetchFirstMessages(changed), fetchPeople) : noEffects(changed);
   // Mark nothing as read while a newly joined room's recent history is still arriving, one message at a time.
   const isJoinHistory = cause?.type === 'message' && cause.earlier === true;
   const quoted = andThen(fetched, (model) => fetchQuoted(before, model));
   const typing = andThen(quoted, (model) => (cause ? noEffects(model) : tellTyping(before, model)));
-  return andThen(typing, (model) =>
-    sendReadMarkers(isJoinHistory ? model : recountAfterJump(model, markVisibleRead(model, visible))),
+  const read = isJoinHistory ? typing : andThen(typing, (model) => markVisibleRead(before, model, visible));
+  return andThen(
+    andThen(read, (model) => fetchUnreadAhead(before, model)),
+    sendReadMarkers,
   );
 }
 
 /** Called once a second. @param nextTryMs time until the client's next attempt to reconnect, if one is scheduled */
 export function onTick(model: ChatModel, nextTryMs: number | undefined): Updated {
-  return queryMarkersAgain({ ...model, nextTry: nextTryMs === undefined ? undefined : model.time + nextTryMs });
+  return noEffects({ ...model, nextTry: nextTryMs === undefined ? undefined : model.time + nextTryMs });
 }
 
-/** Syncs read markers when the view gains or loses the focus, because the user may also read on another device. */
+/** Sends read markers when the view loses the focus, because the user may go on reading on another device. */
 export function onFocus(model: ChatModel, focused: boolean): Updated {
   const next = { ...model, focused };
   if (!focused) return flushReadMarkers(next);
   const isBack = !model.focused && model.current.key !== NO_ROOM;
-  return queryMarkersTwice(isBack ? changeCurrent(next, withoutOldDivider) : next);
+  return noEffects(isBack ? changeCurrent(next, withoutOldDivider) : next);
 }

@@ -9,6 +9,7 @@ import type { DetailedOther, MessageMarks } from '../../chat/event-kinds';
 import type { QueryKind, QueryResult } from '../../chat/queries';
 import type { Range } from '../../chat/search-words';
 import type { ServerSummary } from '../../protocol/wire/client';
+import type { SidebarRow } from '../../protocol/wire/sidebar';
 import type { Invitation } from './invitations';
 
 export interface WelcomeEvent {
@@ -381,6 +382,12 @@ export interface MarkersEvent extends Reply {
   readonly markers: readonly { readonly room: string; readonly index: number }[];
 }
 
+/** The user's rooms in the order of joining, then their conversations, the latest first; or the one row that was requested. */
+export interface SidebarEvent extends Reply {
+  readonly type: 'sidebar';
+  readonly rows: readonly SidebarRow[];
+}
+
 /** An invitation or credential was created, with which a new device can log in. */
 export interface InvitedEvent {
   readonly type: 'invited';
@@ -428,5 +435,6 @@ export type ClientEvent =
   | DiscontinuityEvent
   | PlaceEvent
   | MarkersEvent
+  | SidebarEvent
   | InvitedEvent
   | EndedEvent;

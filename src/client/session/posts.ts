@@ -32,7 +32,7 @@ import { Retry } from './retry';
 
 /** The message of the error `unconfirmed`. */
 export const MAYBE_POSTED = 'not confirmed: the message may or may not have been posted';
-const NOT_UPGRADED = 'this command is not available until all servers are upgraded and running; try again later';
+export const NOT_UPGRADED = 'this command is not available until all servers are upgraded and running; try again later';
 const CLUSTER_REPLACED = 'the cluster has been restored or recreated since you wrote this';
 /** About how many UTF-16 units of a command an error quotes. */
 const MAX_QUOTED_UNITS = 80;
@@ -410,7 +410,7 @@ function isChange(command: Command): boolean {
 
 /** Whether to suppress a command's `ack` or `error` event. True for read markers that no caller in this process waits for. */
 function isSilent({ command, id, postedMs }: OutstandingCommand): boolean {
-  return command.type === 'read' && (id === '' || postedMs === undefined);
+  return (command.type === 'read' || command.type === 'close-conversation') && (id === '' || postedMs === undefined);
 }
 
 /** The error text for a dropped command of an earlier process. It quotes the command, which the user can no longer see. */

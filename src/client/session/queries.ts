@@ -8,6 +8,7 @@
 
 import { changesTarget } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
+import { QUERIES } from '../../chat/queries';
 import { MAX_THREAD_MESSAGES } from '../../chat/replies';
 import { type ClientLimits, isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
@@ -29,10 +30,11 @@ import {
   type Origin,
   type Refusal,
 } from './events';
-import type { Delivery } from './posts';
+import { type Delivery, NOT_UPGRADED } from './posts';
 import { Retry } from './retry';
 import { eventOf, withLater } from './rooms';
 import type { SearchQuery } from './searches';
+import type { SidebarQuery } from './sidebar';
 
 /** The type of the server's reply to each type of query. */
 const REPLY_TYPES = {
@@ -43,6 +45,7 @@ const REPLY_TYPES = {
   why: 'why',
   cluster: 'cluster',
   place: 'place',
+  sidebar: 'sidebar',
   chunk: 'stored',
   content: 'content',
   pushes: 'pushes',
@@ -51,10 +54,10 @@ const REPLY_TYPES = {
 type SentQuery = Extract<ClientRequest, { readonly type: keyof typeof REPLY_TYPES }>;
 type WithoutId<Full> = Full extends SentQuery ? Omit<Full, 'id'> : never;
 /** A query without its ID, which is assigned when the query is queued. */
-export type Query = PlainQuery | SearchQuery | ThreadQuery | { readonly type: 'inbox' };
+export type Query = PlainQuery | SearchQuery | SidebarQuery | ThreadQuery | { readonly type: 'inbox' };
 export type QuietQuery = Extract<SingleQuery, { readonly type: 'chunk' | 'content' | 'pushes' }>;
 type SingleQuery = WithoutId<SentQuery>;
-type PlainQuery = Exclude<SingleQuery, QuietQuery | { readonly type: 'search' | 'thread' }>;
+type PlainQuery = Exclude<SingleQuery, QuietQuery | { readonly type: 'sidebar' | 'search' | 'thread' }>;
 /** Fetches a page of the thread of the message with this index; 0 means the room's last message. By default, the last page. */
 type ThreadQuery = { readonly type: 'thread'; readonly room: string; readonly index: number } & {
   readonly [Name in 'before' | 'after' | 'limit']?: number | undefined;
@@ -223,6 +226,16 @@ export class Queries {
     else if (entry || id === 0) this.out.emitError(code, message, entry?.origin);
   }
 
+  /**
+   * Handles a `bad-request` without an ID, by which a server of 0.2.0 answers a query that it cannot decode.
+   * @returns whether such a query was in flight. The oldest one then fails with the code `upgrading`
+   */
+  failTooNew(): boolean {
+    const entry = [...this.pending.values()].find(({ isSent, query }) => isSent && isNewQuery(query));
+    if (entry) this.onError({ type: 'error', id: entry.query.id, seq: 0, code: 'upgrading', message: NOT_UPGRADED });
+    return entry !== undefined;
+  }
+
   /** Sends the queries that waited for commands up to this sequence number, which have now been confirmed or refused. */
   onSettled(through: number): void {
     if (through === this.settledThrough) return;
@@ -326,13 +339,21 @@ export class Queries {
         const { index, position } = answer;
         return { type: 'place', room: name, time: query.time, index, ...(position > 0 && { position }) };
       }
-      case 'found': // Answers for searches, transfers and push notifications always go to a callback.
+      case 'found': // Answers for searches, the sidebar, transfers and push notifications always go to a callback.
+      case 'sidebar':
       case 'stored':
       case 'content':
       case 'pushes':
         return undefined;
     }
   }
+}
+
+/** Whether a query is unknown to servers of 0.2.0. */
+function isNewQuery(query: SingleQuery): boolean {
+  return query.type === 'query'
+    ? 'since' in (QUERIES.get(query.what) ?? {})
+    : ['sidebar', 'thread'].includes(query.type);
 }
 
 /** The name of the room or person that a query is about; '' for none. */

@@ -22,11 +22,19 @@ export class ReadMarkers {
     dropOldest(this.unsent);
   }
 
+  /**
+   * Forgets what was sent for a room, because "Mark unread" can move the servers' marker back.
+   * @param through an unsent marker up to this index is dropped too
+   */
+  forget(room: string, through = Number.POSITIVE_INFINITY): void {
+    this.sent.delete(room);
+    if ((this.unsent.get(room) ?? 0) <= through) this.unsent.delete(room);
+  }
+
   /** Moves or drops the markers of a renamed or deleted room, as its name may be reused. @param next the new name, if any */
   onNameFreed(room: string, next?: string): void {
     const index = this.unsent.get(room);
-    this.unsent.delete(room);
-    this.sent.delete(room);
+    this.forget(room);
     if (next !== undefined && index !== undefined) this.mark(next, index);
   }
 

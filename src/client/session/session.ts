@@ -26,7 +26,7 @@ import type { ToClientFrame } from '../../protocol/wire/frames';
 import { Connection, type PayloadOrder } from './connection';
 import { EffectQueue, type SessionEffect } from './effects';
 import { Erasures } from './erasures';
-import { isOtherLog, NO_ORIGIN, OTHER_LOG, SESSION_GONE, SESSION_SHARED } from './events';
+import { idOf, isOtherLog, NO_ORIGIN, type Origin, OTHER_LOG, SESSION_GONE, SESSION_SHARED } from './events';
 import { GapDetector } from './gaps';
 import { Identity, type IdentityOptions } from './identity';
 import { Mentions } from './mention-queries';
@@ -39,6 +39,7 @@ import { Retry } from './retry';
 import { Rooms, type RoomsOptions } from './rooms';
 import { type Outbox, SessionSaver } from './saved-session';
 import { search } from './searches';
+import { Sidebar, type SidebarQuery } from './sidebar';
 
 export interface SessionOptions extends IdentityOptions, RoomsOptions {
   /** The cluster's name; '' for any. */
@@ -101,6 +102,7 @@ export class ClientSession {
   private readonly reader: Readonly<LogReader>;
   private readonly rooms: Readonly<Rooms>;
   private readonly queries: Queries;
+  private readonly sidebar: Sidebar;
   private readonly gaps: GapDetector;
   private readonly outages: Outages;
   private readonly erasures: Erasures;
@@ -146,6 +148,13 @@ export class ClientSession {
     });
     const { identity, posts, reader, queries } = this;
     this.rooms = new Rooms(options, queries, out, identity);
+    this.sidebar = new Sidebar(queries, out, {
+      nowMs: () => this.nowMs,
+      onRows: (rows) => {
+        for (const { room, read } of rows) this.markers.forget(room, read);
+        out.emit({ type: 'sidebar', rows });
+      },
+    });
     this.gaps = new GapDetector(queries, out);
     this.outages = new Outages(this.gaps, this.outstanding, out);
     this.erasures = new Erasures(queries, out);
@@ -209,8 +218,9 @@ export class ClientSession {
 
   /** Milliseconds from the last call until the next `tick` is due; may be Infinity. */
   get tickMs(): number {
-    const { stage, reader, outstanding, queries, erasures, markers } = this;
-    const isIdle = reader.isIdle && outstanding.size + queries.size === 0 && erasures.isIdle && markers.isIdle;
+    const { stage, reader, outstanding, queries, erasures, markers, sidebar } = this;
+    const isIdle =
+      outstanding.size + queries.size === 0 && [reader, erasures, markers, sidebar].every((part) => part.isIdle);
     return stage === 'reading' && isIdle ? Math.max(TICK_MS, this.connection.idleMs(this.nowMs)) : TICK_MS;
   }
 
@@ -240,6 +250,7 @@ export class ClientSession {
   post(command: Command, id: string, nowMs: number, line = 0): Effects {
     this.nowMs = nowMs;
     this.rooms.onCommand(command);
+    if (command.type === 'mark-unread') this.markers.forget(command.room);
     this.posts.add(command, { id, line }, nowMs);
     return this.out.take();
   }
@@ -299,11 +310,20 @@ export class ClientSession {
     const markers = query.type === 'query' && query.what === 'markers' ? this.outstanding.everSent : 0;
     const options = { after: Math.max(this.posts.lastChange, markers), origin };
     if (query.type === 'search') search(this.queries, this.out, query, options);
+    else if (query.type === 'sidebar') this.querySidebar(query, origin);
     else if (query.type === 'thread') this.queries.thread(query, options);
     else if (query.type === 'query' && messageListOf(query.what)) this.queries.listMessages(query, options);
     else if (query.type === 'inbox') this.mentions.inbox(this.nick, options);
     else this.queries.sendQuery(query, options);
     return this.out.take();
+  }
+
+  private querySidebar(query: SidebarQuery, origin: Origin): void {
+    // The rows depend on read markers, so the query waits for all sent commands.
+    const after = Math.max(this.posts.lastChange, this.outstanding.everSent);
+    if (query.watch) this.sidebar.watch(query.room, after);
+    else
+      this.sidebar.fetch(query, { after, origin }, (rows) => this.out.emit({ type: 'sidebar', rows, ...idOf(origin) }));
   }
 
   /** Sends a query whose answer or error goes to a callback, instead of being emitted as an event. */
@@ -328,6 +348,7 @@ export class ClientSession {
       this.reader.tick(nowMs);
       this.posts.tick(nowMs);
       this.erasures.tick(nowMs);
+      this.sidebar.fetchStale();
       if (this.markers.tick(nowMs)) this.sendPosts();
     }
     return this.finishStep();
@@ -470,6 +491,7 @@ export class ClientSession {
     this.openRetry.disarm();
     this.out.emit({ type: 'welcome', session, server, nick, person, position, rooms: rooms.map(({ name }) => name) });
     this.isRestored = false;
+    this.sidebar.welcomed = rooms;
     this.rooms.onWelcome(rooms, this.reader.position, time);
     this.outages.onSentAgain(this.posts.flushAll(this.nowMs));
     this.queries.resendAll();
@@ -585,16 +607,20 @@ export class ClientSession {
         return this.sendPosts();
       case 'found':
       case 'answer':
+      case 'sidebar':
       case 'place':
       case 'why':
       case 'stored':
       case 'content':
       case 'pushes':
         return this.queries.onAnswer(message);
+      case 'sidebar-changed':
+        return this.sidebar.onChanged(message.room);
       case 'pushes-due':
         return this.options.onPushesDue?.();
       case 'error':
         if (message.code === 'not-open') return this.open();
+        if (message.id === 0 && message.code === 'bad-request' && this.queries.failTooNew()) return;
         if (message.id === 0 && this.posts.replaceTooNew(message.code, this.nowMs)) return;
         this.queries.onError(message);
         return this.outages.onProgress();
@@ -642,6 +668,8 @@ export class ClientSession {
     this.rooms.enter();
     this.outages.onSentAgain(this.posts.resolve());
     this.sendPosts();
+    // Changes of the sidebar are not replayed, and a new server does not know of the subscription.
+    this.sidebar.onChanged('');
     this.outages.onLive(this.servedBy, this.nowMs);
     this.connection.emitOnline();
   }

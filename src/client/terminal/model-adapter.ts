@@ -20,7 +20,7 @@ export function withChat(before: WindowState, changed: ChatModel | Updated): Win
   const effects: WindowEffect[] = [];
   for (const effect of wanted) {
     if (effect.type === 'help') state = { ...state, overlay: { type: 'help', admins: effect.admins, top: 0 } };
-    else if (effect.type === 'reveal') state = reveal(state, effect.room);
+    else if (effect.type === 'reveal') state = reveal(state, effect.room, effect.index);
     else if (effect.type === 'found') state = showFound(state);
     else effects.push(effect);
   }
@@ -46,13 +46,13 @@ function showFound(state: WindowState): WindowState {
   return { ...state, foundAt: at, overlay: { type: 'found', at, top: Math.max(0, at - 1) } };
 }
 
-/** Makes the highlighted message of a room the first visible one. */
-function reveal(state: WindowState, key: string): WindowState {
+/** Makes a message of a room the first visible one. */
+function reveal(state: WindowState, key: string, index: number): WindowState {
   const chat = changeRoom(state.chat, key, (room) => {
-    const { entries, highlighted = 0, scrolled: { notices = [] } = {} } = room;
+    const { entries, scrolled: { notices = [] } = {} } = room;
     // Compute the scroll position without the notices that were just appended, which must stay below the visible rows.
     const earlier = { ...room, entries: entries.first(entries.length - notices.length) };
-    const scrolled = scrolledTo(earlier, findMessage(entries, highlighted) ?? 0, paneOf(state));
+    const scrolled = scrolledTo(earlier, findMessage(entries, index) ?? 0, paneOf(state));
     return { ...room, scrolled: scrolled && { ...scrolled, below: scrolled.below + notices.length, notices } };
   });
   return { ...state, chat };
@@ -89,8 +89,6 @@ export function visibleIn(state: WindowState): VisibleMessages {
   return (chat, scrolled) => {
     const room = chat.current;
     const pane = paneOf({ ...state, chat });
-    const last = lastVisible(room, scrolled, pane);
-    // If more messages are unread than the pane has rows, the first of them is off screen, so skip computing the visible range.
-    return last - (room.readThrough ?? 0) > pane.height ? undefined : [firstVisible(room, scrolled, pane), last];
+    return [firstVisible(room, scrolled, pane), lastVisible(room, scrolled, pane)];
   };
 }

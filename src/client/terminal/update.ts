@@ -10,7 +10,6 @@ import { answeredBy, changeMessages } from '../model/message-changes';
 import type { ChatModel } from '../model/model';
 import { onEvent } from '../model/on-event';
 import { onPreferenceSet, type PreferenceResult } from '../model/preferences';
-import { hasUnread } from '../model/read-markers';
 import { findRoom, notice, viewerOf } from '../model/rooms';
 import { afterChange, type Opening, onFocus, onTick, opening } from '../model/update';
 import type { ClientEvent, RoomEvent } from '../session/events';
@@ -69,15 +68,17 @@ export function update(before: WindowState, event: WindowEvent): WindowUpdated {
     const covered = state.overlay !== undefined || state.bareRoom !== undefined;
     const chat = covered === state.chat.covered ? state.chat : { ...state.chat, covered };
     const cause = event.type === 'client' ? event.event : undefined;
-    return withChat(state, afterChange(before.chat, chat, visibleIn(state), cause));
+    const after = afterChange(before.chat, chat, visibleIn(state), cause);
+    const shown = withChat(state, after);
+    if (!after.effects.some(({ type }) => type === 'reveal')) return shown;
+    // The room has opened at its first unread message, so other messages are visible now.
+    return andThen(shown, (next) => withChat(next, afterChange(after.model, next.chat, visibleIn(next), cause)));
   });
 }
 
 /** Whether time alone can change the screen. An idle window gets no ticks, so that it is not redrawn every second. */
 export function needsTick({ chat, overlay }: WindowState): boolean {
-  const dependsOnTime = hasConnectionProblem(chat) || overlay?.type === 'cluster' || formatTyping(chat) !== '';
-  // Keep ticking while there are unread messages, because they may have been read on another device.
-  return dependsOnTime || hasUnread(chat) || chat.markersInTicks > 0;
+  return hasConnectionProblem(chat) || overlay?.type === 'cluster' || formatTyping(chat) !== '';
 }
 
 function handle(state: WindowState, event: WindowEvent): WindowUpdated {

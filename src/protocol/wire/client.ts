@@ -46,6 +46,7 @@ import { MAX_REQUEST_BYTES, MAX_REQUEST_VALUES } from './limits';
 import { type Bad, packPayload, unpackPayload } from './msgpack';
 import { NONCE_BYTES, SALT_BYTES } from './proof';
 import { PushesAnswer, PushesRequest } from './pushes';
+import { SidebarAnswer, SidebarChanged, SidebarRequest } from './sidebar';
 
 export type { WireEvent, WireRun };
 
@@ -125,6 +126,7 @@ export const ClientRequest = union(
   PushesRequest,
   /** Replies in the thread of message `index`: the first after the index `after`, or else the last before `before` (0: the end). */
   typed('thread', { id: count, room: text, index: count, before: count, after: count, limit: count }),
+  SidebarRequest,
 );
 export type ClientRequest = Of<typeof ClientRequest>;
 
@@ -296,6 +298,8 @@ export const ServerMessage = union(
    * whether there are earlier and later replies.
    */
   typed('thread', { id: count, root: count, runs: WireRuns, more: flag, moreAfter: flag }),
+  SidebarAnswer,
+  SidebarChanged,
 );
 export type ServerMessage = Of<typeof ServerMessage>;
 

@@ -41,6 +41,8 @@ export interface AssignedClient {
   live: boolean;
   /** The case-folded nicks whose presence the client subscribes to. */
   watched: readonly string[];
+  /** Whether the client has subscribed to changes of its sidebar. */
+  watchesSidebar: boolean;
   /** The sequence number of the last message sent to the client. */
   sent: number;
 }
@@ -78,6 +80,7 @@ export class AssignedClients {
       opening: undefined,
       live: false,
       watched: [],
+      watchesSidebar: false,
       sent: 0,
     });
   }
@@ -148,6 +151,7 @@ export class AssignedClients {
     client.person = '';
     client.live = false;
     client.watched = [];
+    client.watchesSidebar = false;
   }
 
   all(): IterableIterator<AssignedClient> {

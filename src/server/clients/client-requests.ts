@@ -46,12 +46,15 @@ import { readContent } from './downloads';
 import { payerFor } from './invitation-tree-rate';
 import { MessageChecks } from './message-checks';
 import type { Openings } from './session-opening';
+import { SidebarPage } from './sidebar';
 import type { TypingUpdates } from './typing-updates';
 import type { Uploads } from './uploads';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
 
-type Query = RequestOf<'read' | 'history' | 'thread' | 'search' | 'query' | 'why' | 'place' | 'chunk' | 'pushes'>;
+type Query = RequestOf<
+  'read' | 'history' | 'thread' | 'search' | 'query' | 'why' | 'place' | 'chunk' | 'pushes' | 'sidebar'
+>;
 type Done = (bytes: number) => void;
 
 /** Upper bound on the encoded size of a run of events, excluding its texts. */
@@ -174,6 +177,8 @@ export class ClientRequests {
         return this.onWhy(client, request, done);
       case 'chunk':
         return this.uploads.onChunk(client, request, done);
+      case 'sidebar':
+        return this.onSidebar(client, request, done);
       case 'place':
         return this.onPlace(client, request, done);
       case 'pushes':
@@ -424,6 +429,16 @@ export class ClientRequests {
     this.read(client, request.id, done, reading, (answer) => {
       this.context.sendTo(client, answer);
       return 0;
+    });
+  }
+
+  private onSidebar(client: AssignedClient, request: RequestOf<'sidebar'>, done: Done): void {
+    const [{ id }, { person }] = [request, client];
+    client.watchesSidebar ||= request.watch;
+    const reading = () => new SidebarPage(this.context, person).read(request);
+    this.read(client, id, done, reading, (page) => {
+      this.context.sendTo(client, { type: 'sidebar', id, rows: page.rows(), next: page.next });
+      return page.cost;
     });
   }
 

@@ -316,6 +316,7 @@ const SESSION_QUERIES = [
   ),
   queryOperation('search', 'messages with these words, in one room or in all'),
   queryOperation('inbox', 'mentions of you, and unread conversations'),
+  queryOperation('sidebar', 'your rooms and conversations with their unread counts, or one of them'),
   queryOperation('place', 'the first message at or after a time', ROOM),
   queryOperation('why', 'the round and ballot in which the servers agreed on a message', ROOM),
   queryOperation('cluster', 'the state of the servers'),

@@ -2,11 +2,13 @@
  * The JSON that the API returns, for the OpenAPI document. The details of events come from the features. The other fields are those
  * of client/session/events.ts, and the compiler fails if one is missing here.
  */
+
 import { Attachment } from '../../../chat/attachments';
 import { KINDS } from '../../../chat/event-kinds';
 import type * as events from '../../../client/session/events';
 import { count, flag, listOf, oneOf, optional, record, text } from '../../../lib/schema';
 import { ServerSummary } from '../../../protocol/wire/client';
+import { SidebarRow } from '../../../protocol/wire/sidebar';
 import { arrayOf, fieldsOf, type JsonSchema, objectOf, type Properties, ref } from './json-schema';
 
 /** A schema for each field of an event, except the omitted ones. */
@@ -113,6 +115,7 @@ export const RESULTS = {
     messages: MESSAGES,
   } satisfies Describes<events.InboxEvent>,
   place: { room: text, time: count, index: count, position: optional(count) } satisfies Describes<events.PlaceEvent>,
+  sidebar: { rows: listOf(SidebarRow) } satisfies Describes<events.SidebarEvent>,
   why: {
     room: text,
     position: count,

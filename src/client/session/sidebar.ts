@@ -1,0 +1,124 @@
+/** Fetches the sidebar (the user's rooms and conversations with their unread counts), and keeps it up to date on request. */
+import { isConversation } from '../../chat/names';
+import { usualLevel } from '../../chat/notification-levels';
+import type { QueryKind, RowOf } from '../../chat/queries';
+import { isSendableName, MAX_QUERIES } from '../../config/client-limits';
+import { TokenBucket } from '../../lib/rate';
+import type { RoomState } from '../../protocol/wire/client';
+import type { SidebarRow } from '../../protocol/wire/sidebar';
+import type { EffectQueue } from './effects';
+import type { Queries, QueryOptions } from './queries';
+
+export interface SidebarQuery {
+  readonly type: 'sidebar';
+  /** The room whose row is wanted; '' for all. */
+  readonly room: string;
+  /** Whether to emit rows again when the server reports a change. Such queries are merged, so their answers have no ID. */
+  readonly watch?: boolean;
+}
+
+type OnRows = (rows: readonly SidebarRow[]) => void;
+
+/** If more rows than this are out of date, one query fetches all rows. */
+const MAX_SINGLE_ROWS = 8;
+/** The rate limit for refetching, so that a stream of deletions cannot make all members of a room flood their servers. */
+const [FETCHES_PER_SECOND, FETCHES_AT_ONCE] = [2, 32];
+
+export class Sidebar {
+  /** The rooms whose rows must be fetched again; '' stands for all. */
+  private stale = new Set<string>();
+  /** Undefined until the client watches the sidebar. */
+  private rate: TokenBucket | undefined;
+  private isFetching = false;
+  /** The rooms in the latest `welcome`, kept only for servers of 0.2.0. */
+  welcomed: readonly RoomState[] = [];
+
+  constructor(
+    private readonly queries: Queries,
+    private readonly out: EffectQueue,
+    private readonly session: { nowMs(): number; readonly onRows: OnRows },
+  ) {}
+
+  get isIdle(): boolean {
+    return this.stale.size === 0;
+  }
+
+  /** Fetches all pages. @param then receives the rooms in the order of joining, then the conversations, the latest first */
+  fetch({ room, watch = false }: Omit<SidebarQuery, 'type'>, options: QueryOptions, then: OnRows): void {
+    const all: SidebarRow[] = [];
+    const isDirect = (row: SidebarRow) => Number(isConversation(row.room));
+    const onError = (code: string, message: string) => {
+      if (code === 'upgrading') this.estimate(room, options, then);
+      else if (options.onError) options.onError(code, message);
+      else this.out.emitError(code, message, options.origin);
+    };
+    const fetchFrom = (from: number) =>
+      this.queries.sendQuery({ type: 'sidebar', room, from, watch }, { ...options, onError }, ({ rows, next }) => {
+        all.push(...rows);
+        if (next > from) fetchFrom(next);
+        else then(all.sort((a, b) => isDirect(a) - isDirect(b) || b.latest - a.latest));
+      });
+    fetchFrom(0);
+  }
+
+  /** Fetches a room's row, or all for '', and subscribes to changes. @param after as in `QueryOptions` */
+  watch(room: string, after: number): void {
+    this.rate ??= new TokenBucket(FETCHES_PER_SECOND, FETCHES_AT_ONCE, this.session.nowMs());
+    this.onChanged(room, after);
+  }
+
+  onChanged(room: string, after = 0): void {
+    if (!this.rate || this.stale.has('')) return;
+    this.stale.add(isSendableName(room) ? room : '');
+    if (this.stale.size > MAX_SINGLE_ROWS) this.stale = new Set(['']);
+    this.fetchStale(after);
+  }
+
+  /** Fetches the next outdated row, unless a fetch is in flight or the rate limit forbids it. */
+  fetchStale(after = 0): void {
+    const [room] = this.stale;
+    if (room === undefined || this.isFetching || this.queries.size >= MAX_QUERIES) return;
+    if (!this.rate?.take(1, this.session.nowMs())) return;
+    this.stale.delete(room);
+    this.isFetching = true;
+    const onError = (code: string, message: string) => {
+      this.isFetching = false;
+      this.out.emitError(code, message);
+    };
+    this.fetch({ room, watch: true }, { after, onError }, (rows) => {
+      this.isFetching = false;
+      this.session.onRows(rows);
+      this.fetchStale();
+    });
+  }
+
+  /** Builds rough rows from the queries that a server of 0.2.0 knows: every message after the marker counts. */
+  private estimate(only: string, options: QueryOptions, then: OnRows): void {
+    const query = <What extends QueryKind>(what: What, next: (rows: readonly RowOf<What>[]) => void) =>
+      this.queries.sendQuery({ type: 'query', what, name: only }, options, ({ rows }) => next(rows as never));
+    query('levels', (levels) =>
+      query('rooms', (rooms) =>
+        query('unread', (states) => {
+          const levelOf = (name: string) => levels.find(({ room }) => room === name)?.level ?? usualLevel(name);
+          const muted = this.welcomed.filter(({ name }) => levelOf(name) === 'muted');
+          const rows = [...states, ...muted].map(({ name: room, messages, read }) => {
+            const { topic = '', private: isPrivate = false } = rooms.find(({ name }) => name === room) ?? {};
+            const unread = messages - read;
+            const counts = {
+              messages,
+              read,
+              firstUnread: read + 1,
+              unread,
+              mentions: isConversation(room) ? unread : 0,
+            };
+            return { ...UNKNOWN, ...counts, room, topic, private: isPrivate, level: levelOf(room) };
+          });
+          then(rows.filter(({ room }) => only === '' || room === only));
+        }),
+      ),
+    );
+  }
+}
+
+/** The fields of a row that a server of 0.2.0 cannot supply. */
+const UNKNOWN = { conversation: 0, closed: false, latest: 0, floor: 0, capped: false, replies: 0, replyMentions: 0 };

@@ -1,0 +1,184 @@
+/** Answers the `sidebar` request by counting unread messages in the history, and tells clients when to repeat it (ADR 53). */
+import { isPostedMessage } from '../../chat/event-kinds';
+import type { Applied, EventRun } from '../../chat/events';
+import { attentionIn } from '../../chat/features/inbox';
+import { ClosedConversations, ReadMarkers } from '../../chat/features/read-markers';
+import { Settings } from '../../chat/features/settings';
+import type { PersonKey } from '../../chat/ids';
+import { isConversation, numberedName } from '../../chat/names';
+import type { Person } from '../../chat/people';
+import { conversationNumber, type Room } from '../../chat/rooms';
+import { withoutErased } from '../../chat/scrub';
+import type { ChatState } from '../../chat/state';
+import { utf8Length } from '../../chat/text';
+import { mayRead } from '../../chat/visibility';
+import type { SidebarRequest, SidebarRow } from '../../protocol/wire/sidebar';
+import { runsOf } from '../../store/history/block';
+import { eventOfRoom, messageAt, readBelow } from '../../store/history/reading';
+import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
+import type { ServerContext } from '../context';
+import { levelOf } from '../push/recipients';
+
+/** Counting stops beyond this many unread messages in a room. */
+export const MAX_COUNTED = 999;
+/** Counting stops after this many bytes of one room's history. A page ends once its rooms have cost as much together. */
+export const MAX_COUNTED_BYTES = 4 * 1024 * 1024;
+/** Decoding a run of events costs about as much as reading this many bytes. */
+const RUN_BYTES = 128;
+/** Upper bound on the encoded size of a row, excluding its name and topic. */
+const ROW_BYTES = 128;
+
+/** Caches the position of each conversation's last message, so that sorting the sidebar seldom reads the disk. */
+const lastMessages = new WeakMap<Room, { readonly index: number; readonly position: number }>();
+
+/** One page of a person's sidebar. Rounds may be applied while it is read, so each row says which messages it covers. */
+export class SidebarPage {
+  private readonly counted = new Map<string, Omit<SidebarRow, keyof ReturnType<typeof factsOf>>>();
+  /** Where the next page begins; 0 if this is the last one. */
+  next = 0;
+  /** The work done so far, in bytes, for the rate limit. */
+  cost = 0;
+
+  constructor(
+    private readonly context: ServerContext,
+    private readonly person: PersonKey,
+  ) {}
+
+  *read({ room: name, from }: SidebarRequest): Work<SidebarPage> {
+    const { chat, options } = this.context;
+    const { pageEvents, pageBytes } = options.limits.server;
+    const joined = chat.people.get(this.person)?.rooms ?? new Map<string, number>();
+    const keys =
+      name === ''
+        ? [...joined.keys(), ...chat.conversations(this.person)]
+        : [chat.resolveRoom(this.person, name) ?? ''];
+    // Pages are ordered by the position at which a membership began, because that does not change between two requests.
+    const wanted = keys
+      .map((key) => ({ key, start: joined.get(key) ?? (chat.roomsByKey.get(key)?.since ?? 0) + 1 }))
+      .filter(({ start }) => start >= from)
+      .sort((a, b) => a.start - b.start);
+    let bytes = 0;
+    for (const [at, { key, start }] of wanted.entries()) {
+      const isFull = at >= pageEvents || bytes >= pageBytes || this.cost >= MAX_COUNTED_BYTES;
+      if (isFull && start !== wanted[at - 1]?.start) {
+        this.next = start;
+        break;
+      }
+      const room = this.ownRoom(key);
+      if (!room) continue;
+      bytes += ROW_BYTES + utf8Length(chat.nameFor(this.person, key) + room.topic);
+      yield* this.count(room);
+    }
+    this.cost += bytes + ROW_BYTES * keys.length;
+    return this;
+  }
+
+  /** The rows, with the names and permissions that hold now. */
+  rows(): readonly SidebarRow[] {
+    return [...this.counted].flatMap(([key, counts]) => {
+      const room = this.ownRoom(key);
+      return room ? { ...factsOf(this.context.chat, this.person, room), ...counts } : [];
+    });
+  }
+
+  private ownRoom(key: string): Room | undefined {
+    const { chat } = this.context;
+    const person = chat.people.get(this.person);
+    const isOwn = person && (isConversation(key) || person.rooms.has(key)) && mayRead(chat, this.person, key);
+    return isOwn ? chat.roomsByKey.get(key) : undefined;
+  }
+
+  private *count(room: Room): Work<void> {
+    const { chat } = this.context;
+    const { key, messages, floor } = room;
+    const { mentions, replies, replyMentions } = attentionIn(chat, this.person, key);
+    const marker = chat.table(ReadMarkers).indexOf(this.person, key) ?? (yield* this.messagesAtJoin(room));
+    const read = Math.max(marker, floor.index);
+    const found = yield* this.findUnread(key, read, messages);
+    const unread = found.unread + replies;
+    const byKind = isConversation(key)
+      ? { mentions: unread, replyMentions: replies, latest: yield* this.latestIn(room) }
+      : { mentions, replyMentions, latest: 0 };
+    this.counted.set(key, { messages, read, ...found, unread, replies, ...byKind });
+  }
+
+  private *messagesAtJoin({ key, messages, lastPosition }: Room): Work<number> {
+    const { chat, history } = this.context;
+    const position = chat.people.get(this.person)?.rooms.get(key);
+    if (position === undefined || messages === 0) return 0;
+    if (position === lastPosition) return messages;
+    return (yield* unlessDamaged(eventOfRoom(history, key, { index: 0, position }, 0)))?.index ?? 0;
+  }
+
+  private *latestIn(room: Room): Work<number> {
+    const [known, index] = [lastMessages.get(room), room.messages];
+    if (known?.index === index || index === 0) return known?.position ?? 0;
+    const position = (yield* unlessDamaged(messageAt(this.context.history, room.key, index)))?.position ?? room.since;
+    lastMessages.set(room, { index, position });
+    return position;
+  }
+
+  /** Counts the unread messages with indexes in (read, through], from the newest down. */
+  private *findUnread(
+    room: string,
+    read: number,
+    through: number,
+  ): Work<Pick<SidebarRow, 'unread' | 'firstUnread' | 'capped'>> {
+    const { chat, history } = this.context;
+    const maxCost = this.cost + MAX_COUNTED_BYTES;
+    let [unread, firstUnread, reached] = [0, through + 1, through];
+    const reading = readBelow(history, room, through, (block) => {
+      const runs = withoutErased(runsOf(block), [...history.owed, chat.unerased]);
+      for (const { index, texts } of runs.filter((run) => this.counts(run))) {
+        const [first, last] = [Math.max(index, read + 1), Math.min(index + texts.count - 1, through)];
+        if (first > last) continue;
+        unread += last - first + 1;
+        firstUnread = Math.min(firstUnread, first);
+      }
+      reached = block.messagesBefore;
+      this.cost += block.bytes + RUN_BYTES * runs.length;
+      return reached <= read || unread > MAX_COUNTED || this.cost >= maxCost;
+    });
+    if (read < through) yield* unlessDamaged(reading);
+    if (reached <= read && unread <= MAX_COUNTED) return { unread, firstUnread, capped: false };
+    // The messages that were not examined may be unread, so the room must not look read.
+    return { unread: Math.max(1, Math.min(unread, MAX_COUNTED)), firstUnread: read + 1, capped: true };
+  }
+
+  /** Whether these events are unread if they follow the marker. `countsAsUnread` in client/model must agree. */
+  private counts(run: EventRun): boolean {
+    const { chat } = this.context;
+    const { kind, author, target, details = '{}' } = run;
+    if (!isPostedMessage(run) || kind === 'deleted' || (target && JSON.parse(details).threadOnly)) return false;
+    return author !== chat.people.get(this.person)?.number && !chat.table(Settings).ignores(this.person, author);
+  }
+}
+
+/** The part of a row that needs no history. */
+function factsOf(chat: ChatState, person: PersonKey, { key, topic, options, floor, messages }: Room) {
+  const isDirect = isConversation(key);
+  return {
+    room: chat.nameFor(person, key),
+    conversation: isDirect ? conversationNumber(key) : 0,
+    topic,
+    private: options.includes('invite-only'),
+    level: levelOf(chat.people.get(person) as Person, key),
+    closed: isDirect && messages <= (chat.table(ClosedConversations).indexOf(person, key) ?? 0),
+    floor: floor.index,
+  };
+}
+
+/** Tells subscribed clients which of their rows a round has changed in a way that they cannot work out from its events. */
+export function sendSidebarChanges({ chat, clients, sendToAll }: ServerContext, { attention, runs }: Applied): void {
+  const changed = new Map<PersonKey, string>();
+  for (const { person, room = '' } of attention)
+    changed.set(person, (changed.get(person) ?? room) === room ? room : '');
+  // An erased person may have written in any room, also in one that gets no event about the erasure.
+  if (runs.some(({ kind }) => kind === 'erased')) for (const { person } of clients.all()) changed.set(person, '');
+  for (const [person, key] of changed) {
+    const watching = clients.liveOf(person).filter(({ watchesSidebar }) => watchesSidebar);
+    if (watching.length === 0 || (key !== '' && !mayRead(chat, person, key))) continue;
+    const room = isConversation(key) ? numberedName(conversationNumber(key)) : chat.nameOf(key);
+    sendToAll(watching, { type: 'sidebar-changed', room });
+  }
+}
