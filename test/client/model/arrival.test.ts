@@ -9,7 +9,7 @@ import { afterChange, opening } from '../../../src/client/model/update';
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, roomEvent, Story, TIME } from '../terminal/window-model';
+import { sidebar, message, OWN, roomEvent, Story, TIME } from '../terminal/window-model';
 
 jest.mock('../../../src/chat/names', () => {
   const names = jest.requireActual('../../../src/chat/names');
@@ -28,7 +28,7 @@ function online(): ChatModel {
   const events: readonly ClientEvent[] = [
     { type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms },
     { type: 'status', state: 'online', server: 1, reason: '' },
-    { type: 'markers', markers: [] },
+    sidebar(),
     ...rooms.map((room) => message({ room, index: 1 })),
   ];
   const { model } = opening({ nick: 'alice', room: 'lobby', greeting: [] }, TIME);

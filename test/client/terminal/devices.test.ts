@@ -5,7 +5,7 @@ import type { ClientEvent, MessageEvent } from '../../../src/client/session/even
 import { openWindow } from '../../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { ignoring, message, OTHER, OWN, roomEvent, Story } from './window-model';
+import { sidebar, ignoring, message, OTHER, OWN, roomEvent, Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
@@ -20,13 +20,10 @@ const messages = (room: string, from: number, to: number, fields: Partial<Messag
 const elsewhere = { nick: 'alice', session: OTHER };
 
 describe('a new window', () => {
-  const markers: ClientEvent = {
-    type: 'markers',
-    markers: [
-      { room: 'lobby', index: 3 },
-      { room: 'dev', index: 2 },
-    ],
-  };
+  const markers: ClientEvent = sidebar(
+      { room: 'lobby', read: 3 },
+      { room: 'dev', read: 2 },
+    );
   const pages = ['lobby', 'dev', '@bob'].map(
     (room): ClientEvent => ({
       type: 'history',
@@ -188,7 +185,7 @@ describe('a conversation', () => {
     'begins anew when the next anonymous user has the same nick, after %s',
     (typed) => {
       const story = Story.online().hear(
-        { type: 'markers', markers: [{ room: '@gus', index: 2 }] },
+        sidebar({ room: '@gus', read: 2 }),
         ...messages('@gus', 1, 2),
       );
       story

@@ -2,7 +2,7 @@
 
 import { MAX_ENTRIES } from '../../../src/client/model/messages';
 import type { RoomModel } from '../../../src/client/model/room';
-import { message, OWN, Story, TIME } from './window-model';
+import { sidebar, message, OWN, Story, TIME } from './window-model';
 
 const lobby = (story: Story) => story.rooms[0] as RoomModel;
 const echoes = (story: Story) => lobby(story).echoes.map(({ text, state }) => `${text} ${state}`);
@@ -137,7 +137,7 @@ describe('a window that continues an earlier one', () => {
     story.hear(online).press('M-2', 'M-1');
     expect(requested()).toEqual([]);
     // Nobody says who came and went meanwhile.
-    story.hear({ type: 'markers', markers: [{ room: 'Lobby', index: 7 }] }, { ...online, state: 'waiting' }, online);
+    story.hear(sidebar({ room: 'Lobby', read: 7 }), { ...online, state: 'waiting' }, online);
     expect(requested()).toMatchObject([{ what: 'markers' }, { what: 'levels' }, ...people]);
   });
 

@@ -1,7 +1,7 @@
 /** How far a person has read is shared by all their windows. */
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, roomEvent, Story, TIME } from './window-model';
+import { sidebar, message, OWN, roomEvent, Story, TIME } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -27,7 +27,7 @@ function coming(): Story {
 }
 
 function markers(story: Story, index: number, room = 'lobby'): Story {
-  return story.hear({ type: 'markers', markers: [{ room, index }] });
+  return story.hear(sidebar({ room, read: index }));
 }
 
 test('read markers are fetched when the window comes online, and when it gets the focus', () => {
@@ -122,7 +122,7 @@ test('while something is unread, markers are fetched once a minute', () => {
 });
 
 describe('going from one window to another', () => {
-  const answer = (story: Story) => story.hear({ type: 'markers', markers: [] });
+  const answer = (story: Story) => story.hear(sidebar());
   const queriesAt = (story: Story, seconds: number) => {
     story.effects();
     story.happen({ type: 'tick', time: TIME + 1000 * seconds, nextTryMs: undefined });
@@ -148,5 +148,5 @@ describe('going from one window to another', () => {
 test('what was read before the servers answered is told, also if they have no marker at all', () => {
   const story = Story.online().hear(message({ index: 2 }));
   story.effects();
-  expect(story.hear({ type: 'markers', markers: [] }).effects()).toEqual([{ type: 'read', room: 'lobby', index: 2 }]);
+  expect(story.hear(sidebar()).effects()).toEqual([{ type: 'read', room: 'lobby', index: 2 }]);
 });

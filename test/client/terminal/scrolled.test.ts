@@ -4,7 +4,7 @@ import { MAX_ENTRIES, MAX_ENTRIES_SCROLLED } from '../../../src/client/model/mes
 import type { RoomModel } from '../../../src/client/model/room';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, roomEvent, Story } from './window-model';
+import { sidebar, message, OWN, roomEvent, Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: that is what it looks for
 const SGR = /\u001b\[[\d;]*m/g;
@@ -53,7 +53,7 @@ describe('a message that comes while the pane is scrolled up', () => {
   });
 
   test('is not reported as read before the person has scrolled down', () => {
-    const story = scrolledUp().hear({ type: 'markers', markers: [{ room: 'lobby', index: 60 }] });
+    const story = scrolledUp().hear(sidebar({ room: 'lobby', read: 60 }));
     story.effects();
     story.hear(...messages(61, 100));
     expect(story.effects().filter(({ type }) => type === 'read')).toEqual([]);
@@ -87,7 +87,7 @@ describe('the divider before new messages', () => {
       .press('pagedown', 'pagedown');
     expect(rows(story).join('\n')).toContain('-- new --');
     const other = Story.online().hear(message({ index: 2 }));
-    other.hear({ type: 'markers', markers: [{ room: 'lobby', index: 2 }] });
+    other.hear(sidebar({ room: 'lobby', read: 2 }));
     other.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
     other.hear(message({ index: 3, session: OWN, nick: 'alice' }), message({ index: 4 }));
     expect(rows(other).join('\n')).not.toContain('-- new --');

@@ -4,7 +4,7 @@ import type { RoomModel } from '../../../src/client/model/room';
 import type { HistoryEvent, MessageEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OTHER, OWN, roomEvent, Story } from './window-model';
+import { sidebar, message, OTHER, OWN, roomEvent, Story } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -53,7 +53,7 @@ class Reader {
       story.hear(...this.said[room].slice(-20).map((message): MessageEvent => ({ ...message, earlier: true })));
       story.hear(roomEvent({ room, nick: 'alice', session: OWN, index: BEFORE, position: this.next() }));
     }
-    story.hear({ type: 'markers', markers: [] }).press('M-1').effects();
+    story.hear(sidebar()).press('M-1').effects();
   }
 
   private next(): number {
@@ -196,7 +196,7 @@ function take(reader: Reader, { what, room = 'lobby', nick = '', skipped = 0, ba
       1,
       [...roomOf(reader.story, room).entries].filter(({ type }) => type === 'message').length - back,
     );
-    reader.story.hear({ type: 'markers', markers: [{ room, index }] });
+    reader.story.hear(sidebar({ room, read: index }));
     reader.met[room] = Math.max(reader.met[room], index);
     return;
   }
@@ -314,7 +314,7 @@ describe('the divider before new messages', () => {
       rooms: [],
     });
     story.hear({ type: 'status', state: 'online', server: 1, reason: '' });
-    return story.hear({ type: 'markers', markers: [{ room: 'lobby', index }] });
+    return story.hear(sidebar({ room: 'lobby', read: index }));
   }
 
   test('is behind own messages of an earlier window', () => {

@@ -1,5 +1,7 @@
 /** For tests: a window's state after a story of events. */
 
+import { usualLevel } from '../../../src/chat/notification-levels';
+import type { SidebarRow } from '../../../src/protocol/wire/sidebar';
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/settings';
 import type { ChatModel } from '../../../src/client/model/model';
 import type { RoomModel } from '../../../src/client/model/room';
@@ -52,6 +54,19 @@ export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
     index,
     ...fields,
   } as RoomEvent;
+}
+
+/** Rows of the sidebar. By default a row is about the lobby, and all messages after `read` are unread. */
+export function sidebar(...rows: readonly Partial<SidebarRow>[]): ClientEvent {
+  const facts = { conversation: 0, topic: '', private: false, closed: false, latest: 0, floor: 0 };
+  const counts = { capped: false, mentions: 0, replies: 0, replyMentions: 0 };
+  return {
+    type: 'sidebar',
+    rows: rows.map(({ room = 'lobby', read = 0, messages = read, ...fields }) => {
+      const level = usualLevel(room);
+      return { ...facts, ...counts, room, level, read, messages, firstUnread: read + 1, unread: messages - read, ...fields };
+    }),
+  };
 }
 
 /** A window, and what happens to it. */
