@@ -1,12 +1,13 @@
 /**
- * Tracks deleted data that must still be erased from the servers' disks (ADR 37). The state collects deletions. An `erase` entry
- * hands them all to the history, which hides the data from readers until the affected segments are rewritten.
+ * Tracks deleted or replaced data that must still be erased from the servers' disks (ADR 37). The state collects it. An `erase` entry
+ * hands it all to the history, which hides the data from readers until the affected segments are rewritten.
  */
 
-import { addCount } from '../lib/multimap';
+import { addCount, addTo } from '../lib/multimap';
 import { count, flag, listOf, type Of, record, text } from '../lib/schema';
 import { keyOfFile } from './attachments';
-import { MAX_UNERASED } from './limits';
+import { EDIT_BYTES, MAX_UNERASED, STRETCH_EVENTS } from './limits';
+import { utf8Length } from './text';
 
 /** How far a room's history is deleted: the position of the last deleted event, and the index of the last deleted message. */
 const Floor = record({ position: count, index: count });
@@ -22,6 +23,33 @@ export type MovedFloor = Of<typeof MovedFloor>;
 const DeletedFile = record({ number: count, after: count });
 type DeletedFile = Of<typeof DeletedFile>;
 
+/** The `index` that stands for a room's topic in `ReplacedText`. */
+export const TOPIC = 0;
+
+/** An edited message or a replaced topic, whose earlier texts must still be erased from disk. */
+export const ReplacedText = record({
+  room: text,
+  index: count,
+  /** The position of the message, or of the first change of the topic since the last erasure. */
+  position: count,
+  /** The position of the latest edit or topic, which is the only one that stays. */
+  latest: count,
+  /** The author, text and details of the latest edit. Empty for a topic. */
+  by: count,
+  text,
+  details: text,
+});
+export type ReplacedText = Of<typeof ReplacedText>;
+
+/** What an edit counts against `MAX_EDIT_BYTES`. */
+export function bytesOfEdit(edit: Pick<ReplacedText, 'text'> | undefined): number {
+  return edit ? EDIT_BYTES + utf8Length(edit.text) : 0;
+}
+
+export function stretchOf(position: number): number {
+  return Math.floor(position / STRETCH_EVENTS);
+}
+
 const ANY_NUMBER = Number.POSITIVE_INFINITY;
 
 export const StoredErasure = record({
@@ -32,7 +60,8 @@ export const StoredErasure = record({
   files: listOf(DeletedFile, ANY_NUMBER),
   hasCopies: flag,
 });
-export type StoredErasure = Of<typeof StoredErasure>;
+/** Snapshots store `replaced` separately, because 0.2.0 cannot read a wider row. */
+export type StoredErasure = Of<typeof StoredErasure> & { readonly replaced?: readonly ReplacedText[] };
 
 /** When deleted data was last erased from disk. */
 export const LastErasure = record({
@@ -51,6 +80,11 @@ export class Erasure {
   private readonly messagesByRoom = new Map<string, Map<number, DeletedMessage>>();
   private readonly countsByDeleter = new Map<number, number>();
   messageCount = 0;
+  /** The replaced texts, by room key and index. */
+  private readonly replacedByRoom = new Map<string, Map<number, ReplacedText>>();
+  readonly bytesByEditor = new Map<number, number>();
+  readonly stretchesByEditor = new Map<number, Set<number>>();
+  editBytes = 0;
   private readonly floorsByRoom = new Map<string, MovedFloor>();
   private readonly authors = new Map<number, number>();
   private readonly filesByKey = new Map<string, DeletedFile>();
@@ -62,13 +96,19 @@ export class Erasure {
     for (const floor of stored?.floors ?? []) this.addFloor(floor);
     for (const { author, through } of stored?.authors ?? []) this.addAuthor(author, through);
     for (const file of stored?.files ?? []) this.addFile(file);
+    for (const one of stored?.replaced ?? []) this.addReplaced(one);
     this.hasCopies = stored?.hasCopies ?? false;
   }
 
   /** A copy for snapshots, which later changes do not affect. */
   get stored(): StoredErasure {
     const authors = Array.from(this.authors, ([author, through]) => ({ author, through }));
-    return { messages: this.messages, floors: this.floors, authors, files: this.files, hasCopies: this.hasCopies };
+    const { messages, floors, files, hasCopies, replaced } = this;
+    return { messages, floors, authors, files, hasCopies, replaced };
+  }
+
+  get replaced(): readonly ReplacedText[] {
+    return [...this.replacedByRoom.values()].flatMap((texts) => [...texts.values()]);
   }
 
   get messages(): readonly DeletedMessage[] {
@@ -92,9 +132,15 @@ export class Erasure {
   }
 
   get isEmpty(): boolean {
-    return (
-      this.messageCount + this.floorsByRoom.size + this.filesByKey.size === 0 && !this.hasAuthors && !this.hasCopies
-    );
+    return !this.hasDeletions && !this.hasCopies && !this.hasReplaced;
+  }
+
+  get hasReplaced(): boolean {
+    return this.replacedByRoom.size > 0;
+  }
+
+  get hasDeletions(): boolean {
+    return this.messageCount + this.floorsByRoom.size + this.filesByKey.size > 0 || this.hasAuthors;
   }
 
   /** How many of the pending message deletions a person made. @param by the person's numeric ID */
@@ -107,6 +153,28 @@ export class Erasure {
     this.messagesByRoom.set(room, (this.messagesByRoom.get(room) ?? new Map()).set(index, message));
     addCount(this.countsByDeleter, by, 1);
     this.messageCount += 1;
+  }
+
+  addReplaced(replaced: ReplacedText): void {
+    const { room, index, by } = replaced;
+    const before = this.replacedAt(room, index);
+    const { position } = before ?? replaced;
+    this.replacedByRoom.set(room, (this.replacedByRoom.get(room) ?? new Map()).set(index, { ...replaced, position }));
+    if (index === TOPIC) return;
+    const added = bytesOfEdit(replaced) - bytesOfEdit(before);
+    this.editBytes += added;
+    addCount(this.bytesByEditor, by, added);
+    addTo(this.stretchesByEditor, by, stretchOf(position));
+  }
+
+  replacedAt(room: string, index: number): ReplacedText | undefined {
+    return this.replacedByRoom.get(room)?.get(index);
+  }
+
+  /** Forgets the edits that a later erasure has superseded. If this one is finished after it, they would bring old texts back. */
+  dropSuperseded(later: Erasure): void {
+    for (const { room, index } of [...later.replaced, ...later.messages])
+      if (index !== TOPIC) this.replacedByRoom.get(room)?.delete(index);
   }
 
   addFloor({ room, from, to }: MovedFloor): void {
@@ -133,7 +201,7 @@ export class Erasure {
 
   /** Whether this erasure may affect any event of the room. */
   concerns(room: string): boolean {
-    return this.hasAuthors || this.messagesByRoom.has(room) || this.floorsByRoom.has(room);
+    return this.hasAuthors || this.messagesByRoom.has(room) || this.floorsByRoom.has(room) || this.replacedByRoom.has(room);
   }
 
   /** The point up to which this erasure deletes the room's oldest history; undefined if it does not truncate this room. */

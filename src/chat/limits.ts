@@ -21,6 +21,16 @@ export const MAX_WATCHED = 100;
 export const MAX_UNERASED_OF_ONE = 2048;
 /** How many deleted messages in the whole cluster may be waiting to be erased from disk. */
 export const MAX_UNERASED = 65_536;
+/** How many bytes of edits by one person and their bots may wait in the state until the earlier texts are erased. */
+export const MAX_EDIT_BYTES_OF_ONE = 4 * 2 ** 20;
+/** How many bytes of edits may wait in the whole cluster. */
+export const MAX_EDIT_BYTES = 32 * 2 ** 20;
+/** The bytes counted for a waiting edit besides its text. */
+export const EDIT_BYTES = 2048;
+/** In how many stretches of the history a person and their bots may edit per erasure. This bounds the segments to rewrite. */
+export const MAX_EDITED_STRETCHES = 8;
+/** The length of such a stretch, in events. */
+export const STRETCH_EVENTS = 16_384;
 /** The maximum number of sessions that a server reports as connected in one log entry. */
 export const MAX_TOUCH_SESSIONS = 4096;
 

@@ -173,7 +173,7 @@ function membersOf(people: readonly Person[]): ReadonlyMap<string, readonly Pers
  * of their lists, because new list items are already covered by the events and outcomes.
  */
 function nextChain(
-  { chain, logId, time, monotonicTime, position, limits, cluster }: ChatMachine,
+  { chain, logId, time, monotonicTime, position, limits, cluster, isLegacy }: ChatMachine,
   { round, runs, outcomes, closed }: Applied,
   { people, sessions, rooms, notes }: Edited,
 ): string {
@@ -195,7 +195,9 @@ function nextChain(
   }
   for (const room of rooms) {
     const { members, marks, recentPosts, moderators, quiet, speakers, invited } = room;
-    digest.row(toRow(RoomFacts, room)).row([members.length, marks.length, recentPosts.length, room.formerNames.length]);
+    // The topic is left out like the texts of events, because it can be erased.
+    const facts = isLegacy || room.topic === '' ? room : { ...room, topic: '' };
+    digest.row(toRow(RoomFacts, facts)).row([members.length, marks.length, recentPosts.length, room.formerNames.length]);
     digest.row([moderators, quiet, speakers, invited]);
     // Hash only the last entry of the room's slow-mode list of recent posts. Earlier batches have hashed the older entries.
     const last = recentPosts.at(-1);

@@ -3,7 +3,7 @@
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { AnswerCommand, Command, PlainCommand } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
-import { MAX_UNERASED_OF_ONE } from '../../src/chat/limits';
+import { EDIT_BYTES, MAX_EDIT_BYTES_OF_ONE, MAX_UNERASED_OF_ONE } from '../../src/chat/limits';
 import { executeTask } from '../../src/store/journal/file-tasks';
 import { KINDS } from '../../src/store/journal/files';
 import { personKey } from '../people';
@@ -95,6 +95,44 @@ test('a deleted message and its versions are in no answer: at once, while it is 
   expect(await scene.inFiles()).toContain('before');
   expect(await scene.inFiles()).not.toContain(SECRET);
   expect(scene.erased).toBe(scene.core.status().position);
+});
+
+describe.each<[string, Command, (text: string) => Command]>([
+  ['an edit', say(SECRET), (text) => edit(1, text)],
+  ['a new topic', { type: 'topic', room: 'lobby', text: SECRET }, (text) => ({ type: 'topic', room: 'lobby', text })],
+])('%s', (_, first, replace) => {
+  test('removes the earlier texts from all answers at once', () => {
+    const scene = new Scene().does(ANN, first, say('other')).does(ANN, replace(`${SECRET} again`), replace('harmless'));
+    expect(scene.answers()).not.toContain(SECRET);
+    expect(scene.answers()).toContain('harmless');
+  });
+
+  test('erases the earlier texts from older segments', async () => {
+    const scene = new Scene({ snapshotBytes: 2000 });
+    for (const commands of [[first], [replace(`${SECRET} 2`)], [replace(`${SECRET} 3`), replace('harmless')]])
+      await scene.does(ANN, ...commands, say('x'.repeat(2000))).settle();
+    scene.pass(2 * LIMITS.server.erasePauseMs, 1000);
+    await scene.settle();
+    expect(await scene.inFiles()).not.toContain(SECRET);
+    expect(await scene.inFiles()).toContain('harmless');
+  });
+
+  test('causes at most one erasure in two pauses', async () => {
+    const scene = new Scene().does(ANN, first);
+    for (let turn = 0; turn < 7; turn += 1) {
+      scene.does(ANN, replace(`text ${turn}`)).pass(LIMITS.server.erasePauseMs / 2, 1000);
+      await scene.work();
+    }
+    expect(scene.effects.filter((one) => one.type === 'files' && one.task.call === 'erase')).toHaveLength(2);
+  });
+});
+
+test('one person cannot use up the room for edits, and can still shorten and delete', async () => {
+  const scene = new Scene().does(BOB, ...Array.from({ length: 65 }, () => say('x'))).does(ANN, say('x'));
+  const long = 'y'.repeat(MAX_EDIT_BYTES_OF_ONE / 64 - EDIT_BYTES);
+  for (let index = 1; index <= 65; index += 1) scene.does(BOB, edit(index, long));
+  scene.does(BOB, edit(1, 'short'), remove(65)).does(ANN, edit(66, long));
+  expect([scene.refusals(BOB), scene.refusals(ANN)]).toEqual([['too many messages were just edited; try again in a minute'], []]);
 });
 
 test('a reading that began before an erasure does not bring the text back', async () => {

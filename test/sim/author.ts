@@ -1,7 +1,7 @@
 /**
  * An author who replies, edits, deletes and sends files while the faults come, and a reader in the same room. Both draw the room with the real
  * model. In the end their screens and a fresh page are equal, a search finds the messages that are left, their files are whole, and no disk has a
- * byte of what was deleted.
+ * byte of what was deleted or replaced.
  */
 import type { Command } from '../../src/chat/commands';
 import { passToSession, type Updated } from '../../src/client/model/effects';
@@ -22,6 +22,7 @@ const [AUTHOR, READER] = [9200, 9201];
 const ACT_MS = 200;
 /** Each version of a message has the message's mark. */
 const MARKS = /erasable-\d+!/g;
+const EDITS = /erasable-\d+! at [\d.]+;/g;
 const FORGED = 'forged';
 /** How many messages are searched for at the end, and how many files are read. */
 const [FOUND, FILES] = [15, 3];
@@ -41,6 +42,8 @@ class Seat {
   model: ChatModel;
   /** The marks of the messages whose deletion it has seen. */
   readonly deleted = new Set<string>();
+  /** The texts of the edits that it has seen. */
+  readonly edits = new Set<string>();
   private readonly marks = new Map<number, string>();
   lastPage: readonly MessageEvent[] | undefined;
   found: FoundEvent | undefined;
@@ -89,6 +92,7 @@ class Seat {
       this.deleted.add(this.marks.get(event.target ?? 0) ?? '');
       this.lastDeletion = event.position;
     }
+    if (event.type === 'room-event' && event.event === 'edit') this.edits.add(event.text);
     if (event.type === 'found') this.found = event;
     if (event.type === 'erased') this.report = { position: event.position, isOnAll: event.erased === event.servers };
     if (event.type === 'error' && !EXPECTED_ERRORS.includes(event.code))
@@ -185,14 +189,14 @@ export class Author {
         throw new Violation('whole files', `the file of ${mark} is ${got}`);
       cluster.checks.paths.take('a file read back');
     }
+    const present = new Set(author.messages.map(({ text }) => text));
     for (const { id, disk } of cluster.running) {
       for (const path of disk?.files.paths() ?? []) {
         const file = disk?.files.get(path);
-        const left = file
-          ?.read(0, file.size)
-          .toString('latin1')
-          .match(MARKS)
-          ?.find((mark) => author.deleted.has(mark));
+        const content = file?.read(0, file.size).toString('latin1') ?? '';
+        const left =
+          content.match(MARKS)?.find((mark) => author.deleted.has(mark)) ??
+          content.match(EDITS)?.find((text) => author.edits.has(text) && !present.has(text));
         if (left) throw new Violation('erased', `server ${id} has ${left} in ${path}`);
       }
     }
@@ -225,7 +229,7 @@ export class Author {
       type: 'edit',
       room: ROOM,
       index,
-      text: `${message.text.match(MARKS)?.[0]} at ${this.cluster.nowMs}`,
+      text: `${message.text.match(MARKS)?.[0]} at ${this.cluster.nowMs};`,
     };
     if (dice < 0.7) this.post(edit);
     else if (dice < 0.85) this.post({ type: 'delete', room: ROOM, index });

@@ -53,6 +53,7 @@ const join = command('join', { room: text, create: optional(flag) }, (request, {
   const known = holder && fold(holder.name) === fold(name) ? holder : undefined;
   if (known && create) return nameTaken(known.name);
   if (known && person.rooms.has(known.key)) return undefined;
+  if (!create && ownRoomFormerlyNamed(state, person.key, name)) return undefined;
   if (isBot(person)) {
     const message = `a bot cannot join by itself; ${state.nickOf(person.inviter)} can /invite ${person.nick} in #${name}`;
     return { code: 'not-allowed', message };
@@ -77,6 +78,13 @@ const join = command('join', { room: text, create: optional(flag) }, (request, {
   state.releaseName(name);
   return application.enter(person, roomOfKey(state, key, name, person), author);
 });
+
+/** The room of this person that a former name leads to. Joining by that name succeeds, so that scripts survive a rename. */
+export function ownRoomFormerlyNamed(state: ChatState, person: PersonKey, name: string): Room | undefined {
+  const room = state.roomNamed(name);
+  if (!room || state.isLegacy || !state.people.get(person)?.rooms.has(room.key)) return undefined;
+  return fold(room.name) === fold(roomName(name, state.limits) ?? name) ? undefined : room;
+}
 
 const leave = command('leave', { room: text, text: withDefault(text, '') }, (request, { room: name, text }): Result => {
   const { application, state, person } = request;
@@ -193,17 +201,30 @@ const archived = query('archived', {
   format: (rows) => listed('archived rooms', rows, formatRoom),
 });
 
-/** The rooms that are not archived, in the order of creation; or the one with that name. */
+/** The room that had a name at a position, even if a room that was created later has the name now. */
+function roomNamedAt(state: ChatState, name: string, position: number): Room | undefined {
+  const holder = state.roomNamed(name);
+  if (holder && holder.since < position) return holder;
+  const wanted = fold(name.slice(0, MAX_NAME_UNITS));
+  for (const room of state.roomsByKey.values()) {
+    const former = room.formerNames.find(({ until }) => position <= until);
+    if (former && room.since < position && fold(former.name) === wanted) return room;
+  }
+  return holder;
+}
+
+/** The rooms that are not archived, in the order of creation; or the one with that name; or, for `NAME POSITION`, that of a link. */
 const rooms = query('rooms', {
   row: ROOM_ROW,
   answer: (context) => {
     const { state, name } = context;
-    const named = state.roomNamed(name);
+    const [, linked, position] = /^(\S+) (\d+)$/.exec(name) ?? [];
+    const named = linked ? roomNamedAt(state, linked, Number(position)) : state.roomNamed(name);
     if (name !== '') return roomRows(context, named ? [named] : []);
     const active = [...state.roomsByKey.values()].filter((room) => !isArchived(room));
     return roomRows(context, active);
   },
-  scans: ({ state, name }) => (name === '' ? state.roomsByKey.size : 0),
+  scans: ({ state, name }) => (name === '' || name.includes(' ') ? state.roomsByKey.size : 0),
   format: (rows, name) => {
     const [label, topic] = [roomLabel(name), rows[0]?.topic];
     if (name !== '') return [topic ? `the topic of ${label}: ${topic}` : `${label} has no topic`];

@@ -3,10 +3,14 @@
 import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
-import type { CheckedMessage } from '../events';
+import { bytesOfEdit, ReplacedText, stretchOf } from '../erasure';
+import { maxRoomKeyUnits } from '../rooms';
+import type { ChatState } from '../state';
+import type { Table, TableFormat } from '../table';
+import type { CheckedMessage, EventRun } from '../events';
 import { aboutMessage, command, event, feature, type Happened, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
-import { MAX_UNERASED, MAX_UNERASED_OF_ONE } from '../limits';
+import { BUDGETS_VERSION, MAX_EDIT_BYTES, MAX_EDIT_BYTES_OF_ONE, MAX_EDITED_STRETCHES, MAX_STRING_BYTES, MAX_UNERASED, MAX_UNERASED_OF_ONE } from '../limits';
 import { AUDIT_ROOM, isConversation } from '../names';
 import { checkedMessage, notInRoom, refuseInRoom, requireStrictModerator, roomOrConversation } from '../preconditions';
 import type { Refusal } from '../refusals';
@@ -16,7 +20,32 @@ import { mayRead } from '../visibility';
 /** A message tracks at most this many replies, the newest ones. */
 const MAX_REPLIES = 256;
 
-/** Replaces the text of the sender's own message at `index`. */
+/** Stores the replaced texts of `state.unerased` in snapshots. */
+class ReplacedTexts implements Table<ReplacedText> {
+  static readonly format: TableFormat<ReplacedText> = {
+    name: 'replaced',
+    row: ReplacedText,
+    since: BUDGETS_VERSION,
+    check: ({ room, index }, snapshot) => snapshot.once('replaced text', `${index} ${room}`),
+    bounds: (limits) => ({
+      'replaced.room': maxRoomKeyUnits(limits),
+      'replaced.text': limits.textBytes,
+      'replaced.details': MAX_STRING_BYTES,
+    }),
+  };
+
+  constructor(private readonly state: ChatState) {}
+
+  rows(): readonly ReplacedText[] {
+    return this.state.unerased.replaced;
+  }
+
+  restore(rows: readonly ReplacedText[]): void {
+    for (const row of rows) this.state.unerased.addReplaced(row);
+  }
+}
+
+/** Replaces the text of the sender's own message at `index`. The earlier text is erased. */
 const edit = command('edit', { room: text, index: count, text }, (request, { room: name, index, text }): Result => {
   const { application, state, person } = request;
   const room = roomOrConversation(state, person, name);
@@ -28,12 +57,33 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
     return found;
   }
   if (found.author !== person.number || !found.isText) return notYours(found, 'edit');
-  return (
+  const refusal =
     refuseText(text, state.limits) ??
     refuseInRoom(application, person.key, state.editRoom(room.key)) ??
-    request.emit(room, { kind: 'edit', target: found.index, text })
-  );
+    refuseCostlyEdit(request, found, text);
+  if (refusal) return refusal;
+  request.emit(room, { kind: 'edit', target: found.index, text });
+  if (state.isLegacy) return undefined;
+  const { position: latest, details = '' } = application.runs.at(-1) as EventRun;
+  state.unerased.addReplaced({ room: room.key, index, position: found.position, latest, by: person.number, text, details });
 });
+
+/** Bounds the texts that wait in the state for the next erasure, and the segments that it must write again. */
+function refuseCostlyEdit({ application, state, person }: Request, message: CheckedMessage, text: string): Result {
+  const { unerased, people } = state;
+  const numberOf = (account: PersonKey) => people.get(account)?.number ?? 0;
+  const usedBy = (account: PersonKey) => unerased.bytesByEditor.get(numberOf(account)) ?? 0;
+  const accounts = accountsOf(state, person.key);
+  const stretches = new Set(accounts.flatMap((one) => [...(unerased.stretchesByEditor.get(numberOf(one)) ?? [])]));
+  const needed = bytesOfEdit({ text }) - bytesOfEdit(unerased.replacedAt(message.room, message.index));
+  const usage = { capacity: MAX_EDIT_BYTES, used: unerased.editBytes, usedBy };
+  const fits =
+    stretches.add(stretchOf(message.position)).size <= MAX_EDITED_STRETCHES &&
+    usage.used + needed <= MAX_EDIT_BYTES &&
+    totalOf(accounts, usedBy) + needed <= MAX_EDIT_BYTES_OF_ONE &&
+    !refuseTreeShare(application, person.key, 'deletions', usage, needed);
+  return fits ? undefined : { code: 'list-full', message: 'too many messages were just edited; try again in a minute' };
+}
 
 /** Deletes a message. Authors may delete any of their messages that they can read, even if they are muted or have left the room. */
 const deleteMessage = command('delete', { room: text, index: count }, (request, { room: name, index }): Result => {
@@ -91,6 +141,7 @@ export const DELETED = {
 
 export const messageChanges = feature({
   commands: [aboutMessage(edit), aboutMessage(deleteMessage)],
+  tables: [ReplacedTexts],
   events: [
     event('edit', {
       format: ({ nick, target, text }) => `${nick} edited message ${target}: ${text}`,

@@ -1,10 +1,11 @@
 /** The topic of a room. */
 import { text } from '../../lib/schema';
+import { TOPIC } from '../erasure';
 import { command, event, feature, type Result } from '../feature';
 import { notInRoom, refuseInRoom, refuseMuted, requireModerator, roomOf } from '../preconditions';
 import { refuseNote } from '../text';
 
-/** An empty text removes the topic. */
+/** An empty text removes the topic. The previous topic is erased. */
 const setTopic = command('topic', { room: text, text }, (request, { room: name, text }): Result => {
   const { application, state, person } = request;
   const refusal = refuseNote(text, state.limits) ?? refuseMuted(state, person.key);
@@ -15,6 +16,10 @@ const setTopic = command('topic', { room: text, text }, (request, { room: name, 
     (room.options.includes('free-topic') ? undefined : requireModerator(state, room, person.key, 'set the topic')) ??
     refuseInRoom(application, person.key, room);
   if (blocked) return blocked;
+  if (room.topic !== '' && !state.isLegacy) {
+    const position = state.position + 1;
+    state.unerased.addReplaced({ room: room.key, index: TOPIC, position, latest: position, by: 0, text: '', details: '' });
+  }
   room.topic = text;
   return request.emit(room, { kind: 'topic', text });
 });

@@ -250,6 +250,7 @@ class Headless {
   }
 
   private noteState(event: ClientEvent): void {
+    if (event.type === 'room-event' && event.former) this.currentRoom.onRenamed(event.former, event.room);
     if (event.type === 'room-event' && event.event === 'renamed') this.currentRoom.onRenamed(event.room, event.text);
     if (event.type === 'room-event' && event.event === 'join' && event.nick === this.client.state.nick)
       this.hasJoined = true;

@@ -6,12 +6,12 @@
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import { JOIN_FIRST } from '../commands/actions';
 import { type HistoryLocation, linkedRoom, parsePlace, placeProblem } from '../commands/history-location';
-import type { HistoryEvent, PlaceEvent } from '../session/events';
+import type { AnswerEvent, HistoryEvent, PlaceEvent } from '../session/events';
 import type { Query } from '../session/queries';
 import { joinRoom, noEffects, sendQuery, type Updated } from './effects';
 import { findAfter, findMessage, lastLoggedEntry, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
-import type { RoomModel } from './room';
+import { isJoined, type RoomModel } from './room';
 import {
   changeCurrent,
   errorNotice,
@@ -38,6 +38,8 @@ export interface Destination {
   readonly from: string;
   /** The log position that the user typed; undefined for other kinds of destination. */
   readonly position: number | undefined;
+  /** Whether the room's name is from a link, and may have belonged to another room when that was made. */
+  readonly isNameUnchecked?: true;
   /** A notice to add once the message is shown; '' for none. */
   readonly remark: string;
 }
@@ -68,6 +70,30 @@ export function goToPlace(model: ChatModel, typed: string): Updated {
   if (room === undefined) return noEffects(notice(model, 'this link points to a direct message between other people'));
   if (room === NO_ROOM) return noEffects(errorNotice(model, JOIN_FIRST));
   if (place.type === 'index') return goToIndex(startJump(model), room, place.index);
+  if (place.type === 'time' || place.room === undefined || isConversation(room)) return goToPlaceIn(model, room, place);
+  const open = findRoom(model, room);
+  if (!open || !isJoined(open)) return findLinkedRoom(startJump(model, '', place.position), room);
+  const going = goToPlaceIn(model, room, place);
+  return { ...going, model: changeDestination(going.model, { isNameUnchecked: true }) };
+}
+
+/** Queries the present name of a link's room, which may have been renamed since the link was made. */
+function findLinkedRoom(model: ChatModel, room: string): Updated {
+  const position = model.destination?.position;
+  return continueWith(model, { type: 'query', what: 'rooms', name: `${room} ${position}` }, gotoId(room, `?${position}`));
+}
+
+/** Continues a jump to a link once its room is known. @returns undefined for answers to other queries */
+export function onLinkedRoom(model: ChatModel, event: AnswerEvent): Updated | undefined {
+  if (event.what !== 'rooms' || !event.id?.startsWith(GOTO)) return undefined;
+  if (event.id !== model.destination?.id) return noEffects(model);
+  const { position = 0, from } = model.destination;
+  const room = event.rows[0]?.name ?? (event.name.split(' ')[0] as string);
+  const going = goToPlaceIn(model, room, { type: 'position', position });
+  return model.rooms.has(from) ? { ...going, model: changeDestination(going.model, { from }) } : going;
+}
+
+function goToPlaceIn(model: ChatModel, room: string, place: Exclude<HistoryLocation, { type: 'index' }>): Updated {
   const isTime = place.type === 'time';
   const id = gotoId(room, isTime ? `@${place.time}` : `${place.position}`);
   const going = startJump(model, id, isTime ? undefined : place.position);
@@ -101,6 +127,7 @@ export function onPlace(model: ChatModel, event: PlaceEvent): Updated {
   const { room: name, index, id = '' } = event;
   if (id === '' || id !== model.destination?.id) return noEffects(model);
   if (index > 0) return goToIndex(changeDestination(model, { remark: remarkOn(model, event) }), name, index);
+  if (model.destination.isNameUnchecked) return findLinkedRoom(model, name);
   const room = findRoom(model, name);
   const isEmpty = !room || (lastLoggedEntry(room)?.index ?? 0) === 0;
   const when = model.destination.position === undefined ? 'since then' : 'that early: /goto #1 shows its first message';

@@ -5,7 +5,7 @@
 import type { Preferences } from '../../config/preferences';
 import type { AnswerEvent, MessageEvent, OutageEvent, RoomEvent, ThreadEvent } from '../session/events';
 import { isIgnored } from '../text/relevance';
-import type { List } from './list';
+import { List } from './list';
 import type { RoomModel } from './room';
 
 export type RoomEntry = LoggedEntry | NoticeEntry | OutageEntry | FailedEntry | PastEntry;
@@ -155,6 +155,15 @@ export function replaceMessage(
   const at = findMessage(entries, index);
   if (at === undefined) return room;
   return { ...room, entries: entries.replaced(at, at + 1, [change(entries.at(at) as MessageEvent)]) };
+}
+
+/** Removes entries from the timeline. The scroll position is preserved. */
+export function withoutEntries(room: RoomModel, isGone: (entry: RoomEntry) => boolean): RoomModel {
+  const all = [...room.entries];
+  const kept = all.filter((entry) => !isGone(entry));
+  if (kept.length === all.length) return room;
+  const below = Math.min(kept.length - 1, all.slice(viewEnd(room)).filter((entry) => !isGone(entry)).length);
+  return { ...room, entries: List.of(kept), scrolled: room.scrolled && below >= 0 ? { ...room.scrolled, below } : undefined };
 }
 
 function messageFrom(entries: List<RoomEntry>, from: number): number | undefined {

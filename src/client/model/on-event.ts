@@ -21,7 +21,7 @@ import { leaveRoom, setDraft } from './drafts';
 import { addEcho, afterPostUpdate, failEcho, roomOfPost } from './echoes';
 import { joinId, noEffects, sendQuery, type Updated } from './effects';
 import { onFetchError, onHistory } from './fetch-messages';
-import { onGotoError, onPlace } from './goto';
+import { onGotoError, onLinkedRoom, onPlace } from './goto';
 import { onWelcome, TOPIC_ID } from './joining';
 import { onQuoted, showListing } from './message-changes';
 import { appendNotice } from './messages';
@@ -72,7 +72,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       }
       return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : onSearchError(model, event), event));
     case 'answer':
-      return noEffects(onAnswer(model, event));
+      return onLinkedRoom(model, event) ?? noEffects(onAnswer(model, event));
     case 'markers':
       return noEffects(onMarkers(model, event));
     case 'place':

@@ -115,7 +115,11 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
     return noEffects(notice(changeMessages(before, event), 'Message deleted'));
   }
   if (changesTarget(event.event) || event.event === 'erased') return noEffects(changeMessages(before, event));
-  if (event.again) return noEffects(showJoined(before, event) ?? before);
+  if (event.again) {
+    // A room that is named at the start is opened under that name, before it is known to be a former one.
+    const named = event.former ? renameRoom(before, event.former, event.room) : before;
+    return noEffects(showJoined(named, event) ?? named);
+  }
   const isOwnAction = event.nick === before.nick;
   if (isOwnAction && event.event === 'leave') return noEffects(leaveRoom(before, event.room));
   if (event.event === 'room-deleted') return noEffects(onDeleted(before, event));

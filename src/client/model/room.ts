@@ -21,6 +21,7 @@ import {
   MAX_ENTRIES_SCROLLED,
   messagesBefore,
   type RoomEntry,
+  withoutEntries,
 } from './messages';
 import { afterNewMessage, recountUnread } from './unread';
 
@@ -164,8 +165,10 @@ export function afterMessage(before: RoomModel, event: MessageEvent, viewer: Roo
 /** Applies an event other than a message, such as a join, a leave or a new topic. */
 export function afterRoomEvent(room: RoomModel, event: RoomEvent, viewer: RoomViewer): RoomModel {
   const isOwn = event.nick === viewer.nick;
+  const isReplaced = (entry: RoomEntry) =>
+    entry.type === 'room-event' && entry.event === 'topic' && entry.text !== '' && entry.position < event.position;
   const next = {
-    ...addNewEntry(room, event),
+    ...addNewEntry(event.event === 'topic' ? withoutEntries(room, isReplaced) : room, event),
     name: event.room,
     // A user who was kicked no longer sees the member list.
     people: isOwn && event.event === 'kick' ? [] : peopleAfter(room.people, event),

@@ -179,6 +179,8 @@ interface RoomEventBase {
   readonly before?: string;
   /** Set on a join that is not in the log: the client generates it on opening a room of which the user is already a member. */
   readonly again?: true;
+  /** Set on such a join if the room was asked for by this former name. */
+  readonly former?: string;
 }
 
 export interface ErrorEvent {

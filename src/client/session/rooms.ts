@@ -62,6 +62,8 @@ export class Rooms {
   private readonly requested = new Set<string>();
   /** The requested rooms that this client has joined so far. */
   private readonly entered = new Set<string>();
+  /** The present names of the rooms that this client has asked to join by a former name, by `keyOf` that name. */
+  private readonly presentNames = new Map<string, string>();
   /** How many messages each room is known to have. */
   private readonly messages = new Map<string, number>();
   /** The position up to which the log has been read. */
@@ -126,10 +128,17 @@ export class Rooms {
     this.enter();
   }
 
+  /** Called before a join by a former name is acknowledged. */
+  onFormerName(former: string, name: string): void {
+    this.presentNames.set(keyOf(former), name);
+    if (this.requested.delete(keyOf(former))) this.requested.add(keyOf(name));
+  }
+
   /** Records that the joins of these rooms were committed, at or before this log position. */
   onJoined(rooms: readonly string[], position: number): void {
     for (const requested of rooms) {
-      const room = [...this.joined].find((name) => keyOf(name) === keyOf(requested));
+      const key = keyOf(this.presentNames.get(keyOf(requested)) ?? requested);
+      const room = [...this.joined].find((name) => keyOf(name) === key);
       if (room === undefined) this.joining.set(requested, position);
       else if (!this.rejoined.delete(room)) this.entering.push(room);
     }
@@ -254,7 +263,9 @@ export class Rooms {
   private showSyntheticJoin({ room, position, index }: SyntheticJoin): void {
     const { session, nick } = this.identity;
     const entered = { event: 'join', text: '', time: this.time, session, again: true } as const;
-    this.out.emit({ type: 'room-event', position, room, nick, index, ...entered });
+    const [former] = [...this.presentNames].find(([, name]) => name === room) ?? [];
+    if (former) this.presentNames.delete(former);
+    this.out.emit({ type: 'room-event', position, room, nick, index, ...entered, ...(former && { former }) });
   }
 
   /** @param later for a message from the history: the later events, such as edits, that refer to messages of its page */

@@ -591,6 +591,8 @@ export class ClientSession {
       case 'content':
       case 'pushes':
         return this.queries.onAnswer(message);
+      case 'renamed':
+        return this.rooms.onFormerName(message.former, message.name);
       case 'pushes-due':
         return this.options.onPushesDue?.();
       case 'error':

@@ -42,6 +42,7 @@ const MOUSE_ON = '\u001b[?1000h\u001b[?1006h';
 const MOUSE_OFF = '\u001b[?1006l\u001b[?1000l';
 const LINK = '\u001b]8;';
 const NO_LINK = `${LINK};\u001b\\`;
+const NOT_STRUCK = '\u001b[29m';
 const NO_CODES = '\u001b[m';
 /** Blessed has no dim or italic attribute, so such text is stored as blinking or invisible. `replaceCodes` converts it back. */
 const SUBSTITUTES = { [SGR.dim]: '\u001b[5m', [SGR.italic]: '\u001b[8m' };
@@ -214,6 +215,7 @@ export class Painter {
     program._write = (text) => {
       let last = '';
       const linked = text
+        .replaceAll(NOT_STRUCK + SGR.strike, '')
         .replace(BLINKING_CODE, '2')
         .replace(INVISIBLE_CODE, '3')
         .replace(LINK_MARKS, (_, number = '') => {
@@ -275,11 +277,13 @@ export class Painter {
     const end = Math.min(left + width, line.length);
     let attributes = PLAIN;
     let link = '';
+    let isStruck = false;
     let x = left;
     for (const part of row.split(CODES)) {
+      isStruck = part === SGR.strike || (isStruck && part !== SGR.reset);
       if (part.startsWith(LINK)) link = this.numberOf(part);
       else if (CODES.test(part)) attributes = this.attributesAfter(part, attributes);
-      else for (const symbol of symbolsOf(part)) x = this.fillCell(line, x, end, attributes, symbol, link);
+      else for (const symbol of symbolsOf(part)) x = this.fillCell(line, x, end, attributes, symbol, link, isStruck);
     }
     while (x < end) x = this.fillCell(line, x, end, PLAIN, ' ');
   }
@@ -299,13 +303,15 @@ export class Painter {
   }
 
   /** Writes one character, which may be two cells wide, into the screen buffer. @returns the column after it */
-  private fillCell(line: Cells, x: number, end: number, attributes: number, symbol: string, link = ''): number {
+  private fillCell(line: Cells, x: number, end: number, attributes: number, symbol: string, link = '', isStruck = false): number {
     // A character and its combining marks share the same cells.
     const cells = cellsOf(symbol);
     if (x + cells > end) return end;
+    // Blessed has no attribute left for strikethrough, so such a cell carries its own escape sequences.
+    const drawn = isStruck ? `${SGR.strike}${symbol}${NOT_STRUCK}` : symbol;
     for (let at = 0; at < cells; at += 1) {
       const cell = line[x + at];
-      const character = at > 0 ? COVERED : link === '' ? symbol : `${link}${symbol}${LINK_STOP}`;
+      const character = at > 0 ? COVERED : link === '' ? drawn : `${link}${drawn}${LINK_STOP}`;
       if (!cell || (cell[0] === attributes && cell[1] === character)) continue;
       cell[0] = attributes;
       cell[1] = character;

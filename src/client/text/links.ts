@@ -7,7 +7,12 @@ export const [LINK_START, LINK_END] = ['\u0001', '\u0002'];
 export const MARKED = /\u0001([^\u0002]*)\u0002/g;
 
 /** Matches URLs with a scheme that is safe to open, followed by letters, digits and ASCII punctuation except <, > and ". */
-const LINK = /(?<![\p{L}\p{N}])(?:(?:https?|synod):\/\/|mailto:)[\p{L}\p{N}[][\p{L}\p{N}\p{M}!#-;=?-~]*/giu;
+const WITH_SCHEME = /(?<![\p{L}\p{N}])(?:(?:https?|synod):\/\/|mailto:)[\p{L}\p{N}[][\p{L}\p{N}\p{M}!#-;=?-~]*/u;
+/** Matches an e-mail address, but no `git@host.org:path`, `scheme://user:password@host.org`, `name@1.2.3` or `logo@2x.png`. */
+const EMAIL = /(?<![\w\p{sc=Latin}.+@/\\%-]|\/\S{0,64}:)\w[\w.+'-]{0,63}@(?!\dx\.)(?:[a-z\d-]{1,63}\.){1,8}[a-z]{2,24}(?![\w@/-]|[.:][\w/~])/u;
+/** Matches a host name that begins with `www.`, with its port and path, unless it is a part of a path or of another name. */
+const WWW = /(?<![\w.@/\\-])www\.(?:[\p{L}\d-]{1,63}\.){1,8}[a-z]{2,24}(?::\d+)?(?![\w@-])(?:[/?#][\p{L}\p{N}\p{M}!#-;=?-~]*)?/u;
+const LINK = new RegExp([WITH_SCHEME, EMAIL, WWW].map(({ source }) => source).join('|'), 'giu');
 /** Trailing characters that belong to the surrounding sentence rather than to the URL. */
 const PUNCTUATION = ".,;:!?'`*";
 
@@ -15,7 +20,7 @@ const PUNCTUATION = ".,;:!?'`*";
 const MAX_LINK_UNITS = 4096;
 
 export function markLinks(text: string): string {
-  if (!text.includes(':')) return text;
+  if (!/[:@]|www\./i.test(text)) return text;
   return text.replace(LINK, (found) => {
     const link = found.slice(0, lengthOf(found));
     if (link.length > MAX_LINK_UNITS) return found;
@@ -47,7 +52,13 @@ export function linksIn(text: string): readonly string[] {
     .map(addressOf);
 }
 
-/** Percent-encodes a link's non-ASCII characters, so that any program can open it. */
+/** Adds the scheme to a link that was written without one. */
+export function withScheme(link: string): string {
+  if (/^[a-z]+:/i.test(link)) return link;
+  return /^[^/?#]*@/.test(link) ? `mailto:${link}` : `https://${link}`;
+}
+
+/** A link with its scheme, and with non-ASCII characters percent-encoded, so that any program can open it. */
 export function addressOf(link: string): string {
-  return link.replace(/[^!-~]+/g, encodeURIComponent);
+  return withScheme(link).replace(/[^!-~]+/g, encodeURIComponent);
 }

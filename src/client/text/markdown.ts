@@ -9,6 +9,7 @@ export interface Span {
   readonly text: string;
   readonly bold?: boolean;
   readonly italic?: boolean;
+  readonly strike?: boolean;
   readonly code?: boolean;
   /** The link's target. It always has a scheme that is safe to open. */
   readonly href?: string | undefined;
@@ -34,11 +35,15 @@ const MAX_DEPTH = 12;
 /** Bounds parsing time: a text over this many UTF-16 units gets no quotations or lists, and inline formatting stops there. */
 const MAX_RICH_UNITS = 16_384;
 /** A quick test that lets most messages, which contain no Markdown, skip the parser. */
-const MAY_BE_MARKED = /[*_`[]|^[ \t]*(?:[>+-]|\d+[.)])/m;
+const MAY_BE_MARKED = /[*_`[]|~~|^[ \t]*(?:[>+-]|\d+[.)])/m;
 /** Matches lines that start with `>` but are not quotations, such as `>= 5` and `>_<`. */
 const NO_QUOTATION = /^[ \t]*>[=_<.:]/m;
 /** After one of these characters, `*` and `_` are part of a word, a multiplication or a path, and do not start emphasis. */
 const MID_WORD = /[\w/\\.]$/;
+/** Matches a text that ends inside the path of an address without a scheme. */
+const IN_WWW_PATH = /\bwww\.[\w.-]+\/\S*$/i;
+/** Compilers underline errors with tildes and carets, as in `~~^~~`, which is no strikethrough. */
+const UNDERLINE = /~~~|~\^|\^~/;
 
 let cachedParsers: { readonly flat: Parser; readonly nested: Parser } | undefined;
 
@@ -51,7 +56,7 @@ function parsers() {
 function newParser(more: readonly string[]): Parser {
   const parser = new MarkdownIt('zero', { maxNesting: MAX_DEPTH });
   const [fence] = parser.enable('fence').block.ruler.getRules('');
-  parser.enable(['backticks', 'emphasis', 'link', ...more]).disable('inline');
+  parser.enable(['backticks', 'emphasis', 'strikethrough', 'link', ...more]).disable('inline');
   // Accept only backtick fences, not `~~~`, because pasted compiler output underlines errors with tildes.
   parser.block.ruler.at(
     'fence',
@@ -62,8 +67,9 @@ function newParser(more: readonly string[]): Parser {
   );
   // Treat `*` and `_` inside a URL as part of the URL, not as formatting.
   parser.inline.ruler.before('backticks', 'address', (state, isSilent) => {
-    if (isSilent || !state.src.startsWith('://', state.pos)) return false;
-    const [address = ''] = /^[^\s`]*[^\s`*.,;:!?)]/.exec(state.src.slice(state.pos, state.posMax)) ?? [];
+    const isInAddress = state.src.startsWith('://', state.pos) || IN_WWW_PATH.test(state.pending.slice(-256));
+    if (isSilent || !isInAddress) return false;
+    const [address = ''] = /^[^\s`]*[^\s`*~.,;:!?)]/.exec(state.src.slice(state.pos, state.posMax)) ?? [];
     state.pending += address;
     state.pos += address.length;
     return address !== '';
@@ -166,7 +172,7 @@ class Reader {
     const tokens: Token[] = [];
     const { flat } = parsers();
     flat.inline.parse(text, flat, {}, tokens);
-    return spansOf(tokens);
+    return spansOf(tokens, UNDERLINE.test(text));
   }
 }
 
@@ -178,7 +184,7 @@ function codeOf(info: string, text: string): { readonly text: string; readonly l
 
 type Style = Omit<Span, 'text'>;
 
-function spansOf(tokens: readonly Token[]): readonly Span[] {
+function spansOf(tokens: readonly Token[], hasUnderline: boolean): readonly Span[] {
   const spans: Span[] = [];
   /** The styles of the open `*`, `_` and links, innermost last. A `*` or `_` kept as plain text repeats the previous entry. */
   const styles: Style[] = [{}];
@@ -208,12 +214,13 @@ function spansOf(tokens: readonly Token[]): readonly Span[] {
     } else if (nesting === 0) add(content, type === 'code_inline' ? { ...style, code: true } : style);
     else if (
       markup === '__' ||
+      (markup === '~~' && hasUnderline) ||
       next?.content.startsWith('/') ||
       (style === lastStyle && MID_WORD.test(spans.at(-1)?.text.slice(-1) ?? ''))
     ) {
       add(markup, style);
       styles.push(style);
-    } else styles.push({ ...style, [type === 'strong_open' ? 'bold' : 'italic']: true });
+    } else styles.push({ ...style, [type === 'strong_open' ? 'bold' : type === 's_open' ? 'strike' : 'italic']: true });
   }
   return spans;
 }

@@ -9,10 +9,11 @@ const CTCP = /^\u0001/;
 const COLOURS = /\u0003(?:\d{1,2}(?:,\d{1,2})?)?|\u0004(?:[\da-fA-F]{6}(?:,[\da-fA-F]{6})?)?/g;
 /** Terminal escape sequences: colours and cursor movement, links and titles, and character set selection. */
 const ESCAPES = /(?:\u001b\[|\u009b)[0-?]*[ -/]*[@-~]|\u001b\][^\u0007\u001b\n]*(?:\u0007|\u001b\\)|\u001b[()][0-~]/g;
-/** Bold, italic and monospaced text become Markdown. A style ends when its control code repeats, or at the reset code 0x0F. */
+/** Bold, italic, struck and monospaced text become Markdown. A style ends when its control code repeats, or at the reset code 0x0F. */
 const STYLES: readonly (readonly [RegExp, string])[] = [
   [/\u0002([^\u0002\u000f]*)[\u0002\u000f]/g, '**'],
   [/\u001d([^\u001d\u000f]*)[\u001d\u000f]/g, '*'],
+  [/\u001e([^\u001e\u000f]*)[\u001e\u000f]/g, '~~'],
   [/\u0011([^\u0011\u000f]*)[\u0011\u000f]/g, '`'],
 ];
 const CONTROLS = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f]/g;

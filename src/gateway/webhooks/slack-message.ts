@@ -35,7 +35,9 @@ const REFERENCE = /<([@#!]|(?=[a-z][a-z\d+.-]*:\/\/|mailto:|tel:))([^<>|]+)(?:\|
 const EMOJI_OR_NOT = /```.*?```|`[^`\n]*`|<[^<>|\s]*[|>]|https?:\/\/[^\s>]*|((?::[a-z0-9_+-]+:)+)/gs;
 /** Captures Slack's `*bold*`, which would be italics in Markdown. The other alternatives skip code. */
 const BOLD_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_~])\*([^\s*](?:[^*\n]*[^\s*])?)\*(?![\w*])/gs;
-const STYLES = { code: '`', strike: '~', italic: '_', bold: '**' } as const;
+/** Captures Slack's `~strikethrough~`, which has two tildes in Markdown. */
+const STRUCK_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_*])~([^\s~/](?:[^~\n]*[^\s~])?)~(?![\w~/])/gs;
+const STYLES = { code: '`', strike: '~~', italic: '_', bold: '**' } as const;
 /** The fields in which any type of block may have text, in display order. */
 const TEXT_KEYS = [
   'title',
@@ -95,6 +97,7 @@ class MessageReader {
     return unescaped(
       text
         .replace(BOLD_OR_CODE, (whole, bold) => (bold ? `*${whole}*` : whole))
+        .replace(STRUCK_OR_CODE, (whole, struck) => (struck ? `~${whole}~` : whole))
         .replace(REFERENCE, (_, sign: string, to: string, label = '') => this.reference(sign, to, label)),
     );
   }

@@ -289,6 +289,8 @@ export const ServerMessage = union(
   PushesAnswer,
   /** Prompts the push gateway to poll again, because the response to `pushes` may have changed. */
   typed('pushes-due', {}),
+  /** Precedes the acknowledgement of a member's `join` by a former name of the room. */
+  typed('renamed', { former: text, name: text }),
 );
 export type ServerMessage = Of<typeof ServerMessage>;
 

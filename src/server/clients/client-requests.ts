@@ -12,6 +12,7 @@ import { MAX_NAME_UNITS, MAX_WATCHED } from '../../chat/limits';
 import { fold } from '../../chat/names';
 import { answerQuery } from '../../chat/queries';
 import type { Room } from '../../chat/rooms';
+import { ownRoomFormerlyNamed } from '../../chat/features/membership';
 import { withoutErased } from '../../chat/scrub';
 import { refuseQuery } from '../../chat/search-query';
 import { utf8Length } from '../../chat/text';
@@ -202,7 +203,14 @@ export class ClientRequests {
       return refuse('upgrading', message);
     }
     if (commands.some(({ type }) => type === 'messages' || type === 'direct')) this.typing.onSubmit(client);
+    for (const command of commands) if (command.type === 'join' && !command.create) this.sendPresentName(client, command.room);
     this.checks.add(client, group, request.group);
+  }
+
+  /** A member's join by a former name causes no event, so the client must be told under which name the room's events arrive. */
+  private sendPresentName(client: AssignedClient, former: string): void {
+    const room = ownRoomFormerlyNamed(this.context.chat, client.person, former);
+    if (room) this.context.sendTo(client, { type: 'renamed', former, name: room.name });
   }
 
   private onChecked(client: AssignedClient, { session: id, firstSeq, commands }: Group, entry: Uint8Array): void {

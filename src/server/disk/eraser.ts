@@ -59,8 +59,11 @@ export class Eraser {
     const { chat, logClock, options, view, propose } = this.context;
     const { erasePauseMs, retryMs } = options.limits.server;
     if (chat.unerased.isEmpty || nowMs < this.proposeAtMs || this.checkpoints.isErasing) return;
+    // Edits are far more common than deletions, and each erasure costs a snapshot, so they wait longer for one another.
+    const isOfEdits = !chat.unerased.hasDeletions && chat.unerased.hasReplaced;
+    const pauseMs = isOfEdits ? 2 * erasePauseMs : erasePauseMs;
     const isEarly =
-      chat.lastErasure.round > 0 && logClock.now.monotonicTime < chat.lastErasure.monotonicTime + erasePauseMs;
+      chat.lastErasure.round > 0 && logClock.now.monotonicTime < chat.lastErasure.monotonicTime + pauseMs;
     if (isEarly || view().role !== 'leader') return;
     this.proposeAtMs = nowMs + retryMs;
     propose([encodeEntry({ type: 'erase' })]);

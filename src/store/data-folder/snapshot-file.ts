@@ -4,7 +4,7 @@
  *
  *   chunks of the chat state (chat/snapshot.ts) · the head
  */
-import { StoredErasure } from '../../chat/erasure';
+import { ReplacedText, StoredErasure } from '../../chat/erasure';
 import { ChatMachine } from '../../chat/machine';
 import { type ChatImage, SnapshotReader, type SnapshotWalk } from '../../chat/snapshot';
 import { count, fromRow, listOf, type Of, record, SchemaError, toRow } from '../../lib/schema';
@@ -37,7 +37,9 @@ const Head = record({
   /** The size in bytes of each chunk of the chat state. */
   chunks: listOf(count, ANY_SIZE),
 });
-type Head = Of<typeof Head>;
+type Head = Omit<Of<typeof Head>, 'owed'> & { readonly owed: readonly StoredErasure[] };
+/** The replaced texts of each erasure in `owed`. They follow the head only if there are any, so that 0.2.0 can read it. */
+const OwedTexts = listOf(listOf(ReplacedText, ANY_SIZE), ANY_SIZE);
 
 export interface Snapshot extends Omit<Head, 'chunks'> {
   readonly file: KeptFile;
@@ -62,7 +64,9 @@ export function* snapshotChunks(head: NewHead, walk: SnapshotWalk): Generator<Ui
     chunks.push(bytes.length);
     yield bytes;
   }
-  yield pack([VERSION, ...toRow(Head, { since: head.position, owed: [], ...head, chunks })]);
+  const replaced = head.owed?.map((erasure) => erasure.replaced ?? []) ?? [];
+  const tail = replaced.flat().length > 0 ? toRow(OwedTexts, replaced) : [];
+  yield pack([VERSION, ...toRow(Head, { since: head.position, owed: [], ...head, chunks }), ...tail]);
 }
 
 /** Restores the chat from a snapshot. */
@@ -101,5 +105,7 @@ function* readChunks(file: KeptFile, reader: SnapshotReader): Work<{ head: Head;
 
 function readHead([version, ...row]: readonly unknown[]): Head {
   if (version !== VERSION) throw new SchemaError('the snapshot has an unknown format version');
-  return fromRow(Head, row, 'the head of a snapshot');
+  const head = fromRow(Head, row.slice(0, Head.width), 'the head of a snapshot');
+  const replaced = row.length > Head.width ? fromRow(OwedTexts, row.slice(Head.width), 'the head of a snapshot') : [];
+  return { ...head, owed: head.owed.map((erasure, at) => ({ ...erasure, replaced: replaced[at] ?? [] })) };
 }

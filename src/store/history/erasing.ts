@@ -1,13 +1,17 @@
 /** Rewrites segments without deleted data (ADR 37). The result depends only on the log, so all servers get identical files. */
 import { isOfFile, keyOfFile } from '../../chat/attachments';
-import type { Erasure, MovedFloor } from '../../chat/erasure';
-import { scrub } from '../../chat/scrub';
+import { type Erasure, type MovedFloor, TOPIC } from '../../chat/erasure';
+import type { EventRun } from '../../chat/events';
+import { isSuperseded, scrub } from '../../chat/scrub';
 import { unlessDamaged, type Work } from '../journal/file-tasks';
 import { type Block, blocksOfRuns, runsOf } from './block';
 import { readBlocks } from './damage';
 import type { History } from './history';
 import { hashOf, inOrder, keepSegment, lowest, Segment, type SegmentInfo } from './segment';
 import { INDEXED_MESSAGES, indexKey, roomOfIndex } from './target-index';
+
+/** Edits do not enlarge a segment of this size, because it must fit in memory. Otherwise one member could inflate it without end. */
+export const MAX_GROWN_BYTES = 64 * 2 ** 20;
 
 /** Consecutive segment files (`old`) and their replacement (`by`), which is undefined if all their events were deleted. */
 export interface Replacement {
@@ -55,8 +59,9 @@ function* writeAgain(
 ): Work<Segment | undefined | 'as it is' | 'damaged'> {
   const blocks: Block[] = [];
   let isChanged = old.length > 1;
+  const mayGrow = old.every(({ bytes }) => bytes < MAX_GROWN_BYTES);
   const onBlock = (block: Block) => {
-    const left = erasures.reduce((result, erasure) => result.flatMap((one) => scrubbed(one, erasure)), [block]);
+    const left = erasures.reduce((result, erasure) => result.flatMap((one) => scrubbed(one, erasure, mayGrow)), [block]);
     isChanged ||= left[0] !== block;
     blocks.push(...left);
   };
@@ -67,13 +72,13 @@ function* writeAgain(
 }
 
 /** Returns a block's events without the deleted content, as zero or more blocks. An unaffected block is returned as is. */
-function scrubbed(block: Block, erasure: Erasure): Block[] {
+function scrubbed(block: Block, erasure: Erasure, mayGrow: boolean): Block[] {
   if (isOfFile(block.room)) return erasure.hasFile(block.room) ? [] : [block];
   const room = roomOfIndex(block.room);
   if (!erasure.concerns(room)) return [block];
   if (block.last <= (erasure.floorOf(room)?.position ?? 0)) return [];
   const runs = runsOf(block);
-  const left = runs.flatMap((run) => scrub(erasure, run, room));
+  const left = runs.flatMap((run) => scrub(erasure, run, room, mayGrow));
   if (left.length === runs.length && left.every((run, at) => run === runs[at])) return [block];
   return blocksOfRuns(left);
 }
@@ -85,7 +90,7 @@ function* touchedBy(
   segments: readonly SegmentInfo[],
 ): Work<ReadonlySet<SegmentInfo>> {
   if (erasure.hasAuthors) return new Set(segments);
-  const touched = new Set<SegmentInfo>();
+  const touched = yield* withReplacedTexts(erasure, history, segments);
   const firstWith = (position: number) => lowest(segments.length, (at) => (segments[at]?.through ?? 0) >= position);
   /** Hashed keys to look for in each segment: those of deleted uploads, and of the indexes of events about deleted messages. */
   const keys = new Set<number>();
@@ -113,6 +118,43 @@ function* touchedBy(
     if (!(segment instanceof Segment) || segment.hasAnyOf(keys)) touched.add(info);
   }
   return touched;
+}
+
+/** The segments that hold an edited message, one of its edits, or a replaced topic; and those that are too damaged to tell. */
+function* withReplacedTexts(erasure: Erasure, history: History, segments: readonly SegmentInfo[]): Work<Set<SegmentInfo>> {
+  const found = new Set<SegmentInfo>();
+  const searched = new Set<string>();
+  for (const { room, index, position } of erasure.replaced.toSorted((a, b) => a.position - b.position)) {
+    const isTopic = index === TOPIC;
+    const later = isTopic ? segments : segments.filter(({ through }) => through >= position);
+    if (!isTopic && later[0]) found.add(later[0]);
+    const key = isTopic ? room : indexKey(room, index);
+    if (searched.has(key)) continue;
+    searched.add(key);
+    // An index has only a segment's last edit of each message, so even the edit that stays may hide earlier ones.
+    const isWanted = (run: EventRun) =>
+      isTopic
+        ? run.kind === 'topic' && isSuperseded(erasure, run, room)
+        : run.kind === 'edit' && erasure.replacedAt(room, run.target as number) !== undefined;
+    for (const info of later.toReversed()) {
+      const first = yield* unlessDamaged(firstPosition(history, info, key, isWanted));
+      if (first !== 0) found.add(info);
+      // Topics before the previous one were erased when that was set.
+      if (first && first < position && isTopic) break;
+    }
+  }
+  return found;
+}
+
+/** The position of the first wanted event of a room or an index in a segment; 0 if there is none. */
+function* firstPosition(history: History, info: SegmentInfo, key: string, isWanted: (run: EventRun) => boolean): Work<number> {
+  for (const part of (yield* history.open(info)).partsOf(key, hashOf(key))) {
+    for (let chunk = 0; chunk < part.chunks; chunk += 1) {
+      const run = (yield* part.read(chunk)).flatMap(runsOf).find(isWanted);
+      if (run) return run.position;
+    }
+  }
+  return 0;
 }
 
 /** The segments that hold expired events of the room. Damaged segments are included, because they cannot be checked. */

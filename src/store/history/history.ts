@@ -87,6 +87,8 @@ export class History {
     for (const segment of added) this.opened.set(segment.info.name, segment);
     const left = this.segments.filter(({ after }) => !gone.has(after));
     this.segments = [...left, ...added.map(({ info }) => info)].sort((a, b) => a.after - b.after);
+    for (const erasure of done)
+      for (const earlier of this.owed.slice(0, this.owed.indexOf(erasure))) earlier.dropSuperseded(erasure);
     this.owed = this.owed.filter((erasure) => !done.includes(erasure));
     this.edition += done.length;
   }

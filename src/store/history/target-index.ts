@@ -7,6 +7,7 @@
 
 import { ALL_MESSAGE_KINDS, encodeDetails } from '../../chat/event-kinds';
 import { changeMessages, type EventRun } from '../../chat/events';
+import { afterEdit } from '../../chat/scrub';
 import { Texts } from '../../chat/text';
 
 /**
@@ -69,13 +70,13 @@ function asReply({ index }: EventRun): Pick<EventRun, 'kind' | 'texts' | 'detail
 
 /** Applies the latest edits to the messages in `runs`. @param later the events that target them, ordered by position */
 export function withEdits(runs: readonly EventRun[], later: readonly EventRun[]): readonly EventRun[] {
-  const edits = new Map(later.filter(({ kind }) => kind === 'edit').map(({ target, texts }) => [target, texts]));
+  const edits = new Map(later.filter(({ kind }) => kind === 'edit').map((edit) => [edit.target, edit]));
   if (edits.size === 0) return runs;
   return runs.flatMap((run) => {
     if (!ALL_MESSAGE_KINDS.has(run.kind) || run.kind === 'deleted') return [run];
     return changeMessages(run, (index) => {
-      const texts = edits.get(index);
-      return texts && { texts, details: JSON.stringify({ ...JSON.parse(run.details ?? '{}'), edited: true }) };
+      const edit = edits.get(index);
+      return edit && afterEdit(run, edit);
     });
   });
 }

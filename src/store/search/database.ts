@@ -25,7 +25,7 @@ const VERSION = 2;
 const FILE = 'index.db';
 /** After this time a search returns its partial results, so that other tasks are not starved. */
 const TURN_MS = 200;
-const LINK = /https?:\/\/\S/i;
+const LINK = /(?:https?:\/\/|\bwww\.)\S/i;
 
 // `secure_delete` overwrites deleted data. WAL mode needs exclusive locking here, because this build has no shared memory.
 const SETTINGS = `
@@ -223,7 +223,8 @@ class OpenIndex {
     part.latest = Math.max(part.latest, time);
   }
 
-  private edit({ room, target = 0, text }: ChatEvent): void {
+  /** @returns the table that has the message, if any does */
+  private edit({ room, target = 0, text }: Pick<ChatEvent, 'room' | 'target' | 'text'>): Part | undefined {
     const [row] = this.rows<Row>(
       'SELECT * FROM messages WHERE room = ? AND message_index = ?',
       this.idOf(room),
@@ -231,6 +232,7 @@ class OpenIndex {
     );
     const part = row && this.parts.findLast(({ first }) => first <= row.position);
     if (part) this.execute(`UPDATE ${tableOf(part)} SET words = ? WHERE rowid = ?`, indexed(row, text), row.position);
+    return part;
   }
 
   private idOf(key: string): number {
@@ -255,7 +257,9 @@ class OpenIndex {
 
   // ---- Erasing ------------------------------------------------------------------------------------------------------
 
-  private erase({ messages, floors, authors }: StoredErasure): void {
+  private erase({ messages, floors, authors, replaced = [] }: StoredErasure): void {
+    // The index may not have reached these edits yet.
+    const edited = new Set(replaced.map(({ room, index, text }) => this.edit({ room, target: index, text })));
     const note = (where: string, ...values: number[]) =>
       this.execute(`INSERT OR IGNORE INTO gone SELECT position FROM messages WHERE ${where}`, ...values);
     for (const { position } of messages) note('position = ?', position);
@@ -264,7 +268,7 @@ class OpenIndex {
     this.parts.forEach((part, at) => {
       const [table, end] = [tableOf(part), this.parts[at + 1]?.first ?? Number.MAX_SAFE_INTEGER];
       const inTable = 'SELECT position FROM gone WHERE position >= ? AND position < ?';
-      if (this.execute(`DELETE FROM ${table} WHERE rowid IN (${inTable})`, part.first, end) > 0)
+      if (this.execute(`DELETE FROM ${table} WHERE rowid IN (${inTable})`, part.first, end) > 0 || edited.has(part))
         this.db.exec(`INSERT INTO ${table} (${table}) VALUES ('optimize')`);
     });
     this.db.exec('DELETE FROM messages WHERE position IN gone; DELETE FROM gone');

@@ -19,7 +19,7 @@ const KEYS: readonly HelpRow[] = [
   ['Esc', 'Close, cancel, or go back to the input'],
 ];
 const FORMATTING: readonly HelpRow[] = [
-  ['**bold** *italic* `code`', 'Emphasis'],
+  ['**bold** *italic* ~~struck~~ `code`', 'Emphasis'],
   ['```js', 'Code block with syntax highlighting'],
   ['> text', 'Quote'],
   ['- text', 'List'],

@@ -1,7 +1,7 @@
 /** Renders a message's Markdown. Untrusted text only ever becomes text nodes, or links with a safe scheme. */
 
 import type { ComponentChildren } from 'preact';
-import { splitAtLinks } from '../../client/text/links';
+import { splitAtLinks, withScheme } from '../../client/text/links';
 import type { Block, Span } from '../../client/text/markdown';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { lazy } from './lazy';
@@ -59,7 +59,7 @@ function Code({ text, language }: { text: string; language: string }) {
   );
 }
 
-function spanOf({ text, bold, italic, code, href }: Span, at: number, all: readonly Span[]): ComponentChildren {
+function spanOf({ text, bold, italic, strike, code, href }: Span, at: number, all: readonly Span[]): ComponentChildren {
   // Show the real URL if the label has mixed formatting: its parts could spell a fake address that no single part matches.
   const isInParts = all[at - 1]?.href === href || all[at + 1]?.href === href;
   const isMasked = href !== undefined && text !== href && (isInParts || LIKE_ADDRESS.test(text));
@@ -67,6 +67,7 @@ function spanOf({ text, bold, italic, code, href }: Span, at: number, all: reado
   if (href !== undefined && !isMasked) drawn = linkTo(href, sanitizeWithTabs(text));
   if (code) drawn = <code>{drawn}</code>;
   if (italic) drawn = <em>{drawn}</em>;
+  if (strike) drawn = <s>{drawn}</s>;
   if (bold) drawn = <strong>{drawn}</strong>;
   return isMasked && all[at + 1]?.href !== href ? [drawn, ' (', linkTo(href), ')'] : drawn;
 }
@@ -91,7 +92,7 @@ function withMentions(text: string): ComponentChildren {
 function linkTo(address: string, label?: string) {
   const place = address.replace(`${location.origin}${location.pathname}#`, '');
   const isPlace = /^synod:/i.test(place) && address.endsWith(place);
-  const where = { href: isPlace ? `#${place}` : address, target: isPlace ? '_self' : '_blank' };
+  const where = { href: isPlace ? `#${place}` : withScheme(address), target: isPlace ? '_self' : '_blank' };
   return (
     <a {...where} dir={label ? 'auto' : 'ltr'} title={label && address} rel="noreferrer">
       {label ?? address}

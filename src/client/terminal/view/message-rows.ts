@@ -24,8 +24,8 @@ export interface Frame {
 
 /** During wrapping, a style change is encoded as one zero-width character, whose code is `PLAIN` plus the flags below. */
 const PLAIN = 0x80;
-const [BOLD, ITALIC, CODE, DIM] = [1, 2, 4, 8];
-const STYLE_MARKS = /[\u0080-\u008f]/g;
+const [BOLD, ITALIC, CODE, DIM, STRIKE] = [1, 2, 4, 8, 16];
+const STYLE_MARKS = /[\u0080-\u009f]/g;
 /** The rendered rows are cached for messages of at least this many UTF-16 units. */
 const MIN_CACHED_UNITS = 200;
 const cache = new WeakMap<DisplayedMessage, Map<string, readonly string[]>>();
@@ -47,7 +47,7 @@ export function messageRows(message: DisplayedMessage, frame: Frame): readonly s
 export function withStyles(row: string, theme: ThemeName, after: string): string {
   return row.replace(STYLE_MARKS, (mark) => {
     const flags = mark.charCodeAt(0) - PLAIN;
-    const styles = [SGR.bold, SGR.italic, CODE_STYLES[theme], SGR.dim].filter((_, at) => flags & (1 << at));
+    const styles = [SGR.bold, SGR.italic, CODE_STYLES[theme], SGR.dim, SGR.strike].filter((_, at) => flags & (1 << at));
     return SGR.reset + after + styles.join('');
   });
 }
@@ -128,10 +128,10 @@ function linesOf(blocks: readonly Block[], glyphs: Glyphs): TextLine[] {
 }
 
 /** Renders a span. A link's URL is printed after its label, because a terminal may have no other way to reveal it. */
-function spanText({ text, bold, italic, code, href }: Span, at: number, all: readonly Span[]): string {
+function spanText({ text, bold, italic, strike, code, href }: Span, at: number, all: readonly Span[]): string {
   const address =
     href !== undefined && href !== text && all[at + 1]?.href !== href ? ` (${markLinks(printable(href))})` : '';
-  return styled(markLinks(printable(text)), (bold ? BOLD : 0) | (italic ? ITALIC : 0) | (code ? CODE : 0)) + address;
+  return styled(markLinks(printable(text)), (bold ? BOLD : 0) | (italic ? ITALIC : 0) | (strike ? STRIKE : 0) | (code ? CODE : 0)) + address;
 }
 
 function styled(text: string, flags: number): string {

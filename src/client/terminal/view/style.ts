@@ -8,6 +8,7 @@ export const SGR = {
   dim: '\u001b[2m',
   italic: '\u001b[3m',
   reverse: '\u001b[7m',
+  strike: '\u001b[9m',
   red: '\u001b[31m',
   /** White on red, for what must not be overlooked. */
   loud: '\u001b[1;37;41m',

@@ -117,7 +117,11 @@ async function joinOne(connection: Connection, target: string, reply: Reply): Pr
   const joined = deferred<string>();
   connection.joining.set(key, { reply, onJoined: () => joined.resolve(connection.rooms.get(key) ?? room) });
   const outcome = await connection.session.post({ type: 'join', room });
+  // A member's join by a former name succeeds, but no join event has that name.
+  const isAwaited = outcome.type !== 'error' && !connection.rooms.has(key);
+  const name = (isAwaited && (await connection.session.query('rooms', room))?.[0]?.name) || room;
   if (outcome.type === 'error') refuse(reply, outcome, target);
+  else if (fold(name) !== key) reply.numeric(ERR.NOSUCHCHANNEL, target, `#${room} is now called #${name}`);
   else {
     // The person was already in the room, so no join event will arrive. Answer the JOIN here.
     if (connection.autoJoined.has(key))
