@@ -201,7 +201,9 @@ export class Erasure {
 
   /** Whether this erasure may affect any event of the room. */
   concerns(room: string): boolean {
-    return this.hasAuthors || this.messagesByRoom.has(room) || this.floorsByRoom.has(room) || this.replacedByRoom.has(room);
+    return (
+      this.hasAuthors || this.messagesByRoom.has(room) || this.floorsByRoom.has(room) || this.replacedByRoom.has(room)
+    );
   }
 
   /** The point up to which this erasure deletes the room's oldest history; undefined if it does not truncate this room. */

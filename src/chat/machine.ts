@@ -197,7 +197,9 @@ function nextChain(
     const { members, marks, recentPosts, moderators, quiet, speakers, invited } = room;
     // The topic is left out like the texts of events, because it can be erased.
     const facts = isLegacy || room.topic === '' ? room : { ...room, topic: '' };
-    digest.row(toRow(RoomFacts, facts)).row([members.length, marks.length, recentPosts.length, room.formerNames.length]);
+    digest
+      .row(toRow(RoomFacts, facts))
+      .row([members.length, marks.length, recentPosts.length, room.formerNames.length]);
     digest.row([moderators, quiet, speakers, invited]);
     // Hash only the last entry of the room's slow-mode list of recent posts. Earlier batches have hashed the older entries.
     const last = recentPosts.at(-1);

@@ -38,7 +38,11 @@ export function scrub(erasure: Erasure, run: EventRun, room = run.room, mayGrow 
 }
 
 /** Whether an event is an edit or a topic that a later one has replaced. */
-export function isSuperseded(erasure: Erasure, { kind, position, target = TOPIC, texts }: EventRun, room: string): boolean {
+export function isSuperseded(
+  erasure: Erasure,
+  { kind, position, target = TOPIC, texts }: EventRun,
+  room: string,
+): boolean {
   if (kind !== 'edit' && (kind !== 'topic' || texts.bytes.length === 0)) return false;
   return position < (erasure.replacedAt(room, target)?.latest ?? 0);
 }

@@ -132,7 +132,10 @@ test('one person cannot use up the room for edits, and can still shorten and del
   const long = 'y'.repeat(MAX_EDIT_BYTES_OF_ONE / 64 - EDIT_BYTES);
   for (let index = 1; index <= 65; index += 1) scene.does(BOB, edit(index, long));
   scene.does(BOB, edit(1, 'short'), remove(65)).does(ANN, edit(66, long));
-  expect([scene.refusals(BOB), scene.refusals(ANN)]).toEqual([['too many messages were just edited; try again in a minute'], []]);
+  expect([scene.refusals(BOB), scene.refusals(ANN)]).toEqual([
+    ['too many messages were just edited; try again in a minute'],
+    [],
+  ]);
 });
 
 test('a reading that began before an erasure does not bring the text back', async () => {

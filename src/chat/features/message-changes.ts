@@ -4,16 +4,24 @@ import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
 import { bytesOfEdit, ReplacedText, stretchOf } from '../erasure';
-import { maxRoomKeyUnits } from '../rooms';
-import type { ChatState } from '../state';
-import type { Table, TableFormat } from '../table';
 import type { CheckedMessage, EventRun } from '../events';
 import { aboutMessage, command, event, feature, type Happened, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
-import { BUDGETS_VERSION, MAX_EDIT_BYTES, MAX_EDIT_BYTES_OF_ONE, MAX_EDITED_STRETCHES, MAX_STRING_BYTES, MAX_UNERASED, MAX_UNERASED_OF_ONE } from '../limits';
+import {
+  BUDGETS_VERSION,
+  MAX_EDIT_BYTES,
+  MAX_EDIT_BYTES_OF_ONE,
+  MAX_EDITED_STRETCHES,
+  MAX_STRING_BYTES,
+  MAX_UNERASED,
+  MAX_UNERASED_OF_ONE,
+} from '../limits';
 import { AUDIT_ROOM, isConversation } from '../names';
 import { checkedMessage, notInRoom, refuseInRoom, requireStrictModerator, roomOrConversation } from '../preconditions';
 import type { Refusal } from '../refusals';
+import { maxRoomKeyUnits } from '../rooms';
+import type { ChatState } from '../state';
+import type { Table, TableFormat } from '../table';
 import { refuseText } from '../text';
 import { mayRead } from '../visibility';
 
@@ -65,7 +73,15 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
   request.emit(room, { kind: 'edit', target: found.index, text });
   if (state.isLegacy) return undefined;
   const { position: latest, details = '' } = application.runs.at(-1) as EventRun;
-  state.unerased.addReplaced({ room: room.key, index, position: found.position, latest, by: person.number, text, details });
+  state.unerased.addReplaced({
+    room: room.key,
+    index,
+    position: found.position,
+    latest,
+    by: person.number,
+    text,
+    details,
+  });
 });
 
 /** Bounds the texts that wait in the state for the next erasure, and the segments that it must write again. */

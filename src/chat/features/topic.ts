@@ -18,7 +18,15 @@ const setTopic = command('topic', { room: text, text }, (request, { room: name, 
   if (blocked) return blocked;
   if (room.topic !== '' && !state.isLegacy) {
     const position = state.position + 1;
-    state.unerased.addReplaced({ room: room.key, index: TOPIC, position, latest: position, by: 0, text: '', details: '' });
+    state.unerased.addReplaced({
+      room: room.key,
+      index: TOPIC,
+      position,
+      latest: position,
+      by: 0,
+      text: '',
+      details: '',
+    });
   }
   room.topic = text;
   return request.emit(room, { kind: 'topic', text });

@@ -80,7 +80,11 @@ export function goToPlace(model: ChatModel, typed: string): Updated {
 /** Queries the present name of a link's room, which may have been renamed since the link was made. */
 function findLinkedRoom(model: ChatModel, room: string): Updated {
   const position = model.destination?.position;
-  return continueWith(model, { type: 'query', what: 'rooms', name: `${room} ${position}` }, gotoId(room, `?${position}`));
+  return continueWith(
+    model,
+    { type: 'query', what: 'rooms', name: `${room} ${position}` },
+    gotoId(room, `?${position}`),
+  );
 }
 
 /** Continues a jump to a link once its room is known. @returns undefined for answers to other queries */

@@ -163,7 +163,11 @@ export function withoutEntries(room: RoomModel, isGone: (entry: RoomEntry) => bo
   const kept = all.filter((entry) => !isGone(entry));
   if (kept.length === all.length) return room;
   const below = Math.min(kept.length - 1, all.slice(viewEnd(room)).filter((entry) => !isGone(entry)).length);
-  return { ...room, entries: List.of(kept), scrolled: room.scrolled && below >= 0 ? { ...room.scrolled, below } : undefined };
+  return {
+    ...room,
+    entries: List.of(kept),
+    scrolled: room.scrolled && below >= 0 ? { ...room.scrolled, below } : undefined,
+  };
 }
 
 function messageFrom(entries: List<RoomEntry>, from: number): number | undefined {

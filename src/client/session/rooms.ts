@@ -107,6 +107,7 @@ export class Rooms {
 
   /** Tracks `join` and `leave` commands when they are posted. */
   onCommand(command: Command): void {
+    if (command.type === 'join') this.presentNames.delete(keyOf(command.room));
     if (command.type === 'join') this.requested.add(keyOf(command.room));
     if (command.type === 'leave') this.requested.delete(keyOf(command.room));
   }

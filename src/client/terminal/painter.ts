@@ -303,7 +303,15 @@ export class Painter {
   }
 
   /** Writes one character, which may be two cells wide, into the screen buffer. @returns the column after it */
-  private fillCell(line: Cells, x: number, end: number, attributes: number, symbol: string, link = '', isStruck = false): number {
+  private fillCell(
+    line: Cells,
+    x: number,
+    end: number,
+    attributes: number,
+    symbol: string,
+    link = '',
+    isStruck = false,
+  ): number {
     // A character and its combining marks share the same cells.
     const cells = cellsOf(symbol);
     if (x + cells > end) return end;

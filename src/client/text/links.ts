@@ -9,9 +9,11 @@ export const MARKED = /\u0001([^\u0002]*)\u0002/g;
 /** Matches URLs with a scheme that is safe to open, followed by letters, digits and ASCII punctuation except <, > and ". */
 const WITH_SCHEME = /(?<![\p{L}\p{N}])(?:(?:https?|synod):\/\/|mailto:)[\p{L}\p{N}[][\p{L}\p{N}\p{M}!#-;=?-~]*/u;
 /** Matches an e-mail address, but no `git@host.org:path`, `scheme://user:password@host.org`, `name@1.2.3` or `logo@2x.png`. */
-const EMAIL = /(?<![\w\p{sc=Latin}.+@/\\%-]|\/\S{0,64}:)\w[\w.+'-]{0,63}@(?!\dx\.)(?:[a-z\d-]{1,63}\.){1,8}[a-z]{2,24}(?![\w@/-]|[.:][\w/~])/u;
+const EMAIL =
+  /(?<![\w\p{sc=Latin}.+@/\\%-]|\/\S{0,64}:)\w[\w.+'-]{0,63}@(?!\dx\.)(?:[a-z\d-]{1,63}\.){1,8}[a-z]{2,24}(?![\w@/-]|[.:][\w/~])/u;
 /** Matches a host name that begins with `www.`, with its port and path, unless it is a part of a path or of another name. */
-const WWW = /(?<![\w.@/\\-])www\.(?:[\p{L}\d-]{1,63}\.){1,8}[a-z]{2,24}(?::\d+)?(?![\w@-])(?:[/?#][\p{L}\p{N}\p{M}!#-;=?-~]*)?/u;
+const WWW =
+  /(?<![\w.@/\\-])www\.(?:[\p{L}\d-]{1,63}\.){1,8}[a-z]{2,24}(?::\d+)?(?![\w@-])(?:[/?#][\p{L}\p{N}\p{M}!#-;=?-~]*)?/u;
 const LINK = new RegExp([WITH_SCHEME, EMAIL, WWW].map(({ source }) => source).join('|'), 'giu');
 /** Trailing characters that belong to the surrounding sentence rather than to the URL. */
 const PUNCTUATION = ".,;:!?'`*";

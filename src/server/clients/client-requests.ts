@@ -5,6 +5,7 @@
 
 import { countOfAll, type Group, versionNeededBy } from '../../chat/commands';
 import { type ChatEvent, type EventRun, runOf } from '../../chat/events';
+import { ownRoomFormerlyNamed } from '../../chat/features/membership';
 import { maySend } from '../../chat/features/push';
 import { Files, isWhole } from '../../chat/features/uploads';
 import type { PersonKey, SessionId } from '../../chat/ids';
@@ -12,7 +13,6 @@ import { MAX_NAME_UNITS, MAX_WATCHED } from '../../chat/limits';
 import { fold } from '../../chat/names';
 import { answerQuery } from '../../chat/queries';
 import type { Room } from '../../chat/rooms';
-import { ownRoomFormerlyNamed } from '../../chat/features/membership';
 import { withoutErased } from '../../chat/scrub';
 import { refuseQuery } from '../../chat/search-query';
 import { utf8Length } from '../../chat/text';
@@ -203,7 +203,8 @@ export class ClientRequests {
       return refuse('upgrading', message);
     }
     if (commands.some(({ type }) => type === 'messages' || type === 'direct')) this.typing.onSubmit(client);
-    for (const command of commands) if (command.type === 'join' && !command.create) this.sendPresentName(client, command.room);
+    for (const command of commands)
+      if (command.type === 'join' && !command.create) this.sendPresentName(client, command.room);
     this.checks.add(client, group, request.group);
   }
 

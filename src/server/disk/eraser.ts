@@ -62,8 +62,7 @@ export class Eraser {
     // Edits are far more common than deletions, and each erasure costs a snapshot, so they wait longer for one another.
     const isOfEdits = !chat.unerased.hasDeletions && chat.unerased.hasReplaced;
     const pauseMs = isOfEdits ? 2 * erasePauseMs : erasePauseMs;
-    const isEarly =
-      chat.lastErasure.round > 0 && logClock.now.monotonicTime < chat.lastErasure.monotonicTime + pauseMs;
+    const isEarly = chat.lastErasure.round > 0 && logClock.now.monotonicTime < chat.lastErasure.monotonicTime + pauseMs;
     if (isEarly || view().role !== 'leader') return;
     this.proposeAtMs = nowMs + retryMs;
     propose([encodeEntry({ type: 'erase' })]);

@@ -61,7 +61,10 @@ function* writeAgain(
   let isChanged = old.length > 1;
   const mayGrow = old.every(({ bytes }) => bytes < MAX_GROWN_BYTES);
   const onBlock = (block: Block) => {
-    const left = erasures.reduce((result, erasure) => result.flatMap((one) => scrubbed(one, erasure, mayGrow)), [block]);
+    const left = erasures.reduce(
+      (result, erasure) => result.flatMap((one) => scrubbed(one, erasure, mayGrow)),
+      [block],
+    );
     isChanged ||= left[0] !== block;
     blocks.push(...left);
   };
@@ -121,7 +124,11 @@ function* touchedBy(
 }
 
 /** The segments that hold an edited message, one of its edits, or a replaced topic; and those that are too damaged to tell. */
-function* withReplacedTexts(erasure: Erasure, history: History, segments: readonly SegmentInfo[]): Work<Set<SegmentInfo>> {
+function* withReplacedTexts(
+  erasure: Erasure,
+  history: History,
+  segments: readonly SegmentInfo[],
+): Work<Set<SegmentInfo>> {
   const found = new Set<SegmentInfo>();
   const searched = new Set<string>();
   for (const { room, index, position } of erasure.replaced.toSorted((a, b) => a.position - b.position)) {
@@ -147,7 +154,12 @@ function* withReplacedTexts(erasure: Erasure, history: History, segments: readon
 }
 
 /** The position of the first wanted event of a room or an index in a segment; 0 if there is none. */
-function* firstPosition(history: History, info: SegmentInfo, key: string, isWanted: (run: EventRun) => boolean): Work<number> {
+function* firstPosition(
+  history: History,
+  info: SegmentInfo,
+  key: string,
+  isWanted: (run: EventRun) => boolean,
+): Work<number> {
   for (const part of (yield* history.open(info)).partsOf(key, hashOf(key))) {
     for (let chunk = 0; chunk < part.chunks; chunk += 1) {
       const run = (yield* part.read(chunk)).flatMap(runsOf).find(isWanted);

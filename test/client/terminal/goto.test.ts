@@ -203,7 +203,22 @@ test('a window that is opened with a link goes to its place', () => {
   const how = { nick: 'alice', room: 'lobby', link: 'synod://lobby/1042', greeting: [] };
   expect(openWindow(how, { columns: 80, rows: 24 }, TIME).effects).toMatchObject([
     { type: 'post', command: { type: 'join', room: 'lobby' } },
-    { type: 'query', query: { type: 'place', room: 'lobby', time: 0, position: 1042 }, id: 'goto 1042 lobby' },
+    { type: 'query', query: { type: 'query', what: 'rooms', name: 'lobby 1042' } },
+  ]);
+});
+
+/** The server's answer that the room of a link is now called `name`. */
+function linked(room: string, position: number, name = room) {
+  const rows = [{ name, topic: '', members: 1, private: false }];
+  return { type: 'answer', what: 'rooms', name: `${room} ${position}`, rows, id: `goto ?${position} ${room}` } as const;
+}
+
+test('a link leads to the room that had its name, also if a newer room has taken that', () => {
+  const story = Story.online().enter('/goto synod://lobby/7');
+  story.hear({ type: 'place', room: 'lobby', time: 0, index: 0, id: 'goto 7 lobby' }).effects();
+  expect(story.hear(linked('lobby', 7, 'attic')).effects()).toMatchObject([
+    { command: { type: 'join', room: 'attic' } },
+    { query: { type: 'place', room: 'attic', position: 7 } },
   ]);
 });
 
@@ -415,8 +430,8 @@ describe('/goto', () => {
 
   test('joins the room of a link first', () => {
     const story = Story.online();
-    story.effects();
-    expect(story.enter('/goto synod://dev/7').effects()).toMatchObject([
+    story.enter('/goto synod://old/7').effects();
+    expect(story.hear(linked('old', 7, 'dev')).effects()).toMatchObject([
       { type: 'post', command: { type: 'join', room: 'dev' } },
       { type: 'query', query: { type: 'place', room: 'dev', time: 0, position: 7 }, id: 'goto 7 dev' },
     ]);
@@ -427,7 +442,7 @@ describe('/goto', () => {
   });
 
   test('waits for the join if the place is known first', () => {
-    const story = Story.online().enter('/goto synod://dev/7');
+    const story = Story.online().enter('/goto synod://dev/7').hear(linked('dev', 7));
     story.hear({ type: 'place', room: 'dev', time: 0, index: 5, position: 7, id: 'goto 7 dev' });
     story.hear(...messages(4, 60, { room: 'dev', earlier: true }));
     story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 60, position: 61 }));

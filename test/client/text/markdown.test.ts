@@ -2,10 +2,11 @@ import fc from 'fast-check';
 import { messageOf } from '../../../src/cli/chat/post';
 import { asCodeBlock, isInCodeBlock } from '../../../src/client/text/code';
 import { withEmoji } from '../../../src/client/text/emoji';
+import { linksIn } from '../../../src/client/text/links';
 import { type Block, blocksOf, copiedOf, plainOf, type Span } from '../../../src/client/text/markdown';
 
-const spanText = ({ text, bold, italic, code, href }: Span) => {
-  const how = [bold && 'b', italic && 'i', code && 'c', href].filter(Boolean).join();
+const spanText = ({ text, bold, italic, strike, code, href }: Span) => {
+  const how = [bold && 'b', italic && 'i', strike && 's', code && 'c', href].filter(Boolean).join();
   return how === '' ? text : `<${how}:${text}>`;
 };
 function drawn(blocks: readonly Block[]): string {
@@ -19,6 +20,7 @@ function drawn(blocks: readonly Block[]): string {
 
 test.each([
   ['**bold**, *italic*, _italic_ and `a *b*`', '<b:bold>, <i:italic>, <i:italic> and <c:a *b*>'],
+  ['~~Monday~~ and ~~https://a.example/~me~~', '<s:Monday> and <s:https://a.example/~me>'],
   ['***both*** (*here*)', '<b,i:both> (<i:here>)'],
   ['[the plan](https://example.org/a_b_c)', '<https://example.org/a_b_c:the plan>'],
   ['> you said\nand I answer', '<quote:you said>\nand I answer'],
@@ -41,6 +43,9 @@ test.each([
   '__init__ and snake_case_name',
   '2*3*4 and src/*/test/*.ts',
   '¯\\_(ツ)_/¯ in \\\\host\\share\\.git',
+  'from ~5 to ~10, a~~b~~c',
+  '~~^~~ and ~~~~x~~~~',
+  'www.a.example/?q=_a_',
   '>= 5 is wrong',
   `${'> '.repeat(20)}too deep`,
   'a.c:3: error\n  ~~~~~^~~~\nnote `',
@@ -95,3 +100,12 @@ test.each([
 ])('an excerpt has the words without the marks: %j', (text, expected) => {
   expect(plainOf(text)).toBe(expected);
 });
+
+test.each([
+  ['see (www.example.org/a?b=c@d).', ['https://www.example.org/a?b=c@d']],
+  ['WWW.example.org:8080, 见www.example.cn吧', ['https://WWW.example.org:8080', 'https://www.example.cn']],
+  ["<ann.o'neil+x@mail.example.org>, to:bob@example.org.", ["mailto:ann.o'neil+x@mail.example.org", 'mailto:bob@example.org']],
+  ['https://ann@www.example.org mailto:ann@example.org', ['https://ann@www.example.org', 'mailto:ann@example.org']],
+  ['git@github.com:a/b.git ssh://git@a.example redis://a:b@c.example @ann@social.example', []],
+  ['zod@4.1.0 logo@2x.png root@host /srv/www.example.org www.conf awww.so.cute', []],
+])('the links in %j', (text, links) => expect(linksIn(text)).toEqual(links));

@@ -88,6 +88,13 @@ test.each<[string, Partial<StoredErasure>, (messageIndex: number) => boolean]>([
   expect([...inFiles].filter(isGone)).toEqual([]);
 });
 
+test('after erasing the earlier text of a message, no file has its words, and the new text is found', () => {
+  const replaced = [{ room: 'lobby', ...floor(7), latest: MESSAGES + 1, by: 1, text: 'harmless', details: '' }];
+  database.run({ type: 'erase', erasure: { ...new Erasure().stored, replaced }, round: 9 });
+  expect(filesWith(folder, endOf(7))).toEqual([]);
+  expect(find('harmless').found?.places).toMatchObject([{ messageIndex: 7 }]);
+});
+
 test('what is erased, and still in a segment, is not added', () => {
   const messages = [{ room: 'lobby', ...floor(MESSAGES + 1), by: 1 }];
   add(MESSAGES + 1, MESSAGES + 2, [{ ...new Erasure().stored, messages }]);

@@ -57,6 +57,7 @@ const ROOM_EVENT: Describes<events.RoomEvent, 'before'> = {
   event: oneOf(ROOM_EVENT_KINDS.map(({ kind }) => kind)),
   ...COMMON,
   again: optional(flag),
+  former: optional(text),
   ...Object.fromEntries(
     ROOM_EVENT_KINDS.flatMap(({ details }) => Object.entries(details)).map(([name, one]) => [name, optional(one)]),
   ),
