@@ -1,7 +1,9 @@
 /** Strips erased content from events (ADR 37). */
+
 import { type Erasure, type ReplacedText, TOPIC } from './erasure';
-import { ALL_MESSAGE_KINDS, isPostedMessage, outlivesTarget, WITH_ERASED_TEXT } from './event-kinds';
+import { ALL_MESSAGE_KINDS, isPostedMessage, outlivesTarget, replyIn, WITH_ERASED_TEXT } from './event-kinds';
 import { changeMessages, type EventRun, sliceRun } from './events';
+import { replyDetailsIn } from './replies';
 import { Texts, utf8Length } from './text';
 
 const BLANK = { kind: 'deleted', texts: Texts.of(['']), details: undefined } as const;
@@ -23,6 +25,10 @@ export function scrub(erasure: Erasure, run: EventRun, room = run.room, mayGrow 
     const isBelow = position <= floor.position || (index < floor.index && (index > 0 || target === 0));
     const losesTarget = target > 0 && (isOfErased || target <= floor.index || erasure.hasMessage(room, target));
     if (isBelow || isSuperseded(erasure, run, room) || (losesTarget && !outlivesTarget(run.kind))) return [];
+    if (run.kind === 'reply') {
+      const { replyIndex, isListed } = replyIn(run);
+      if (isListed && (isOfErased || replyIndex <= floor.index || erasure.hasMessage(room, replyIndex))) return [];
+    }
     const losesText = isOfErased && WITH_ERASED_TEXT.has(run.kind) && texts.bytes.length > 0;
     return [losesText ? { ...run, texts: BLANK.texts } : run];
   }
@@ -31,7 +37,7 @@ export function scrub(erasure: Erasure, run: EventRun, room = run.room, mayGrow 
   const kept = sliceRun(run, below, texts.count);
   if (!isPostedMessage(run) || run.kind === 'deleted') return [kept];
   return changeMessages(kept, (at) => {
-    if (isOfErased || erasure.hasMessage(room, at)) return BLANK;
+    if (isOfErased || erasure.hasMessage(room, at)) return tombstoneOf(run);
     const edit = erasure.replacedAt(room, at);
     return edit && changeBy(edit, sliceRun(run, at - index, at - index + 1), mayGrow);
   });
@@ -59,6 +65,12 @@ function changeBy({ text, details }: ReplacedText, message: Content, mayGrow: bo
   const fits = mayGrow || utf8Length(text) <= message.texts.bytes.length;
   const change = afterEdit(message, { texts: Texts.of([fits ? text : '…']), details: (fits && details) || undefined });
   return change.details === message.details && change.texts.at(0) === message.texts.at(0) ? undefined : change;
+}
+
+/** A deleted reply stays in its thread, so that its tombstone does not appear in the room. */
+function tombstoneOf(run: EventRun): Partial<EventRun> {
+  const details = run.target ? JSON.stringify(replyDetailsIn(run.details)) : '{}';
+  return details === '{}' ? BLANK : { ...BLANK, details };
 }
 
 /** These runs as readers may see them, with all erased content removed. */
