@@ -42,8 +42,8 @@ export const ReplacedText = record({
 export type ReplacedText = Of<typeof ReplacedText>;
 
 /** What an edit counts against `MAX_EDIT_BYTES`. */
-export function bytesOfEdit(edit: Pick<ReplacedText, 'text'> | undefined): number {
-  return edit ? EDIT_BYTES + utf8Length(edit.text) : 0;
+export function bytesOfEdit(edit: Pick<ReplacedText, 'text' | 'details'> | undefined): number {
+  return edit ? EDIT_BYTES + utf8Length(edit.text) + edit.details.length : 0;
 }
 
 export function stretchOf(position: number): number {

@@ -22,9 +22,9 @@ export const MAX_UNERASED_OF_ONE = 2048;
 /** How many deleted messages in the whole cluster may be waiting to be erased from disk. */
 export const MAX_UNERASED = 65_536;
 /** How many bytes of edits by one person and their bots may wait in the state until the earlier texts are erased. */
-export const MAX_EDIT_BYTES_OF_ONE = 4 * 2 ** 20;
+export const MAX_EDIT_BYTES_OF_ONE = 4 * 1024 * 1024;
 /** How many bytes of edits may wait in the whole cluster. */
-export const MAX_EDIT_BYTES = 32 * 2 ** 20;
+export const MAX_EDIT_BYTES = 32 * 1024 * 1024;
 /** The bytes counted for a waiting edit besides its text. */
 export const EDIT_BYTES = 2048;
 /** In how many stretches of the history a person and their bots may edit per erasure. This bounds the segments to rewrite. */

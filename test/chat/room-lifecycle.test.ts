@@ -1,7 +1,7 @@
 /** Making a room on purpose, renaming, archiving and deleting it, and the rooms that new people start in. */
 
-import { answerQuery } from '../../src/chat/queries';
 import type { Command } from '../../src/chat/commands';
+import { answerQuery } from '../../src/chat/queries';
 import { MAX_AUTO_JOINED, MAX_FORMER_NAMES, type RoomOption } from '../../src/chat/rooms';
 import { mayRead, missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
@@ -66,11 +66,15 @@ describe('a renamed room', () => {
     const world = World.withTwo();
     const { position } = world.state;
     const linked = (at: number) =>
-      answerQuery('rooms', { state: world.state, person: keyFor(BOB), device: '', name: `lobby ${at}`, limit: 9 }).answer;
+      answerQuery('rooms', { state: world.state, person: keyFor(BOB), device: '', name: `lobby ${at}`, limit: 9 })
+        .answer;
     world.does(ALICE, rename('lobby', 'hall'));
     expect(world.join(BOB, 'lobby')).toMatchObject({ events: [], outcomes: [{ refusal: undefined }] });
     world.does(ALICE, { type: 'join', room: 'lobby', create: true });
-    expect([position, world.state.position].map(linked)).toMatchObject([{ rows: [{ name: 'hall' }] }, { rows: [{ name: 'lobby' }] }]);
+    expect([position, world.state.position].map(linked)).toMatchObject([
+      { rows: [{ name: 'hall' }] },
+      { rows: [{ name: 'lobby' }] },
+    ]);
   });
 
   test('does not tell its new name to those who may not join', () => {

@@ -92,7 +92,7 @@ function refuseCostlyEdit({ application, state, person }: Request, message: Chec
   const usedBy = (account: PersonKey) => unerased.bytesByEditor.get(numberOf(account)) ?? 0;
   const accounts = accountsOf(state, person.key);
   const stretches = new Set(accounts.flatMap((one) => [...(unerased.stretchesByEditor.get(numberOf(one)) ?? [])]));
-  const needed = bytesOfEdit({ text }) - bytesOfEdit(unerased.replacedAt(message.room, message.index));
+  const needed = bytesOfEdit({ text, details: '' }) - bytesOfEdit(unerased.replacedAt(message.room, message.index));
   const usage = { capacity: MAX_EDIT_BYTES, used: unerased.editBytes, usedBy };
   const fits =
     stretches.add(stretchOf(message.position)).size <= MAX_EDITED_STRETCHES &&

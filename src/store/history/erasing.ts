@@ -11,7 +11,7 @@ import { hashOf, inOrder, keepSegment, lowest, Segment, type SegmentInfo } from 
 import { INDEXED_MESSAGES, indexKey, roomOfIndex } from './target-index';
 
 /** Edits do not enlarge a segment of this size, because it must fit in memory. Otherwise one member could inflate it without end. */
-export const MAX_GROWN_BYTES = 64 * 2 ** 20;
+export const MAX_GROWN_BYTES = 64 * 1024 * 1024;
 
 /** Consecutive segment files (`old`) and their replacement (`by`), which is undefined if all their events were deleted. */
 export interface Replacement {

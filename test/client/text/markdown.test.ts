@@ -104,7 +104,10 @@ test.each([
 test.each([
   ['see (www.example.org/a?b=c@d).', ['https://www.example.org/a?b=c@d']],
   ['WWW.example.org:8080, 见www.example.cn吧', ['https://WWW.example.org:8080', 'https://www.example.cn']],
-  ["<ann.o'neil+x@mail.example.org>, to:bob@example.org.", ["mailto:ann.o'neil+x@mail.example.org", 'mailto:bob@example.org']],
+  [
+    "<ann.o'neil+x@mail.example.org>, to:bob@example.org.",
+    ["mailto:ann.o'neil+x@mail.example.org", 'mailto:bob@example.org'],
+  ],
   ['https://ann@www.example.org mailto:ann@example.org', ['https://ann@www.example.org', 'mailto:ann@example.org']],
   ['git@github.com:a/b.git ssh://git@a.example redis://a:b@c.example @ann@social.example', []],
   ['zod@4.1.0 logo@2x.png root@host /srv/www.example.org www.conf awww.so.cute', []],

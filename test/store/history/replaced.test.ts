@@ -1,4 +1,5 @@
 /** Erasing the earlier text of an edited message: what it may cost, and how it survives restarts and damage. */
+import { runOf } from '../../../src/chat/events';
 import { MAX_EDITED_STRETCHES, STRETCH_EVENTS } from '../../../src/chat/limits';
 import { openSnapshot, type Snapshot, snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
 import { MAX_GROWN_BYTES, rewrite } from '../../../src/store/history/erasing';
@@ -13,8 +14,8 @@ import { Store } from './store';
 function withMessage() {
   const [world, store] = [World.withTwo(), new Store()];
   const history = new History([], world.state.position);
-  const keep = (applied: Parameters<History['onApplied']>[0]) => {
-    history.onApplied(applied);
+  const keep = (applied: ReturnType<World['apply']>) => {
+    history.onApplied({ runs: applied.events.map(runOf), erasure: applied.erasure });
     const events = history.takeSegment();
     if (events) history.onKept(store.run(writeSegment(events)));
   };
@@ -47,7 +48,13 @@ test('a snapshot keeps the edits that are waiting, and those of a delayed erasur
   const { world, store, history, edit, editAndErase } = withMessage();
   editAndErase('second');
   world.apply(edit('third'));
-  const head = { round: 1, position: world.state.position, size: 0, segments: [], owed: history.owed.map(({ stored }) => stored) };
+  const head = {
+    round: 1,
+    position: world.state.position,
+    size: 0,
+    segments: [],
+    owed: history.owed.map(({ stored }) => stored),
+  };
   const file = store.run(call('keep', 'snapshots', 1, snapshotChunks(head, world.state.beginSnapshot())));
   const { owed, chat } = store.run(openSnapshot(file)) as Snapshot;
   expect([owed[0]?.replaced, chat.unerased.replaced]).toMatchObject([[{ text: 'second' }], [{ text: 'third' }]]);
