@@ -23,6 +23,7 @@ import type { AssignedClient } from './clients/assigned';
 import { deliveriesOf, messagesOf } from './clients/delivery';
 import { payerFor } from './clients/invitation-tree-rate';
 import type { PresenceUpdates } from './clients/presence-updates';
+import { sendChangedSettings, sendSettings } from './clients/settings-updates';
 import type { ServerContext } from './context';
 import type { Checkpoints } from './disk/checkpoints';
 import type { PushRequests } from './push/push-requests';
@@ -96,6 +97,7 @@ export class Applier {
     this.presence.onChanged(result.changed);
     this.pushes.onApplied(result);
     for (const person of result.newLevels) this.sendLevels(person);
+    sendChangedSettings(this.context, result);
     this.chargeRateLimits(batch, result);
     for (const session of result.stale) this.context.pending.forget(session);
     for (const gap of result.gaps) this.onGap(gap);
@@ -145,6 +147,7 @@ export class Applier {
     invariant(session, `session ${opened.session} was opened but does not exist`);
     clients.open(client, session.person);
     client.device = session.device;
+    sendSettings(this.context, session.person, [client]);
     this.context.sendTo(client, {
       type: 'welcome',
       session: session.id,

@@ -8,7 +8,7 @@ import { thisMachine } from '../../../src/lib/machine';
 import { keyText } from '../../../src/lib/signer';
 import { person, personKey } from '../../people';
 import { CLUSTER, ModelTransport } from '../session/model-transport';
-import { LIMITS, NOBODY } from '../session/script';
+import { LIMITS } from '../session/script';
 
 interface Ended {
   readonly status: number;
@@ -59,7 +59,7 @@ async function run(
     transport: model.transport,
     machine: thisMachine,
     room: 'lobby',
-    format: plainFormat(0, NOBODY),
+    format: plainFormat(0),
     input: input instanceof Readable ? input : Readable.from([Buffer.from(input)]),
     output: new Writable({
       write(chunk, _, done) {
@@ -94,7 +94,7 @@ describe('a refused line', () => {
     ['x'.repeat(501), 'line 2: the text has 501 bytes, at most 500 are allowed'],
     ['/me', 'line 2: /me needs TEXT'],
     ['/parley', 'line 2: there is no command /parley; /help lists the commands; to post it as text, begin with //'],
-    ['/theme dark', 'line 2: there is no /set here: set nick, room, history, ignored and notify in config.json'],
+    ['/theme dark', 'line 2: there is no /set here: set nick, room, history and notify in config.json'],
     ['/RETRY all', 'line 2: there is no /retry here: send the failed message again yourself'],
     ['/leave attic', 'line 2: you are not in attic; /join it first'],
   ])('%.20s gives an error with its number, and the status 1', async (line, expected) => {
@@ -133,7 +133,7 @@ describe('lines from a pipe', () => {
   const text = lines.filter((line) => line !== '').map((line) => `lobby: ${line}`);
 
   test('are text even if they look like commands, with one hint about that', async () => {
-    for (const format of [plainFormat(0, NOBODY), jsonFormat]) {
+    for (const format of [plainFormat(0), jsonFormat]) {
       const model = new ModelTransport();
       const { status, complaints } = await run(`/etc\n${lines.join('\n')}\n`, { commands: false, format }, model);
       expect([status, said(model)]).toEqual([0, ['lobby: /etc', ...text]]);
@@ -238,7 +238,8 @@ describe('a person', () => {
   });
 
   test('is notified once for many messages, and never of ignored people', async () => {
-    const model = new ModelTransport(3);
+    const model = new ModelTransport(4);
+    await run('', { nick: 'bob', signer: person(2) }, model);
     const input = new PassThrough();
     let notifications = 0;
     const notify = () => {
