@@ -62,7 +62,8 @@ export function afterEdit(message: Content, edit: Content): Content {
 
 /** @returns undefined if the message already has the edit's content, so that its segment need not be written again */
 function changeBy({ text, details }: ReplacedText, message: Content, mayGrow: boolean): Content | undefined {
-  const fits = mayGrow || utf8Length(text) + details.length <= message.texts.bytes.length + (message.details?.length ?? 0);
+  const fits =
+    mayGrow || utf8Length(text) + details.length <= message.texts.bytes.length + (message.details?.length ?? 0);
   const change = afterEdit(message, { texts: Texts.of([fits ? text : '…']), details: (fits && details) || undefined });
   return change.details === message.details && change.texts.at(0) === message.texts.at(0) ? undefined : change;
 }
