@@ -60,7 +60,7 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
     noMajorityAfterMs: Math.max(1000, 2 * paxos.electionTimeoutMs),
     /** A server that is more rounds than this behind the cluster takes no clients. */
     servingLagRounds: 16 * paxos.windowRounds,
-    /** The minimum time between two purges of deleted messages from disk, milliseconds. Each rewrites history files. */
+    /** The minimum time between two purges of deleted messages from disk, milliseconds; twice that after mere edits. Each rewrites history files. */
     erasePauseMs: 20_000,
     /** Uploads are refused if they would leave fewer free bytes than this on any server's disk. The reserve is for messages. */
     freeBytes: 256 * MIB,

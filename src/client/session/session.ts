@@ -614,6 +614,8 @@ export class ClientSession {
       case 'content':
       case 'pushes':
         return this.queries.onAnswer(message);
+      case 'renamed':
+        return this.rooms.onFormerName(message.former, message.name);
       case 'sidebar-changed':
         return this.sidebar.onChanged(message.room);
       case 'pushes-due':
