@@ -1,12 +1,13 @@
 /** Decides what the user has read, opens a room at its first unread message, and sends read markers to the servers. Pure. */
+import { isConversation } from '../../chat/names';
 import type { Command } from '../../chat/commands';
 import { type Effect, noEffects, type Updated } from './effects';
 import { showFirstUnread } from './goto';
-import { lastLoggedEntry, scrollToEnd } from './messages';
+import { messageAt, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
 import { isJoined, type RoomModel, type Scrolled } from './room';
 import { changeCurrent, changeRooms, isLooking, isUpToDate, roomsOf, viewerOf } from './rooms';
-import { firstUnreadAfter, lastIndexOf, loadedThrough, markAllRead, markReadTo } from './unread';
+import { firstUnreadAfter, lastIndexOf, loadedThrough, markAllRead, markReadTo, readOn } from './unread';
 
 export interface ReadMarkers {
   /** The rooms whose read position moved during the current update. `sendReadMarkers` empties this list. */
@@ -27,18 +28,19 @@ export function markVisibleRead(before: ChatModel, model: ChatModel, visible: Vi
   const { scrolled, readThrough, unread, opensAtUnread } = room;
   if (readThrough === undefined || room.awaitsMarker || room.isKeptUnread || !isLooking(model)) return noEffects(model);
   if (unread === 0) return noEffects(lastIndexOf(room) > readThrough ? changeCurrent(model, markAllRead) : model);
-  const last = lastLoggedEntry(room)?.index;
-  if (last === undefined || (opensAtUnread && room.earlier === 'requested')) return noEffects(model);
+  // While missed messages are replayed, each one is at the bottom of the screen for too short a time to be read.
+  if (!isUpToDate(model) && model.position !== before.position) return  noEffects(model);
   if (hasScrolledToEnd(before, model)) return noEffects(changeCurrent(model, markAllRead));
   const viewer = viewerOf(model);
   const firstUnread = firstUnreadAfter(room, readThrough, viewer);
   const [top, bottom] = visible(model, scrolled ?? AT_END) ?? [Number.POSITIVE_INFINITY, 0];
   const seen = top <= firstUnread ? loadedThrough(room, firstUnread - 1, ({ index }) => index <= bottom) : 0;
   const placed = opensAtUnread ? changeCurrent(model, (same) => ({ ...same, opensAtUnread: false })) : model;
-  // While missed messages are replayed, each one is at the bottom of the screen for too short a time to be read.
-  if (!isUpToDate(model) && model.position !== before.position) return noEffects(model);
-  if (seen >= firstUnread) return noEffects(changeCurrent(placed, (same) => markReadTo(same, seen, viewer)));
-  return opensAtUnread && !scrolled ? showFirstUnread(placed, firstUnread) : noEffects(placed);
+  if (seen >= firstUnread) return noEffects(changeCurrent(placed, (same) => readOn(same, seen, viewer)));
+  if (!opensAtUnread || scrolled) return noEffects(placed);
+  // The page that is being fetched may have the first unread message.
+  const waits = !messageAt(room, firstUnread) && (room.earlier === 'requested' || !isUpToDate(model));
+  return waits ? noEffects(model) : showFirstUnread(placed, firstUnread);
 }
 
 /** Whether the user went to the end of the room on purpose, and not by jumping to a message there or by posting. */
@@ -102,7 +104,9 @@ function hasMarker(room: RoomModel): boolean {
 }
 
 function isAhead(room: RoomModel): boolean {
-  return hasMarker(room) && (room.readThrough ?? 0) > room.sentMarker;
+  // The marker of a room that was just joined is unknown until its row arrives.
+  const isKnown = room.counted !== undefined || isConversation(room.name);
+  return isKnown && hasMarker(room) && (room.readThrough ?? 0) > room.sentMarker;
 }
 
 function post(command: Command): Effect {

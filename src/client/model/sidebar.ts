@@ -1,5 +1,5 @@
 /** Applies the server's list of the user's rooms and conversations, and decides when a row must be fetched again. Pure. */
-import { fold, isConversation, nicksIn } from '../../chat/names';
+import { fold, isConversation, nicksIn, numberedName } from '../../chat/names';
 import type { SidebarRow } from '../../protocol/wire/sidebar';
 import type { MessageEvent, RoomEvent, SidebarEvent } from '../session/events';
 import { isIgnored, type Viewer } from '../text/relevance';
@@ -19,7 +19,8 @@ export function querySidebar(room: string): Effect {
 
 /** Refetches a room's row if only the server can tell how an event changes its counts. @param room before the event */
 export function recountOnServer(room: RoomModel | undefined, event: MessageEvent | RoomEvent): readonly Effect[] {
-  return room && needsRecount(room, event) ? [querySidebar(room.name)] : [];
+  if (!room || !needsRecount(room, event)) return [];
+  return [querySidebar(event.conversation ? numberedName(event.conversation) : room.name)];
 }
 
 function needsRecount({ name, readThrough, counted, mentions }: RoomModel, event: MessageEvent | RoomEvent): boolean {

@@ -30,6 +30,14 @@ export function markReadTo(room: RoomModel, index: number, viewer: Viewer): Room
   return { ...room, readThrough: index, ...countUnread(room, index, viewer) };
 }
 
+/** Moves the read position forward. Where possible it only subtracts, because thousands of unread messages may be loaded. */
+export function readOn(room: RoomModel, index: number, viewer: Viewer): RoomModel {
+  const { readThrough = 0, counted } = room;
+  const { missing, unread, mentions } = countLoaded(room, readThrough, index, viewer);
+  if (missing > 0 || readThrough < (counted?.messages ?? 0)) return markReadTo(room, index, viewer);
+  return { ...room, readThrough: index, unread: room.unread - unread, mentions: room.mentions - mentions };
+}
+
 /**
  * The changes to the read position and unread counts after a new message at the end of the room.
  * @param room the room before the message was added
@@ -44,11 +52,11 @@ export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Vi
   if (missing < 0) return { readThrough };
   const isNew = countsAsUnread(event, viewer);
   const unread = room.unread + missing + Number(isNew);
-  if (room.unread + missing === 0 && (isSeen || !isNew)) return { readThrough: index };
+  if (unread === 0 || (isSeen && room.unread === 0)) return { readThrough: index };
   const mentions = room.mentions + Number(isNew && concerns(event, viewer));
   const first = room.unread === 0 && {
     divider: readThrough,
-    opensAtUnread: room.opensAtUnread || !(earlier || isSeen),
+    opensAtUnread: room.opensAtUnread || !earlier,
   };
   return { unread, mentions, readThrough, ...first };
 }

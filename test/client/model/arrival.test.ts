@@ -28,7 +28,7 @@ function online(): ChatModel {
   const events: readonly ClientEvent[] = [
     { type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms },
     { type: 'status', state: 'online', server: 1, reason: '' },
-    sidebar(),
+    sidebar(...rooms.map((room) => ({ room }))),
     ...rooms.map((room) => message({ room, index: 1 })),
   ];
   const { model } = opening({ nick: 'alice', room: 'lobby', greeting: [] }, TIME);

@@ -21,8 +21,8 @@ const elsewhere = { nick: 'alice', session: OTHER };
 
 describe('a new window', () => {
   const markers: ClientEvent = sidebar(
-      { room: 'lobby', read: 3 },
-      { room: 'dev', read: 2 },
+      { room: 'lobby', read: 3, messages: 5 },
+      { room: 'dev', read: 2, messages: 5 }, { room: '@bob', messages: 5 },
     );
   const pages = ['lobby', 'dev', '@bob'].map(
     (room): ClientEvent => ({
@@ -36,7 +36,7 @@ describe('a new window', () => {
 
   test.each([
     ['before', [markers, ...pages]],
-    ['behind', [...pages, markers]],
+    ['behind', [...pages.slice(0, 2), markers, ...pages.slice(2)]],
   ])('counts what was said meanwhile in each room, with read markers %s the messages', (_, events) => {
     const story = new Story();
     const rooms = ['lobby', 'dev', '@bob'];
@@ -82,6 +82,7 @@ describe('a new window', () => {
       position: 20,
       rooms: ['dev', 'lobby', '@bob'],
     });
+    story.hear(sidebar({ room: '@bob', messages: 1, latest: 9 }));
     expect(names(story)).toEqual(['dev', 'lobby', '@bob', '@carol']);
     expect(story.current).toBe('@carol');
   });
@@ -109,6 +110,7 @@ describe('a new window', () => {
       position: 20,
       rooms: ['@troll', '@bob'],
     });
+    story.hear(sidebar({ room: '@troll', messages: 1, unread: 0 }, { room: '@bob', messages: 1 }));
     expect(names(story)).toEqual(['lobby', '@bob']);
   });
 });

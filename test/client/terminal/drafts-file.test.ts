@@ -94,8 +94,8 @@ describe('a window', () => {
     expect(story.rooms.map(({ name }) => name)).toEqual(['lobby', '@bob']);
     expect(story.current).toBe('lobby');
     expect(editorOf(story.state).before.join('')).toBe('half a\nthought 👍');
-    expect(draftsToSave(story.state)).toEqual([...DRAFTS, { name: 'dev', text: 'later' }]);
-    story.hear(roomEvent({ room: 'Dev', nick: 'alice', session: OWN })).press('M-3');
+    expect(draftsToSave(story.state)).toEqual([DRAFTS[0], { name: 'dev', text: 'later' }]);
+    story.hear(roomEvent({ room: 'Dev', nick: 'alice', session: OWN })).press('M-2');
     expect(editorOf(story.state).before.join('')).toBe('later');
     expect(draftsToSave(story.state).at(-1)).toEqual({ name: 'Dev', text: 'later' });
   });
@@ -104,8 +104,6 @@ describe('a window', () => {
     const story = Story.online().enter('said').type('unsaid').press('up');
     expect(draftsToSave(story.state)).toEqual([{ name: 'lobby', text: 'unsaid' }]);
     story.press('down', 'C-u').enter('/query bob');
-    expect(draftsToSave(story.state)).toEqual([{ name: '@bob', text: '' }]);
-    story.enter('/leave');
     expect(draftsToSave(story.state)).toEqual([]);
   });
 
@@ -131,10 +129,10 @@ describe('a window', () => {
     }));
     const saved = draftsToSave(openedWith(all).state);
     expect(saved.length).toBeLessThan(MAX_DRAFTS);
-    const withBob = [...all, { name: '@bob', text: '' }];
+    const withBob = [...all, { name: '@bob', text: 'hi' }];
     expect(draftsToSave(openedWith([]).change({ drafts: withBob }).state).at(-1)).toEqual({
       name: '@bob',
-      text: '',
+      text: 'hi',
     });
     open().save(saved);
     expect(open().found).toEqual(saved);

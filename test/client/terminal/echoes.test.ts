@@ -109,36 +109,28 @@ describe('a window that continues an earlier one', () => {
     expect(echoes(story)).toEqual(['new queued']);
   });
 
-  test('is in all rooms at once: asks who is there, and fetches their last messages', () => {
+  test('is in all rooms at once, and fetches members and messages only for the room that is shown', () => {
     const story = new Story();
     story.effects();
-    const rooms = ['Lobby', 'dev', '@bob'];
+    const rooms = ['Lobby', 'dev', ...Array.from({ length: 254 }, (_, at) => `r${at}`)];
     story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 9, rooms });
     expect(story.rooms.map(({ name }) => name)).toEqual(rooms);
     story.hear(message({ room: 'Lobby', index: 7 }));
     expect(story.effects()).toEqual([]);
     const online = { type: 'status', state: 'online', server: 1, reason: '' } as const;
     const requested = () => story.effects().map((effect) => effect.type === 'query' && effect.query);
-    const people = [
-      { what: 'names', name: 'Lobby' },
-      { what: 'rooms', name: 'Lobby' },
-      { what: 'names', name: 'dev' },
-      { what: 'rooms', name: 'dev' },
-    ];
     story.hear(online);
     expect(requested()).toMatchObject([
-      { what: 'markers' },
-      { what: 'levels' },
-      ...people,
+      { type: 'sidebar', room: 'Lobby' },
+      { type: 'sidebar', room: '' },
       { type: 'history', room: 'Lobby', before: 7 },
-      { type: 'history', room: 'dev', before: 0 },
-      { type: 'history', room: '@bob', before: 0 },
+      { what: 'names', name: 'Lobby' },
     ]);
-    story.hear(online).press('M-2', 'M-1');
-    expect(requested()).toEqual([]);
+    story.hear(online).press('M-2', 'M-1', 'M-2', 'M-1');
+    expect(requested()).toMatchObject([{ type: 'history', room: 'dev', before: 0 }, { what: 'names', name: 'dev' }]);
     // Nobody says who came and went meanwhile.
     story.hear(sidebar({ room: 'Lobby', read: 7 }), { ...online, state: 'waiting' }, online);
-    expect(requested()).toMatchObject([{ what: 'markers' }, { what: 'levels' }, ...people]);
+    expect(requested()).toMatchObject([{ what: 'names', name: 'Lobby' }]);
   });
 
   test('shows a post once when its message comes before the session is known', () => {

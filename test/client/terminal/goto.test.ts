@@ -77,7 +77,7 @@ describe('the divider before new messages', () => {
     const story = two()
       .press('M-2')
       .hear(...messages(5, 90))
-      .press('M-1', 'M-n');
+      .press('M-1', 'M-end', 'M-n');
     expect(rows(story).slice(0, 2)).toEqual([' -- new --', '09:10      ▸ bob: line 5']);
     story.press('M-2', 'M-1', 'M-n');
     expect(rows(story).slice(-2)).toEqual(['09:10        bob: line 90', '09:10 -- you have read everything here']);
@@ -167,10 +167,12 @@ describe('a gap', () => {
 });
 
 describe('the row above the first message', () => {
+  const emptyPage = { type: 'history', room: 'dev', messages: [], more: true, id: 'earlier dev' } as const;
+
   test('says how many earlier messages there are', () => {
     const story = Story.online()
       .hear(message({ room: 'dev', index: 41 }))
-      .press('M-2');
+      .press('M-2').hear(emptyPage);
     expect(rows(story)[0]).toBe(' -- 40 earlier messages: PgUp loads them');
     story.press('pageup');
     expect(rows(story)[0]).toBe(' -- loading earlier messages');
@@ -187,7 +189,7 @@ describe('the row above the first message', () => {
   test('describes one earlier message in the singular', () => {
     const story = Story.online()
       .hear(message({ room: 'dev', index: 2 }))
-      .press('M-2');
+      .press('M-2').hear(emptyPage);
     expect(rows(story)[0]).toBe(' -- 1 earlier message: PgUp loads it');
   });
 
@@ -470,7 +472,7 @@ describe('/goto', () => {
     const story = two()
       .press('M-2')
       .hear(...messages(5, 90))
-      .press('M-1')
+      .press('M-1', 'M-end')
       .enter('/since');
     expect(rows(story).slice(0, 2)).toEqual([' -- new --', '09:10      ▸ bob: line 5']);
   });
@@ -513,8 +515,8 @@ describe('conversations', () => {
 
   test('are no more than a hundred: the first one goes in which nothing is being said', () => {
     const story = Story.online();
-    for (let at = 0; at < 100; at += 1) story.hear(message({ room: `@n${at}`, nick: `n${at}`, index: 1 }));
-    story.press('M-2').type('a draft').press('M-1');
+    for (let at = 0; at < 100; at += 1) story.hear(message({ room: `@n${at}`, nick: `n${at}`, index: 1, position: 2 + at }));
+    story.enter('/query n0').type('a draft').press('M-1');
     story.hear(message({ room: '@more', nick: 'more', index: 1 }));
     const names = story.rooms.map(({ name }) => name);
     expect(names).toHaveLength(101);

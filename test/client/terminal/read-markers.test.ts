@@ -7,12 +7,11 @@ import { sidebar, message, OWN, roomEvent, Story, TIME } from './window-model';
 const SGR = /\u001b\[[\d;]*m/g;
 const rows = (story: Story) =>
   view(story.state, UNICODE_GLYPHS).conversation.map((row) => row.replace(SGR, '').trimEnd());
-const QUERY = { type: 'query', query: { type: 'query', what: 'markers', name: '' }, id: 'markers' };
 const earlier = (...indexes: readonly number[]) =>
   indexes.map((index) => message({ index, text: `line ${index}`, earlier: true }));
 const join = roomEvent({ nick: 'alice', session: OWN, index: 9 });
 
-function coming(): Story {
+function coming(rooms: readonly string[] = []): Story {
   const story = new Story().hear({
     type: 'welcome',
     session: OWN,
@@ -20,7 +19,7 @@ function coming(): Story {
     person: 1,
     nick: 'alice',
     position: 0,
-    rooms: [],
+    rooms,
   });
   story.hear({ type: 'status', state: 'online', server: 1, reason: '' });
   return story;
@@ -30,27 +29,10 @@ function markers(story: Story, index: number, room = 'lobby'): Story {
   return story.hear(sidebar({ room, read: index }));
 }
 
-test('read markers are fetched when the window comes online, and when it gets the focus', () => {
-  const story = coming();
-  expect(story.effects()).toContainEqual(QUERY);
-  markers(story, 1);
-  story.hear({ type: 'status', state: 'waiting', server: 0, reason: '' });
-  story.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
-  expect(story.effects().filter(({ type }) => type === 'query')).toEqual([]);
-  story.hear({ type: 'status', state: 'online', server: 2, reason: '' });
-  expect(story.effects().filter((effect) => effect.type === 'query' && effect.id === QUERY.id)).toEqual([QUERY]);
-  // That has no answer yet.
-  story.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
-  expect(story.effects().filter(({ type }) => type === 'query')).toEqual([]);
-  story.hear({ type: 'error', code: 'x', message: 'not now', id: 'markers' });
-  story.happen({ type: 'focus', focused: false }).happen({ type: 'focus', focused: true });
-  expect(story.effects()).toEqual([QUERY]);
-});
-
 test.each(['before', 'behind'])(
   'a new window has the divider where the person stopped reading, also when markers come %s the messages',
   (when) => {
-    const story = coming();
+    const story = coming(['lobby']);
     if (when === 'before') markers(story, 7);
     story.hear(...earlier(6, 7, 8, 9), join);
     if (when === 'behind') markers(story, 7);
@@ -64,15 +46,6 @@ test.each(['before', 'behind'])(
     expect(story.effects()).toContainEqual({ type: 'read', room: 'lobby', index: 9 });
   },
 );
-
-test('a room that is joined later has it, too', () => {
-  const story = coming().hear(join);
-  markers(story, 2, 'Dev');
-  story.hear(...[2, 3].map((index) => message({ room: 'dev', index, text: `line ${index}`, earlier: true })));
-  story.hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 3 }));
-  expect(story.current).toBe('dev');
-  expect(rows(story)).toContain(' -- new --');
-});
 
 test('the servers are told what was read, once the markers are known', () => {
   const story = coming().hear(join, message({ index: 10 }));
@@ -92,7 +65,7 @@ test('the servers are told what was read, once the markers are known', () => {
   expect(story.effects().filter(({ type }) => type === 'read')).toEqual([]);
 });
 
-test('what was read on another machine is not unread here', () => {
+test('what was read on another machine is not unread here, until it is marked unread there', () => {
   const story = coming().hear(join);
   markers(story, 9);
   story.hear(...[1, 2, 3].map((index) => message({ room: '@bob', index })));
@@ -100,53 +73,101 @@ test('what was read on another machine is not unread here', () => {
   markers(story, 2, '@bob');
   expect(story.rooms[1]).toMatchObject({ unread: 1, mentions: 1 });
   markers(story, 1, '@bob');
-  expect(story.rooms[1]).toMatchObject({ unread: 1 });
+  expect(story.rooms[1]).toMatchObject({ unread: 2 });
   markers(story, 3, '@bob');
   expect(story.rooms[1]).toMatchObject({ unread: 0, mentions: 0 });
 });
 
-test('while something is unread, markers are fetched once a minute', () => {
-  const story = markers(coming().hear(join), 1).enter('/query bob');
-  const tick = (ms: number) => story.happen({ type: 'tick', time: TIME + ms, nextTryMs: undefined }).effects();
+test('a window that loses the focus says at once how far the person has read, once', () => {
+  const story = Story.online().hear(sidebar({}), message({ index: 2 }));
   story.effects();
-  expect(tick(120_000)).toEqual([]);
-  story.hear(message({ index: 10 }));
-  expect(tick(120_001)).toContainEqual(QUERY);
-  expect(tick(300_000)).not.toContainEqual(QUERY);
-  markers(story, 1);
-  expect(tick(300_001)).toContainEqual(QUERY);
-  markers(story, 1);
-  expect(tick(300_002)).not.toContainEqual(QUERY);
-  markers(story, 10);
-  expect(tick(900_000)).not.toContainEqual(QUERY);
-});
-
-describe('going from one window to another', () => {
-  const answer = (story: Story) => story.hear(sidebar());
-  const queriesAt = (story: Story, seconds: number) => {
-    story.effects();
-    story.happen({ type: 'tick', time: TIME + 1000 * seconds, nextTryMs: undefined });
-    return story.effects().some(({ type }) => type === 'query');
-  };
-
-  test('the one that is left says at once how far the person has read, once', () => {
-    const story = answer(Story.online()).hear(message({ index: 2 }));
-    story.effects();
-    const leave = () => story.happen({ type: 'focus', focused: false }).effects();
-    expect(leave()).toEqual([{ type: 'post', command: { type: 'read', room: 'lobby', index: 2 }, id: '' }]);
-    expect(leave()).toEqual([]);
-  });
-
-  test('the other one asks a second time, because its first query may overtake that', () => {
-    const story = answer(Story.online())
-      .happen({ type: 'focus', focused: false })
-      .happen({ type: 'focus', focused: true });
-    expect([1, 2, 3, 4].map((second) => queriesAt(answer(story), second))).toEqual([false, false, true, false]);
-  });
+  const leave = () => story.happen({ type: 'focus', focused: false }).effects();
+  expect(leave()).toEqual([{ type: 'post', command: { type: 'read', room: 'lobby', index: 2 }, id: '' }]);
+  expect(leave()).toEqual([]);
 });
 
 test('what was read before the servers answered is told, also if they have no marker at all', () => {
   const story = Story.online().hear(message({ index: 2 }));
   story.effects();
-  expect(story.hear(sidebar()).effects()).toEqual([{ type: 'read', room: 'lobby', index: 2 }]);
+  expect(story.hear(sidebar({})).effects()).toEqual([{ type: 'read', room: 'lobby', index: 2 }]);
+});
+
+describe('a room with 300 unread messages', () => {
+  const all = Array.from({ length: 400 }, (_, at) => message({ index: at + 1, text: `line ${at + 1}` }));
+  const shown = (story: Story) => rows(story).flatMap((row) => / line (\d+)$/.exec(row)?.[1] ?? []).map(Number);
+  const posted = (story: Story) => story.effects().flatMap((effect) => (effect.type === 'post' ? [effect.command] : []));
+
+  /** Answers all queries for the history of the lobby. */
+  function served(story: Story): Story {
+    for (const effect of story.effects()) {
+      if (effect.type !== 'query' || effect.query.type !== 'history' || effect.query.room !== 'lobby') continue;
+      const older = all.slice(0, (effect.query.before || 401) - 1);
+      const messages = older.slice(-effect.query.limit);
+      served(story.hear({ type: 'history', room: 'lobby', messages, more: older.length > messages.length, id: effect.id }));
+    }
+    return story;
+  }
+  const counts = sidebar({ read: 100, messages: 400 }, { room: 'dev', messages: 9, unread: 4, replies: 1 });
+  const opened = () => served(coming(['lobby', 'dev']).hear(counts));
+
+  test('opens at the first one, and is read page by page without a gap', () => {
+    const story = opened();
+    expect([rows(story)[0], shown(story)[0], story.chat.current.highlighted]).toEqual([' -- new --', 101, undefined]);
+    for (let read = 100; read < 400; served(story.press('pagedown'))) {
+      expect(shown(story)).toContain(read + 1);
+      read = shown(story).at(-1) ?? 0;
+      expect(story.chat.current).toMatchObject({ readThrough: read, unread: 400 - read });
+    }
+  });
+
+  test('stays unread after a jump to a late message and an answer to it, but not after /latest', () => {
+    const story = opened();
+    const { unread } = story.chat.current;
+    story.enter('/goto #399').enter('on it').hear(message({ index: 401 }));
+    expect(story.chat.current).toMatchObject({ unread: unread + 1, scrolled: undefined });
+    expect(story.enter('/latest').chat.current).toMatchObject({ unread: 0, readThrough: 401 });
+  });
+
+  test.each(['here', 'elsewhere'])('keeps what was marked unread %s until the person returns to it', (where) => {
+    const story = opened().enter('/latest').hear(sidebar({ read: 400 }));
+    if (where === 'here') expect(posted(story.enter('/unread #398'))).toEqual([{ type: 'mark-unread', room: 'lobby', index: 398 }]);
+    story.hear(sidebar({ read: 397, messages: 400 }), message({ index: 401 }));
+    expect([story.rooms[0]?.unread, story.press('M-2', 'M-1').rooms[0]?.unread]).toEqual([4, 0]);
+  });
+
+  test('is read by /readall, as are rooms that were never shown and their threads', () => {
+    expect(posted(opened().enter('/readall'))).toEqual([
+      { type: 'read', room: 'lobby', index: 400 },
+      { type: 'read', room: 'dev', index: 9 },
+      { type: 'read-thread', room: 'dev', root: 0, index: 9 },
+    ]);
+  });
+
+  test('opens at the first one if they are replayed after a reconnect', () => {
+    const status = { type: 'status', server: 1, reason: '' } as const;
+    const story = Story.online().hear(...all.slice(1, 100), { ...status, state: 'rerouted' });
+    story.hear(...all.slice(100), { ...status, state: 'online' });
+    expect(shown(story)[0]).toBe(101);
+  });
+});
+
+test('a room that is not loaded adds live messages to the count, and has it renewed after a deletion', () => {
+  const story = coming(['lobby', 'dev']).hear(sidebar({ room: 'dev', read: 2, messages: 9, unread: 4 }));
+  const live = [{ index: 9 }, { index: 10 }, { index: 11, session: OWN }, { index: 12, target: 1, threadOnly: true }];
+  story.hear(...live.map((fields) => message({ room: 'dev', ...fields }))).effects();
+  expect(story.rooms[1]?.unread).toBe(5);
+  const afterDeleting = (target: number) => story.hear(roomEvent({ room: 'dev', event: 'delete', target })).effects();
+  expect([afterDeleting(2), afterDeleting(3)]).toMatchObject([[], [{ query: { type: 'sidebar', room: 'dev' } }]]);
+});
+
+test('direct messages are listed by recency, and renamed and closed on all devices', () => {
+  const [bob, eve] = [{ room: '@bob', conversation: 7, latest: 5, read: 1 }, { room: '@eve', latest: 6, read: 1 }];
+  const story = coming(['lobby']).hear(sidebar(bob, eve));
+  const names = () => story.rooms.map(({ name }) => name).join(' ');
+  expect(names()).toBe('lobby @eve @bob');
+  story.hear(message({ room: '@rob', conversation: 7, index: 2, position: 9 }));
+  expect(names()).toBe('lobby @rob @eve');
+  story.hear(sidebar({ ...eve, closed: true })).press('M-2').effects();
+  expect(story.enter('/leave').effects()).toMatchObject([{ command: { type: 'close-conversation', room: '@rob', index: 2 } }]);
+  expect(names()).toBe('lobby');
 });

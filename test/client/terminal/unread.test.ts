@@ -44,6 +44,10 @@ class Reader {
   private positions = 1;
   /** The answer that came last shows a place that was asked for. */
   isGoing = false;
+  /** A message came to the room on screen while nothing was unread there. */
+  private seesArrival = false;
+  /** The read markers that the servers have. */
+  readonly stored: Record<RoomName, number> = { lobby: BEFORE, dev: BEFORE };
   readonly told: Record<string, number> = {};
 
   constructor() {
@@ -53,7 +57,7 @@ class Reader {
       story.hear(...this.said[room].slice(-20).map((message): MessageEvent => ({ ...message, earlier: true })));
       story.hear(roomEvent({ room, nick: 'alice', session: OWN, index: BEFORE, position: this.next() }));
     }
-    story.hear(sidebar()).press('M-1').effects();
+    story.hear(sidebar(...ROOMS.map((room) => ({ room, read: BEFORE })))).press('M-1').effects();
   }
 
   private next(): number {
@@ -79,6 +83,7 @@ class Reader {
     const message = this.said[room][index - 1];
     if (!message) return;
     this.delivered[room] = index;
+    this.seesArrival ||= this.story.current === room && this.unreadIn(room) === 0;
     this.story.hear(message);
   }
 
@@ -125,19 +130,22 @@ class Reader {
   }
 
   /** Looks at the screen, and takes down what the window tells others. */
-  look(): void {
+  look(wasScrolled: boolean): void {
     const { current } = this.story;
     const inSight = rows(this.story)
       .map(indexIn)
       .filter((index) => index > 0);
     const met = this.met[current as RoomName];
-    // Who jumps ahead has not read what is between; the end is the end.
+    // Who jumps ahead has not read what is between, unless they go to the end on purpose.
     const room = roomOf(this.story, current);
     const isHere = (index: number) =>
       [...room.entries].some((entry) => entry.type === 'message' && entry.index === index);
     const passed = this.said[current as RoomName].slice(met, Math.min(...inSight) - 1);
-    const follows = !room.scrolled || passed.every(({ session, index }) => session === OWN && isHere(index));
-    if (this.isLooking && follows) this.met[current as RoomName] = Math.max(met, ...inSight);
+    const follows = passed.every(({ session, index }) => session === OWN && isHere(index));
+    const isAllRead = !room.scrolled && ((wasScrolled && !room.highlighted) || this.seesArrival);
+    const beforeGap = inSight.filter((index) => index <= met || isAllRead || this.said[current as RoomName].slice(met, index).every((one) => isHere(one.index)));
+    if (this.isLooking && (follows || isAllRead)) this.met[current as RoomName] = Math.max(met, ...beforeGap);
+    this.seesArrival = false;
     for (const effect of this.story.effects()) {
       if (effect.type === 'query' && effect.query.type === 'history')
         this.requested.push({ ...effect.query, id: effect.id });
@@ -196,7 +204,10 @@ function take(reader: Reader, { what, room = 'lobby', nick = '', skipped = 0, ba
       1,
       [...roomOf(reader.story, room).entries].filter(({ type }) => type === 'message').length - back,
     );
-    reader.story.hear(sidebar({ room, read: index }));
+    reader.stored[room] = Math.max(reader.stored[room], index);
+    reader.story.hear(sidebar({ room, read: reader.stored[room] }));
+    // A row makes the window repeat a marker that the servers lack.
+    reader.told[room] = reader.stored[room];
     reader.met[room] = Math.max(reader.met[room], index);
     return;
   }
@@ -241,7 +252,7 @@ test('unread is always exactly what the screen did not show, and the divider is 
         const met = { ...reader.met };
         take(reader, one);
         const marked = { ...reader.met };
-        reader.look();
+        reader.look(was.current === story.current && was.chat.current.scrolled !== undefined);
         for (const [at, name] of ROOMS.entries()) {
           const unread = reader.unreadIn(name);
           expect(roomOf(story, name)).toMatchObject({ unread, mentions: 0 });
@@ -361,6 +372,7 @@ describe('the divider before new messages', () => {
     story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 90, rooms: ['lobby'] });
     story.hear(...messages(91, 93));
     story.hear({ type: 'status', state: 'online', server: 1, reason: '' });
+    story.hear(sidebar({ read: 90, messages: 93 }));
     expect(roomOf(story, 'lobby')).toMatchObject({ unread: 0, readThrough: 93 });
     expect(marked(story)).toEqual([91]);
   });

@@ -6,7 +6,7 @@ import { editorOf } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { personRow } from '../rows';
-import { message, OTHER, OWN, roomEvent, Story, TIME } from './window-model';
+import { message, OTHER, OWN, roomEvent, Story, sidebar, TIME } from './window-model';
 
 function room(story: Story, name = story.current): RoomModel {
   return story.rooms.find((each) => each.name === name) ?? newRoom('missing', 0);
@@ -54,10 +54,9 @@ test('after a join it asks for people and topic, and prints neither answer', () 
   story.hear(roomEvent({ nick: 'alice', session: OWN }));
   expect(story.effects()).toEqual([
     { type: 'query', query: { type: 'query', what: 'names', name: 'lobby' }, id: '' },
-    { type: 'query', query: { type: 'query', what: 'rooms', name: 'lobby' }, id: 'topic' },
+    { type: 'query', query: { type: 'sidebar', room: 'lobby', watch: true }, id: '' },
   ]);
-  const about = [{ name: 'lobby', topic: 'the log', members: 1, private: false }];
-  story.hear({ type: 'answer', what: 'rooms', name: 'lobby', rows: about, id: 'topic' });
+  story.hear(sidebar({ topic: 'the log' }));
   expect(room(story).topic).toBe('the log');
   const rows = ['bob', 'alice'].map((name) => personRow(name));
   story.hear({ type: 'answer', what: 'names', name: 'lobby', rows });
