@@ -93,6 +93,8 @@ export class Checks {
   /** The value of each round: the first that any server took for committed; and in which ballot that server held it. */
   readonly chosen: Uint8Array[] = [];
   private readonly chosenIn: Ballot[] = [];
+  /** Events up to this position may have been applied by the rules of 0.2.0, under which an edit erases nothing. */
+  legacyThrough = 0;
   private readonly reference = new ChatMachine();
   /** Digests of the state after so many rounds. */
   private readonly digests: string[] = [];
@@ -530,9 +532,10 @@ export class Checks {
       );
     }
     if (batch) {
-      const { time } = this.reference;
+      const { time, isLegacy } = this.reference;
       for (const entry of batch.entries) if (entry.type === 'version') this.onVersion(entry.version);
-      const { runs, outcomes, deferred, work } = this.reference.apply(round, batch);
+      const { runs, outcomes, deferred, work, erasure } = this.reference.apply(round, batch);
+      if (isLegacy) this.legacyThrough = this.reference.position;
       if (deferred.size > 0) this.paths.take('commands deferred to a later round');
       const advances = advancesIn(batch);
       const maxOfOne = Math.max(ONE_COMMAND_WORK, ONE_ANSWER_WORK * Math.max(0, ...advances.values()));
@@ -553,11 +556,14 @@ export class Checks {
         if (kind === 'message') this.posts.push(this.greedy.has(author) ? nameOf(session, seq) : text);
         if (kind === 'message') this.messages.set(position, text);
         if (ALL_MESSAGE_KINDS.has(kind)) this.messagesIn(room).push({ position, index, text });
-        if (kind === 'delete') {
-          this.paths.take('a message deleted');
+        if (kind === 'delete') this.paths.take('a message deleted');
+        // In the round that ends an upgrade, only the state knows which rules applied.
+        const isReplaced =
+          kind === 'edit' && (!isLegacy || (erasure ?? this.reference.unerased).replacedAt(room, target ?? 0));
+        if (kind === 'delete' || isReplaced) {
           this.rooms.set(
             room,
-            this.messagesIn(room).map((message) => (message.index === target ? { ...message, text: '' } : message)),
+            this.messagesIn(room).map((message) => (message.index === target ? { ...message, text } : message)),
           );
         }
         // Only members count what they did.

@@ -85,6 +85,16 @@ test('words reach the terminal in one piece', async () => {
   expect(written.join('')).toContain('can you read this');
 });
 
+test('struck text reaches the terminal between one pair of escape sequences', () => {
+  const shown = new Shown(
+    Story.online({ columns: 80, rows: 8 }).hear(message({ index: 2, text: 'on ~~next Monday~~ Friday' })),
+  );
+  const written: string[] = [];
+  shown.screen.output.write = (chunk: string | Uint8Array) => written.push(String(chunk)) > 0;
+  shown.paint();
+  expect(written.join('')).toContain('on \u001b[9mnext Monday\u001b[29m Friday');
+});
+
 describe('links', () => {
   const LINK = `https://example.org/${'Ä漢b/'.repeat(20)}`;
   const ADDRESS = LINK.replace(/[^!-~]/g, encodeURIComponent);
