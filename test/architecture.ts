@@ -36,6 +36,8 @@ const WHAT_IS_SAID: readonly string[] = [
   'mentions',
   'search-query',
   'search-words',
+  'features/settings',
+  'quiet-hours',
 ];
 const NAMES_AND_SAID: readonly string[] = ['names', ...WHAT_IS_SAID];
 
@@ -163,7 +165,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     lib: 'all',
     'protocol/wire': ['greeting'],
     client: SHARED_CLIENT,
-    chat: ['names', 'commands', 'notification-levels', 'limits', 'attachments', 'queries', 'features/push'],
+    chat: ['names', 'commands', 'notification-levels', 'limits', 'attachments', 'queries'],
     config: ['preferences', 'client-limits'],
     'lib/generated': ['emoji-names', 'emoji-groups'],
     'protocol/transport': 'types',

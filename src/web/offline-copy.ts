@@ -8,6 +8,7 @@ import type { RoomEntry } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
 import { asPast, isJoined, type RoomModel } from '../client/model/room';
 import { changeRoom, changeRooms, findRoom, inOrder, roomsOf } from '../client/model/rooms';
+import { type Ignored, isIgnored } from '../client/text/relevance';
 
 /** Max messages per room that are saved for offline display. */
 const MAX_MESSAGES = 30;
@@ -28,16 +29,16 @@ export interface OfflineCopy {
 export function offlineCopyOf(model: ChatModel): OfflineCopy {
   const joined = roomsOf(model).filter((room) => isJoined(room) || isConversation(room.name));
   const rooms = joined.map(({ name, topic, isPrivate, level, entries }) => {
-    return { name, topic, isPrivate, level, entries: lastMessages(entries, MAX_UNITS / joined.length) };
+    return { name, topic, isPrivate, level, entries: lastMessages(entries, MAX_UNITS / joined.length, model.settings.ignored) };
   });
   return { nick: model.nick, rooms };
 }
 
-function lastMessages(entries: List<RoomEntry>, units: number): readonly RoomEntry[] {
+function lastMessages(entries: List<RoomEntry>, units: number, ignored: Ignored): readonly RoomEntry[] {
   const last: RoomEntry[] = [];
   for (let [at, left] = [entries.length - 1, units]; at >= 0 && last.length < MAX_MESSAGES; at -= 1) {
     const entry = entries.at(at);
-    if (entry?.type !== 'message' || entry.deleted) continue;
+    if (entry?.type !== 'message' || entry.deleted || isIgnored(ignored, entry)) continue;
     left -= MESSAGE_UNITS + entry.text.length;
     if (left < 0) break;
     last.unshift(asPast(entry));

@@ -37,6 +37,7 @@ import {
 } from './person-commands';
 import { senderCommands, subscriberCommands, subscribing, VAPID } from './subscribing';
 import { code, groupOf, id, LIMITS } from './world';
+import { Settings } from '../../src/chat/features/settings';
 
 const SESSIONS = [1, 2, 3, 4, 5].map(id);
 const GATEWAY = id(0xd00);
@@ -326,6 +327,7 @@ export function everything(state: ChatMachine) {
     markers: state.table(ReadMarkers).rows(),
     locks: state.table(Locks).rows(),
     usedKeys: state.table(UsedKeys).rows(),
+    settings: state.table(Settings).rows(),
     ownBudgets: state.table(OwnBudgets).rows(),
     pins: state.table(Pins).rows(),
     pushes: [state.table(Pushes).sender, state.table(Pushes).size, ...state.table(Pushes).byPerson.values()],

@@ -1,7 +1,23 @@
 /** What members and admins do besides talking, by the buttons of the page alone. web.test.ts has new devices. */
 
 import type { Page } from 'playwright-core';
-import { cluster, enter, inspect, invite, openSettings, PHONE, ports, press, say, sees, testPage } from './browser';
+import { until } from '../protocol/transport/until';
+import {
+  addDevice,
+  cluster,
+  enter,
+  inspect,
+  invite,
+  LAPTOP,
+  openSettings,
+  PHONE,
+  ports,
+  press,
+  say,
+  sees,
+  shown,
+  testPage,
+} from './browser';
 
 const field = (page: Page, name: string | RegExp) => page.locator('dialog').getByRole('textbox', { name, exact: true });
 const flip = (page: Page, name: RegExp) => page.getByRole('switch', { name }).click();
@@ -162,4 +178,43 @@ testPage(
     await says(olga, 'Restore the account');
   },
   { closed: true },
+);
+
+testPage(
+  'one banner offers notifications, and settings follow the person to a new device, also those that a browser had',
+  async () => {
+    const ann = cluster.client('ann');
+    await ann.joined();
+    const page = await enter(await invite('bob'), { ...LAPTOP, permissions: ['notifications'] });
+    await page.getByTitle('notifications are off in this browser').waitFor();
+    await inspect(page, 'offer');
+    await press(page, 'Turn on notifications');
+    await press(page, 'Notification level');
+    await press(page, 'Add to favourites');
+    await sees(page, 'Favourites', 'nav');
+    ann.post('1', 'spam');
+    await sees(page, 'spam');
+    await page.evaluate(`localStorage.preferences = '{"notify":"off","highlights":["deploy"],"ignored":["ann"]}'`);
+    await page.reload();
+    await until('the lists have left the browser', () =>
+      page.evaluate<boolean>('!/deploy/.test(localStorage.preferences)'),
+    );
+    const phone = await enter(await addDevice(page), { ...PHONE, timezoneId: 'Asia/Tokyo' });
+    expect([await shown(page), await shown(page, '.offer'), await shown(phone)]).toEqual(['', '', '']);
+    await press(phone, /^Notification level/);
+    await inspect(phone, 'bell');
+    await sees(phone, 'Remove from favourites', '.menu');
+    await press(phone, 'Pause notifications…');
+    await inspect(phone, 'before');
+    await sees(phone, 'deploy', 'dialog');
+    await press(phone, '1 hour: Pause notifications');
+    await sees(page, 'Paused until', 'nav');
+    await phone.getByRole('switch', { name: 'Quiet hours' }).click();
+    await sees(phone, 'Asia/Tokyo', 'dialog');
+    await inspect(phone, 'quiet-hours');
+    await press(phone, 'Stop ignoring: ann');
+    await sees(page, 'spam');
+    await inspect(page, 'after');
+  },
+  { showsNotifications: true },
 );

@@ -296,7 +296,10 @@ testPage(
     net.set('up');
     await page.evaluate(`dispatchEvent(new Event('online'))`);
     for (const text of ['the plan', '😀']) await message(page, text).waitFor();
-    expect([await shown(page, '.room-entry .text'), await shown(page, '.banner')]).toEqual(['the plan\n😀', '']);
+    expect([await shown(page, '.room-entry .text'), await shown(page, '.banner:not(.offer)')]).toEqual([
+      'the plan\n😀',
+      '',
+    ]);
     await press(page, /^Rooms/);
     await press(page, /ann/);
     await message(page, 'from the tunnel').waitFor();
@@ -318,7 +321,7 @@ testPage(
       writeFileSync(`${file}.gzip`, gzipSync(text));
       writeFileSync(`${file}.br`, brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } }));
     };
-    expect(await shown(page, '.banner')).toBe('');
+    expect(await shown(page, '.banner:not(.offer)')).toBe('');
     change('main.js', ';window.isNext = true');
     change('service-worker.js', '');
     await cluster.restartGateway('SIGTERM');
@@ -327,7 +330,7 @@ testPage(
     await Promise.all([page.waitForEvent('load'), press(page, 'Reload')]);
     const state = async () => [await page.inputValue('textarea'), await page.evaluate('window.isNext')];
     await page.locator('header .members').waitFor();
-    expect([...(await state()), await shown(page, '.banner')]).toEqual(['half a thought', true, '']);
+    expect([...(await state()), await shown(page, '.banner:not(.offer)')]).toEqual(['half a thought', true, '']);
     const isActive = `navigator.serviceWorker.ready.then(async (all) =>
       (await caches.keys()).length === 2 && !all.installing && !all.waiting && all.active.state === 'activated')`;
     await until('the new version is kept', () => page.evaluate(isActive));
@@ -473,7 +476,7 @@ testPage('code, emphasis and long messages are drawn; levels, the inbox and conv
   await openMenu(message(page, 'a plan'));
   await press(page, 'Unpin');
   await sees(page, 'choose Pin in its menu', '.message-list');
-  await press(page, 'Notification level');
+  await press(page, /^Notification level/);
   await press(page, 'Mute');
   await page.locator('nav').getByLabel('muted').waitFor();
   expect((await post('the three of us', '--room', '@bob,ann')).status).toBe(0);

@@ -141,6 +141,7 @@ export class Settings implements Table<PersonalSettings> {
 function save({ application, state, person }: Request, change: Partial<PersonalSettings>): Result {
   if (isBot(person)) return { code: 'not-allowed', message: 'only people have settings, not bots' };
   state.table(Settings).set(person.key, change);
+  if (change.ignored) application.onAttentionChanged(person.key);
   state.table(Pushes).touch(person.key);
   // Each of the person's devices is sent all settings again.
   const { favourites, keywords, ignored } = state.table(Settings).of(person.key);
@@ -258,6 +259,6 @@ const list = query('own-settings', {
 
 export const settings = feature({
   commands: [favourite, keyword, ignore, pause, quietHours].map((one) => since(BUDGETS_VERSION, one)),
-  queries: [list],
+  queries: [since(BUDGETS_VERSION, list)],
   tables: [Settings],
 });

@@ -16,12 +16,12 @@ export function onSettings(model: ChatModel, event: AnswerEvent<'own-settings'>)
   const changed = { ...model, settings: event.rows[0] ?? DEFAULT_SETTINGS };
   const next = changeRooms(changed, (room) => recountUnread(room, viewerOf(changed)));
   const lines = event.isNews && model.session === '' ? [] : settingsLines(event, model.settings);
-  return lines.length === 0 ? next : notice(next, lines.join('\n'));
+  return lines.length === 0 ? next : notice(next, lines.join(event.isNews ? '; ' : '\n'));
 }
 
 const keysOf = memoizeLast((names: readonly string[]) => new Set(names.map(fold)));
 
-export function isFavourite({ settings }: ChatModel, { key }: RoomModel): boolean {
+export function isFavourite({ settings }: ChatModel, { key }: Pick<RoomModel, 'key'>): boolean {
   return keysOf(settings.favourites).has(key);
 }
 

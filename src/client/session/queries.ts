@@ -105,6 +105,8 @@ export class Queries {
   private readonly retry: Retry;
   private readonly maxInFlight: number;
   private lastId = 0;
+  /** Whether a server has sent the person's settings, and no query for them is pending. */
+  private hasSettings = false;
   /** Commands up to this sequence number have been confirmed or refused. */
   private settledThrough = 0;
 
@@ -194,8 +196,17 @@ export class Queries {
     else this.sendQuery(query, { onError }, then);
   }
 
+  /** Called when a message from the server was lost or late. Reading the log does not bring back a change of settings. */
+  onMissed(): void {
+    if (!this.hasSettings || this.pending.size >= MAX_QUERIES) return;
+    this.hasSettings = false;
+    const query = { type: 'query', what: 'own-settings', name: '' } as const;
+    this.sendQuery(query, { onError() {} }, (answer) => this.onAnswer({ ...answer, id: 0 }));
+  }
+
   onAnswer(answer: QueryReply): void {
     if (answer.id === 0 && answer.type === 'answer' && (answer.what === 'levels' || answer.what === 'own-settings')) {
+      this.hasSettings ||= answer.what === 'own-settings';
       return this.out.emit({
         type: 'answer',
         what: answer.what,

@@ -400,6 +400,7 @@ export class ClientSession {
           const order = this.connection.onPayload(frame.number, nowMs);
           if (order === 'gap') this.reader.onMissed(nowMs);
           this.onMessage(message, order);
+          if (order === 'gap' || order === 'late') this.queries.onMissed();
         }
         break;
     }
@@ -566,6 +567,9 @@ export class ClientSession {
       }
       case 'cluster':
         return this.queries.onAnswer(message);
+      // The settings precede the welcome, so that nothing of an ignored person is shown even for a moment.
+      case 'answer':
+        if (message.what === 'own-settings') return this.queries.onAnswer(message);
     }
     if (this.stage === 'opening' && !this.options.withoutSession) return; // A stale message for the previous session.
     switch (message.type) {

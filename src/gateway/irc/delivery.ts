@@ -5,6 +5,7 @@ import { isForAllHere } from '../../chat/mentions';
 import { conversationName, fold, isConversation, isGroup, nicksIn } from '../../chat/names';
 import type { ClientEvent, MessageEvent, RoomEvent, WelcomeEvent } from '../../client/session/events';
 import { answerLines, outageText } from '../../client/text/events';
+import { type Ignored, isIgnored } from '../../client/text/relevance';
 import { deferred } from '../../lib/deferred';
 import { linesOfMissed } from './commands/history';
 import { showRoom } from './commands/rooms';
@@ -24,6 +25,7 @@ export class Delivery {
   private readonly held = new Map<string, LoggedEvent[]>();
   private readonly repeats = new Repeats();
   private isAvailable = true;
+  private ignored: Ignored = [];
 
   constructor(private readonly connection: Connection) {}
 
@@ -59,7 +61,7 @@ export class Delivery {
     if (more) connection.notice(`you missed more in ${targetOf(room)}: run synod history to read the earlier messages`);
     // Stop the replay before this log position. The remaining messages are buffered in `held`, or will arrive as live events.
     const end = held[0]?.position ?? session.state.position + 1;
-    const missed = events.filter(({ position }) => position < end);
+    const missed = events.filter((event) => event.position < end && !this.isHidden(event));
     for (const line of linesOfMissed(connection, room, missed)) connection.write(line);
     for (const event of missed) if (event.type === 'message') this.onSent(event);
     const change = missed.findLast(isAboutMessage);
@@ -81,6 +83,8 @@ export class Delivery {
 
   onEvent(event: ClientEvent): void {
     const { connection } = this;
+    if (event.type === 'answer' && event.what === 'own-settings') this.ignored = event.rows[0]?.ignored ?? [];
+    if (this.isHidden(event)) return;
     if (!connection.isRegistered) {
       // A direct message cannot be sent before IRC registration completes. Remember its conversation, to replay it afterwards.
       if (event.type === 'message' && isConversation(event.room)) this.held.set(event.room, []);
@@ -112,6 +116,16 @@ export class Delivery {
       case 'ended':
         return connection.end('your chat session has ended');
     }
+  }
+
+  /** Whether an ignored person wrote this. Their joins and nick changes are sent, because the client keeps the list of members. */
+  private isHidden(event: ClientEvent): boolean {
+    if (this.ignored.length === 0) return false;
+    const isWritten =
+      event.type === 'message' ||
+      event.type === 'typing' ||
+      (event.type === 'room-event' && ['edit', 'reaction', 'tags'].includes(event.event));
+    return isWritten && isIgnored(this.ignored, event);
   }
 
   /** Sends another user's message or join in a room, from lines formatted once for all clients. @returns false for other events */

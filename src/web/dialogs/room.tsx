@@ -1,9 +1,10 @@
 /** The dialog for the current room's settings. The servers report what the user may change. */
 
-import { isConversation } from '../../chat/names';
+import { fold, isConversation } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
 import { leaveRoom } from '../../client/model/drafts';
 import { NO_ROOM } from '../../client/model/rooms';
+import { isFavourite } from '../../client/model/settings';
 import { counted } from '../../lib/format';
 import { focusRoom } from '../view/focus';
 import { Button, Field, Form, type Outcome, Switch } from './controls';
@@ -67,6 +68,12 @@ export function Room() {
           </Form>
         )}
         <LevelChoice room={room} title="Notify me of" />
+        <Switch
+          title="Favourite"
+          detail="Listed first, on all your devices"
+          value={isFavourite(chat.model, { key: fold(room) })}
+          set={(on) => chat.requests.post({ type: 'favourite', room, on })}
+        />
       </Group>
       <Group>
         <DialogLink to="members" detail={counted(people.length, 'member')} />

@@ -150,6 +150,10 @@ test('a conversation of three is a channel; typing and mentions reach who can us
     await cy.gets(`PRIVMSG #ann${runs}+bob${runs} :yes`);
     await cy.gets(`JOIN #ann${runs}+rob${runs}`);
     expect(withText(await ann.does(`LEVEL ${room} muted`), `${room}: muted`)).toBeDefined();
+    expect(withText(await ann.does(`IGNORE rob${runs}`), `ignored: rob${runs}`)).toBeDefined();
+    await bob.does(`NICK bob${runs}`, `PRIVMSG ${room} :word of bob`);
+    await cy.does(`PRIVMSG ${room} :word of cy`);
+    expect(await ann.gets('word of')).toContain('word of cy');
   }));
 
 test('the past has the tags of its first line, and no away text of today', () =>

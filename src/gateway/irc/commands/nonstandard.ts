@@ -3,6 +3,7 @@
 import { LEVELS } from '../../../chat/notification-levels';
 import type { QueryKind } from '../../../chat/queries';
 import { devices as parseDevices } from '../../../client/commands/devices';
+import { parseInput } from '../../../client/commands/input';
 import { answerLines, inboxLines, invitationLines } from '../../../client/text/events';
 import type { Connection } from '../connection';
 import { parseTags } from '../message';
@@ -19,6 +20,13 @@ export const NONSTANDARD_COMMANDS: Commands = {
   LEVEL: {
     help: 'LEVEL [#room|nick all|mentions|muted]: what notifies you in the terminal and the web app',
     run: level,
+  },
+  KEYWORD: { help: 'KEYWORD [word [off]]: words that notify you', run: setting('keyword') },
+  IGNORE: { help: 'IGNORE [nick [off]]: hide their messages on all your devices', run: setting('ignore') },
+  PAUSE: { help: 'PAUSE [30m|2h|7d|off]: pause your push notifications', run: setting('pause') },
+  QUIETHOURS: {
+    help: 'QUIETHOURS [22:00-07:00 Europe/Paris|off]: pause your push notifications each day',
+    run: setting('quiet-hours'),
   },
   WEBPUSH: {
     help: 'WEBPUSH REGISTER endpoint keys, WEBPUSH UNREGISTER endpoint: push notifications on your phone',
@@ -69,6 +77,15 @@ async function level(connection: Connection, { params: [target, word], reply }: 
   if (!chosen) return connection.notice('Usage: LEVEL #room|nick all|mentions|muted');
   const outcome = await connection.session.post({ type: 'level', room: roomOrNickIn(target), level: chosen });
   return outcome.type === 'error' ? refuse(reply, outcome, target) : showQuery(connection, 'levels');
+}
+
+/** Runs the slash command with this name, and then shows the person's settings. */
+function setting(name: string) {
+  return async (connection: Connection, { params }: Call): Promise<void> => {
+    const action = parseInput(`/${name} ${params.join(' ')}`, '', 'plain');
+    const outcome = action.type === 'command' ? await connection.session.post(action.command) : action;
+    return 'message' in outcome ? connection.notice(outcome.message) : showQuery(connection, 'own-settings');
+  };
 }
 
 async function lock(connection: Connection, { params, reply }: Call): Promise<void> {
