@@ -296,6 +296,8 @@ export const ServerMessage = union(
    * whether there are earlier and later replies.
    */
   typed('thread', { id: count, root: count, runs: WireRuns, more: flag, moreAfter: flag }),
+  /** Precedes the acknowledgement of a member's `join` by a former name of the room. */
+  typed('renamed', { former: text, name: text }),
 );
 export type ServerMessage = Of<typeof ServerMessage>;
 
