@@ -146,7 +146,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     lib: 'all',
     gateway: 'all',
     'gateway/push': ['web-message'],
-    client: ['session/chat-session', 'commands/devices', 'text/'],
+    client: ['session/chat-session', 'commands/devices', 'commands/input', 'text/'],
     'protocol/wire': 'types',
     chat: [...NAMES_AND_SAID, 'features/'],
   },

@@ -29,7 +29,13 @@ export interface OfflineCopy {
 export function offlineCopyOf(model: ChatModel): OfflineCopy {
   const joined = roomsOf(model).filter((room) => isJoined(room) || isConversation(room.name));
   const rooms = joined.map(({ name, topic, isPrivate, level, entries }) => {
-    return { name, topic, isPrivate, level, entries: lastMessages(entries, MAX_UNITS / joined.length, model.settings.ignored) };
+    return {
+      name,
+      topic,
+      isPrivate,
+      level,
+      entries: lastMessages(entries, MAX_UNITS / joined.length, model.settings.ignored),
+    };
   });
   return { nick: model.nick, rooms };
 }

@@ -19,6 +19,7 @@ import { Locks } from '../../src/chat/features/locks';
 import { Pins } from '../../src/chat/features/pins';
 import { Pushes } from '../../src/chat/features/push';
 import { ReadMarkers } from '../../src/chat/features/read-markers';
+import { Settings } from '../../src/chat/features/settings';
 import type { SessionId } from '../../src/chat/ids';
 import { ChatMachine } from '../../src/chat/machine';
 import { ANONYMOUS_MS } from '../../src/chat/people';
@@ -37,7 +38,6 @@ import {
 } from './person-commands';
 import { senderCommands, subscriberCommands, subscribing, VAPID } from './subscribing';
 import { code, groupOf, id, LIMITS } from './world';
-import { Settings } from '../../src/chat/features/settings';
 
 const SESSIONS = [1, 2, 3, 4, 5].map(id);
 const GATEWAY = id(0xd00);

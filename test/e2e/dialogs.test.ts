@@ -187,7 +187,6 @@ testPage(
     await ann.joined();
     const page = await enter(await invite('bob'), { ...LAPTOP, permissions: ['notifications'] });
     await page.getByTitle('notifications are off in this browser').waitFor();
-    await inspect(page, 'offer');
     await press(page, 'Turn on notifications');
     await press(page, 'Notification level');
     await press(page, 'Add to favourites');
@@ -202,10 +201,8 @@ testPage(
     const phone = await enter(await addDevice(page), { ...PHONE, timezoneId: 'Asia/Tokyo' });
     expect([await shown(page), await shown(page, '.offer'), await shown(phone)]).toEqual(['', '', '']);
     await press(phone, /^Notification level/);
-    await inspect(phone, 'bell');
     await sees(phone, 'Remove from favourites', '.menu');
     await press(phone, 'Pause notifications…');
-    await inspect(phone, 'before');
     await sees(phone, 'deploy', 'dialog');
     await press(phone, '1 hour: Pause notifications');
     await sees(page, 'Paused until', 'nav');
@@ -214,7 +211,6 @@ testPage(
     await inspect(phone, 'quiet-hours');
     await press(phone, 'Stop ignoring: ann');
     await sees(page, 'spam');
-    await inspect(page, 'after');
   },
   { showsNotifications: true },
 );

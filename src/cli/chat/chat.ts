@@ -31,7 +31,7 @@ import {
 import { makeFolder } from '../../lib/directories';
 import { shellWord } from '../../lib/format';
 import { writeError } from '../../lib/log';
-import { freshRandom, thisMachine } from '../../lib/machine';
+import { freshRandom, settledWithin, thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
 import { fileProblem } from '../../lib/system-errors';
 import { INSECURE } from '../../protocol/transport/security';
@@ -165,6 +165,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
       connectTimeoutMs: (flags.connectTimeout ?? DEFAULT_CONNECT_TIMEOUT_S) * 1000,
     });
   } finally {
+    if (migration) await settledWithin(MIGRATION_MS, migration.ended);
     migration?.drop();
     await transport.close(100);
     for (const advice of await Promise.all(keeping)) if (advice !== '') tell(advice);
@@ -197,6 +198,9 @@ async function keepKey(key: KeyFile | undefined): Promise<string> {
     return `${fileProblem(file, 'cannot be written', cause)}; next time, use the link again`;
   }
 }
+
+/** How long the exit waits for `migrate`. If that is too short, the next start tries again. */
+const MIGRATION_MS = 2000;
 
 /** Moves the keywords and ignored people of 0.2.0 from the file to the account. @returns a hint for the user, or '' */
 async function migrate(session: ChatSession, legacy: LegacyPreferences, file: string): Promise<string> {

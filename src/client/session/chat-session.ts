@@ -2,6 +2,7 @@
 
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
+import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings';
 import type { QueryKind, RowOf } from '../../chat/queries';
 import { deferred } from '../../lib/deferred';
 import type { Client, ConnectOptions, SessionState } from './client';
@@ -44,6 +45,7 @@ export class ChatSession {
   id = '';
   /** The last error that did not belong to a command or query. */
   problem: ErrorEvent = SESSION_ENDED;
+  settings: OwnSettings = DEFAULT_SETTINGS;
 
   /** @param hooks its `onEvent` receives all events, except replies to requests and the messages posted with `say` */
   constructor(
@@ -169,6 +171,9 @@ export class ChatSession {
       case 'welcome':
         this.id = event.session;
         this.opening.resolve(event);
+        break;
+      case 'answer':
+        if (event.what === 'own-settings') this.settings = event.rows[0] ?? DEFAULT_SETTINGS;
         break;
       case 'error':
         this.problem = event;

@@ -5,7 +5,7 @@ import { isForAllHere } from '../../chat/mentions';
 import { conversationName, fold, isConversation, isGroup, nicksIn } from '../../chat/names';
 import type { ClientEvent, MessageEvent, RoomEvent, WelcomeEvent } from '../../client/session/events';
 import { answerLines, outageText } from '../../client/text/events';
-import { type Ignored, isIgnored } from '../../client/text/relevance';
+import { isIgnored } from '../../client/text/relevance';
 import { deferred } from '../../lib/deferred';
 import { linesOfMissed } from './commands/history';
 import { showRoom } from './commands/rooms';
@@ -25,7 +25,6 @@ export class Delivery {
   private readonly held = new Map<string, LoggedEvent[]>();
   private readonly repeats = new Repeats();
   private isAvailable = true;
-  private ignored: Ignored = [];
 
   constructor(private readonly connection: Connection) {}
 
@@ -83,7 +82,6 @@ export class Delivery {
 
   onEvent(event: ClientEvent): void {
     const { connection } = this;
-    if (event.type === 'answer' && event.what === 'own-settings') this.ignored = event.rows[0]?.ignored ?? [];
     if (this.isHidden(event)) return;
     if (!connection.isRegistered) {
       // A direct message cannot be sent before IRC registration completes. Remember its conversation, to replay it afterwards.
@@ -120,12 +118,13 @@ export class Delivery {
 
   /** Whether an ignored person wrote this. Their joins and nick changes are sent, because the client keeps the list of members. */
   private isHidden(event: ClientEvent): boolean {
-    if (this.ignored.length === 0) return false;
+    const ignored = this.connection.chat?.settings.ignored;
+    if (!ignored?.length) return false;
     const isWritten =
       event.type === 'message' ||
       event.type === 'typing' ||
       (event.type === 'room-event' && ['edit', 'reaction', 'tags'].includes(event.event));
-    return isWritten && isIgnored(this.ignored, event);
+    return isWritten && isIgnored(ignored, event);
   }
 
   /** Sends another user's message or join in a room, from lines formatted once for all clients. @returns false for other events */

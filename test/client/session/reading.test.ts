@@ -1,4 +1,5 @@
 import { runOf } from '../../../src/chat/events';
+import { DEFAULT_SETTINGS } from '../../../src/chat/features/settings';
 import { eventsIn, message, ownJoin, requestsIn, Script, SESSION } from './script';
 
 describe('reading', () => {
@@ -8,6 +9,17 @@ describe('reading', () => {
     script.look();
     const shown = script.deliver(message(2, 1), message(3, 2)).look();
     expect(eventsIn(shown, 'message').map(({ index }) => index)).toEqual([2]);
+  });
+
+  test('settings arrive before the welcome, and are fetched again after a loss', () => {
+    const news = { type: 'answer', id: 0, what: 'own-settings', rows: [DEFAULT_SETTINGS] } as const;
+    const script = new Script().assigned(1).says(news);
+    expect(eventsIn(script.look(), 'answer')).toMatchObject([{ isNews: true }]);
+    const queries = requestsIn(script.welcome().loses().deliver().loses().deliver().look(), 'query');
+    expect(queries).toMatchObject([{ what: 'own-settings' }]);
+    expect(eventsIn(script.says({ ...news, id: queries[0]?.id ?? 0 }).look(), 'answer')).toMatchObject([
+      { isNews: true },
+    ]);
   });
 
   test('after a loss, the client reads from its last position, and shows nothing until that has come', () => {

@@ -153,7 +153,8 @@ test('a conversation of three is a channel; typing and mentions reach who can us
     expect(withText(await ann.does(`IGNORE rob${runs}`), `ignored: rob${runs}`)).toBeDefined();
     await bob.does(`NICK bob${runs}`, `PRIVMSG ${room} :word of bob`);
     await cy.does(`PRIVMSG ${room} :word of cy`);
-    expect(await ann.gets('word of')).toContain('word of cy');
+    await ann.gets('word of cy');
+    expect(withText(ann.lines, 'word of bob')).toBeUndefined();
   }));
 
 test('the past has the tags of its first line, and no away text of today', () =>
