@@ -5,6 +5,7 @@ import { isForAllHere } from '../../chat/mentions';
 import { conversationName, fold, isConversation, isGroup, nicksIn } from '../../chat/names';
 import type { ClientEvent, MessageEvent, RoomEvent, WelcomeEvent } from '../../client/session/events';
 import { answerLines, outageText } from '../../client/text/events';
+import { isIgnored } from '../../client/text/relevance';
 import { deferred } from '../../lib/deferred';
 import { linesOfMissed } from './commands/history';
 import { showRoom } from './commands/rooms';
@@ -59,7 +60,7 @@ export class Delivery {
     if (more) connection.notice(`you missed more in ${targetOf(room)}: run synod history to read the earlier messages`);
     // Stop the replay before this log position. The remaining messages are buffered in `held`, or will arrive as live events.
     const end = held[0]?.position ?? session.state.position + 1;
-    const missed = events.filter(({ position }) => position < end);
+    const missed = events.filter((event) => event.position < end && !this.isHidden(event));
     for (const line of linesOfMissed(connection, room, missed)) connection.write(line);
     for (const event of missed) if (event.type === 'message') this.onSent(event);
     const change = missed.findLast(isAboutMessage);
@@ -81,6 +82,7 @@ export class Delivery {
 
   onEvent(event: ClientEvent): void {
     const { connection } = this;
+    if (this.isHidden(event)) return;
     if (!connection.isRegistered) {
       // A direct message cannot be sent before IRC registration completes. Remember its conversation, to replay it afterwards.
       if (event.type === 'message' && isConversation(event.room)) this.held.set(event.room, []);
@@ -112,6 +114,17 @@ export class Delivery {
       case 'ended':
         return connection.end('your chat session has ended');
     }
+  }
+
+  /** Whether an ignored person wrote this. Their joins and nick changes are sent, because the client keeps the list of members. */
+  private isHidden(event: ClientEvent): boolean {
+    const ignored = this.connection.chat?.settings.ignored;
+    if (!ignored?.length) return false;
+    const isWritten =
+      event.type === 'message' ||
+      event.type === 'typing' ||
+      (event.type === 'room-event' && ['edit', 'reaction', 'tags'].includes(event.event));
+    return isWritten && isIgnored(ignored, event);
   }
 
   /** Sends another user's message or join in a room, from lines formatted once for all clients. @returns false for other events */
