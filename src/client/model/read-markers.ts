@@ -82,8 +82,9 @@ export function markEverythingRead(model: ChatModel): Updated {
 
 /** Queues a read marker for each room in `newlyRead` in which the user has read further than the servers know. */
 export function sendReadMarkers(model: ChatModel): Updated {
+  const { current, rooms } = model;
   if (model.newlyRead.length === 0) return noEffects(model);
-  const effects = [...new Set(model.newlyRead.flatMap(({ key }) => model.rooms.get(key) ?? []))]
+  const effects = [...new Set(model.newlyRead.flatMap(({ key }) => (key === current.key ? current : (rooms.get(key) ?? []))))]
     .filter(isAhead)
     .map(({ name, readThrough = 0 }): Effect => ({ type: 'read', room: name, index: readThrough }));
   return { model: { ...model, newlyRead: [] }, effects };

@@ -253,6 +253,7 @@ export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
     ...both,
     echoes: [...room.echoes, ...other.echoes].filter(({ position }) => !hasMessage(both.entries, position)),
     readThrough: room.readThrough ?? other.readThrough,
+    awaitsMarker: (room.readThrough === undefined ? other : room).awaitsMarker,
     counted: room.counted ?? other.counted,
     latest: Math.max(room.latest, other.latest),
     failed: [...room.failed, ...other.failed],
