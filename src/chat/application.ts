@@ -1,5 +1,6 @@
 /** `Application` is the context for applying one batch of log entries. It holds the state and collects events and outcomes. */
 
+import type { Resolution } from './notified';
 import { keyOfFile } from './attachments';
 import { payerOf } from './budgets';
 import type { Erasure } from './erasure';
@@ -47,6 +48,8 @@ export interface Request {
   readonly author: Author;
   /** Facts about the earlier messages that the command refers to. The server read them from the history before proposing it. */
   readonly checked: readonly CheckedMessage[];
+  /** The mentions and threads that the server found for the command. */
+  readonly resolved: readonly Resolution[];
   /** Adds an event to a room, attributed to this command. */
   emit(room: Room, happening: Happening): undefined;
 }

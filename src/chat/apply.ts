@@ -1,5 +1,6 @@
 /** Applies the entries of a batch in order, and produces the resulting events and command outcomes. */
 
+import { notify, withParent } from './notify';
 import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
 import type { Application, Request } from './application';
@@ -17,8 +18,9 @@ import {
   type PlainCommand,
   type Touch,
   type Unassign,
+  unbatched,
 } from './commands';
-import type { CheckedMessage, Outcome } from './events';
+import type { Outcome } from './events';
 import { applyAdvance, applyOnce } from './exactly-once';
 import type { CommandDescription, Result } from './feature';
 import { applyExpire } from './features/locks';
@@ -33,7 +35,7 @@ import { hasLogId } from './log-id';
 import { isConversation } from './names';
 import { applyAccess, applyOpen, NO_ACCOUNT } from './open-session';
 import { pushOutcome } from './outcomes';
-import { isBot } from './people';
+import { isBot, type Person } from './people';
 import type { Refusal } from './refusals';
 import { dueFloor } from './retention';
 import { isAbandoned } from './rooms';
@@ -48,7 +50,9 @@ const ONLY_POSTS: Refusal = {
   code: 'not-allowed',
   message: 'a webhook can only post messages, and only in its own room',
 };
-const NO_MESSAGES: readonly CheckedMessage[] = [];
+/** What the server that received a group has added to it. */
+type Facts = Pick<Request, 'checked' | 'resolved'>;
+const NO_FACTS: Facts = { checked: [], resolved: [] };
 
 /** @see ChatMachine.apply */
 export function applyBatch(application: Application, batch: Batch): void {
@@ -74,9 +78,10 @@ function applyEntry(application: Application, entry: Entry): void {
   if (!hasLogId(state.logId) && entry.type !== 'members') return;
   switch (entry.type) {
     case 'group':
-      return applyGroup(application, entry, NO_MESSAGES);
+      return applyGroup(application, entry, NO_FACTS);
     case 'checked':
-      if (!isStale(state, entry)) return applyGroup(application, entry.group, entry.messages);
+    case 'resolved':
+      if (!isStale(state, entry)) return applyGroup(application, entry.group, { checked: entry.messages, resolved: 'resolved' in entry ? entry.resolved : [] });
       application.stale.add(entry.group.session);
       state.unerased.hasCopies = true;
       return;
@@ -121,7 +126,7 @@ function applyEntry(application: Application, entry: Entry): void {
  * Outcomes are dropped once the client has acknowledged them, or when there are too many; a duplicate then gets none. Commands
  * that exceed the round's work budget are deferred.
  */
-function applyGroup(application: Application, group: Group, checked: readonly CheckedMessage[]): void {
+function applyGroup(application: Application, group: Group, facts: Facts): void {
   const { session: id, firstSeq, settled, commands } = group;
   const { state, outcomes, work, deferred, round, monotonicTime } = application;
   const known = state.sessions.get(id);
@@ -152,14 +157,19 @@ function applyGroup(application: Application, group: Group, checked: readonly Ch
   }
   const newOutcomes: Outcome[] = [];
   let seq = firstSeq;
-  for (const command of commands) {
+  for (const command of facts.resolved.length > 0 ? unbatched(commands) : commands) {
     const next = seq + countOf(command);
     if (next - 1 > session.lastSeq) {
       if (seq > firstSeq + repeated && !work.admits(session.person)) {
         deferred.add(id);
         break;
       }
-      applyNewCommand(application, session, command, session.lastSeq + 1 - seq, newOutcomes, checked);
+      const resolved = facts.resolved.filter((one) => one.seq === seq).map((one) => withParent(application, session.person, one));
+      if (resolved.some(({ early }) => early)) {
+        application.stale.add(id);
+        break;
+      }
+      applyNewCommand(application, session, command, session.lastSeq + 1 - seq, newOutcomes, { checked: facts.checked, resolved });
     }
     seq = next;
   }
@@ -178,7 +188,7 @@ function applyGroup(application: Application, group: Group, checked: readonly Ch
  */
 function isStale(
   { lastErasure, sessions }: ChatState,
-  { group, erasedAt }: Extract<Entry, { type: 'checked' }>,
+  { group, erasedAt }: Extract<Entry, { type: 'checked' | 'resolved' }>,
 ): boolean {
   const isNew =
     group.firstSeq + countOfAll(group.commands) - 1 >
@@ -215,7 +225,7 @@ function applyNewCommand(
   command: GroupCommand,
   repeated: number,
   outcomes: Outcome[],
-  checked: readonly CheckedMessage[],
+  facts: Facts,
 ): void {
   const { state, runs, work, round } = application;
   const { id } = session;
@@ -245,9 +255,10 @@ function applyNewCommand(
       addOutcome(count, refusal ? position : position + 1, refusal);
       if (!refusal) position += count;
     }
+    if (facts.resolved[0] && position > before) notify(application, state.people.get(session.person) as Person, facts.resolved[0]);
   } else {
     const first = runs.length;
-    const result = applyCommand(application, session, command, checked);
+    const result = applyCommand(application, session, command, facts);
     work.charge(session.person, runs, first);
     // If this command closed the session, remember the ID so that a late duplicate cannot reopen it. `removeSession` normally
     // does that, but not when `close` is the session's first command.
@@ -267,19 +278,26 @@ function applyCommand(
   application: Application,
   session: EditableSession,
   command: Exclude<GroupCommand, { readonly type: 'messages' }>,
-  checked: readonly CheckedMessage[],
+  facts: Facts,
 ): Result | number {
   const { state } = application;
   const person = state.editPerson(session.person);
   const author = { session: session.id, seq: session.lastSeq + 1, nick: person.nick, number: person.number };
   const emit: Request['emit'] = (room, happening) =>
     application.addEvent(room, author, { ...happening, ...(isBot(person) && { bot: true }) });
-  const request = { application, state, person, author, checked, emit };
-  const run = (one: PlainCommand): Result => {
+  const request = { application, state, person, author, ...facts, emit };
+  const dispatch = (one: PlainCommand): Result => {
     if (one.type === 'say')
       return applyMessages(application, session, { ...one, type: 'messages', texts: Texts.of([one.text]) })[0]?.refusal;
     if (person.role === 'webhook' && !isForWebhooks(state, one)) return ONLY_POSTS;
     return (FEATURE_COMMANDS.get(one.type) as CommandDescription<string, Fields, boolean>).apply(request, one);
+  };
+  const run = (one: PlainCommand): Result => {
+    const { position } = state;
+    const refusal = dispatch(one);
+    const resolution = facts.resolved.find(({ part }) => carriedBy(command)[part] === one);
+    if (resolution && state.position > position) notify(application, person, resolution);
+    return refusal;
   };
   if (command.type === 'once') return applyOnce(request, command, run);
   return command.type === 'advance' ? applyAdvance(request, command, run) : run(command);

@@ -3,6 +3,7 @@
  * which people and bots send. Each command is declared by its feature (features/).
  */
 
+import { Resolution } from './notified';
 import {
   checked,
   count,
@@ -109,6 +110,12 @@ export function countOf(command: GroupCommand): number {
 /** How many sequence numbers all commands of a group take. */
 export function countOfAll(commands: readonly GroupCommand[]): number {
   return commands.reduce((sum, command) => sum + countOf(command), 0);
+}
+
+/** Splits batches of messages, so that each command has one sequence number. */
+export function unbatched(commands: readonly GroupCommand[]): readonly GroupCommand[] {
+  return commands.flatMap((one): GroupCommand[] =>
+    one.type === 'messages' ? Array.from({ length: one.texts.count }, (_, at) => ({ ...one, texts: one.texts.slice(at, at + 1) })) : [one]);
 }
 
 /** Converts commands to their wire form: consecutive messages for one room are batched into one command. */
@@ -235,6 +242,8 @@ export type Touch = Of<typeof Touch>;
 const Unassign = typed('unassign', { session: SessionId, assignment: text });
 export type Unassign = Of<typeof Unassign>;
 
+const CHECKED_GROUP = { group: Group, messages: listOf(CheckedMessage, MAX_GROUP_COMMANDS), erasedAt: count };
+
 /** One entry of a batch. Add new ones at the end. */
 export const Entry = union(
   Group,
@@ -263,12 +272,14 @@ export const Entry = union(
    * Commands together with facts about their target messages, which the server read from the history. `erasedAt` is the round of
    * the last erasure of deleted data before that read. Clients cannot send this entry.
    */
-  typed('checked', { group: Group, messages: listOf(CheckedMessage, MAX_GROUP_COMMANDS), erasedAt: count }),
+  typed('checked', CHECKED_GROUP),
   /** After this round, every server erases from disk everything that was deleted so far (erasure.ts). */
   typed('erase', {}),
   UploadedChunk,
   Expire,
   Active,
+  /** Like `checked`, and with the mentions and threads of the group's texts (ADR 51). Servers of 0.2.0 cannot decode it. */
+  typed('resolved', { ...CHECKED_GROUP, resolved: listOf(Resolution, MAX_GROUP_COMMANDS) }),
 );
 export type Entry = Of<typeof Entry>;
 

@@ -1,5 +1,8 @@
 /** Finds mentions in a text. The result may differ between Unicode versions, so the state machine must not depend on it. */
 
+import { addCount, addTo, removeFrom } from '../lib/multimap';
+import { MAX_MENTIONS, type Mention, type Resolution } from './notified';
+
 /** Matches an unterminated code block. Its opening fence must be at the start or the end of a line. */
 const OPEN = /(?<=^|\n)```[\s\S]*$|```[\w+#.-]{0,16}(?:\n[\s\S]*)?$/;
 /** Matches a code block or inline code. */
@@ -10,41 +13,102 @@ export function splitAtCode(text: string): readonly string[] {
   return text.includes('`') ? text.split(CODE) : [text];
 }
 
-/** These detect that a match is only part of a longer word: it touches a letter, a digit, or a dot that does not end a sentence. */
-const WORD_BEFORE = /[\p{L}\p{N}\p{M}_-]\.?$/u;
-const WORD_AFTER = /^\.?[\p{L}\p{N}\p{M}_-]/u;
-/** How many UTF-16 units before and after a match are examined for a word boundary. */
-const NEAR_UNITS = 3;
+/** A line of a quotation. `>= 5` and `>_<` are none. */
+const QUOTATION = /^[ \t]*(?:[-+*] +|\d+[.)] +)?>(?![=_<.:]).*/gm;
+/** A URL, from the first characters that show it to be one. */
+const URL_TAIL = /(?::\/\/|\bwww\.|\bmailto:|(?<=\w)\.[a-z]{2,8}\/)[\p{L}\p{N}\p{M}!#-;=?-~]*/giu;
 
-/** Matches a whole word. A dot between word characters is part of the word, as in `bob.smith`. */
-const WORD = /[\p{L}\p{N}\p{M}_-]+(?:\.[\p{L}\p{N}\p{M}_-]+)*/gu;
+/** A letter of a script in which no space follows a name. */
+const UNSPACED = /[\p{scx=Hani}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Laoo}\p{sc=Khmr}\p{sc=Mymr}\p{sc=Tibt}]/u;
+const LETTER = String.raw`(?!${UNSPACED.source})[\p{L}\p{N}\p{M}]`;
+/** These sticky patterns match where a word, an address or a path continues, so that no name can end or begin there. */
+const CONTINUES = new RegExp(String.raw`\p{M}|(?<!${UNSPACED.source})(?:[-.@]|_{0,2})${LETTER}|[/\\]${LETTER}`, 'uy');
+const IS_INSIDE = new RegExp(String.raw`(?<=${LETTER}(?:[-+]|_{0,2}))(?!${UNSPACED.source})|(?<=${LETTER}[.@])${LETTER}|(?<=[/\\=])`, 'uy');
 
-/** Whether a text has one of these words outside of code. Ignores upper and lower case. */
-export function hasWord(text: string, words: readonly string[]): boolean {
-  const prose = comparable(withoutCode(text));
-  return words.map(comparable).some((word) => {
-    for (let at = prose.indexOf(word); word !== '' && at >= 0; at = prose.indexOf(word, at + 1)) {
-      const [before, end] = [prose.slice(Math.max(0, at - NEAR_UNITS), at), at + word.length];
-      if (!WORD_BEFORE.test(before) && !WORD_AFTER.test(prose.slice(end, end + NEAR_UNITS))) return true;
+const NAME = /[\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,127}/u.source;
+/** `@name` anywhere, or `name:` at the start, as on IRC. Chinese and Japanese keyboards type the wide forms. */
+const CANDIDATE = new RegExp(String.raw`[@＠](${NAME})|^(${NAME})[:：](?![:/\\\d\0])`, 'gu');
+const WHOLE_ROOM = /^(?:channel|all|everyone|room|here)$/i;
+
+function matchesAt(pattern: RegExp, text: string, at: number): boolean {
+  pattern.lastIndex = at;
+  return pattern.test(text);
+}
+
+/** Blanks out code, quotations and URLs. All other characters keep their offsets. */
+function proseOf(text: string): string {
+  const blank = (part: string) => part.replace(/./g, '\0');
+  const parts = splitAtCode(text).map((part, at) => (at % 2 === 0 ? part : blank(part)));
+  return parts.join('').replace(QUOTATION, blank).replace(URL_TAIL, blank);
+}
+
+/** A fast test on UTF-8 that most texts fail: it looks for `@`, `:` and the first byte of their wide forms. */
+export function mayMention(bytes: Uint8Array): boolean {
+  return bytes.includes(0x40) || bytes.includes(0x3a) || bytes.includes(0xef);
+}
+
+/** @param numberOf the number of the person with this nick. Where several nicks fit, the longest counts */
+export function findMentions(text: string, numberOf: (nick: string) => number | undefined): Pick<Resolution, 'mentions' | 'everyone'> {
+  const mentions: Mention[] = [];
+  let everyone: Resolution['everyone'];
+  const prose = text.search(CANDIDATE) < 0 ? '' : proseOf(text);
+  for (const { index: from, 1: word = '', 2: leading = '' } of prose === '' ? [] : prose.matchAll(CANDIDATE)) {
+    const addressed = leading && numberOf(leading);
+    if (addressed) mentions.push({ person: addressed, from, to: leading.length });
+    // `@ann/@bob` is no path.
+    if (matchesAt(IS_INSIDE, prose, from) && mentions.at(-1)?.to !== from - 1) continue;
+    for (let to = from + 1 + word.length; to > from + 1 && mentions.length < MAX_MENTIONS; to -= 1) {
+      if (matchesAt(CONTINUES, prose, to)) continue;
+      const name = prose.slice(from + 1, to);
+      const person = WHOLE_ROOM.test(name) ? 0 : numberOf(name);
+      if (person === undefined) continue;
+      if (person === 0 && everyone !== 'channel') everyone = /here/i.test(name) ? 'here' : 'channel';
+      mentions.push({ person, from, to });
+      break;
     }
-    return false;
-  });
+  }
+  return { mentions, everyone };
 }
 
-/** The words of a text outside of code, in lower case. Use it to check for many nicks at once. */
-export function wordsIn(text: string): readonly string[] {
-  return comparable(withoutCode(text)).match(WORD) ?? [];
-}
+/** Finds whose keywords a text has, as whole words and ignoring case. The time does not grow with the number of keywords. */
+export class KeywordIndex<Owner> {
+  private readonly byKeyword = new Map<string, Set<Owner>>();
+  /** For each first character, how many keywords there are of each length. */
+  private readonly lengths = new Map<string, Map<number, number>>();
+  /** The keywords of everybody who has some. */
+  readonly owners = new Map<Owner, readonly string[]>();
 
-/** Whether a text mentions `@here`, which addresses everybody who is online. */
-export function isForAllHere(text: string): boolean {
-  return text.includes('@') && hasWord(text, ['@here']);
-}
+  set(owner: Owner, keywords: readonly string[]): void {
+    this.count(owner, -1);
+    if (keywords.length === 0) this.owners.delete(owner);
+    else this.owners.set(owner, keywords.map(comparable));
+    this.count(owner, 1);
+  }
 
-export function withoutCode(text: string): string {
-  return splitAtCode(text)
-    .filter((_, at) => at % 2 === 0)
-    .join(' ');
+  ownersIn(text: string): readonly Owner[] {
+    const prose = comparable(proseOf(text));
+    const found = new Set<ReadonlySet<Owner>>();
+    for (let from = 0; from < prose.length; from += 1) {
+      const lengths = this.lengths.get(prose.charAt(from));
+      if (!lengths || matchesAt(IS_INSIDE, prose, from)) continue;
+      for (const length of lengths.keys()) {
+        const owners = from + length <= prose.length && this.byKeyword.get(prose.slice(from, from + length));
+        if (owners && !matchesAt(CONTINUES, prose, from + length)) found.add(owners);
+      }
+    }
+    return [...new Set([...found].flatMap((owners) => [...owners]))];
+  }
+
+  private count(owner: Owner, change: 1 | -1): void {
+    for (const keyword of this.owners.get(owner) ?? []) {
+      const first = keyword.charAt(0);
+      const lengths = this.lengths.get(first) ?? new Map();
+      addCount(lengths, keyword.length, change);
+      if (lengths.size > 0) this.lengths.set(first, lengths);
+      else this.lengths.delete(first);
+      (change > 0 ? addTo : removeFrom)(this.byKeyword, keyword, owner);
+    }
+  }
 }
 
 /** Normalizes a text for comparison. NFC is needed because some keyboards write an accented letter as two characters. */

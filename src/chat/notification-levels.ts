@@ -13,3 +13,8 @@ export const MAX_LEVELS = 512;
 export function usualLevel(room: string): Level {
   return isConversation(room) ? 'all' : 'mentions';
 }
+
+/** A person's notification level in the room with this key. */
+export function levelOf(person: { readonly levels: readonly { room: string; level: Level }[] }, room: string): Level {
+  return person.levels.find((one) => one.room === room)?.level ?? usualLevel(room);
+}

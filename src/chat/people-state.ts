@@ -225,6 +225,10 @@ export abstract class PeopleState extends LogState {
     return this.people.get(this.nicks.holderOf(nick) ?? '');
   }
 
+  personNumbered(number: number): Person | undefined {
+    return this.people.get(this.numberTable.get(number) ?? '');
+  }
+
   /** The person to whom the code with this hash adds a device; undefined if the code is wrong, used or expired. */
   invitedBy(code: string, monotonicTime: number): Person | undefined {
     const person = this.people.get(this.codeTable.get(code) ?? '');

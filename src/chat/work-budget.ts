@@ -18,6 +18,8 @@ const TARGET_BYTES = 256;
 const OUTCOME_BYTES = 64;
 /** Converts work, measured in bytes of output, for rate limiting: this many bytes count as one command. */
 export const COMMAND_BYTES = 2048;
+/** The cost of adding a message to one inbox. */
+const RECIPIENT_BYTES = 64;
 /** The cost of scanning one table entry. */
 const SCAN_BYTES = 16;
 /** A person's commands wait for a later round once their extra events and table scans cost 1 / `SHARES` of the round's budget. */
@@ -69,6 +71,12 @@ export class WorkBudget {
   /** Charges a person for a command that scanned this many table entries. */
   chargeScan(person: PersonKey, entries: number): void {
     if (entries > 0) this.addFanOut(person, SCAN_BYTES * entries);
+  }
+
+  /** Charges a person for a message that notifies this many people. */
+  chargeRecipients(person: PersonKey, count: number): void {
+    this.total += RECIPIENT_BYTES * count;
+    if (count > 1) this.addFanOut(person, RECIPIENT_BYTES * (count - 1));
   }
 
   private addFanOut(person: PersonKey, bytes: number): void {

@@ -228,6 +228,10 @@ export function listOf<Item>(item: Schema<Item>, max = MAX_ITEMS): Schema<readon
       for (let index = 0; index < items.length; index += 1) items[index] = item.read(all, index * width, name);
       return items;
     },
+    readJson: (all, name) => {
+      if (!Array.isArray(all) || all.length > max) throw new SchemaError(`${name} has to be a list of at most ${max}`);
+      return all.map((one) => jsonValue(item, one, name));
+    },
   };
 }
 

@@ -120,7 +120,7 @@ export class Applier {
     if (clients.size === 0) return;
     const nowMs = this.context.nowMs();
     for (const [at, entry] of entries.entries()) {
-      const group = entry.type === 'checked' ? entry.group : entry;
+      const group = 'group' in entry ? entry.group : entry;
       if (group.type !== 'group' || (chat.sessions.get(group.session)?.server ?? options.id) === options.id) continue;
       const payer = rateLimiter.payerOf(group.session);
       if (payer) rateLimiter.charge(payer, Math.max(COMMAND_BYTES * countOfAll(group.commands), sizes[at] ?? 0), nowMs);
@@ -193,7 +193,7 @@ export class Applier {
   private settle(entries: readonly Entry[]): void {
     const now = this.context.nowMs();
     for (const entry of entries) {
-      const group = entry.type === 'checked' ? entry.group : entry;
+      const group = 'group' in entry ? entry.group : entry;
       const session = group.type === 'group' ? this.context.chat.sessions.get(group.session) : undefined;
       if (session) this.context.pending.settle(session.id, session.outcomes.droppedThrough, now);
     }

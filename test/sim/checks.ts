@@ -716,7 +716,7 @@ function knows({ disk, watched }: CheckedHost, ballot: Ballot): boolean {
 function advancesIn({ entries }: Batch): ReadonlyMap<string, number> {
   const advances = new Map<string, number>();
   for (const entry of entries) {
-    const group = entry.type === 'checked' ? entry.group : entry;
+    const group = 'group' in entry ? entry.group : entry;
     if (group.type !== 'group') continue;
     let seq = group.firstSeq;
     for (const command of group.commands) {

@@ -1,5 +1,7 @@
 /** All features of the chat. Append new ones: the list index determines the wire numbers of their commands, events and queries. */
 
+import { inbox } from './inbox';
+import { threads } from './threads';
 import { away } from './away';
 import { bots } from './bots';
 import { consumers } from './consumers';
@@ -46,4 +48,6 @@ export const FEATURES = [
   locks,
   push,
   pins,
+  inbox,
+  threads,
 ] as const;

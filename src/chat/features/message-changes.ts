@@ -1,10 +1,11 @@
 /** Replies to, edits of and deletions of a posted message (ADR 37). */
 
+import { MENTION_DETAILS } from '../notified';
 import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
 import type { CheckedMessage } from '../events';
-import { aboutMessage, command, event, feature, type Happened, messageKind, type Result } from '../feature';
+import { aboutMessage, command, event, feature, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { MAX_UNERASED, MAX_UNERASED_OF_ONE } from '../limits';
 import { AUDIT_ROOM, isConversation } from '../names';
@@ -87,14 +88,18 @@ export const DELETED = {
   reactions: undefined,
   tags: undefined,
   file: undefined,
+  mentions: undefined,
+  everyone: undefined,
+  notifies: undefined,
 } as const;
 
 export const messageChanges = feature({
   commands: [aboutMessage(edit), aboutMessage(deleteMessage)],
   events: [
     event('edit', {
+      details: MENTION_DETAILS,
       format: ({ nick, target, text }) => `${nick} edited message ${target}: ${text}`,
-      onTarget: (_: Edited, { text }: Happened): Edited => ({ edited: true, ...{ text } }),
+      onTarget: (_: Edited, { text, mentions, everyone, notifies }): Edited => ({ edited: true, ...{ text, mentions, everyone, notifies } }),
     }),
     event('delete', {
       format: ({ nick, target }) => `${nick} deleted message ${target}`,

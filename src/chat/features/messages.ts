@@ -1,5 +1,6 @@
 /** Messages in rooms, and direct messages. */
 
+import { MENTION_DETAILS } from '../notified';
 import { checked, count, countFrom, flag, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
 import { type Application, roomOfKey } from '../application';
 import { Attachment } from '../attachments';
@@ -24,7 +25,7 @@ const tags = optional(textTo(MAX_TAGS_BYTES));
 /** The index of the message replied to, even a deleted one. An invalid index is refused, or ignored if IRC `tags` are set. */
 const target = optional(countFrom(1));
 /** Extra fields of a message. `edited` marks a stored message returned with its latest text, and `bot` a bot or webhook post. */
-const DETAILS = { tags, edited: optional(flag), bot: optional(flag) };
+const DETAILS = { ...MENTION_DETAILS, tags, edited: optional(flag), bot: optional(flag) };
 
 /** The client-side form of a message to a room. On the wire, consecutive ones are batched into one command. */
 export const Say = typed('say', { room: text, text, kind: MessageKind, tags, target });

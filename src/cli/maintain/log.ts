@@ -62,6 +62,7 @@ function entryOf(entry: Entry): string {
     case 'group':
       return `group ${entry.session} ${entry.firstSeq}+${entry.commands.length} ${entry.commands[0]?.type ?? ''}`;
     case 'checked':
+    case 'resolved':
       return entryOf(entry.group);
     case 'open':
       return `open ${entry.session} ${entry.nick} (${entry.key}) at server ${entry.server}`;

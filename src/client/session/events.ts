@@ -3,6 +3,7 @@
  * docs/reference/json.md. Times are milliseconds since the epoch.
  */
 
+import type { MentionDetails } from '../../chat/notified';
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { DetailedOther, MessageMarks } from '../../chat/event-kinds';
@@ -39,7 +40,7 @@ export function idOf({ id }: Origin = NO_ORIGIN): { readonly id?: string } {
 }
 
 /** A posted message. In a message from the history, later edits, deletions and reactions are already applied. */
-export interface MessageEvent extends MessageMarks {
+export interface MessageEvent extends MessageMarks, MentionDetails {
   readonly type: 'message';
   /** The message's position in the log, which orders everything that happens in the cluster. */
   readonly position: number;
@@ -276,8 +277,10 @@ export interface InboxEvent extends Reply {
   readonly type: 'inbox';
   /** Direct conversations with unread messages. */
   readonly conversations: readonly { readonly room: string; readonly unread: number }[];
-  /** The latest messages in the user's rooms that mention the user, oldest first. */
+  /** The messages that notified the user, oldest first: the unread ones, and the latest that they have read. */
   readonly messages: readonly (MessageEvent & { readonly unread?: true })[];
+  /** Followed threads with unread replies, the most recently active first. */
+  readonly threads: readonly { readonly room: string; readonly root: MessageEvent; readonly unread: number }[];
 }
 
 /** Another person started or stopped typing in a room. The indicator expires after `TYPING_MS` unless it is refreshed. */

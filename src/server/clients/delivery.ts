@@ -3,6 +3,8 @@
  * client receives its events in position order: in one message, or in one per room if that is cheaper.
  */
 
+import { hasNotified } from '../../chat/notified';
+import { detailsFor, reasonFor } from '../../chat/notify';
 import { ALL_MESSAGE_KINDS } from '../../chat/event-kinds';
 import type { Applied, EventRun, Outcome } from '../../chat/events';
 import type { PersonKey } from '../../chat/ids';
@@ -17,6 +19,11 @@ import type { AssignedClient, AssignedClients } from './assigned';
 /** Sending one more message costs about as much as adding this many recipients to a message. */
 const MESSAGE_COST = 4;
 
+/** An event that notifies somebody is encoded again for them, with at most this many bytes of the events around it. */
+const PART_BYTES = 16 * 1024;
+/** The approximate size of a run without its texts and details. */
+const RUN_BYTES = 128;
+
 /** Events, and the clients that get them. */
 export interface Delivery {
   readonly clients: readonly AssignedClient[];
@@ -25,12 +32,49 @@ export interface Delivery {
 
 /** The deliveries of an applied round to the live clients assigned to this server. */
 export function deliveriesOf(applied: Applied, chat: ChatState, clients: AssignedClients): readonly Delivery[] {
+  const shared = sharedDeliveries(applied, chat, clients);
+  if (applied.runs.some(hasNotified)) return personalized(shared, chat);
+  return shared.map(({ clients, runs }) => ({ clients, runs: runs.map((run) => viewOf(run, clients[0]?.person ?? '', chat)) }));
+}
+
+/** Splits deliveries, so that the clients of each are notified by the same events for the same reasons. */
+function personalized(deliveries: readonly Delivery[], chat: ChatState): readonly Delivery[] {
+  return deliveries.flatMap(({ clients, runs: all }) =>
+    inParts(all).flatMap((runs) => {
+      const notifying = runs.filter(hasNotified);
+      const alike = new Map<string, AssignedClient[]>();
+      for (const client of clients) {
+        const person = chat.people.get(client.person);
+        pushTo(alike, notifying.map((run) => reasonFor(run, person)).join(), client);
+      }
+      return Array.from(alike.values(), (same) => ({ clients: same, runs: runs.map((run) => viewOf(run, same[0]?.person ?? '', chat)) }));
+    }),
+  );
+}
+
+function inParts(runs: readonly EventRun[]): readonly EventRun[][] {
+  const parts: EventRun[][] = [];
+  let bytes = Number.POSITIVE_INFINITY;
+  for (const run of runs) {
+    const size = RUN_BYTES + run.texts.bytes.length + (run.details?.length ?? 0);
+    if (bytes + size > PART_BYTES) {
+      parts.push([]);
+      bytes = 0;
+    }
+    parts.at(-1)?.push(run);
+    bytes += size;
+  }
+  return parts;
+}
+
+/** Groups the clients by the events that they get. The events are still as stored. */
+function sharedDeliveries(applied: Applied, chat: ChatState, clients: AssignedClients): readonly Delivery[] {
   const { runs, audiences } = applied;
   const [audience] = audiences;
   if (!audience || clients.size === 0) return [];
   if (audiences.every((other) => other === audience) && !isConversation(runs[0]?.room ?? '')) {
     const live = readersOf(runs[0] as EventRun, audience, chat, clients);
-    return live.length === 0 ? [] : [{ clients: live, runs: runs.map((run) => viewOf(run, '', chat)) }];
+    return live.length === 0 ? [] : [{ clients: live, runs }];
   }
   return grouped(applied, chat, clients);
 }
@@ -49,9 +93,10 @@ export function messagesOf(outcomes: readonly Outcome[]): readonly ServerMessage
 /** Events as `reader` sees them: a room has its name at the time, and a direct conversation is named after the other members. */
 export function viewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireRun {
   const room = chat.nameFor(reader, run.room, run.position);
+  const details = hasNotified(run) ? detailsFor(run, chat.people.get(reader)) : run.details;
   // A room's display name usually equals its key, so the events can be sent without a copy.
-  if (room === run.room) return run;
-  const { kind, position, round, time, index, session, nick, author, seq, texts, target, details } = run;
+  if (room === run.room && details === run.details) return run;
+  const { kind, position, round, time, index, session, nick, author, seq, texts, target } = run;
   const conversation = isConversation(room) ? conversationNumber(run.room) : undefined;
   return { kind, position, round, time, room, index, session, nick, author, seq, texts, target, details, conversation };
 }
@@ -73,17 +118,17 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Assigne
     live.set(audience, listeners);
     for (const client of listeners) pushTo(stretchesFor, client, number);
   });
-  const groups = new Map<string, { members: AssignedClient[]; reader: PersonKey; runs: readonly EventRun[] }>();
+  const groups = new Map<string, { clients: AssignedClient[]; runs: readonly EventRun[] }>();
   for (const [client, numbers] of stretchesFor) {
     const received = numbers.map((number) => stretches[number] as Stretch);
     // Each member of a direct conversation sees it under a different name, so they cannot share a message.
     const personal = received.some(({ from }) => isConversation((runs[from] as EventRun).room));
     const key = `${personal ? client.person : ''}:${numbers.join()}`;
     const group = groups.get(key);
-    if (group) group.members.push(client);
+    if (group) group.clients.push(client);
     else {
       const shared = received.flatMap(({ from, to }) => runs.slice(from, to));
-      groups.set(key, { members: [client], reader: client.person, runs: shared });
+      groups.set(key, { clients: [client], runs: shared });
     }
   }
   const addressees = stretches.reduce((sum, { audience }) => sum + (live.get(audience)?.length ?? 0), 0);
@@ -93,13 +138,10 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Assigne
       const listeners = live.get(audience) ?? [];
       return listeners.length === 0
         ? []
-        : { clients: listeners, runs: runs.slice(from, to).map((run) => viewOf(run, '', chat)) };
+        : { clients: listeners, runs: runs.slice(from, to) };
     });
   }
-  return [...groups.values()].map(({ members, reader, runs: shared }) => ({
-    clients: members,
-    runs: shared.map((run) => viewOf(run, reader, chat)),
-  }));
+  return [...groups.values()];
 }
 
 /** A range of consecutive event runs that have the same recipients. */

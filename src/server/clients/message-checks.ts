@@ -2,9 +2,10 @@
  * Looks up the authors of the messages that a group of commands refers to, such as a message to delete. The state machine cannot
  * read the history, so the result is logged with the group, and every server decides from that copy (ADR 37).
  *
- * Later groups of the same session queue behind the lookup, to preserve their order.
+ * Mentions and threads are resolved in the same step (resolve.ts). Later groups of the same session queue behind the lookup, to preserve their order.
  */
 
+import { entriesOf, type ResolvedGroup, refersToMessages, resolveTexts, resolveWithHistory } from './resolve';
 import { type Group, messagesNeededBy } from '../../chat/commands';
 import type { ChatEvent, CheckedMessage } from '../../chat/events';
 import { MESSAGE_KINDS } from '../../chat/features/messages';
@@ -16,6 +17,8 @@ import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
 import { payerFor } from './invitation-tree-rate';
+
+type Found = Pick<ResolvedGroup, 'messages' | 'resolved'>;
 
 interface Submitted {
   readonly group: Group;
@@ -46,9 +49,13 @@ export class MessageChecks {
 
   private next(client: AssignedClient, waiting: Submitted[]): void {
     for (let first = waiting[0]; first; first = waiting[0]) {
-      if (messagesNeededBy(first.group).length > 0) return this.check(client, first.group, waiting);
+      const { group, bytes } = first;
+      const { chat } = this.context;
+      if (messagesNeededBy(group).length > 0 || refersToMessages(chat, group)) return this.check(client, group, waiting);
       waiting.shift();
-      this.onChecked(client, first.group, first.bytes);
+      const resolved = resolveTexts(chat, client.person, group);
+      if (resolved.length === 0) this.onChecked(client, group, bytes);
+      else this.propose(client, { group, messages: [], erasedAt: 0, resolved });
     }
     this.waiting.delete(client);
   }
@@ -60,13 +67,13 @@ export class MessageChecks {
     const giveUp = () => void this.waiting.delete(client);
     const start = (done: (bytes: number) => void) => {
       const erasedAt = this.context.chat.lastErasure.round;
-      const onFound = (messages: readonly CheckedMessage[], bytes: number) => {
+      const onFound = (found: Found, bytes: number) => {
         done(bytes);
         waiting.shift();
-        this.onChecked(client, group, encodeEntry({ type: 'checked', group, messages, erasedAt }));
+        this.propose(client, { group, erasedAt, ...found });
         this.next(client, waiting);
       };
-      const onNone = () => onFound([], 0);
+      const onNone = () => onFound({ messages: [], resolved: resolveTexts(this.context.chat, person, group) }, 0);
       if (files.read(() => this.lookUp(person, group), onFound, onNone)) return;
       done(0);
       giveUp();
@@ -75,7 +82,11 @@ export class MessageChecks {
     if (!queries.enqueue(`checks of ${session}`, start, payerFor(this.context.chat, person))) giveUp();
   }
 
-  private *lookUp(person: PersonKey, group: Group): Work<readonly CheckedMessage[]> {
+  private propose(client: AssignedClient, whole: ResolvedGroup): void {
+    for (const entry of entriesOf(whole)) this.onChecked(client, entry.group, encodeEntry(entry));
+  }
+
+  private *lookUp(person: PersonKey, group: Group): Work<Found> {
     const { chat, history } = this.context;
     const found: CheckedMessage[] = [];
     for (const { room: name, index } of messagesNeededBy(group).slice(0, MAX_LOOKED_UP)) {
@@ -86,7 +97,7 @@ export class MessageChecks {
       const [message] = withoutErased(run ? [run] : [], [...owed, ...history.owed, chat.unerased]);
       if (message) found.push(checkedOf(message));
     }
-    return found;
+    return { messages: found, resolved: yield* resolveWithHistory(this.context, person, group) };
   }
 }
 

@@ -1,0 +1,202 @@
+/** Each person's inbox: a bounded list of the messages that notified them. `@channel` is stored once, with its room (ADR 51). */
+
+import { addTo, removeFrom } from '../../lib/multimap';
+import { count, flag, listOf, type Of, record, text } from '../../lib/schema';
+import { evictFairly } from '../fair-share';
+import { feature, listed, query, since } from '../feature';
+import type { PersonKey } from '../ids';
+import { BUDGETS_VERSION } from '../limits';
+import { roomLabel } from '../names';
+import { levelOf } from '../notification-levels';
+import { ONGOING, type Person } from '../people';
+import type { Mark } from '../retention';
+import { maxRoomKeyUnits } from '../rooms';
+import type { ChatState } from '../state';
+import type { Table, TableFormat } from '../table';
+import { mayRead } from '../visibility';
+import { ReadMarkers } from './read-markers';
+import { Settings } from './settings';
+import { Threads, unreadReplies } from './threads';
+
+/** The maximum number of messages in a person's inbox, and of those with `@channel` that a room remembers. */
+export const MAX_INBOX = 512;
+export const MAX_OF_ROOM = 128;
+/** How many read messages an inbox keeps. */
+const MAX_READ = 50;
+/** An inbox is trimmed in steps of this many messages, so that adding one is cheap on average. */
+const TRIM_STEP = 32;
+/** The recipient that stands for all members of the room. */
+export const WHOLE_ROOM = 0;
+
+const StoredItem = record({
+  room: text,
+  index: count,
+  position: count,
+  author: count,
+  isOfBot: flag,
+  hasMentions: flag,
+  /** The root of the message's thread; 0 if it is no reply. */
+  root: count,
+  threadOnly: flag,
+  /** The numbers of the people in whose inboxes the message is. */
+  to: listOf(count),
+});
+type StoredItem = Of<typeof StoredItem>;
+type Item = Omit<StoredItem, 'to'> & { readonly to: Set<number> };
+
+export class Inbox implements Table<StoredItem> {
+  static readonly format: TableFormat<StoredItem> = {
+    name: 'inbox',
+    row: StoredItem,
+    since: BUDGETS_VERSION,
+    check: ({ room, index }, snapshot) => snapshot.once('message in the inboxes', `${room} ${index}`),
+    bounds: (limits) => ({ 'inbox.room': maxRoomKeyUnits(limits), 'inbox.to': limits.people }),
+  };
+
+  private readonly byRoom = new Map<string, Map<number, Item>>();
+  /** By person number, or by room key for `@channel`. The order of the sets differs after a restore. */
+  private readonly byRecipient = new Map<number | string, Set<Item>>();
+
+  constructor(private readonly state: ChatState) {}
+
+  restore(rows: readonly StoredItem[]): void {
+    for (const row of rows) this.insert(row);
+  }
+
+  rows(): readonly StoredItem[] {
+    return this.all().map((item) => ({ ...item, to: [...item.to] }));
+  }
+
+  get(room: string, index: number): Item | undefined {
+    return this.byRoom.get(room)?.get(index);
+  }
+
+  /** Adds a message to the inboxes of `to`, and removes it from all others. */
+  set(row: StoredItem): void {
+    this.onMessageDeleted(row.room, row.index);
+    if (row.to.length === 0) return;
+    this.insert(row);
+    this.state.note(`inbox ${row.position} ${row.to.length}`);
+    for (const person of row.to) if (this.itemsOf(person || row.room).size % TRIM_STEP === 0) this.trim(person, row.room);
+  }
+
+  /** The messages that notified a person, in one room or in all, except those of people whom they ignore. Unordered. */
+  of({ key, number, rooms }: Person, room?: string): readonly Item[] {
+    const found = [...this.itemsOf(number)].filter((item) => room === undefined || item.room === room);
+    for (const one of room === undefined ? rooms.keys() : [room])
+      for (const item of this.itemsOf(one))
+        if (item.position > (rooms.get(one) ?? ONGOING) && item.author !== number && !item.to.has(number)) found.push(item);
+    const { ignored } = this.state.table(Settings).of(key);
+    return found.filter(({ author }) => !ignored.includes(author));
+  }
+
+  onRoomLeft(key: PersonKey, room: string): void {
+    const { number } = this.state.people.get(key) as Person;
+    for (const item of this.itemsOf(number)) if (item.room === room) this.remove(item, [number]);
+  }
+
+  onPersonRemoved({ number }: Person): void {
+    for (const item of this.itemsOf(number)) this.remove(item, [number]);
+  }
+
+  onPersonErased(author: number): void {
+    for (const item of this.all()) if (item.author === author) this.remove(item);
+  }
+
+  onMessageDeleted(room: string, index: number): void {
+    const item = this.get(room, index);
+    if (item) this.remove(item);
+  }
+
+  onFloorMoved(room: string, floor: Pick<Mark, 'index'>): void {
+    for (const item of this.byRoom.get(room)?.values() ?? []) if (item.index <= floor.index) this.remove(item);
+  }
+
+  onRoomRemoved(room: string): void {
+    this.onFloorMoved(room, { index: Number.POSITIVE_INFINITY });
+  }
+
+  private all(): readonly Item[] {
+    return [...this.byRoom.values()].flatMap((items) => [...items.values()]);
+  }
+
+  private itemsOf(recipient: number | string): ReadonlySet<Item> {
+    return this.byRecipient.get(recipient) ?? new Set();
+  }
+
+  private insert(row: StoredItem): void {
+    const item = { ...row, to: new Set(row.to) };
+    this.byRoom.set(row.room, (this.byRoom.get(row.room) ?? new Map()).set(row.index, item));
+    for (const person of row.to) addTo(this.byRecipient, person || row.room, item);
+  }
+
+  /** Drops old read messages. A full inbox also loses unread ones: those of bots first, then those of whoever sent the most. */
+  private trim(recipient: number, room: string): void {
+    const person = this.state.personNumbered(recipient);
+    const items = [...this.itemsOf(recipient || room)].sort((a, b) => a.position - b.position);
+    const read = new Set(items.filter((item) => person && hasRead(this.state, person, item)));
+    const unread = items.filter((item) => !read.has(item)).sort((a, b) => Number(a.hasMentions) - Number(b.hasMentions));
+    const dropped = [...read].slice(0, -MAX_READ);
+    const excess = items.length + TRIM_STEP - (person ? MAX_INBOX : MAX_OF_ROOM);
+    for (const isOfBot of [true, false]) {
+      const candidates = unread.filter((item) => item.isOfBot === isOfBot);
+      dropped.push(...evictFairly(candidates, excess - dropped.length, ({ author }) => author));
+    }
+    for (const item of dropped) this.remove(item, [recipient]);
+  }
+
+  private remove(item: Item, recipients: Iterable<number> = item.to): void {
+    const { room, index, to } = item;
+    for (const person of recipients) {
+      to.delete(person);
+      removeFrom(this.byRecipient, person || room, item);
+    }
+    if (to.size === 0) this.byRoom.get(room)?.delete(index);
+    if (this.byRoom.get(room)?.size === 0) this.byRoom.delete(room);
+  }
+}
+
+/** Whether a person has read a message. Reading a room does not read the replies that stay in a thread which they follow. */
+export function hasRead(state: ChatState, { key, number }: Person, { room, index }: Pick<Item, 'room' | 'index'>): boolean {
+  const item = state.table(Inbox).get(room, index);
+  const reader = item && state.table(Threads).get(room, item.root)?.readers.get(number);
+  if (reader && item.threadOnly && (reader.on || index <= reader.read)) return index <= reader.read;
+  return index <= (state.table(ReadMarkers).indexOf(key, room) ?? 0);
+}
+
+/**
+ * What awaits a person in a room. `mentions`: the unread messages that notify them. `replyMentions`: those of them that reading the
+ * room leaves unread. `replies`: the unread replies that stay in the threads which they follow.
+ */
+export function attentionIn(state: ChatState, key: PersonKey, room: string): Record<'mentions' | 'replyMentions' | 'replies', number> {
+  const person = state.people.get(key);
+  if (!person) return { mentions: 0, replyMentions: 0, replies: 0 };
+  const { ignored } = state.table(Settings).of(key);
+  const threads = state.table(Threads).of(person.number, room);
+  const followed = new Set(threads.filter(({ readers }) => readers.get(person.number)?.on).map(({ root }) => root));
+  const unread = state.table(Inbox).of(person, room).filter((item) => !hasRead(state, person, item));
+  return {
+    mentions: unread.length,
+    replyMentions: unread.filter(({ threadOnly, root }) => threadOnly && followed.has(root)).length,
+    replies: threads.reduce((sum, thread) => sum + unreadReplies(thread, person.number, ignored), 0),
+  };
+}
+
+/** Lists the messages that notified the sender, oldest first: the unread ones and the latest read ones, except in muted rooms. */
+const notifications = query('notifications', {
+  row: { room: text, index: count, unread: flag },
+  answer: ({ state, person: key }) => {
+    const person = state.people.get(key);
+    if (!person) return [];
+    const rows = state.table(Inbox).of(person)
+      .filter(({ room }) => levelOf(person, room) !== 'muted' && mayRead(state, key, room))
+      .sort((a, b) => a.position - b.position)
+      .map((item) => ({ room: state.nameFor(key, item.room), index: item.index, unread: !hasRead(state, person, item) }));
+    const read = new Set(rows.filter(({ unread }) => !unread).slice(-MAX_READ));
+    return rows.filter((row) => row.unread || read.has(row));
+  },
+  scans: ({ state, person }) => MAX_INBOX + (state.people.get(person)?.rooms.size ?? 0),
+  format: (rows) => listed('messages that notified you', rows, ({ room, index, unread }) => `${roomLabel(room)}: message ${index}${unread ? ', unread' : ''}`),
+});
+
+export const inbox = feature({ queries: [since(BUDGETS_VERSION, notifications)], tables: [Inbox] });

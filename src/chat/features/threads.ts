@@ -1,0 +1,240 @@
+/** Who follows a thread, and how far they have read it. A thread is a root message and its replies (ADR 51). */
+
+import { mayRead } from '../visibility';
+import { Settings } from './settings';
+import { addTo, removeFrom } from '../../lib/multimap';
+import { count, flag, listOf, type Of, record, text, withDefault } from '../../lib/schema';
+import { evictFairly } from '../fair-share';
+import { command, feature, listed, query, type Result, since } from '../feature';
+import type { PersonKey } from '../ids';
+import { BUDGETS_VERSION } from '../limits';
+import { roomLabel } from '../names';
+import type { Person } from '../people';
+import { noSuchMessage, notInRoom, roomOrConversation } from '../preconditions';
+import type { Mark } from '../retention';
+import { maxRoomKeyUnits } from '../rooms';
+import type { ChatState } from '../state';
+import type { Table, TableFormat } from '../table';
+import { Pushes } from './push';
+
+/** How many threads are remembered for one person. Beyond that, an eighth of them is dropped, read ones first. */
+export const MAX_THREADS_OF_ONE = 256;
+/** Unread replies are counted up to this number in each thread. */
+export const MAX_UNREAD_REPLIES = 1000;
+const DAY_MS = 24 * 3600 * 1000;
+/** A thread leaves the state when it has been quiet for this long, or for `UNREAD_QUIET_MS` if it has unread replies. */
+export const QUIET_MS = 90 * DAY_MS;
+const UNREAD_QUIET_MS = 365 * DAY_MS;
+
+/** The index of the root of the thread that a message replies in; undefined if it is no reply. */
+export function rootOf(message: { readonly root?: number | undefined; readonly target?: number | undefined }): number | undefined {
+  return message.root ?? message.target;
+}
+
+/** A person's state in a thread. `on`: whether they follow it. `by`: who made them follow it, or 0 for any bot. */
+const Reader = record({ person: count, on: flag, read: count, by: count });
+type Reader = Of<typeof Reader>;
+
+const StoredThread = record({
+  room: text,
+  root: count,
+  /** When the thread last got a reply or a follower, on the log's monotonic clock. */
+  time: count,
+  readers: listOf(Reader),
+  /** The replies that are not shown in the room, from the first that a follower has not read. */
+  replies: listOf(record({ index: count, author: count }), MAX_UNREAD_REPLIES),
+});
+type StoredThread = Of<typeof StoredThread>;
+
+export interface Thread extends Pick<StoredThread, 'room' | 'root'> {
+  time: number;
+  replies: StoredThread['replies'];
+  readonly readers: Map<number, Reader>;
+}
+
+export class Threads implements Table<StoredThread> {
+  static readonly format: TableFormat<StoredThread> = {
+    name: 'threads',
+    row: StoredThread,
+    since: BUDGETS_VERSION,
+    check: ({ room, root }, snapshot) => snapshot.once('thread', `${room} ${root}`),
+    bounds: (limits) => ({ 'threads.room': maxRoomKeyUnits(limits), 'threads.readers': limits.people }),
+  };
+
+  private readonly byRoom = new Map<string, Map<number, Thread>>();
+  /** The order of these sets differs after a restore, so nothing replicated may depend on it. */
+  private readonly byPerson = new Map<number, Set<Thread>>();
+
+  constructor(private readonly state: ChatState) {}
+
+  restore(rows: readonly StoredThread[]): void {
+    for (const { room, root, time, readers, replies } of rows) {
+      const thread = Object.assign(this.open(room, root), { time, replies });
+      for (const reader of readers) this.setReader(thread, reader);
+    }
+  }
+
+  rows(): readonly StoredThread[] {
+    return this.all().map((thread) => ({ ...thread, readers: [...thread.readers.values()] }));
+  }
+
+  get(room: string, root: number): Thread | undefined {
+    return this.byRoom.get(room)?.get(root);
+  }
+
+  /** The threads that a person follows or has unfollowed, the most recently active last. */
+  of(person: number, room?: string): readonly Thread[] {
+    return [...(this.byPerson.get(person) ?? [])]
+      .filter((thread) => room === undefined || thread.room === room)
+      .sort((a, b) => a.time - b.time || a.root - b.root || (a.room < b.room ? -1 : 1));
+  }
+
+  /** Finds or adds a thread, and marks it as active. */
+  open(room: string, root: number): Thread {
+    const thread = this.get(room, root) ?? { room, root, time: 0, replies: [], readers: new Map() };
+    this.byRoom.set(room, (this.byRoom.get(room) ?? new Map()).set(root, thread));
+    thread.time = this.state.monotonicTime;
+    return thread;
+  }
+
+  setReader(thread: Thread, reader: Reader): void {
+    const { person, on, read } = reader;
+    if (!thread.readers.has(person) && this.byPerson.get(person)?.size === MAX_THREADS_OF_ONE) this.trim(person);
+    thread.readers.set(person, reader);
+    addTo(this.byPerson, person, thread);
+    this.state.note(`thread ${thread.room} ${thread.root} ${person} ${on} ${read}`);
+  }
+
+  /** Stores a thread's replies, without the leading ones that all followers have read. */
+  setReplies(thread: Thread, replies = thread.replies): void {
+    // A reply is unread if the slowest follower other than its author has not read it.
+    const slowest = [...thread.readers.values()].filter(({ on }) => on).sort((a, b) => a.read - b.read).slice(0, 2);
+    const first = replies.findIndex(({ index, author }) => slowest.some(({ person, read }) => read < index && person !== author));
+    thread.replies = first < 0 ? [] : replies.slice(Math.max(first, replies.length - MAX_UNREAD_REPLIES));
+  }
+
+  onRoomLeft(key: PersonKey, room: string): void {
+    const { number } = this.state.people.get(key) as Person;
+    for (const thread of this.of(number, room)) this.removeReader(thread, number);
+  }
+
+  onPersonRemoved({ number }: Person): void {
+    for (const thread of this.of(number)) this.removeReader(thread, number);
+  }
+
+  onPersonErased(author: number): void {
+    for (const thread of this.all()) thread.replies = thread.replies.filter((reply) => reply.author !== author);
+  }
+
+  onMessageDeleted(room: string, index: number): void {
+    for (const thread of this.byRoom.get(room)?.values() ?? [])
+      if (thread.root < index && index <= (thread.replies.at(-1)?.index ?? 0))
+        thread.replies = thread.replies.filter((reply) => reply.index !== index);
+  }
+
+  onFloorMoved(room: string, floor: Mark): void {
+    for (const thread of this.byRoom.get(room)?.values() ?? [])
+      thread.replies = thread.replies.filter(({ index }) => index > floor.index);
+  }
+
+  onRoomRemoved(room: string): void {
+    for (const thread of this.byRoom.get(room)?.values() ?? []) this.remove(thread);
+  }
+
+  isSweepDue(monotonicTime: number): boolean {
+    // The extra day makes one clean-up a day enough.
+    return this.all().some((thread) => isQuiet(thread, monotonicTime - DAY_MS));
+  }
+
+  onSweep(monotonicTime: number): void {
+    for (const thread of this.all()) if (isQuiet(thread, monotonicTime)) this.remove(thread);
+  }
+
+  private all(): readonly Thread[] {
+    return [...this.byRoom.values()].flatMap((threads) => [...threads.values()]);
+  }
+
+  private trim(person: number): void {
+    const hasUnread = (thread: Thread) => Number(unreadReplies(thread, person) > 0);
+    const threads = this.of(person).toSorted((a, b) => hasUnread(a) - hasUnread(b));
+    // Threads that others made the person follow count as the person's own once they are read.
+    const causeOf = (thread: Thread) => (hasUnread(thread) ? (thread.readers.get(person) as Reader).by : person);
+    for (const thread of evictFairly(threads, MAX_THREADS_OF_ONE / 8, causeOf)) this.removeReader(thread, person);
+  }
+
+  private remove(thread: Thread): void {
+    for (const person of thread.readers.keys()) this.removeReader(thread, person);
+  }
+
+  private removeReader(thread: Thread, person: number): void {
+    const { room, root, readers } = thread;
+    readers.delete(person);
+    removeFrom(this.byPerson, person, thread);
+    this.state.note(`no thread ${room} ${root} ${person}`);
+    if (readers.size === 0) this.byRoom.get(room)?.delete(root);
+    if (this.byRoom.get(room)?.size === 0) this.byRoom.delete(room);
+  }
+}
+
+function isQuiet({ time, replies }: Thread, monotonicTime: number): boolean {
+  return monotonicTime - time > (replies.length > 0 ? UNREAD_QUIET_MS : QUIET_MS);
+}
+
+/** How many replies that stay in the thread a person has not read; 0 unless they follow it. */
+export function unreadReplies({ readers, replies }: Thread, person: number, ignored: readonly number[] = []): number {
+  const reader = readers.get(person);
+  if (!reader?.on) return 0;
+  return replies.filter(({ index, author }) => index > reader.read && author !== person && !ignored.includes(author)).length;
+}
+
+/** Follows or unfollows the thread that has the message `index` as its root or as a reply. Earlier replies count as read. */
+const follow = command('follow', { room: text, index: count, on: withDefault(flag, true) }, (request, { room: name, index, on }): Result => {
+  const { application, state, person, resolved } = request;
+  const room = roomOrConversation(state, person, name);
+  if (!room) return notInRoom(name);
+  if (index === 0 || index > room.messages) return noSuchMessage(room, name, index);
+  const threads = state.table(Threads);
+  const thread = threads.open(room.key, resolved[0]?.thread?.root ?? index);
+  const known = thread.readers.get(person.number);
+  const read = on && known?.on ? known.read : room.messages;
+  threads.setReader(thread, { person: person.number, on, read, by: person.number });
+  application.onAttentionChanged(person.key, room.key);
+});
+
+/** Marks a thread as read up to the reply `index`. With `root` 0 it marks all of the sender's threads in the room. */
+const readThread = command('read-thread', { room: text, root: count, index: count }, (request, { room: name, root, index }): Result => {
+  const { application, state, person } = request;
+  const room = roomOrConversation(state, person, name);
+  if (!room) return notInRoom(name);
+  if (index > room.messages) return noSuchMessage(room, name, index);
+  const threads = state.table(Threads);
+  for (const thread of root === 0 ? threads.of(person.number, room.key) : [threads.get(room.key, root)]) {
+    const reader = thread?.readers.get(person.number);
+    if (!thread || !reader || index <= reader.read) continue;
+    threads.setReader(thread, { ...reader, read: index });
+    threads.setReplies(thread);
+    application.work.chargeScan(person.key, thread.readers.size);
+  }
+  state.table(Pushes).touch(person.key);
+  application.onAttentionChanged(person.key, room.key);
+});
+
+/** Lists the threads that the sender follows, the most recently active first. `read`: the index of the last reply read. */
+const followed = query('threads', {
+  row: { room: text, root: count, read: count, unread: count },
+  answer: ({ state, person }) => {
+    const number = state.people.get(person)?.number ?? 0;
+    return state.table(Threads).of(number).toReversed().flatMap((thread) => {
+      const { on, read } = thread.readers.get(number) as Reader;
+      if (!on || !mayRead(state, person, thread.room)) return [];
+      return { room: state.nameFor(person, thread.room), root: thread.root, read, unread: unreadReplies(thread, number, state.table(Settings).of(person).ignored) };
+    });
+  },
+  format: (rows) => listed('threads that you follow', rows, ({ room, root, unread }) => `${roomLabel(room)}, message ${root}: ${unread} unread`),
+});
+
+export const threads = feature({
+  commands: [since(BUDGETS_VERSION, follow), since(BUDGETS_VERSION, readThread)],
+  queries: [since(BUDGETS_VERSION, followed)],
+  tables: [Threads],
+});
