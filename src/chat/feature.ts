@@ -92,6 +92,7 @@ export interface Happened {
   readonly text: string;
   /** The index of the earlier message that the event refers to. */
   readonly target?: number | undefined;
+  readonly time?: number;
 }
 
 export interface EventDescription<Kind extends string, Details extends Fields, Marks extends object> {
@@ -121,7 +122,7 @@ export interface EventDescription<Kind extends string, Details extends Fields, M
 export interface BadgeReader {
   /** The reader's numeric account ID. */
   readonly person: number;
-  ignores(nick: string): boolean;
+  ignores(person: Pick<Happened, 'nick' | 'author'>): boolean;
 }
 
 export interface Badge {

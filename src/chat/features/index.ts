@@ -22,6 +22,7 @@ import { readMarkers } from './read-markers';
 import { retention } from './retention';
 import { roomLifecycle } from './room-lifecycle';
 import { roomOptions } from './room-options';
+import { settings } from './settings';
 import { topic } from './topic';
 import { uploads } from './uploads';
 
@@ -50,4 +51,5 @@ export const FEATURES = [
   pins,
   inbox,
   threads,
+  settings,
 ] as const;

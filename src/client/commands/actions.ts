@@ -25,12 +25,10 @@ export type Action =
   /** The input is invalid, and `message` says why. */
   | { readonly type: 'problem'; readonly message: string };
 
-/** A command that the UI handles locally. The line-oriented modes support only `ignore` and `unignore`. */
+/** A command that the UI handles locally. */
 export type WindowCommand =
   /** Changes a setting. An empty value shows the setting, and an empty key shows all settings. */
   | { readonly type: 'set'; readonly key: string; readonly value: string }
-  /** Adds a nick to the ignore list, or removes it. An empty nick shows the list. */
-  | { readonly type: 'ignore' | 'unignore'; readonly nick: string }
   | { readonly type: 'clear' }
   /** Shows the results of the last search again. */
   | { readonly type: 'found' }
@@ -48,8 +46,8 @@ export type WindowCommand =
 export const JOIN_FIRST = 'join a room first: /join NAME';
 
 /** Posts to a room, or to `@nick` or `@bob,carol`. @param target the index of the message to reply to; 0: the selected or last one */
-export function say(room: string, text: string, kind: MessageKind, target?: number): Action {
-  const content = { text, kind, ...(target !== undefined && { target }) };
+export function say(room: string, text: string, kind: MessageKind, target?: number, alsoInRoom = false): Action {
+  const content = { text, kind, ...(target !== undefined && { target, ...(alsoInRoom && { inRoom: true }) }) };
   if (isConversation(room)) return post({ type: 'direct', nick: room.slice(1), ...content });
   return inRoom(room, (name) => post({ type: 'say', room: name, ...content }));
 }

@@ -2,9 +2,10 @@
 
 import { useRef, useState } from 'preact/hooks';
 import type { Attachment } from '../../chat/attachments';
-import { isHidden, shownNick } from '../../client/model/messages';
+import { shownNick } from '../../client/model/messages';
 import type { MessageEvent } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';
+import { isIgnored } from '../../client/text/relevance';
 import { formatBytes } from '../../lib/format';
 import type { Chat } from '../chat';
 import { Avatar, Nick } from './avatar';
@@ -16,11 +17,11 @@ import { Modal } from './modal';
 const SWIPE_PX = 60;
 
 export function Viewer({ chat, message }: { chat: Chat; message: MessageEvent }) {
-  const { current, preferences } = chat.model;
+  const { current, settings } = chat.model;
   const [isZoomed, setZoomed] = useState(false);
   const swipeStartX = useRef<number>(undefined);
   const images = [...current.entries].filter(
-    (one): one is MessageEvent => one.type === 'message' && isPicture(one.file) && !isHidden(one, preferences),
+    (one): one is MessageEvent => one.type === 'message' && isPicture(one.file) && !isIgnored(settings.ignored, one),
   );
   const previous = images.findLast(({ index }) => index < message.index);
   const next = images.find(({ index }) => index > message.index);

@@ -7,6 +7,7 @@ import type { Entry } from '../../../src/chat/commands';
 import { isPostedMessage } from '../../../src/chat/event-kinds';
 import { type ChatEvent, type EventRun, eventsOf, type Opened, type Outcome, runOf } from '../../../src/chat/events';
 import { listOwnRooms } from '../../../src/chat/features/read-markers';
+import { ownSettings, Settings } from '../../../src/chat/features/settings';
 import type { PersonKey } from '../../../src/chat/ids';
 import { ChatMachine } from '../../../src/chat/machine';
 import type { Refusal } from '../../../src/chat/refusals';
@@ -270,6 +271,8 @@ export class ModelCluster {
       }
     }
     for (const entry of this.entries) {
+      if (chat.table(Settings).changed.has(entry.person))
+        this.answer(entry, { type: 'answer', id: 0, what: 'own-settings', rows: [ownSettings(chat, entry.person)] });
       const mine = applied.runs.filter((_, index) => applied.audiences[index]?.includes(entry.person));
       if (entry.live && mine.length > 0) {
         const epoch = chat.epochs.at(eventsOf(mine).at(-1)?.position ?? 0);

@@ -2,7 +2,6 @@
 
 import type { Command } from '../../../src/chat/commands';
 import { runOf } from '../../../src/chat/events';
-import type { IgnoreList } from '../../../src/client/headless/formats';
 import type { SessionEffect } from '../../../src/client/session/effects';
 import type { ClientEvent } from '../../../src/client/session/events';
 import type { Query } from '../../../src/client/session/queries';
@@ -298,6 +297,3 @@ export function message(position: number, index: number, fields: Partial<WireEve
 export function ownJoin(position: number, index: number, room = 'lobby', session = SESSION): WireEvent {
   return message(position, index, { kind: 'join', session, nick: 'alice', room, text: '' });
 }
-
-/** For line modes: nobody is ignored, and whoever is from then on is for the length of the test. */
-export const NOBODY: IgnoreList = { ignored: [], change: (ignored) => ({ ignored }) };

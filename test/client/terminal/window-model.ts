@@ -1,5 +1,6 @@
 /** For tests: a window's state after a story of events. */
 
+import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/settings';
 import type { ChatModel } from '../../../src/client/model/model';
 import type { RoomModel } from '../../../src/client/model/room';
 import { roomsOf } from '../../../src/client/model/rooms';
@@ -29,6 +30,13 @@ export function message(fields: Partial<MessageEvent>): MessageEvent {
     ...fields,
   };
 }
+
+/** What the server sends after a change of the person's settings. */
+export function settingsNews(changed: Partial<OwnSettings>): ClientEvent {
+  return { type: 'answer', what: 'own-settings', name: '', rows: [{ ...DEFAULT_SETTINGS, ...changed }], isNews: true };
+}
+
+export const ignoring = (...nicks: string[]) => settingsNews({ ignored: nicks.map((nick) => ({ nick, person: 2 })) });
 
 export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
   const index = fields.index ?? 1;

@@ -90,7 +90,7 @@ const POST: JsonForm = { ...formOf('post'), fields: { ...formOf('post').fields, 
 
 /** The OpenAPI summaries, by command type. */
 const SUMMARIES: Readonly<Record<string, string>> = {
-  post: 'post a message in a room, or to @nick; target is the index of a message that it answers',
+  post: 'post a message in a room, or to @nick; with target, reply in the thread of that message, and with inRoom in the room too',
   read: 'mark a room as read up to a message',
   join: 'join a room; a missing one is created, unless create is false',
   leave: 'leave a room',
@@ -103,6 +103,11 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   pin: 'pin a message in its room',
   unpin: 'unpin a message, whoever pinned it',
   level: 'choose which messages of a room notify you',
+  favourite: 'add a room to your favourites; on: false removes it',
+  keyword: 'add a word that notifies you; on: false removes it',
+  ignore: 'ignore somebody; on: false ends that',
+  pause: 'pause your notifications; 0 minutes resumes them',
+  'quiet-hours': 'pause your notifications each day, such as from 22:00 to 07:00; without times, end that',
   retain: 'set how much of a room is kept, such as "30d, 10MB"; older messages are deleted at once',
   invite: 'invite somebody into a room',
   lock: 'take a lock, or wait in the queue for it; with leaseMs the claim ends unless it is renewed',
@@ -304,7 +309,11 @@ function queryOperation(type: keyof typeof RESULTS, summary: string, needed: Fie
 
 const SESSION_QUERIES = [
   queryOperation('history', 'messages and room events before an index, or the latest ones', ROOM),
-  queryOperation('thread', 'a message with all that it answers, and all replies to it', ROOM),
+  queryOperation(
+    'thread',
+    'the first message of a thread and its latest replies, or those before or after an index',
+    ROOM,
+  ),
   queryOperation('search', 'messages with these words, in one room or in all'),
   queryOperation('inbox', 'mentions of you, and unread conversations'),
   queryOperation('place', 'the first message at or after a time', ROOM),
@@ -365,4 +374,10 @@ export const OPERATIONS: readonly Operation[] = [
 
 /** The query parameters of `/api/events` and `/api/upload`. These routes stream, so they are not in `OPERATIONS`. */
 export const EVENTS_FIELDS = { consumer: optional(ConsumerName) };
-export const UPLOAD_FIELDS = { ...ROOM, name: text, text: optional(text), target: optional(count) };
+export const UPLOAD_FIELDS = {
+  ...ROOM,
+  name: text,
+  text: optional(text),
+  target: optional(count),
+  inRoom: optional(flag),
+};
