@@ -1,6 +1,5 @@
 /** `Application` is the context for applying one batch of log entries. It holds the state and collects events and outcomes. */
 
-import type { Resolution } from './notified';
 import { keyOfFile } from './attachments';
 import { payerOf } from './budgets';
 import type { Erasure } from './erasure';
@@ -17,6 +16,7 @@ import type {
 } from './events';
 import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
 import { AUDIT_ROOM, isConversation } from './names';
+import type { Resolution } from './notified';
 import { ANONYMOUS_MS, type EditablePerson, endMembership, isBot, type Person } from './people';
 import type { Refusal } from './refusals';
 import { EVENT_BYTES, markBefore } from './retention';

@@ -1,6 +1,5 @@
 /** Applies the entries of a batch in order, and produces the resulting events and command outcomes. */
 
-import { notify, withParent } from './notify';
 import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
 import type { Application, Request } from './application';
@@ -33,6 +32,7 @@ import { HOST_ADMIN } from './ids';
 import { endSlowMode } from './legacy-slow-mode';
 import { hasLogId } from './log-id';
 import { isConversation } from './names';
+import { notify, withParent } from './notify';
 import { applyAccess, applyOpen, NO_ACCOUNT } from './open-session';
 import { pushOutcome } from './outcomes';
 import { isBot, type Person } from './people';
@@ -81,7 +81,11 @@ function applyEntry(application: Application, entry: Entry): void {
       return applyGroup(application, entry, NO_FACTS);
     case 'checked':
     case 'resolved':
-      if (!isStale(state, entry)) return applyGroup(application, entry.group, { checked: entry.messages, resolved: 'resolved' in entry ? entry.resolved : [] });
+      if (!isStale(state, entry))
+        return applyGroup(application, entry.group, {
+          checked: entry.messages,
+          resolved: 'resolved' in entry ? entry.resolved : [],
+        });
       application.stale.add(entry.group.session);
       state.unerased.hasCopies = true;
       return;
@@ -164,12 +168,17 @@ function applyGroup(application: Application, group: Group, facts: Facts): void 
         deferred.add(id);
         break;
       }
-      const resolved = facts.resolved.filter((one) => one.seq === seq).map((one) => withParent(application, session.person, one));
+      const resolved = facts.resolved
+        .filter((one) => one.seq === seq)
+        .map((one) => withParent(application, session.person, one));
       if (resolved.some(({ early }) => early)) {
         application.stale.add(id);
         break;
       }
-      applyNewCommand(application, session, command, session.lastSeq + 1 - seq, newOutcomes, { checked: facts.checked, resolved });
+      applyNewCommand(application, session, command, session.lastSeq + 1 - seq, newOutcomes, {
+        checked: facts.checked,
+        resolved,
+      });
     }
     seq = next;
   }
@@ -255,7 +264,8 @@ function applyNewCommand(
       addOutcome(count, refusal ? position : position + 1, refusal);
       if (!refusal) position += count;
     }
-    if (facts.resolved[0] && position > before) notify(application, state.people.get(session.person) as Person, facts.resolved[0]);
+    if (facts.resolved[0] && position > before)
+      notify(application, state.people.get(session.person) as Person, facts.resolved[0]);
   } else {
     const first = runs.length;
     const result = applyCommand(application, session, command, facts);

@@ -3,7 +3,6 @@
  * which people and bots send. Each command is declared by its feature (features/).
  */
 
-import { Resolution } from './notified';
 import {
   checked,
   count,
@@ -36,6 +35,7 @@ import { UploadedChunk } from './features/uploads';
 import { ID, Name, PersonKey, SessionId } from './ids';
 import { ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS } from './limits';
 import { hasLogId, LogId } from './log-id';
+import { Resolution } from './notified';
 import { staysInThread, THREADS_VERSION } from './replies';
 import { Texts } from './text';
 
@@ -116,7 +116,10 @@ export function countOfAll(commands: readonly GroupCommand[]): number {
 /** Splits batches of messages, so that each command has one sequence number. */
 export function unbatched(commands: readonly GroupCommand[]): readonly GroupCommand[] {
   return commands.flatMap((one): GroupCommand[] =>
-    one.type === 'messages' ? Array.from({ length: one.texts.count }, (_, at) => ({ ...one, texts: one.texts.slice(at, at + 1) })) : [one]);
+    one.type === 'messages'
+      ? Array.from({ length: one.texts.count }, (_, at) => ({ ...one, texts: one.texts.slice(at, at + 1) }))
+      : [one],
+  );
 }
 
 /** Converts commands to their wire form: consecutive messages for one room are batched into one command. */

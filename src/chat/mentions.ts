@@ -19,11 +19,15 @@ const QUOTATION = /^[ \t]*(?:[-+*] +|\d+[.)] +)?>(?![=_<.:]).*/gm;
 const URL_TAIL = /(?::\/\/|\bwww\.|\bmailto:|(?<=\w)\.[a-z]{2,8}\/)[\p{L}\p{N}\p{M}!#-;=?-~]*/giu;
 
 /** A letter of a script in which no space follows a name. */
-const UNSPACED = /[\p{scx=Hani}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Laoo}\p{sc=Khmr}\p{sc=Mymr}\p{sc=Tibt}]/u;
+const UNSPACED =
+  /[\p{scx=Hani}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Laoo}\p{sc=Khmr}\p{sc=Mymr}\p{sc=Tibt}]/u;
 const LETTER = String.raw`(?!${UNSPACED.source})[\p{L}\p{N}\p{M}]`;
 /** These sticky patterns match where a word, an address or a path continues, so that no name can end or begin there. */
 const CONTINUES = new RegExp(String.raw`\p{M}|(?<!${UNSPACED.source})(?:[-.@]|_{0,2})${LETTER}|[/\\]${LETTER}`, 'uy');
-const IS_INSIDE = new RegExp(String.raw`(?<=${LETTER}(?:[-+]|_{0,2}))(?!${UNSPACED.source})|(?<=${LETTER}[.@])${LETTER}|(?<=[/\\=])`, 'uy');
+const IS_INSIDE = new RegExp(
+  String.raw`(?<=${LETTER}(?:[-+]|_{0,2}))(?!${UNSPACED.source})|(?<=${LETTER}[.@])${LETTER}|(?<=[/\\=])`,
+  'uy',
+);
 
 const NAME = /[\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,127}/u.source;
 /** `@name` anywhere, or `name:` at the start, as on IRC. Chinese and Japanese keyboards type the wide forms. */
@@ -48,7 +52,10 @@ export function mayMention(bytes: Uint8Array): boolean {
 }
 
 /** @param numberOf the number of the person with this nick. Where several nicks fit, the longest counts */
-export function findMentions(text: string, numberOf: (nick: string) => number | undefined): Pick<Resolution, 'mentions' | 'everyone'> {
+export function findMentions(
+  text: string,
+  numberOf: (nick: string) => number | undefined,
+): Pick<Resolution, 'mentions' | 'everyone'> {
   const mentions: Mention[] = [];
   let everyone: Resolution['everyone'];
   const prose = text.search(CANDIDATE) < 0 ? '' : proseOf(text);

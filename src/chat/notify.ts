@@ -1,11 +1,11 @@
 /** Decides whom a post or an edit notifies, and records that in its event, in the inboxes and in its thread (ADR 51). */
 
-import { ALL_MESSAGE_KINDS, isPostedMessage } from './event-kinds';
-import type { PersonKey } from './ids';
 import type { Application } from './application';
+import { ALL_MESSAGE_KINDS, isPostedMessage } from './event-kinds';
 import type { EventRun } from './events';
 import { Inbox, WHOLE_ROOM } from './features/inbox';
 import { Threads } from './features/threads';
+import type { PersonKey } from './ids';
 import { isConversation } from './names';
 import { type Reason, type Resolution, reasonsOf, type StoredDetails, storedDetails } from './notified';
 import { isBot, type Person, wasMember } from './people';
@@ -23,7 +23,8 @@ export function withParent({ state, runs }: Application, sender: PersonKey, reso
   if (!resolution.early) return resolution;
   const { room: name, index } = resolution.early;
   const room = state.roomsByKey.get(state.resolveRoom(sender, name) ?? '');
-  if (!room || index > room.messages || !isReachable(state, state.people.get(sender), room.key)) return { ...resolution, early: undefined };
+  if (!room || index > room.messages || !isReachable(state, state.people.get(sender), room.key))
+    return { ...resolution, early: undefined };
   const parent = runs.findLast((run) => run.room === room.key && run.index <= index && ALL_MESSAGE_KINDS.has(run.kind));
   if (!parent) return resolution;
   const root = storedDetails(parent).root ?? parent.target ?? index;
@@ -51,9 +52,12 @@ export function notify(application: Application, sender: Person, resolution: Res
   const mention = others(mentions.map(({ person }) => person));
   const keyword = others(resolution.keyword);
   // Correcting a message with `@here` must not notify those who have come online since.
-  const here = everyone !== 'here' ? [] : others(edited?.everyone ? held : numbersOf(listeners.filter((key) => state.isOnline(key))));
-  const before = new Set([...held, ...(edited?.named ?? []), ...(edited?.everyone === 'channel' ? [WHOLE_ROOM] : [])]);
-  const isNew = (person: number) => !before.has(person);
+  const here =
+    everyone !== 'here'
+      ? []
+      : others(edited?.everyone ? held : numbersOf(listeners.filter((key) => state.isOnline(key))));
+  const before = new Set([...held, ...(edited?.named ?? []), ...(edited?.reply ?? [])]);
+  const isNew = (person: number) => !before.has(person) && edited?.everyone !== 'channel';
 
   let reply = others(edited?.reply ?? []);
   if (root > 0 && (!edited || mention.some(isNew))) {
@@ -66,7 +70,8 @@ export function notify(application: Application, sender: Person, resolution: Res
     // Those who have unfollowed the thread follow it again only if the reply addresses them.
     const implied = isConversation(room) ? numbersOf(listeners) : (thread?.writers ?? []);
     for (const person of others(implied)) if (!open.readers.has(person)) follow(person);
-    for (const person of others([...mention.filter(isNew), target === root ? 0 : (thread?.answered ?? 0)])) follow(person);
+    for (const person of others([...mention.filter(isNew), target === root ? 0 : (thread?.answered ?? 0)]))
+      follow(person);
     if (!edited) {
       follow(author);
       if (threadOnly) threads.setReplies(open, [...open.replies, { index, author }]);
@@ -82,13 +87,14 @@ export function notify(application: Application, sender: Person, resolution: Res
     state.table(Inbox).set({ room, index, position, ...facts, to });
   }
 
-  const lists = { mention, everyone: here, reply, keyword, added: edited ? named.filter(isNew) : [] };
+  const lists = { mention, everyone: here, reply, keyword, added: edited ? [...new Set(named)].filter(isNew) : [] };
   const recorded: StoredDetails = {
     ...details,
     root: edited || root === target ? undefined : root,
     mentions: mentions.length > 0 ? mentions : undefined,
     everyone,
-    notified: to.length > 0 ? Object.fromEntries(Object.entries(lists).filter(([, { length }]) => length > 0)) : undefined,
+    notified:
+      to.length > 0 ? Object.fromEntries(Object.entries(lists).filter(([, { length }]) => length > 0)) : undefined,
   };
   const json = JSON.stringify(recorded);
   if (json !== '{}') runs[runs.length - 1] = { ...run, details: json };

@@ -344,7 +344,7 @@ export class Chat {
     if (event.type === 'message' && !event.earlier && !event.deleted && isOfOthers(viewerOf(before), event)) {
       const announcement = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
       if (event.room === before.current.name) this.announce(announcement);
-      else if (notifies(event, viewerOf(before), findRoom(this.model, event.room)?.level ?? 'muted'))
+      else if (notifies(event, findRoom(this.model, event.room)?.level ?? 'muted'))
         this.announce(`in ${roomLabel(event.room)}, ${announcement}`);
     }
     if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = REFUSALS[event.code] ?? endingOf(event);

@@ -39,7 +39,8 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
         const { index, text, target = 0 } = event;
         // Skip events that the chat no longer retains. History files may still contain events of conversations that have ended.
         if (!chat.keeps(event) || (!kind && target <= deleted)) continue;
-        const details = { ...decodeDetails(run.kind, run.details) };
+        // The details of an edit are its mentions. People get new numbers in an import, so it finds the mentions again.
+        const details = run.kind === 'edit' ? {} : { ...decodeDetails(run.kind, run.details) };
         const { root = 0, threadOnly } = replyDetailsIn(run.details);
         const attached = 'file' in details ? (details.file as Attachment) : undefined;
         const file = attached && chat.table(Files).ofMessage(run.room, index);

@@ -14,9 +14,11 @@ import { applyChunk, attachmentOf, beginFile, Files, isWhole, type StoredFile } 
 import { NO_SESSION, type PersonKey } from '../../chat/ids';
 import type { ChatLimits } from '../../chat/limits';
 import { ChatMachine } from '../../chat/machine';
+import { findMentions } from '../../chat/mentions';
 import { AUDIT_ROOM, fold, nickName } from '../../chat/names';
 import { Nicks } from '../../chat/nick-index';
 import { findPerson } from '../../chat/nicks';
+import { storedDetails } from '../../chat/notified';
 import { type EditablePerson, freeDeviceName, hasDevice, isBot, MAX_FORMER_NICKS, newPerson } from '../../chat/people';
 import { KEEP_ALL } from '../../chat/retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type RoomOption } from '../../chat/rooms';
@@ -114,7 +116,15 @@ export class NewChat {
     }
     const person = this.people.get(this.catalogue.people.get(nick) as PersonEntry);
     if (person !== undefined) state.editPerson(person).messages += application.runs.length;
-    return application.runs;
+    return application.runs.map((run) => this.withMentions(run));
+  }
+
+  /** Records the mentions of a message or an edit. Imported messages count as read, so they enter no inbox. */
+  private withMentions(run: EventRun): EventRun {
+    const found = findMentions(run.texts.at(0), (nick) => this.state.personNamed(nick)?.number);
+    if (found.mentions.length === 0) return run;
+    const notified = { mention: found.mentions.flatMap(({ person }) => person || []) };
+    return { ...run, details: JSON.stringify({ ...storedDetails(run), ...found, notified }) };
   }
 
   /** Imports a chunk of a file. The first chunk creates the file, ignoring quotas. */
@@ -138,7 +148,7 @@ export class NewChat {
     const author = this.authorOf(nick);
     const cleaned = JSON.stringify(details ?? {}, (_, value) => (typeof value === 'string' ? clean(value) : value));
     const happening = {
-      ...JSON.parse(cleaned),
+      ...(kind !== 'edit' && JSON.parse(cleaned)),
       kind,
       target: target.index,
       text: shorten(clean(text), state.limits.textBytes),
@@ -146,7 +156,7 @@ export class NewChat {
     const place = this.roomOf(room);
     application.addEvent(place, author, happening);
     for (const table of state.tables) table.onEventImported?.({ kind, room: place.key, author: author.number }, target);
-    return application.runs;
+    return application.runs.map((run) => (kind === 'edit' ? this.withMentions(run) : run));
   }
 
   /** Adds people to their rooms and marks everything as read. Call this after all messages are imported. */

@@ -77,7 +77,8 @@ export class Inbox implements Table<StoredItem> {
     if (row.to.length === 0) return;
     this.insert(row);
     this.state.note(`inbox ${row.position} ${row.to.length}`);
-    for (const person of row.to) if (this.itemsOf(person || row.room).size % TRIM_STEP === 0) this.trim(person, row.room);
+    for (const person of row.to)
+      if (this.itemsOf(person || row.room).size % TRIM_STEP === 0) this.trim(person, row.room);
   }
 
   /** The messages that notified a person, in one room or in all, except those of people whom they ignore. Unordered. */
@@ -85,7 +86,8 @@ export class Inbox implements Table<StoredItem> {
     const found = [...this.itemsOf(number)].filter((item) => room === undefined || item.room === room);
     for (const one of room === undefined ? rooms.keys() : [room])
       for (const item of this.itemsOf(one))
-        if (item.position > (rooms.get(one) ?? ONGOING) && item.author !== number && !item.to.has(number)) found.push(item);
+        if (item.position > (rooms.get(one) ?? ONGOING) && item.author !== number && !item.to.has(number))
+          found.push(item);
     const { ignored } = this.state.table(Settings).of(key);
     return found.filter(({ author }) => !ignored.includes(author));
   }
@@ -130,19 +132,18 @@ export class Inbox implements Table<StoredItem> {
     for (const person of row.to) addTo(this.byRecipient, person || row.room, item);
   }
 
-  /** Drops old read messages. A full inbox also loses unread ones: those of bots first, then those of whoever sent the most. */
+  /** Drops old read messages. A full inbox also loses unread ones. */
   private trim(recipient: number, room: string): void {
     const person = this.state.personNumbered(recipient);
     const items = [...this.itemsOf(recipient || room)].sort((a, b) => a.position - b.position);
     const read = new Set(items.filter((item) => person && hasRead(this.state, person, item)));
-    const unread = items.filter((item) => !read.has(item)).sort((a, b) => Number(a.hasMentions) - Number(b.hasMentions));
-    const dropped = [...read].slice(0, -MAX_READ);
-    const excess = items.length + TRIM_STEP - (person ? MAX_INBOX : MAX_OF_ROOM);
-    for (const isOfBot of [true, false]) {
-      const candidates = unread.filter((item) => item.isOfBot === isOfBot);
-      dropped.push(...evictFairly(candidates, excess - dropped.length, ({ author }) => author));
-    }
-    for (const item of dropped) this.remove(item, [recipient]);
+    const old = [...read].slice(0, -MAX_READ);
+    const excess = items.length - old.length + TRIM_STEP - (person ? MAX_INBOX : MAX_OF_ROOM);
+    const evicted = leastImportant(
+      items.filter((item) => !read.has(item)),
+      excess,
+    );
+    for (const item of [...old, ...evicted]) this.remove(item, [recipient]);
   }
 
   private remove(item: Item, recipients: Iterable<number> = item.to): void {
@@ -156,8 +157,25 @@ export class Inbox implements Table<StoredItem> {
   }
 }
 
+/** Chooses `count` messages: those of bots first, then those of whoever sent the most, with their mentions last. */
+function leastImportant(oldestFirst: readonly Item[], count: number): readonly Item[] {
+  const items = oldestFirst.toSorted((a, b) => Number(a.hasMentions) - Number(b.hasMentions));
+  const choose = (isOfBot: boolean, wanted: number) =>
+    evictFairly(
+      items.filter((item) => item.isOfBot === isOfBot),
+      wanted,
+      ({ author }) => author,
+    );
+  const ofBots = choose(true, count);
+  return [...ofBots, ...choose(false, count - ofBots.length)];
+}
+
 /** Whether a person has read a message. Reading a room does not read the replies that stay in a thread which they follow. */
-export function hasRead(state: ChatState, { key, number }: Person, { room, index }: Pick<Item, 'room' | 'index'>): boolean {
+export function hasRead(
+  state: ChatState,
+  { key, number }: Person,
+  { room, index }: Pick<Item, 'room' | 'index'>,
+): boolean {
   const item = state.table(Inbox).get(room, index);
   const reader = item && state.table(Threads).get(room, item.root)?.readers.get(number);
   if (reader && item.threadOnly && (reader.on || index <= reader.read)) return index <= reader.read;
@@ -168,13 +186,20 @@ export function hasRead(state: ChatState, { key, number }: Person, { room, index
  * What awaits a person in a room. `mentions`: the unread messages that notify them. `replyMentions`: those of them that reading the
  * room leaves unread. `replies`: the unread replies that stay in the threads which they follow.
  */
-export function attentionIn(state: ChatState, key: PersonKey, room: string): Record<'mentions' | 'replyMentions' | 'replies', number> {
+export function attentionIn(
+  state: ChatState,
+  key: PersonKey,
+  room: string,
+): Record<'mentions' | 'replyMentions' | 'replies', number> {
   const person = state.people.get(key);
   if (!person) return { mentions: 0, replyMentions: 0, replies: 0 };
   const { ignored } = state.table(Settings).of(key);
   const threads = state.table(Threads).of(person.number, room);
   const followed = new Set(threads.filter(({ readers }) => readers.get(person.number)?.on).map(({ root }) => root));
-  const unread = state.table(Inbox).of(person, room).filter((item) => !hasRead(state, person, item));
+  const unread = state
+    .table(Inbox)
+    .of(person, room)
+    .filter((item) => !hasRead(state, person, item));
   return {
     mentions: unread.length,
     replyMentions: unread.filter(({ threadOnly, root }) => threadOnly && followed.has(root)).length,
@@ -188,15 +213,26 @@ const notifications = query('notifications', {
   answer: ({ state, person: key }) => {
     const person = state.people.get(key);
     if (!person) return [];
-    const rows = state.table(Inbox).of(person)
+    const items = state
+      .table(Inbox)
+      .of(person)
       .filter(({ room }) => levelOf(person, room) !== 'muted' && mayRead(state, key, room))
-      .sort((a, b) => a.position - b.position)
-      .map((item) => ({ room: state.nameFor(key, item.room), index: item.index, unread: !hasRead(state, person, item) }));
-    const read = new Set(rows.filter(({ unread }) => !unread).slice(-MAX_READ));
-    return rows.filter((row) => row.unread || read.has(row));
+      .sort((a, b) => a.position - b.position);
+    const read = new Set(items.filter((item) => hasRead(state, person, item)));
+    const unread = items.filter((item) => !read.has(item));
+    // The `@channel` messages of many rooms can be more than an inbox holds. The rest is listed once these are read.
+    const hidden = new Set([...[...read].slice(0, -MAX_READ), ...leastImportant(unread, unread.length - MAX_INBOX)]);
+    return items
+      .filter((item) => !hidden.has(item))
+      .map((item) => ({ room: state.nameFor(key, item.room), index: item.index, unread: !read.has(item) }));
   },
   scans: ({ state, person }) => MAX_INBOX + (state.people.get(person)?.rooms.size ?? 0),
-  format: (rows) => listed('messages that notified you', rows, ({ room, index, unread }) => `${roomLabel(room)}: message ${index}${unread ? ', unread' : ''}`),
+  format: (rows) =>
+    listed(
+      'messages that notified you',
+      rows,
+      ({ room, index, unread }) => `${roomLabel(room)}: message ${index}${unread ? ', unread' : ''}`,
+    ),
 });
 
 export const inbox = feature({ queries: [since(BUDGETS_VERSION, notifications)], tables: [Inbox] });

@@ -1,11 +1,10 @@
 /** All features of the chat. Append new ones: the list index determines the wire numbers of their commands, events and queries. */
 
-import { inbox } from './inbox';
-import { threads } from './threads';
 import { away } from './away';
 import { bots } from './bots';
 import { consumers } from './consumers';
 import { devices } from './devices';
+import { inbox } from './inbox';
 import { invitations } from './invitations';
 import { locks } from './locks';
 import { membership } from './membership';
@@ -23,6 +22,7 @@ import { retention } from './retention';
 import { roomLifecycle } from './room-lifecycle';
 import { roomOptions } from './room-options';
 import { settings } from './settings';
+import { threads } from './threads';
 import { topic } from './topic';
 import { uploads } from './uploads';
 

@@ -1,6 +1,5 @@
 /** Replies to, edits of and deletions of a posted message (ADR 37). */
 
-import { MENTION_DETAILS } from '../notified';
 import { count, flag, listOf, optional, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
@@ -9,6 +8,7 @@ import { aboutMessage, command, event, feature, messageKind, type Result } from 
 import type { PersonKey } from '../ids';
 import { MAX_UNERASED, MAX_UNERASED_OF_ONE } from '../limits';
 import { AUDIT_ROOM, isConversation } from '../names';
+import { MENTION_DETAILS } from '../notified';
 import { checkedMessage, notInRoom, refuseInRoom, requireStrictModerator, roomOrConversation } from '../preconditions';
 import type { Refusal } from '../refusals';
 import { formatReplyCount, REPLY_DETAILS, type ThreadSummary, withReply } from '../replies';
@@ -101,7 +101,10 @@ export const messageChanges = feature({
     event('edit', {
       details: MENTION_DETAILS,
       format: ({ nick, target, text }) => `${nick} edited message ${target}: ${text}`,
-      onTarget: (_: Edited, { text, mentions, everyone, notifies }): Edited => ({ edited: true, ...{ text, mentions, everyone, notifies } }),
+      onTarget: (_: Edited, { text, mentions, everyone, notifies }): Edited => ({
+        edited: true,
+        ...{ text, mentions, everyone, notifies },
+      }),
     }),
     event('delete', {
       format: ({ nick, target }) => `${nick} deleted message ${target}`,

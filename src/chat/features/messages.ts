@@ -1,12 +1,12 @@
 /** Messages in rooms, and direct messages. */
 
-import { MENTION_DETAILS } from '../notified';
 import { checked, count, flag, type Of, oneOf, optional, text, textTo } from '../../lib/schema';
 import { type Application, roomOfKey } from '../application';
 import { Attachment } from '../attachments';
 import { command, event, feature, internal, listed, messageKind, query, type Result } from '../feature';
 import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTES } from '../limits';
 import { isConversation, nicksIn, numberIn } from '../names';
+import { MENTION_DETAILS } from '../notified';
 import { isBot, type Person } from '../people';
 import { noSuchMessage, notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf } from '../preconditions';
 import type { Refusal } from '../refusals';

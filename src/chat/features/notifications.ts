@@ -1,9 +1,9 @@
 /** Notification levels per room, unread counts, and whether mentioned people will see a message. */
 import { count, flag, oneOf, text } from '../../lib/schema';
 import { command, feature, listed, query, type Result } from '../feature';
-import { MAX_IN_CONVERSATION } from '../limits';
 import { isConversation, roomLabel } from '../names';
 import { Level, MAX_LEVELS, usualLevel } from '../notification-levels';
+import { MAX_MENTIONS } from '../notified';
 import type { Person } from '../people';
 import { noSuchRoom, notInRoom, readableRoom, roomOrConversation } from '../preconditions';
 import { listenersOf } from '../rooms';
@@ -68,7 +68,7 @@ const absent = query('absent', {
   row: { name: text, room: text, why: oneOf(['outside', 'away', 'offline']), away: text, private: flag },
   answer: (context) => {
     const { state } = context;
-    const [name = '', ...nicks] = context.name.split(' ', 1 + MAX_IN_CONVERSATION);
+    const [name = '', ...nicks] = context.name.split(' ', 1 + MAX_MENTIONS);
     const room = readableRoom({ ...context, name });
     if (!room) return noSuchRoom(name);
     return nicks.flatMap((nick) => {

@@ -21,6 +21,7 @@ import type { Request } from '../application';
 import { command, type DateOf, feature, query, type Result, since } from '../feature';
 import { PersonKey } from '../ids';
 import { BUDGETS_VERSION } from '../limits';
+import { KeywordIndex } from '../mentions';
 import { fold, isConversation, roomLabel } from '../names';
 import { isBot } from '../people';
 import { notInRoom, roomOrConversation } from '../preconditions';
@@ -85,6 +86,8 @@ export class Settings implements Table<PersonalSettings> {
 
   /** The people whose settings changed in the last round. Not part of the replicated state. */
   readonly changed = new Set<PersonKey>();
+  /** An index for the server that receives a message. Applying a round must not use it, as it depends on the Unicode version. */
+  readonly keywords = new KeywordIndex<PersonKey>();
   private readonly table = new Map<PersonKey, PersonalSettings>();
   /** Everybody who has ever changed a setting. A row stays after a reset, so that devices that were offline learn of the reset. */
   readonly byPerson: ReadonlyMap<PersonKey, PersonalSettings> = this.table;
@@ -96,7 +99,10 @@ export class Settings implements Table<PersonalSettings> {
   }
 
   restore(rows: readonly PersonalSettings[]): void {
-    for (const row of rows) this.table.set(row.key, row);
+    for (const row of rows) {
+      this.table.set(row.key, row);
+      this.keywords.set(row.key, row.keywords);
+    }
   }
 
   of(key: PersonKey): Omit<PersonalSettings, 'key'> {
@@ -110,6 +116,7 @@ export class Settings implements Table<PersonalSettings> {
 
   set(key: PersonKey, change: Partial<PersonalSettings>): void {
     this.table.set(key, { ...this.of(key), ...change, key });
+    if (change.keywords) this.keywords.set(key, change.keywords);
     this.changed.add(key);
     this.state.note(`settings ${key} ${JSON.stringify(Object.entries(change))}`);
   }
@@ -132,6 +139,7 @@ export class Settings implements Table<PersonalSettings> {
 
   onPersonForgotten(key: PersonKey): void {
     this.table.delete(key);
+    this.keywords.set(key, []);
   }
 }
 

@@ -1,7 +1,5 @@
 /** Who follows a thread, and how far they have read it. A thread is a root message and its replies (ADR 51). */
 
-import { mayRead } from '../visibility';
-import { Settings } from './settings';
 import { addTo, removeFrom } from '../../lib/multimap';
 import { count, flag, listOf, type Of, record, text, withDefault } from '../../lib/schema';
 import { evictFairly } from '../fair-share';
@@ -9,13 +7,16 @@ import { command, feature, listed, query, type Result, since } from '../feature'
 import type { PersonKey } from '../ids';
 import { BUDGETS_VERSION } from '../limits';
 import { roomLabel } from '../names';
+import { levelOf } from '../notification-levels';
 import type { Person } from '../people';
 import { noSuchMessage, notInRoom, roomOrConversation } from '../preconditions';
 import type { Mark } from '../retention';
 import { maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
+import { mayRead } from '../visibility';
 import { Pushes } from './push';
+import { Settings } from './settings';
 
 /** How many threads are remembered for one person. Beyond that, an eighth of them is dropped, read ones first. */
 export const MAX_THREADS_OF_ONE = 256;
@@ -27,7 +28,10 @@ export const QUIET_MS = 90 * DAY_MS;
 const UNREAD_QUIET_MS = 365 * DAY_MS;
 
 /** The index of the root of the thread that a message replies in; undefined if it is no reply. */
-export function rootOf(message: { readonly root?: number | undefined; readonly target?: number | undefined }): number | undefined {
+export function rootOf(message: {
+  readonly root?: number | undefined;
+  readonly target?: number | undefined;
+}): number | undefined {
   return message.root ?? message.target;
 }
 
@@ -108,8 +112,13 @@ export class Threads implements Table<StoredThread> {
   /** Stores a thread's replies, without the leading ones that all followers have read. */
   setReplies(thread: Thread, replies = thread.replies): void {
     // A reply is unread if the slowest follower other than its author has not read it.
-    const slowest = [...thread.readers.values()].filter(({ on }) => on).sort((a, b) => a.read - b.read).slice(0, 2);
-    const first = replies.findIndex(({ index, author }) => slowest.some(({ person, read }) => read < index && person !== author));
+    const slowest = [...thread.readers.values()]
+      .filter(({ on }) => on)
+      .sort((a, b) => a.read - b.read)
+      .slice(0, 2);
+    const first = replies.findIndex(({ index, author }) =>
+      slowest.some(({ person, read }) => read < index && person !== author),
+    );
     thread.replies = first < 0 ? [] : replies.slice(Math.max(first, replies.length - MAX_UNREAD_REPLIES));
   }
 
@@ -184,53 +193,78 @@ function isQuiet({ time, replies }: Thread, monotonicTime: number): boolean {
 export function unreadReplies({ readers, replies }: Thread, person: number, ignored: readonly number[] = []): number {
   const reader = readers.get(person);
   if (!reader?.on) return 0;
-  return replies.filter(({ index, author }) => index > reader.read && author !== person && !ignored.includes(author)).length;
+  return replies.filter(({ index, author }) => index > reader.read && author !== person && !ignored.includes(author))
+    .length;
 }
 
 /** Follows or unfollows the thread that has the message `index` as its root or as a reply. Earlier replies count as read. */
-const follow = command('follow', { room: text, index: count, on: withDefault(flag, true) }, (request, { room: name, index, on }): Result => {
-  const { application, state, person, resolved } = request;
-  const room = roomOrConversation(state, person, name);
-  if (!room) return notInRoom(name);
-  if (index === 0 || index > room.messages) return noSuchMessage(room, name, index);
-  const threads = state.table(Threads);
-  const thread = threads.open(room.key, resolved[0]?.thread?.root ?? index);
-  const known = thread.readers.get(person.number);
-  const read = on && known?.on ? known.read : room.messages;
-  threads.setReader(thread, { person: person.number, on, read, by: person.number });
-  application.onAttentionChanged(person.key, room.key);
-});
+const follow = command(
+  'follow',
+  { room: text, index: count, on: withDefault(flag, true) },
+  (request, { room: name, index, on }): Result => {
+    const { application, state, person, resolved } = request;
+    const room = roomOrConversation(state, person, name);
+    if (!room) return notInRoom(name);
+    if (index === 0 || index > room.messages) return noSuchMessage(room, name, index);
+    const threads = state.table(Threads);
+    const thread = threads.open(room.key, resolved[0]?.thread?.root ?? index);
+    const known = thread.readers.get(person.number);
+    const read = on && known?.on ? known.read : room.messages;
+    threads.setReader(thread, { person: person.number, on, read, by: person.number });
+    application.onAttentionChanged(person.key, room.key);
+  },
+);
 
 /** Marks a thread as read up to the reply `index`. With `root` 0 it marks all of the sender's threads in the room. */
-const readThread = command('read-thread', { room: text, root: count, index: count }, (request, { room: name, root, index }): Result => {
-  const { application, state, person } = request;
-  const room = roomOrConversation(state, person, name);
-  if (!room) return notInRoom(name);
-  if (index > room.messages) return noSuchMessage(room, name, index);
-  const threads = state.table(Threads);
-  for (const thread of root === 0 ? threads.of(person.number, room.key) : [threads.get(room.key, root)]) {
-    const reader = thread?.readers.get(person.number);
-    if (!thread || !reader || index <= reader.read) continue;
-    threads.setReader(thread, { ...reader, read: index });
-    threads.setReplies(thread);
-    application.work.chargeScan(person.key, thread.readers.size);
-  }
-  state.table(Pushes).touch(person.key);
-  application.onAttentionChanged(person.key, room.key);
-});
+const readThread = command(
+  'read-thread',
+  { room: text, root: count, index: count },
+  (request, { room: name, root, index }): Result => {
+    const { application, state, person } = request;
+    const room = roomOrConversation(state, person, name);
+    if (!room) return notInRoom(name);
+    if (index > room.messages) return noSuchMessage(room, name, index);
+    const threads = state.table(Threads);
+    for (const thread of root === 0 ? threads.of(person.number, room.key) : [threads.get(room.key, root)]) {
+      const reader = thread?.readers.get(person.number);
+      if (!thread || !reader || index <= reader.read) continue;
+      threads.setReader(thread, { ...reader, read: index });
+      threads.setReplies(thread);
+      application.work.chargeScan(person.key, thread.readers.size);
+    }
+    state.table(Pushes).touch(person.key);
+    application.onAttentionChanged(person.key, room.key);
+  },
+);
 
 /** Lists the threads that the sender follows, the most recently active first. `read`: the index of the last reply read. */
 const followed = query('threads', {
-  row: { room: text, root: count, read: count, unread: count },
+  row: { room: text, root: count, read: count, unread: count, muted: flag },
   answer: ({ state, person }) => {
     const number = state.people.get(person)?.number ?? 0;
-    return state.table(Threads).of(number).toReversed().flatMap((thread) => {
-      const { on, read } = thread.readers.get(number) as Reader;
-      if (!on || !mayRead(state, person, thread.room)) return [];
-      return { room: state.nameFor(person, thread.room), root: thread.root, read, unread: unreadReplies(thread, number, state.table(Settings).of(person).ignored) };
-    });
+    return state
+      .table(Threads)
+      .of(number)
+      .toReversed()
+      .flatMap((thread) => {
+        const { on, read } = thread.readers.get(number) as Reader;
+        if (!on || !mayRead(state, person, thread.room)) return [];
+        const muted = levelOf(state.people.get(person) as Person, thread.room) === 'muted';
+        return {
+          room: state.nameFor(person, thread.room),
+          root: thread.root,
+          read,
+          muted,
+          unread: unreadReplies(thread, number, state.table(Settings).of(person).ignored),
+        };
+      });
   },
-  format: (rows) => listed('threads that you follow', rows, ({ room, root, unread }) => `${roomLabel(room)}, message ${root}: ${unread} unread`),
+  format: (rows) =>
+    listed(
+      'threads that you follow',
+      rows,
+      ({ room, root, unread }) => `${roomLabel(room)}, message ${root}: ${unread} unread`,
+    ),
 });
 
 export const threads = feature({

@@ -377,9 +377,7 @@ class Headless {
     const { notify, machine } = this.options;
     if (!notify || event.type !== 'message' || event.earlier) return;
     const level = this.levels.get(fold(event.room)) ?? usualLevel(event.room);
-    const isNotifying =
-      event.nick !== this.nick &&
-      notifies(event, { nick: this.nick, highlights: this.settings.keywords, onlineAfter: 0 }, level);
+    const isNotifying = event.nick !== this.nick && notifies(event, level);
     const nowMs = machine.clock.monotonicMs();
     if (!isNotifying || nowMs - this.notifiedAtMs < NOTIFY_PAUSE_MS) return;
     if (isPaused(this.settings, machine.clock.wallMs())) return;

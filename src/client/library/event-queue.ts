@@ -1,6 +1,5 @@
 /** Converts session events to the library's event types, and buffers them until the program reads them. */
 
-import { hasWord, isForAllHere } from '../../chat/mentions';
 import { utf8Length } from '../../chat/text';
 import type { ChatSession } from '../session/chat-session';
 import type { ClientEvent, MessageEvent } from '../session/events';
@@ -102,6 +101,6 @@ export function messageOf(message: MessageEvent, me: Me): Message {
     isAction: action === true,
     isNotice: notice === true,
     isFromBot: bot === true,
-    mentionsYou: hasWord(message.text, [me.nick]) || isForAllHere(message.text),
+    mentionsYou: message.notifies === 'mention' || message.notifies === 'everyone',
   };
 }

@@ -5,22 +5,20 @@ import { type Level, usualLevel } from '../../chat/notification-levels';
 import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { linkTo } from '../commands/history-location';
 import type { AnswerEvent, InboxEvent, TypingEvent } from '../session/events';
-import { latestOf } from '../session/mention-queries';
-import { isIgnored, isMention, withoutIgnored } from '../text/relevance';
+import { isIgnored } from '../text/relevance';
 import { type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
-import { messagesIn } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
-import { changeRooms, findRoom, NO_ROOM, notice, openRoom, roomsOf, showRoom, viewerOf } from './rooms';
+import { changeRooms, findRoom, NO_ROOM, notice, openRoom, showRoom, viewerOf } from './rooms';
 
 export interface Attention {
   /** Notification levels that differ from the default, by room key. Kept for rooms that are opened later. */
   readonly levels: ReadonlyMap<string, Level>;
-  /** The log position at which this client first came online, if it has. `@here` counts as a mention only in later messages. */
-  readonly onlineAfter: number | undefined;
+  /** The people whom the user's last message named, but who are not in its room. */
+  readonly outsiders: { readonly room: string; readonly nicks: readonly string[] } | undefined;
   /** The contents of the inbox; undefined unless it is open. */
-  readonly inbox: Pick<InboxEvent, 'conversations' | 'messages'> | undefined;
+  readonly inbox: Pick<InboxEvent, 'conversations' | 'messages' | 'threads'> | undefined;
   /** Other people who are typing. `room`: the room's key. `time`: when their indicator was last refreshed. */
   readonly typists: readonly { readonly room: string; readonly nick: string; readonly time: number }[];
   /** The room and time of the user's latest typing notification. */
@@ -29,7 +27,7 @@ export interface Attention {
 
 export const NO_ATTENTION: Attention = {
   levels: new Map(),
-  onlineAfter: undefined,
+  outsiders: undefined,
   inbox: undefined,
   typists: [],
   typed: undefined,
@@ -73,37 +71,53 @@ export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'
 
 // ---- The inbox ----------------------------------------------------------------------------------------------------
 
-/** A direct conversation with unread messages, or a message that mentions the user. */
-export type InboxItem = InboxEvent['conversations'][number] | InboxEvent['messages'][number];
+/** A direct conversation or followed thread with unread messages, or a message that notifies the user. */
+export type InboxItem = InboxEvent['conversations' | 'messages' | 'threads'][number];
 
-/** Stores the inbox. The server finds only mentions by nick, so add loaded messages with `@here` or the user's keywords. */
-export function onInbox(model: ChatModel, { conversations, messages: found }: InboxEvent): ChatModel {
+export function onInbox(model: ChatModel, { conversations, messages: found, threads }: InboxEvent): ChatModel {
   const viewer = viewerOf(model);
-  const rooms = roomsOf(model).filter(({ name, level }) => !isConversation(name) && level !== 'muted');
-  const loaded = rooms.flatMap(({ entries }) => messagesIn(entries)).filter((message) => isMention(message, viewer));
-  const all = new Map([...loaded, ...withoutIgnored(viewer.ignored, found)].map((one) => [one.position, one]));
-  // Prefer the local read position, because the servers' read markers may lag behind it.
-  const messages = Array.from(all.values(), ({ unread, ...message }: InboxEvent['messages'][number]) => {
-    const read = findRoom(model, message.room)?.readThrough;
-    return (read === undefined ? unread : message.index > read) ? { ...message, unread: true as const } : message;
+  // The servers' read markers may lag behind the local read position.
+  const messages = found.map((one) => {
+    const { unread, ...message } = one;
+    const room = findRoom(model, one.room);
+    return unread && !one.threadOnly && one.index <= (room?.readThrough ?? 0) ? message : one;
   });
   const waiting = conversations
     .map(({ room, unread }) => ({ room, unread: findRoom(model, room)?.unread ?? unread }))
     .filter(({ unread }) => unread > 0)
     .filter(({ room }) => findRoom(model, room) || !nicksIn(room).some((nick) => isIgnored(viewer.ignored, { nick })));
-  return { ...model, inbox: { conversations: waiting, messages: latestOf(messages) } };
+  return { ...model, inbox: { conversations: waiting, messages, threads } };
 }
 
-/** The rows of the inbox: unread direct conversations, then mentions from newest to oldest. */
+/** The rows of the inbox: unread direct conversations and threads, then mentions from newest to oldest. */
 export function inboxItems({ inbox }: ChatModel): readonly InboxItem[] {
-  return inbox ? [...inbox.conversations, ...inbox.messages.filter(({ deleted }) => !deleted).toReversed()] : [];
+  return inbox
+    ? [...inbox.conversations, ...inbox.threads, ...inbox.messages.filter(({ deleted }) => !deleted).toReversed()]
+    : [];
 }
 
 /** Closes the inbox, and jumps to the conversation or message that the user selected in it. */
 export function openItem(before: ChatModel, item: InboxItem): Updated {
   const model = { ...before, inbox: undefined };
   if ('position' in item) return goToPlace(model, linkTo(item.room, item.position));
+  if ('root' in item) return goToPlace(model, linkTo(item.room, item.root.position));
   return noEffects(showRoom(openRoom(model, item.room), item.room));
+}
+
+// ---- People whom a message does not reach ---------------------------------------------------------------------------
+
+export function onAbsent(model: ChatModel, { rows }: AnswerEvent<'absent'>): ChatModel {
+  const outside = rows.filter(({ why, room }) => why === 'outside' && !isConversation(room));
+  return { ...model, outsiders: outside[0] && { room: outside[0].room, nicks: outside.map(({ name }) => name) } };
+}
+
+/** Invites the people whom the user's last message named to its room. */
+export function addOutsiders(model: ChatModel): Updated {
+  const { room = '', nicks = [] } = model.outsiders ?? {};
+  const effects = nicks.map(
+    (nick): Effect => ({ type: 'post', command: { type: 'invite-to-room', room, nick }, id: '' }),
+  );
+  return { model: { ...model, outsiders: undefined }, effects };
 }
 
 // ---- Typing -------------------------------------------------------------------------------------------------------

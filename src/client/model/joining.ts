@@ -58,7 +58,6 @@ export function onWelcome(model: ChatModel, { nick, person, session, position, r
     person,
     session,
     position: Math.max(model.position, position),
-    onlineAfter: model.onlineAfter ?? position,
   };
   const wanted = rooms.filter(
     (name) => !isConversation(name) || !isIgnored(model.settings.ignored, { nick: name.slice(1) }),

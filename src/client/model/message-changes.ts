@@ -44,7 +44,11 @@ export function changeMessages(model: ChatModel, event: RoomEvent): ChatModel {
   return {
     ...changeRooms(changed, (one) => changeListings(one, event, model)),
     search: search && { ...search, messages: search.messages.filter(isUnchanged) },
-    inbox: inbox && { ...inbox, messages: changeList(inbox.messages, event) },
+    inbox: inbox && {
+      ...inbox,
+      messages: changeList(inbox.messages, event),
+      threads: inbox.threads.map((one) => ({ ...one, root: changeList([one.root], event)[0] as MessageEvent })),
+    },
   };
 }
 

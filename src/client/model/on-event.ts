@@ -15,7 +15,7 @@ import {
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
-import { announceLevelChange, LEVELS_ID, onInbox, onLevels, onTyping } from './attention';
+import { announceLevelChange, LEVELS_ID, onAbsent, onInbox, onLevels, onTyping } from './attention';
 import { onAllRooms } from './completion';
 import { onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';
@@ -130,7 +130,6 @@ function forgetLogs(model: ChatModel): ChatModel {
     destination: undefined,
     search: undefined,
     inbox: undefined,
-    onlineAfter: undefined,
   };
 }
 
@@ -194,6 +193,7 @@ function onPostError(model: ChatModel, id: string, reason: string): ChatModel | 
 function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   if (event.messages) return showListing(model, { ...event, messages: event.messages });
   if (event.what === 'own-settings') return onSettings(model, event);
+  if (event.what === 'absent') return notice(onAbsent(model, event), answerLines(event).join('\n'));
   if (event.what === 'levels') {
     const next = onLevels(model, event);
     if (event.id === LEVELS_ID) return next;

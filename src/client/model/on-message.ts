@@ -97,7 +97,7 @@ function closeIdleConversation(model: ChatModel): ChatModel {
 function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewer, level: Level): Effect | undefined {
   const { preferences, notifiedAt, time } = model;
   if (preferences.notify === 'off' || event.earlier || event.deleted || viewer.seesEnd) return undefined;
-  if (!isOfOthers(viewer, event) || !notifies(event, viewer, level)) return undefined;
+  if (!isOfOthers(viewer, event) || !notifies(event, level)) return undefined;
   // An absolute difference, because this machine's clock may have been set back.
   if (Math.abs(time - notifiedAt) < NOTIFY_PAUSE_MS || isPaused(model.settings, time)) return undefined;
   const short = (text: string) =>

@@ -140,8 +140,8 @@ export function isLooking({ focused, covered, connecting }: ChatModel): boolean 
 
 /** Collects the information about the user that a room needs to count unread messages and mentions. */
 export function viewerOf(model: ChatModel, room = model.current): RoomViewer {
-  const { session, nick, settings, current, onlineAfter } = model;
-  const { ignored, keywords: highlights } = settings;
+  const { session, nick, settings, current } = model;
+  const { ignored } = settings;
   const seesEnd = isLooking(model) && room.key === current.key && !room.scrolled;
-  return { session, nick, ignored, highlights, onlineAfter, seesEnd };
+  return { session, nick, ignored, seesEnd };
 }

@@ -1,6 +1,8 @@
 /** Executes the user's input: posts a message, queries the servers, or changes the model. Pure. */
 
 import type { Command } from '../../chat/commands';
+import { PEOPLE_ROWS } from '../../chat/limits';
+import { findMentions } from '../../chat/mentions';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
 import { utf8Length } from '../../chat/text';
 import { counted } from '../../lib/format';
@@ -58,6 +60,8 @@ interface PendingConfirmation {
   readonly isWarned: boolean;
 }
 
+/** From this many members on, the user has to confirm `@channel`. */
+const LARGE_ROOM = 10;
 /** Max long messages per room that are expanded at the same time. */
 const MAX_UNFOLDED = 8;
 
@@ -76,7 +80,13 @@ export function enter(model: ChatModel): Updated {
   const action = parseInput(draft, name, 'window');
   const problem = tooLong(action, model.maxTextBytes);
   if (problem !== '') return noEffects(errorNotice(model, problem));
-  const next = setDraft(model, '', 0);
+  const question =
+    model.confirmation?.typed === draft && model.confirmation.room === name ? '' : questionBefore(model, action);
+  if (question !== '')
+    return noEffects(
+      notice({ ...model, confirmation: { typed: draft, room: name, id: '', isWarned: true } }, question),
+    );
+  const next = setDraft({ ...model, outsiders: undefined }, '', 0);
   const deletes = action.type === 'command' && 'confirmed' in action.command && action.command;
   const done = deletes ? confirmFirst(next, deletes, draft) : runAfterReview(next, action, draft);
   const last = (done.model.notices ?? done.model.current.entries).at(-1);
@@ -86,6 +96,15 @@ export function enter(model: ChatModel): Updated {
   const hasText = action.type === 'command' && 'text' in action.command && action.command.text !== '';
   const entered = hasText ? { typed: draft, room: model.current.key, id: String(done.model.posts) } : undefined;
   return { ...done, model: { ...warnIfOffline(done, draft), entered } };
+}
+
+/** The question to ask before a message notifies everybody in a large room; '' for any other action. */
+export function questionBefore(model: ChatModel, action: Action): string {
+  if (action.type !== 'command' || (action.command.type !== 'say' && action.command.type !== 'edit')) return '';
+  const { room, text } = action.command;
+  const people = findRoom(model, room)?.people.length ?? 0;
+  if (people < LARGE_ROOM || findMentions(text, () => undefined).everyone !== 'channel') return '';
+  return `Notify all ${people >= PEOPLE_ROWS ? `${PEOPLE_ROWS}+` : people} people in ${roomLabel(room)}? Send the message again to confirm.`;
 }
 
 /** Checks a post against a length limit in UTF-8 bytes. @returns an error that says how far over it is; '' if it fits */

@@ -34,7 +34,7 @@ function countsAfterReading(room: RoomModel, from: number, through: number, view
     next += 1;
     if (!isOfOthers(viewer, entry)) continue;
     read += 1;
-    if (concerns(entry, viewer)) readMentions += 1;
+    if (concerns(entry)) readMentions += 1;
   }
   const isComplete = next > through && read <= unread && readMentions <= mentions;
   return isComplete ? { unread: unread - read, mentions: mentions - readMentions } : countUnread(room, through, viewer);
@@ -59,7 +59,7 @@ export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Vi
   const unreadNow = unread + missing + (countsAsUnread ? 1 : 0);
   return {
     unread: unreadNow,
-    mentions: mentions + (countsAsUnread && concerns(event, viewer) ? 1 : 0),
+    mentions: mentions + (countsAsUnread && concerns(event) ? 1 : 0),
     // The user's own message counts as read, unless there are unread messages before it.
     readThrough: unreadNow === 0 ? Math.max(readThrough, index) : readThrough,
     divider: unread === 0 && unreadNow > 0 ? readThrough : divider,
@@ -127,7 +127,7 @@ function countUnread(room: RoomModel, readThrough: number, viewer: Viewer): Coun
     loaded += 1;
     if (!isOfOthers(viewer, entry)) continue;
     others += 1;
-    if (concerns(entry, viewer)) mentions += 1;
+    if (concerns(entry)) mentions += 1;
   }
   const missing = Math.max(0, (lastLoggedEntry(room)?.index ?? 0) - readThrough - loaded);
   return { unread: missing + others, mentions };

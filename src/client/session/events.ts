@@ -3,10 +3,10 @@
  * docs/reference/json.md. Times are milliseconds since the epoch.
  */
 
-import type { MentionDetails } from '../../chat/notified';
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { DetailedOther, MessageMarks } from '../../chat/event-kinds';
+import type { MentionDetails } from '../../chat/notified';
 import type { QueryKind, QueryResult } from '../../chat/queries';
 import type { Range } from '../../chat/search-words';
 import type { ServerSummary } from '../../protocol/wire/client';

@@ -1,25 +1,26 @@
 /** Queries about mentions: which mentioned people are absent, and which messages belong in the user's inbox. */
 
-import { MAX_IN_CONVERSATION } from '../../chat/limits';
-import { hasWord, withoutCode } from '../../chat/mentions';
+import { findMentions } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
-import { ANYTHING } from '../../chat/search-query';
-import { MAX_NAME_UNITS, MAX_QUERIES } from '../../config/client-limits';
+import type { QueryKind, RowOf } from '../../chat/queries';
+import { MAX_NAME_UNITS } from '../../config/client-limits';
 import type { EffectQueue } from './effects';
-import { type FoundMessage, type InboxEvent, idOf, type MessageEvent } from './events';
+import { type InboxEvent, idOf, type MessageEvent } from './events';
 import type { Queries, QueryOptions } from './queries';
-import { findMessages } from './searches';
+import { eventOf, withLater } from './rooms';
 
-/** Matches `@nick`, except inside an email address or a URL. */
-const AT_NICK = /(?<![\p{L}\p{N}/_.-])@([\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,127})/gu;
+export const MAY_MENTION: ReadonlySet<string> = new Set(['message', 'action', 'edit']);
 
 /** Min interval between two warnings that the same mentioned person is absent from a room, in milliseconds. */
 const WARNING_INTERVAL_MS = 5 * 60_000;
-const MAX_REMEMBERED = 64;
-/** Max search results that are scanned for mentions of the user when the inbox is built. */
-const INBOX_FOUND = 400;
-/** Max messages in the inbox. */
-const INBOX_MESSAGES = 50;
+const MAX_REMEMBERED = 1024;
+/** With this many queries pending, nobody is checked for absence, so that bulk posts cannot fill the session's queue. */
+const BUSY_QUERIES = 32;
+/** The messages of the inbox are fetched by this many parallel queries, each for a range of at most `PAGE_MESSAGES`. */
+const PARALLEL_PAGES = 4;
+const PAGE_MESSAGES = 32;
+
+type MessageAddress = Pick<MessageEvent, 'room' | 'index'>;
 
 export class Mentions {
   /** When the servers were last queried about a person's absence, keyed by room and nick. */
@@ -32,52 +33,98 @@ export class Mentions {
 
   /** After the user posts a message, warns them with an `absent` event if somebody they @mentioned will not see it now. */
   onOwnMessage({ room, text }: Pick<MessageEvent, 'room' | 'text'>, nowMs: number): void {
-    if (!text.includes('@')) return;
-    for (const [key, atMs] of this.requested) if (nowMs - atMs > WARNING_INTERVAL_MS) this.requested.delete(key);
-    const named = Array.from(withoutCode(text).matchAll(AT_NICK), ([, nick = '']) => fold(nick.replace(/\.+$/, '')));
-    const nicks = [...new Set(named)]
-      .filter((nick) => nick !== 'here' && !this.requested.has(`${room} ${nick}`))
-      .slice(0, MAX_IN_CONVERSATION);
-    const name = [room, ...nicks].join(' ');
-    if (nicks.length === 0 || this.requested.size >= MAX_REMEMBERED || name.length > MAX_NAME_UNITS) return;
-    for (const nick of nicks) this.requested.set(`${room} ${nick}`, nowMs);
-    if (this.queries.size >= MAX_QUERIES) return;
+    // Only the servers know which words are nicks, so collect all that the parser tries.
+    const words: string[] = [];
+    findMentions(text, (word) => void words.push(word));
+    if (words.length === 0 || this.queries.size >= BUSY_QUERIES) return;
+    for (const [key, atMs] of this.requested) {
+      if (nowMs - atMs <= WARNING_INTERVAL_MS) break;
+      this.requested.delete(key);
+    }
+    let name = room;
+    for (const nick of words.sort((a, b) => a.length - b.length).map(fold)) {
+      if (this.requested.size >= MAX_REMEMBERED || name.length + nick.length >= MAX_NAME_UNITS) break;
+      if (this.requested.has(`${room} ${nick}`)) continue;
+      this.requested.set(`${room} ${nick}`, nowMs);
+      name += ` ${nick}`;
+    }
+    if (name === room) return;
     this.queries.sendQuery({ type: 'query', what: 'absent', name }, { onError: () => {} }, ({ what, rows }) => {
       if (what === 'absent' && rows.length > 0) this.out.emit({ type: 'answer', what, name, rows });
     });
   }
 
-  /** Builds the inbox, by searching the user's rooms for their nick, and emits it as an `inbox` event. */
-  inbox(nick: string, options: QueryOptions): void {
-    const { queries } = this;
-    queries.sendQuery({ type: 'query', what: 'unread', name: '' }, options, (answer) => {
-      const all = answer.what === 'unread' ? answer.rows : [];
-      const conversations = all
+  /** Fetches the inbox, and emits it as an `inbox` event. */
+  inbox(options: QueryOptions): void {
+    this.queries.sendQuery({ type: 'query', what: 'unread', name: '' }, options, (answer) => {
+      const conversations = (answer.what === 'unread' ? answer.rows : [])
         .filter(({ name }) => isConversation(name))
         .map(({ name, messages, read }) => ({ room: name, unread: messages - read }));
-      const readIn = new Map(all.map(({ name, read }) => [name, read]));
-      const query = { ...ANYTHING, text: `"${nick}"`, onlyJoined: true, before: 0, limit: INBOX_FOUND };
-      const emitInbox = (found: readonly FoundMessage[]) => {
-        const mentions = found
-          .filter(
-            (message) =>
-              readIn.has(message.room) && (message.nickNow ?? message.nick) !== nick && hasWord(message.text, [nick]),
-          )
-          .map(({ matches, ...message }) =>
-            message.index > (readIn.get(message.room) ?? 0) ? { ...message, unread: true as const } : message,
-          );
-        this.out.emit({ type: 'inbox', conversations, messages: latestOf(mentions), ...idOf(options.origin) });
-      };
-      findMessages(queries, query, { onError: () => emitInbox([]) }, ({ messages }) => emitInbox(messages));
+      this.completeInbox(conversations, { origin: options.origin });
     });
   }
-}
 
-/** Trims the inbox to its max size, dropping the oldest read messages before any unread one. Returns them in log order. */
-export function latestOf(messages: InboxEvent['messages']): InboxEvent['messages'] {
-  const inOrder = (a: MessageEvent, b: MessageEvent) => a.position - b.position;
-  return messages
-    .toSorted((a, b) => Number(a.unread ?? false) - Number(b.unread ?? false) || inOrder(a, b))
-    .slice(-INBOX_MESSAGES)
-    .sort(inOrder);
+  private completeInbox(conversations: InboxEvent['conversations'], options: QueryOptions): void {
+    this.list('notifications', options, (notifications) =>
+      this.list('threads', options, (followed) => {
+        const roots = followed
+          .filter(({ unread, muted }) => unread > 0 && !muted)
+          .map(({ room, root, unread }) => ({ room, index: root, unread }));
+        this.fetch([...notifications, ...roots], (find) => {
+          const messages = notifications.flatMap((row) => {
+            const message = find(row);
+            return !message || message.deleted ? [] : { ...message, ...(row.unread && { unread: true as const }) };
+          });
+          const threads = roots.flatMap((row) => {
+            const root = find(row);
+            return root ? { room: row.room, root, unread: row.unread } : [];
+          });
+          this.out.emit({ type: 'inbox', conversations, messages, threads, ...idOf(options.origin) });
+        });
+      }),
+    );
+  }
+
+  /** Queries a list. It is empty if the server is too old to have it. */
+  private list<What extends QueryKind>(
+    what: What,
+    { origin }: QueryOptions,
+    then: (rows: readonly RowOf<What>[]) => void,
+  ): void {
+    const onError = (code: string, message: string) =>
+      code === 'upgrading' ? then([]) : this.out.emitError(code, message, origin);
+    this.queries.sendQuery({ type: 'query', what, name: '' }, { origin, onError }, ({ rows }) =>
+      then(rows as readonly RowOf<What>[]),
+    );
+  }
+
+  /** Fetches messages, with one query for those that are close together. */
+  private fetch(
+    wanted: readonly MessageAddress[],
+    then: (find: (one: MessageAddress) => MessageEvent | undefined) => void,
+  ): void {
+    const found = new Map<string, MessageEvent>();
+    const find = ({ room, index }: MessageAddress) => found.get(`${index} ${room}`);
+    let left = wanted.toSorted((a, b) => b.index - a.index);
+    let running = PARALLEL_PAGES;
+    const next = (): void => {
+      if (!left[0]) {
+        running -= 1;
+        return running === 0 ? then(find) : undefined;
+      }
+      const { room, index } = left[0];
+      const near = left.filter((one) => one.room === room && one.index <= index && one.index > index - PAGE_MESSAGES);
+      left = left.filter((one) => !near.includes(one));
+      const limit = index + 1 - Math.min(...near.map((one) => one.index));
+      const id = this.queries.queryHistory({ room, before: index + 1, limit }, (events, later) => {
+        for (const event of events.map(eventOf))
+          if (event?.type === 'message') found.set(`${event.index} ${room}`, withLater(event, later));
+        // A page of long messages may end early.
+        left.push(...near.filter((one) => one.index < index && !find(one)));
+        next();
+      });
+      if (id === undefined) next();
+    };
+    for (let lane = 0; lane < PARALLEL_PAGES; lane += 1) next();
+  }
 }

@@ -29,7 +29,7 @@ export function search(queries: Queries, out: EffectQueue, request: SearchQuery,
   );
 }
 
-export function findMessages(
+function findMessages(
   queries: Queries,
   query: ParsedQuery & { readonly before: number; readonly limit: number },
   options: QueryOptions,

@@ -29,7 +29,7 @@ import { Erasures } from './erasures';
 import { isOtherLog, NO_ORIGIN, OTHER_LOG, SESSION_GONE, SESSION_SHARED } from './events';
 import { GapDetector } from './gaps';
 import { Identity, type IdentityOptions } from './identity';
-import { Mentions } from './mention-queries';
+import { MAY_MENTION, Mentions } from './mention-queries';
 import { Outages } from './outages';
 import { acksIn, Posts } from './posts';
 import { Queries, type Query } from './queries';
@@ -301,7 +301,7 @@ export class ClientSession {
     if (query.type === 'search') search(this.queries, this.out, query, options);
     else if (query.type === 'thread') this.queries.thread(query, options);
     else if (query.type === 'query' && messageListOf(query.what)) this.queries.listMessages(query, options);
-    else if (query.type === 'inbox') this.mentions.inbox(this.nick, options);
+    else if (query.type === 'inbox') this.mentions.inbox(options);
     else this.queries.sendQuery(query, options);
     return this.out.take();
   }
@@ -660,7 +660,8 @@ export class ClientSession {
     if (found > 0) this.queries.onRemoved(found);
     this.gaps.onEvent(event, isOwn, event.session === identity.session);
     this.rooms.onEvent(event, isOwn);
-    if (event.session === identity.session && event.kind === 'message') this.mentions.onOwnMessage(event, this.nowMs);
+    if (event.session === identity.session && MAY_MENTION.has(event.kind))
+      this.mentions.onOwnMessage(event, this.nowMs);
     if (event.kind === 'renamed') this.markers.onNameFreed(event.room, event.text);
     if (event.kind === 'room-deleted') this.markers.onNameFreed(event.room);
   }

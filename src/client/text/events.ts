@@ -240,10 +240,14 @@ export function settingsLines(answer: AnswerEvent<'own-settings'>, before: OwnSe
 }
 
 /** Formats the inbox: unread direct conversations, then mentions. */
-export function inboxLines({ conversations, messages }: InboxEvent, ignored: Ignored): readonly string[] {
+export function inboxLines({ conversations, messages, threads }: InboxEvent, ignored: Ignored): readonly string[] {
   const waiting = conversations.filter(({ room }) => !isIgnored(ignored, { nick: room.slice(1) }));
   const rows = [
     ...waiting.map(({ room, unread }) => `${sanitizeLine(room)}: ${counted(unread, 'unread message')}`),
+    ...threads.map(
+      ({ root, unread }) =>
+        `${whereOf(root)} ${sanitizeLine(quotation(root.index, root))}: ${unread} unread in the thread`,
+    ),
     ...withoutIgnored(ignored, messages).map(
       (message) =>
         `${message.unread ? 'unread: ' : ''}${dateTimeOf(message.time)} ${whereOf(message)} ${sanitizeLine(quotation(message.index, message))}`,

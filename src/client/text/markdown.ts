@@ -2,7 +2,9 @@
  * Parses a message's Markdown into blocks and spans, which the terminal UI and the web app render. No HTML is ever produced.
  * People paste logs and paths into a chat, so anything that is not clearly meant as Markdown stays as it was typed (ADR 38).
  */
+
 import MarkdownIt from 'markdown-it';
+import type { Mention } from '../../chat/notified';
 import { linksIn } from './links';
 
 export interface Span {
@@ -10,6 +12,8 @@ export interface Span {
   readonly bold?: boolean;
   readonly italic?: boolean;
   readonly code?: boolean;
+  /** Set if the span is a mention: the number of the person, or 0 for `@channel` and `@here`. */
+  readonly mention?: number;
   /** The link's target. It always has a scheme that is safe to open. */
   readonly href?: string | undefined;
 }
@@ -92,7 +96,40 @@ function newParser(more: readonly string[]): Parser {
   return parser;
 }
 
-export function blocksOf(typed: string): readonly Block[] {
+/** Stands for a mention, by its place in the list, while a text is parsed. No message can contain these control characters. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: our own marks
+const PLACEHOLDER = /@\u0003(\d+)\u0004/g;
+
+/** @param all the mentions that the message has recorded. `typed` may be only the beginning of its text */
+export function blocksOf(typed: string, all: readonly Mention[] = []): readonly Block[] {
+  const mentions = all.filter(({ to }) => to <= typed.length);
+  if (mentions.length === 0) return parse(typed);
+  const marked = mentions.reduceRight(
+    (text, { from, to }, at) => `${text.slice(0, from)}@\u0003${at}\u0004${text.slice(to)}`,
+    typed,
+  );
+  const mentionAt = (at: string) => {
+    const { person, from, to } = mentions[Number(at)] as Mention;
+    return { text: typed.slice(from, to), mention: person };
+  };
+  const restored = (text: string) => text.replace(PLACEHOLDER, (_, at) => mentionAt(at).text);
+  const split = (span: Span): readonly Span[] => {
+    if (span.href) return [{ ...span, text: restored(span.text), href: restored(span.href) }];
+    const parts = span.text
+      .split(PLACEHOLDER)
+      .map((text, at) => ({ ...span, ...(at % 2 === 0 ? { text } : mentionAt(text)) }));
+    return parts.filter(({ text }) => text !== '');
+  };
+  const restore = (block: Block): Block => {
+    if (block.type === 'code') return { ...block, text: restored(block.text) };
+    return block.type === 'text'
+      ? { ...block, spans: block.spans.flatMap(split) }
+      : { ...block, blocks: block.blocks.map(restore) };
+  };
+  return parse(marked).map(restore);
+}
+
+function parse(typed: string): readonly Block[] {
   if (!MAY_BE_MARKED.test(typed)) return [{ type: 'text', spans: [{ text: typed }] }];
   const text = withFencesAlone(typed);
   const nested =

@@ -3,7 +3,6 @@
 import { badgesOf, type MessageMarks } from '../../chat/event-kinds';
 import type { Badge } from '../../chat/feature';
 import type { OwnSettings } from '../../chat/features/settings';
-import { hasWord, isForAllHere } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
 import type { Level } from '../../chat/notification-levels';
 import type { MessageEvent } from '../session/events';
@@ -16,10 +15,6 @@ export interface Viewer {
   readonly session: string;
   readonly nick: string;
   readonly ignored: Ignored;
-  /** Extra words that count as a mention, like the user's nick. */
-  readonly highlights: readonly string[];
-  /** The log position at which the user came online. `@here` counts as a mention only in later messages. */
-  readonly onlineAfter?: number | undefined;
 }
 
 /** Whether the viewer posted the message. Messages from their other sessions are recognized by the nick. */
@@ -32,28 +27,19 @@ export function isOfOthers(viewer: Viewer, message: MessageEvent): boolean {
   return !isOwn(viewer, message) && !isIgnored(viewer.ignored, message);
 }
 
-type Mentioned = Pick<Viewer, 'nick' | 'highlights' | 'onlineAfter'>;
-
-/** Whether the message is a direct message or mentions the viewer. */
-export function concerns(message: MessageEvent, viewer: Mentioned): boolean {
-  return isConversation(message.room) || mentions(message, viewer);
-}
-
-function mentions(
-  { text, position }: MessageEvent,
-  { nick, highlights, onlineAfter = Number.POSITIVE_INFINITY }: Mentioned,
-): boolean {
-  return hasWord(text, [nick, ...highlights]) || (position > onlineAfter && isForAllHere(text));
+/** Whether the message is a direct message or notifies its reader. */
+export function concerns(message: MessageEvent): boolean {
+  return isConversation(message.room) || message.notifies !== undefined;
 }
 
 /** Whether to highlight somebody else's message as a mention. Never for direct messages, which all address the viewer. */
 export function isMention(message: MessageEvent, viewer: Viewer): boolean {
-  return !isConversation(message.room) && isOfOthers(viewer, message) && mentions(message, viewer);
+  return !isConversation(message.room) && isOfOthers(viewer, message) && concerns(message);
 }
 
 /** Whether somebody else's new message should trigger a notification in a room with this notification level. */
-export function notifies(message: MessageEvent, viewer: Mentioned, level: Level): boolean {
-  return level === 'all' || (level === 'mentions' && mentions(message, viewer));
+export function notifies(message: MessageEvent, level: Level): boolean {
+  return message.notifies ? level !== 'muted' : level === 'all' && !message.threadOnly;
 }
 
 // ---- Ignored people ---------------------------------------------------------------------------------------------

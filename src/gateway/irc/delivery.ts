@@ -1,7 +1,6 @@
 /** Sends the events of a chat session to one IRC client: first the messages that the client missed, and then live events. */
 
 import type { Command } from '../../chat/commands';
-import { isForAllHere } from '../../chat/mentions';
 import { conversationName, fold, isConversation, isGroup, nicksIn } from '../../chat/names';
 import type { ClientEvent, MessageEvent, RoomEvent, WelcomeEvent } from '../../client/session/events';
 import { answerLines, outageText } from '../../client/text/events';
@@ -139,14 +138,21 @@ export class Delivery {
 
   private onMessage(message: MessageEvent): void {
     const { connection } = this;
-    const { room, author, nick, text } = message;
+    const { room, nick } = message;
     // The client's own message arrives here only if it was not posted with PRIVMSG, such as the message for an INVITE.
     if (message.session === connection.session.id) return this.echo(message, connection.unlabeled);
     if (isGroup(room)) void connection.openChannel(room);
     connection.write(...linesOfMessage(message, connection));
-    // IRC clients highlight only their own nick, so turn an @here mention into a notice that contains the nick.
-    if (author !== connection.me.author && !isTwoPersonConversation(room) && isForAllHere(text))
-      connection.write({ command: 'NOTICE', params: [targetOf(room), `${connection.nick}: ${nick} mentioned @here`] });
+    // IRC clients highlight only their own nick, so a notice with the nick follows a message that notifies without it.
+    const reasons = {
+      mention: '',
+      everyone: `mentioned @${message.everyone}`,
+      reply: 'replied in a thread that you follow',
+      keyword: 'used one of your keywords',
+    };
+    const reason = message.notifies && reasons[message.notifies];
+    if (reason && !isTwoPersonConversation(room))
+      connection.write({ command: 'NOTICE', params: [targetOf(room), `${connection.nick}: ${nick} ${reason}`] });
     this.onSent(message);
   }
 

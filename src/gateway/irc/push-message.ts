@@ -18,7 +18,7 @@ const EMPTY_CACHE = new GatewayCache();
 export function ircMessage(push: DuePush, server: string): PushMessage {
   const { form, nick, ended } = push;
   const message = messageOf(push);
-  if (message) return { payload: payloadOf(message, nick), ended: [] };
+  if (message) return { payload: payloadOf(message, nick), ended: ended.map(({ position }) => position) };
   const isReportable = ({ why }: EndedNotification) => why === 'read' || (why === 'deleted' && form === 'irc-redact');
   const last = ended.findLast(isReportable);
   // Select the notifications that this push dismisses. A push holds only one IRC line (a REDACT for one message, or a MARKREAD

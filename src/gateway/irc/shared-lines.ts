@@ -1,6 +1,5 @@
 /** A cache of formatted IRC lines, so that a room event is formatted once per set of capabilities and not once per client. */
 
-import { isForAllHere } from '../../chat/mentions';
 import type { MessageEvent } from '../../client/session/events';
 import type { Connection } from './connection';
 import type { LoggedEvent } from './history';
@@ -22,8 +21,8 @@ interface Shared {
 
 /** Whether a room message yields the same IRC lines for all clients with these capabilities, except its author. */
 export function isSameForAllClients(message: MessageEvent, capabilities: ReadonlySet<string>): boolean {
-  // Two things differ per client: a reply's quotation comes from the client's own cache, and an @here notice has its nick.
-  return !needsQuotation(message, capabilities) && !isForAllHere(message.text);
+  // Two things differ per client: a reply's quotation comes from the client's own cache, and the notice after a message that notifies it has its nick.
+  return !needsQuotation(message, capabilities) && !message.notifies;
 }
 
 export class SharedLines {

@@ -195,6 +195,7 @@ export class PushSender {
 /** The delivery result to record in the log. A push that was rejected for good is recorded as done, to prevent retries. */
 function outcomeOf(result: Delivery['result'], position: number, ended: readonly number[]) {
   if (result === 'taken') return { result: 'done', shown: position, ended } as const;
-  if (result === 'refused') return { result: 'done', shown: 0, ended: position > 0 ? [position] : ended } as const;
+  if (result === 'refused')
+    return { result: 'done', shown: 0, ended: position > 0 ? [position, ...ended] : ended } as const;
   return { result, shown: 0, ended: [] };
 }

@@ -3,12 +3,12 @@
  * client receives its events in position order: in one message, or in one per room if that is cheaper.
  */
 
-import { hasNotified } from '../../chat/notified';
-import { detailsFor, reasonFor } from '../../chat/notify';
 import { ALL_MESSAGE_KINDS } from '../../chat/event-kinds';
 import type { Applied, EventRun, Outcome } from '../../chat/events';
 import type { PersonKey } from '../../chat/ids';
 import { isConversation } from '../../chat/names';
+import { hasNotified } from '../../chat/notified';
+import { detailsFor, reasonFor } from '../../chat/notify';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
 import { mayRead } from '../../chat/visibility';
@@ -34,7 +34,10 @@ export interface Delivery {
 export function deliveriesOf(applied: Applied, chat: ChatState, clients: AssignedClients): readonly Delivery[] {
   const shared = sharedDeliveries(applied, chat, clients);
   if (applied.runs.some(hasNotified)) return personalized(shared, chat);
-  return shared.map(({ clients, runs }) => ({ clients, runs: runs.map((run) => viewOf(run, clients[0]?.person ?? '', chat)) }));
+  return shared.map(({ clients, runs }) => ({
+    clients,
+    runs: runs.map((run) => viewOf(run, clients[0]?.person ?? '', chat)),
+  }));
 }
 
 /** Splits deliveries, so that the clients of each are notified by the same events for the same reasons. */
@@ -47,7 +50,10 @@ function personalized(deliveries: readonly Delivery[], chat: ChatState): readonl
         const person = chat.people.get(client.person);
         pushTo(alike, notifying.map((run) => reasonFor(run, person)).join(), client);
       }
-      return Array.from(alike.values(), (same) => ({ clients: same, runs: runs.map((run) => viewOf(run, same[0]?.person ?? '', chat)) }));
+      return Array.from(alike.values(), (same) => ({
+        clients: same,
+        runs: runs.map((run) => viewOf(run, same[0]?.person ?? '', chat)),
+      }));
     }),
   );
 }
@@ -136,9 +142,7 @@ function grouped({ runs, audiences }: Applied, chat: ChatState, clients: Assigne
   if (!isPersonal && MESSAGE_COST * stretches.length + addressees < MESSAGE_COST * groups.size + stretchesFor.size) {
     return stretches.flatMap(({ audience, from, to }) => {
       const listeners = live.get(audience) ?? [];
-      return listeners.length === 0
-        ? []
-        : { clients: listeners, runs: runs.slice(from, to) };
+      return listeners.length === 0 ? [] : { clients: listeners, runs: runs.slice(from, to) };
     });
   }
   return [...groups.values()];

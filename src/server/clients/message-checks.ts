@@ -5,7 +5,6 @@
  * Mentions and threads are resolved in the same step (resolve.ts). Later groups of the same session queue behind the lookup, to preserve their order.
  */
 
-import { entriesOf, type ResolvedGroup, refersToMessages, resolveTexts, resolveWithHistory } from './resolve';
 import { type Group, messagesNeededBy } from '../../chat/commands';
 import type { ChatEvent, CheckedMessage } from '../../chat/events';
 import { MESSAGE_KINDS } from '../../chat/features/messages';
@@ -17,6 +16,7 @@ import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
 import { payerFor } from './invitation-tree-rate';
+import { entriesOf, type ResolvedGroup, refersToMessages, resolveTexts, resolveWithHistory } from './resolve';
 
 type Found = Pick<ResolvedGroup, 'messages' | 'resolved'>;
 
@@ -51,7 +51,8 @@ export class MessageChecks {
     for (let first = waiting[0]; first; first = waiting[0]) {
       const { group, bytes } = first;
       const { chat } = this.context;
-      if (messagesNeededBy(group).length > 0 || refersToMessages(chat, group)) return this.check(client, group, waiting);
+      if (messagesNeededBy(group).length > 0 || refersToMessages(chat, group))
+        return this.check(client, group, waiting);
       waiting.shift();
       const resolved = resolveTexts(chat, client.person, group);
       if (resolved.length === 0) this.onChecked(client, group, bytes);

@@ -3,7 +3,15 @@
  * that receives the group does it, and logs the result (ADR 51).
  */
 
-import { carriedBy, countOf, type Entry, type Group, type GroupCommand, type PlainCommand, unbatched } from '../../chat/commands';
+import {
+  carriedBy,
+  countOf,
+  type Entry,
+  type Group,
+  type GroupCommand,
+  type PlainCommand,
+  unbatched,
+} from '../../chat/commands';
 import type { EventRun } from '../../chat/events';
 import { Settings } from '../../chat/features/settings';
 import { Threads } from '../../chat/features/threads';
@@ -57,19 +65,36 @@ function postsOf(command: GroupCommand | PlainCommand, needsTexts: (room: string
 
 /** Whether the group has replies or follows a thread, so that it needs `resolveWithHistory`. */
 export function refersToMessages(chat: ChatState, { commands }: Group): boolean {
-  return !chat.isLegacy && commands.some((command) => carriedBy(command).some((one) => one.type === 'follow' || ('target' in one && one.target)));
+  return (
+    !chat.isLegacy &&
+    commands.some((command) =>
+      carriedBy(command).some((one) => one.type === 'follow' || ('target' in one && one.target)),
+    )
+  );
 }
 
 /** Finds the mentions and keywords in a text. @param room a room's key */
-export function resolveText(chat: ChatState, room: string, text: string): Pick<Resolution, 'mentions' | 'everyone' | 'keyword'> {
+export function resolveText(
+  chat: ChatState,
+  room: string,
+  text: string,
+): Pick<Resolution, 'mentions' | 'everyone' | 'keyword'> {
   const { keywords } = chat.table(Settings);
   const owners = keywords.owners.size === 0 ? [] : keywords.ownersIn(text).map((key) => chat.people.get(key));
   const { mentions, everyone } = findMentions(text, (nick) => chat.personNamed(nick)?.number);
-  return { mentions, everyone, keyword: owners.filter((one) => isReachable(chat, one, room)).map(({ number }) => number) };
+  return {
+    mentions,
+    everyone,
+    keyword: owners.filter((one) => isReachable(chat, one, room)).map(({ number }) => number),
+  };
 }
 
 /** Resolves the texts of a group. Plain posts, which are most, are left out. `max`: how many people each list may have. */
-export function resolveTexts(chat: ChatState, sender: PersonKey, group: Group): readonly (Resolution & { post: Post; max: number })[] {
+export function resolveTexts(
+  chat: ChatState,
+  sender: PersonKey,
+  group: Group,
+): readonly (Resolution & { post: Post; max: number })[] {
   if (chat.isLegacy) return [];
   const { owners } = chat.table(Settings).keywords;
   const hasKeywords = (name: string) => {
@@ -107,8 +132,10 @@ export function* resolveWithHistory(store: Store, sender: PersonKey, group: Grou
     // The first command is always resolved in full, so that resending makes progress.
     const isAffordable = budget.lookups > 0 || resolution.seq === found[0]?.seq;
     if (index === 0) found.push(resolution);
-    else if (!room || index > room.messages || !isAffordable) found.push({ ...resolution, early: { room: post.room, index } });
-    else if (isEdit) found.push({ ...resolution, edited: yield* unlessDamaged(beforeEdit(store, room.key, index, max)) });
+    else if (!room || index > room.messages || !isAffordable)
+      found.push({ ...resolution, early: { room: post.room, index } });
+    else if (isEdit)
+      found.push({ ...resolution, edited: yield* unlessDamaged(beforeEdit(store, room.key, index, max)) });
     else found.push({ ...resolution, thread: yield* unlessDamaged(threadOf(store, room.key, index, max, budget)) });
     if (index > 0) budget.lookups -= 1;
   }
@@ -121,11 +148,20 @@ function* beforeEdit({ chat, history }: Store, room: string, index: number, max:
   const { root = message.target ?? 0, threadOnly = false, notified = {} } = storedDetails(message);
   // The text is parsed again because a message of 0.2.0 has recorded nothing.
   const { mentions, everyone, keyword } = resolveText(chat, room, message.texts.at(0));
-  const named = [...(notified.mention ?? []), ...mentions.flatMap(({ person }) => person || []), ...keyword].slice(0, max);
+  const named = [...(notified.mention ?? []), ...mentions.flatMap(({ person }) => person || []), ...keyword].slice(
+    0,
+    max,
+  );
   return { position: message.position, root, threadOnly, everyone, named, reply: notified.reply?.slice(0, max) ?? [] };
 }
 
-function* threadOf({ chat, history }: Store, room: string, index: number, max: number, budget: { lookups: number }): Work<Resolution['thread']> {
+function* threadOf(
+  { chat, history }: Store,
+  room: string,
+  index: number,
+  max: number,
+  budget: { lookups: number },
+): Work<Resolution['thread']> {
   const threads = chat.table(Threads);
   const writers: number[] = [];
   let root = index;
@@ -154,6 +190,9 @@ export function entriesOf(whole: ResolvedGroup): readonly Extract<Entry, { reado
   const firstSeq = group.firstSeq + half;
   return [
     { group: { ...group, commands: commands.slice(0, half) }, resolved: resolved.filter(({ seq }) => seq < firstSeq) },
-    { group: { ...group, firstSeq, commands: commands.slice(half) }, resolved: resolved.filter(({ seq }) => seq >= firstSeq) },
+    {
+      group: { ...group, firstSeq, commands: commands.slice(half) },
+      resolved: resolved.filter(({ seq }) => seq >= firstSeq),
+    },
   ].flatMap((part) => entriesOf({ ...whole, ...part }));
 }

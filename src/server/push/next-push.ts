@@ -1,5 +1,6 @@
 /** Computes the next push for a subscription. It depends only on the replicated state, so all servers and senders agree. */
 
+import { hasRead } from '../../chat/features/inbox';
 import {
   ACTIVE_MS,
   MAX_RETRY_MS,
@@ -7,17 +8,17 @@ import {
   type Subscriber,
   type Subscription,
 } from '../../chat/features/push';
-import { ReadMarkers } from '../../chat/features/read-markers';
 import { Settings } from '../../chat/features/settings';
 import type { PersonKey } from '../../chat/ids';
 import { isConversation } from '../../chat/names';
+import { levelOf } from '../../chat/notification-levels';
 import type { Person } from '../../chat/people';
 import { isPaused } from '../../chat/quiet-hours';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
 import { mayRead } from '../../chat/visibility';
 import type { EndedNotification } from '../../protocol/wire/pushes';
-import { levelOf, mayBePushed } from './recipients';
+import { mayBePushed } from './recipients';
 
 /** A person who is still active this long after an unpushed message is assumed to have seen it, and gets no push. */
 const ASSUME_SEEN_MS = 10 * 60_000;
@@ -84,11 +85,10 @@ function whyOver(
   { form, device }: Subscription,
   notification: PushNotification,
 ): EndedNotification['why'] | undefined {
-  const { room, index, time, isShown, isDeleted } = notification;
+  const { time, isShown, isDeleted } = notification;
   const isGone = isLost(chat, key, notification);
   // Idle windows and most IRC clients mark messages as read automatically, so also require user activity after the message.
-  const markers = chat.table(ReadMarkers).of(key);
-  const isRead = active.at >= time && markers.some((one) => one.room === room && one.index >= index);
+  const isRead = active.at >= time && hasRead(chat, chat.people.get(key) as Person, notification);
   if (!isShown) return isDeleted || isGone || isRead || active.at > time + ASSUME_SEEN_MS ? 'quietly' : undefined;
   if (isDeleted) return 'deleted';
   // The web app closes its own notifications, so the device on which the message was read needs no push.

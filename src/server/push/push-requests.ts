@@ -237,9 +237,15 @@ export class PushRequests {
     if (due.type === 'ended') return { ...push, message: [], ended: due.notifications };
     const stored = messages.get(due.notification.position);
     const run = stored && shown([stored])[0];
-    if (run?.position !== due.notification.position || !isPostedMessage(run) || run.kind === 'deleted')
-      return { ...push, message: [], ended: [endedNotification(chat, subscriber, due.notification, 'quietly')] };
+    const ended = [endedNotification(chat, subscriber, due.notification, 'quietly')];
+    if (!run || run.position > due.notification.position || !isPostedMessage(run) || run.kind === 'deleted')
+      return { ...push, message: [], ended };
     const short = { ...run, texts: Texts.of([clipped(run.texts.at(0), MESSAGE_UNITS)]) };
-    return { ...push, message: [presentViewOf(short, person, chat)], ended: [] };
+    // The gateway reports the position of the message as shown. A notification by an edit has a later one, so it ends with this push.
+    return {
+      ...push,
+      message: [presentViewOf(short, person, chat)],
+      ended: run.position < due.notification.position ? ended : [],
+    };
   }
 }

@@ -1,16 +1,18 @@
-/** Finds the subscriptions to notify of new messages. It applies the rule of client/text/relevance.ts to many people at once. */
+/** Finds the subscriptions to notify of new messages. Each message has recorded whom it notifies (chat/notify.ts). */
 
 import { isPostedMessage } from '../../chat/event-kinds';
 import type { ChatEvent } from '../../chat/events';
+import { WHOLE_ROOM } from '../../chat/features/inbox';
 import { MAX_NOTIFICATIONS, MAX_NOTIFIED, Pushes, type Subscription } from '../../chat/features/push';
-import { isForAllHere, wordsIn } from '../../chat/mentions';
+import { Settings } from '../../chat/features/settings';
+import { findMentions } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
-import { type Level, usualLevel } from '../../chat/notification-levels';
+import { type Level, levelOf } from '../../chat/notification-levels';
+import { reasonsOf, storedDetails } from '../../chat/notified';
 import { type Person, wasMember } from '../../chat/people';
 import { listenersOf, type Room } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
 import { mayRead } from '../../chat/visibility';
-import { addTo } from '../../lib/multimap';
 import type { PushesAnswer } from '../../protocol/wire/pushes';
 import type { Interval, Missed } from '../../store/history/reading';
 
@@ -26,8 +28,6 @@ type NewNotification = PushesAnswer['notifications'][number];
 interface Listener {
   readonly person: Person;
   readonly level: Level;
-  /** The words of the person's nick, usually just one. */
-  readonly words: readonly string[];
   readonly subscriptions: readonly Subscription[];
 }
 
@@ -35,12 +35,8 @@ interface Listener {
 interface Audience {
   readonly everybody: readonly Listener[];
   readonly ofAllMessages: readonly Listener[];
-  /** The subscribers who want only mentions, by the first word of their nick. */
-  readonly byWord: ReadonlyMap<string, ReadonlySet<Listener>>;
-}
-
-export function levelOf({ levels }: Person, room: string): Level {
-  return levels.find((one) => one.room === room)?.level ?? usualLevel(room);
+  /** The subscribers who have not muted the room, by their numbers. */
+  readonly byNumber: ReadonlyMap<number, Listener>;
 }
 
 /** Whether a person may be notified of a message: they can read its room, and have been a member since before it was posted. */
@@ -71,7 +67,10 @@ export function findNotifications(chat: ChatState, { events, through }: Missed) 
   for (const event of events) {
     const room = chat.roomsByKey.get(event.room);
     const isDeletion = event.kind === 'delete';
-    const isNewMessage = isPostedMessage(event) && event.kind !== 'deleted' && chat.time - event.time < OLDEST_MS;
+    const isNewMessage =
+      (isPostedMessage(event) || event.kind === 'edit') &&
+      event.kind !== 'deleted' &&
+      chat.time - event.time < OLDEST_MS;
     if (!room || !(isDeletion || isNewMessage)) continue;
     const audience = audiences.get(room.key) ?? audienceOf(chat, room);
     audiences.set(room.key, audience);
@@ -90,24 +89,26 @@ function audienceOf(chat: ChatState, room: Room): Audience {
   const everybody = listenersOf(room).flatMap((key) => {
     const [subscriber, person] = [chat.table(Pushes).of(key), chat.people.get(key)];
     if (!subscriber || !person) return [];
-    return { ...subscriber, person, level: levelOf(person, room.key), words: wordsIn(person.nick) };
+    return { ...subscriber, person, level: levelOf(person, room.key) };
   });
-  const byWord = new Map<string, Set<Listener>>();
-  for (const one of everybody) if (one.level === 'mentions') addTo(byWord, one.words[0] ?? '', one);
-  return { everybody, ofAllMessages: everybody.filter(({ level }) => level === 'all'), byWord };
+  const byNumber = new Map(everybody.filter(({ level }) => level !== 'muted').map((one) => [one.person.number, one]));
+  return { everybody, ofAllMessages: everybody.filter(({ level }) => level === 'all'), byNumber };
 }
 
-function notifiedBy(chat: ChatState, message: ChatEvent, room: Room, audience: Audience): readonly Listener[] {
-  const textWords = new Set(audience.byWord.size > 0 ? wordsIn(message.text) : []);
-  const named = [...textWords]
-    .flatMap((word) => [...(audience.byWord.get(word) ?? [])])
-    .filter(({ words }) => words.every((word) => textWords.has(word)));
-  const isHere = ({ level, person }: Listener) =>
-    level === 'mentions' && chat.sessionsOf(person.key).some(({ online, since }) => online && since < message.position);
-  const here = isForAllHere(message.text) ? audience.everybody.filter(isHere) : [];
+function notifiedBy(chat: ChatState, event: ChatEvent, room: Room, audience: Audience): readonly Listener[] {
+  const { notified, everyone, threadOnly } = storedDetails(event);
+  const listenersIn = (people: readonly number[]) =>
+    people.includes(WHOLE_ROOM)
+      ? [...audience.byNumber.values()]
+      : people.flatMap((one) => audience.byNumber.get(one) ?? []);
+  if (event.kind === 'edit') return listenersIn(notified?.added ?? []);
+  // While servers of 0.2.0 take part, messages record nothing.
+  const people = chat.isLegacy
+    ? findMentions(event.text, (nick) => chat.personNamed(nick)?.number).mentions.map(({ person }) => person)
+    : [...reasonsOf(notified).keys()];
   // A subscription keeps only `MAX_NOTIFICATIONS` notifications, so skip a message that later ones in the room would evict at once.
-  const ofAll = room.messages - message.index < MAX_NOTIFICATIONS ? audience.ofAllMessages : [];
-  return [...new Set([...ofAll, ...named, ...here])];
+  const ofAll = !threadOnly && room.messages - event.index < MAX_NOTIFICATIONS ? audience.ofAllMessages : [];
+  return [...new Set([...ofAll, ...listenersIn(everyone === 'channel' ? [WHOLE_ROOM] : people)])];
 }
 
 function newNotifications(
@@ -118,10 +119,11 @@ function newNotifications(
   const { position, author } = message;
   const nick = fold(message.nick);
   const to = listeners
+    .filter(({ person }) => !chat.table(Settings).ignores(person.key, author))
     .filter(({ person }) => person.number !== author && mayBePushed(chat, person, message))
     .flatMap(({ subscriptions }) => subscriptions)
     .filter(({ through, ignored }) => through < position && !ignored.includes(nick));
-  return inParts(message, false, to);
+  return inParts(message.kind === 'edit' ? { ...message, index: message.target ?? 0 } : message, false, to);
 }
 
 function endedNotifications({ room, target }: ChatEvent, listeners: readonly Listener[]): readonly NewNotification[] {

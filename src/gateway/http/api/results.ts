@@ -2,9 +2,12 @@
  * The JSON that the API returns, for the OpenAPI document. The details of events come from the features. The other fields are those
  * of client/session/events.ts, and the compiler fails if one is missing here.
  */
+
 import { Attachment } from '../../../chat/attachments';
 import { KINDS } from '../../../chat/event-kinds';
+import { MENTION_DETAILS } from '../../../chat/notified';
 import type * as events from '../../../client/session/events';
+import type { Fields } from '../../../lib/schema';
 import { count, flag, listOf, oneOf, optional, record, text } from '../../../lib/schema';
 import { ServerSummary } from '../../../protocol/wire/client';
 import { arrayOf, fieldsOf, type JsonSchema, objectOf, type Properties, ref } from './json-schema';
@@ -50,6 +53,7 @@ const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['messages'][num
   thread: optional(record({ count, nicks: listOf(text), lastTime: count, lastIndex: count })),
   replies: optional(listOf(count)),
   reactions: optional(listOf(record({ emoji: text, by: listOf(record({ nick: text, author: optional(count) })) }))),
+  ...MENTION_DETAILS,
   pinnedBy: optional(text),
   matches: optional(listOf(listOf(count))),
   unread: optional(flag),
@@ -111,6 +115,7 @@ export const RESULTS = {
   inbox: {
     conversations: listOf(record({ room: text, unread: count })),
     messages: MESSAGES,
+    threads: listOf(record({ room: text, root: record(MESSAGE as Fields), unread: count })),
   } satisfies Describes<events.InboxEvent>,
   place: { room: text, time: count, index: count, position: optional(count) } satisfies Describes<events.PlaceEvent>,
   why: {
