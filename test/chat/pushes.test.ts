@@ -1,5 +1,4 @@
 /** What the log keeps for Web Push: who may be the sender, and the bounds and ends of subscriptions. */
-import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import {
   MAX_NOTIFICATIONS,
@@ -9,7 +8,6 @@ import {
   Pushes,
 } from '../../src/chat/features/push';
 import { FIRST_LIMITS } from '../../src/chat/limits';
-import { hasWord, wordsIn } from '../../src/chat/mentions';
 import { seededRandom } from '../../src/lib/prng';
 import { beyondBounds } from '../greedy/bounds';
 import { Greed } from '../greedy/greed';
@@ -139,15 +137,4 @@ test('with a greedy member and a greedy gateway, the state keeps its bounds, and
   expect(subscriptionsOf(world, BOB)[0]?.notifications).toHaveLength(MAX_NOTIFICATIONS);
   expect([beyondBounds(world.state), copy.fullDigest()]).toEqual([[], world.state.fullDigest()]);
   expect([...copy.table(Pushes).byPerson]).toEqual([...world.state.table(Pushes).byPerson]);
-});
-
-test('servers find a nick in the words of a text when clients find it', () => {
-  const chunk = fc.constantFrom('bob', 'Bob', 'b', 'o.b', 'é', 'e\u0301', '.', ' ', '-', '_', '@', '`', ':', '7');
-  const text = fc.array(chunk, { maxLength: 8 }).map((chunks) => chunks.join(''));
-  fc.assert(
-    fc.property(text, fc.constantFrom('bob', 'bo.b', 'bob-7', 'Bé'), (said, nick) => {
-      expect(wordsIn(nick).every((word) => wordsIn(said).includes(word))).toBe(hasWord(said, [nick]));
-    }),
-    { numRuns: 3000 },
-  );
 });

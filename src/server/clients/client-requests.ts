@@ -5,6 +5,7 @@
 
 import { countOfAll, type Group, versionNeededBy } from '../../chat/commands';
 import { type ChatEvent, type EventRun, runOf } from '../../chat/events';
+import { ownRoomFormerlyNamed } from '../../chat/features/membership';
 import { maySend } from '../../chat/features/push';
 import { Files, isWhole } from '../../chat/features/uploads';
 import type { PersonKey, SessionId } from '../../chat/ids';
@@ -199,7 +200,15 @@ export class ClientRequests {
       return refuse('upgrading', message);
     }
     if (commands.some(({ type }) => type === 'messages' || type === 'direct')) this.typing.onSubmit(client);
+    for (const command of commands)
+      if (command.type === 'join' && !command.create) this.sendPresentName(client, command.room);
     this.checks.add(client, group, request.group);
+  }
+
+  /** A member's join by a former name causes no event, so the client must be told under which name the room's events arrive. */
+  private sendPresentName(client: AssignedClient, former: string): void {
+    const room = ownRoomFormerlyNamed(this.context.chat, client.person, former);
+    if (room) this.context.sendTo(client, { type: 'renamed', former, name: room.name });
   }
 
   private onChecked(client: AssignedClient, { session: id, firstSeq, commands }: Group, entry: Uint8Array): void {

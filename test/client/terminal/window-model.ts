@@ -1,5 +1,6 @@
 /** For tests: a window's state after a story of events. */
 
+import { findMentions } from '../../../src/chat/mentions';
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/settings';
 import type { ChatModel } from '../../../src/client/model/model';
 import type { RoomModel } from '../../../src/client/model/room';
@@ -16,8 +17,11 @@ export const OTHER = '00000000000000bb';
 
 export function message(fields: Partial<MessageEvent>): MessageEvent {
   const index = fields.index ?? 1;
+  // A server marks the messages that notify Alice.
+  const { mentions, everyone } = findMentions(fields.text ?? '', (nick) => (/^alice$/i.test(nick) ? 1 : undefined));
   return {
     type: 'message',
+    ...(mentions.length > 0 && { notifies: everyone ? 'everyone' : 'mention' }),
     position: index,
     room: 'lobby',
     index,
