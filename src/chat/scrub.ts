@@ -1,9 +1,9 @@
 /** Strips erased content from events (ADR 37). */
 
-import { storedDetails } from './notified';
 import { type Erasure, type ReplacedText, TOPIC } from './erasure';
 import { ALL_MESSAGE_KINDS, isPostedMessage, outlivesTarget, replyIn, WITH_ERASED_TEXT } from './event-kinds';
 import { changeMessages, type EventRun, sliceRun } from './events';
+import { storedDetails } from './notified';
 import { replyDetailsIn } from './replies';
 import { Texts, utf8Length } from './text';
 
@@ -59,7 +59,10 @@ type Content = Pick<EventRun, 'texts' | 'details'>;
 /** The text and details that a message has after an edit. */
 export function afterEdit(message: Content, edit: Content): Content {
   const { mentions, everyone, notified } = storedDetails(edit);
-  return { texts: edit.texts, details: JSON.stringify({ ...storedDetails(message), edited: true, mentions, everyone, notified }) };
+  return {
+    texts: edit.texts,
+    details: JSON.stringify({ ...storedDetails(message), edited: true, mentions, everyone, notified }),
+  };
 }
 
 /** @returns undefined if the message already has the edit's content, so that its segment need not be written again */

@@ -120,7 +120,7 @@ describe('attention', () => {
       type: 'inbox',
       conversations: [{ room: '@carol', unread: 2 }],
       messages: [said('@here lunch'), said('alice: a secret', 3)].map((one) => ({ ...one, unread: true })),
-threads: [],
+      threads: [],
     });
     expect(rows(story).slice(1)).toEqual([
       '> new @carol           2 unread messages',

@@ -1,7 +1,7 @@
 /** For tests: a window's state after a story of events. */
 
-import { findMentions } from '../../../src/chat/mentions';
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/settings';
+import { findMentions } from '../../../src/chat/mentions';
 import type { ChatModel } from '../../../src/client/model/model';
 import type { RoomModel } from '../../../src/client/model/room';
 import { roomsOf } from '../../../src/client/model/rooms';
