@@ -19,6 +19,7 @@ import { Locks } from '../../src/chat/features/locks';
 import { Pins } from '../../src/chat/features/pins';
 import { Pushes } from '../../src/chat/features/push';
 import { ReadMarkers } from '../../src/chat/features/read-markers';
+import { Settings } from '../../src/chat/features/settings';
 import type { SessionId } from '../../src/chat/ids';
 import { ChatMachine } from '../../src/chat/machine';
 import { ANONYMOUS_MS } from '../../src/chat/people';
@@ -326,6 +327,7 @@ export function everything(state: ChatMachine) {
     markers: state.table(ReadMarkers).rows(),
     locks: state.table(Locks).rows(),
     usedKeys: state.table(UsedKeys).rows(),
+    settings: state.table(Settings).rows(),
     ownBudgets: state.table(OwnBudgets).rows(),
     pins: state.table(Pins).rows(),
     pushes: [state.table(Pushes).sender, state.table(Pushes).size, ...state.table(Pushes).byPerson.values()],
