@@ -1,5 +1,6 @@
 /** Read markers: shared by all clients of a person, and invisible to others. */
 
+import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { type Command, toGroupCommands } from '../../src/chat/commands';
 import { LEGACY_MAX_MARKERS, MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
 import { ChatMachine } from '../../src/chat/machine';
@@ -133,6 +134,17 @@ test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
 });
 
 describe('bounds', () => {
+  test('a marker lives as long as its membership, however many one has', () => {
+    const world = talked();
+    world.apply({ type: 'version', version: PROTOCOL_VERSION });
+    const rooms = Array.from({ length: MARKERS_PER_ROW - 1 }, (_, at) => `r${at}`);
+    world.does(ALICE, read('lobby', 1), read('@bob', 1));
+    for (const room of rooms) world.does(ALICE, { type: 'join', room }, say(room, 'hi'), read(room, 1));
+    expect(known(ChatMachine.restore(chunksOf(world.state)))).toEqual(['lobby', '@bob', ...rooms].map((room) => [room, 1]));
+    world.does(ALICE, { type: 'leave', room: 'lobby', text: '' });
+    expect(known(world.state)?.[0]).toEqual(['@bob', 1]);
+  });
+
   test('by the rules of 0.2.0, one person keeps the markers that were changed most recently', () => {
     const markers = new ChatMachine().table(ReadMarkers);
     for (let room = 0; room < MARKERS_PER_ROW; room += 1) markers.advance('a', { room: `${room}`, index: 1 });

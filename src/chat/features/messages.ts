@@ -6,6 +6,7 @@ import { Attachment } from '../attachments';
 import { command, event, feature, internal, listed, messageKind, query, type Result } from '../feature';
 import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTES } from '../limits';
 import { isConversation, nicksIn, numberIn } from '../names';
+import { MENTION_DETAILS } from '../notified';
 import { isBot, type Person } from '../people';
 import { noSuchMessage, notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf } from '../preconditions';
 import type { Refusal } from '../refusals';
@@ -25,7 +26,7 @@ const tags = optional(textTo(MAX_TAGS_BYTES));
 /** The index of the message replied to, even a deleted one. An invalid index is refused, or ignored if IRC `tags` are set. */
 const target = WireTarget;
 /** Extra fields of a message. `edited` marks a stored message returned with its latest text, and `bot` a bot or webhook post. */
-const DETAILS = { tags, edited: optional(flag), bot: optional(flag), ...REPLY_DETAILS };
+const DETAILS = { tags, edited: optional(flag), bot: optional(flag), ...REPLY_DETAILS, ...MENTION_DETAILS };
 
 /** The client-side form of a message to a room. On the wire, consecutive ones are batched into one command. */
 export const Say = typedPost('say', { room: text, text, kind: MessageKind, tags, target });

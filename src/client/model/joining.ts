@@ -63,7 +63,6 @@ export function onWelcome(model: ChatModel, { nick, person, session, position, r
     person,
     session,
     position: Math.max(model.position, position),
-    onlineAfter: model.onlineAfter ?? position,
   };
   // Conversations are opened by their rows of the sidebar.
   const opened = rooms.filter((name) => !isConversation(name) || findRoom(next, name)).reduce(openJoinedRoom, next);

@@ -1,4 +1,5 @@
 /** Applies the server's list of the user's rooms and conversations, and decides when a row must be fetched again. Pure. */
+import { isFavourite } from './settings';
 import { fold, isConversation, nicksIn, numberedName } from '../../chat/names';
 import type { SidebarRow } from '../../protocol/wire/sidebar';
 import type { MessageEvent, RoomEvent, SidebarEvent } from '../session/events';
@@ -63,7 +64,7 @@ function withConversations(before: ChatModel, rows: readonly SidebarRow[]): Chat
     const room = findRoom(model, row.room);
     const isUnwanted = row.closed || nicksIn(row.room).every((nick) => isIgnored(model.settings.ignored, { nick }));
     const isListed = row.unread > 0 || !isUnwanted;
-    if (!room && isListed && free > 0) {
+    if (!room && ((isListed && free > 0) || isFavourite(model, { key: fold(row.room) }))) {
       model = openRoom(model, row.room);
       free -= 1;
     } else if (room && !isListed && isIdle(model, room) && lastIndexOf(room) <= row.messages) {
@@ -73,9 +74,9 @@ function withConversations(before: ChatModel, rows: readonly SidebarRow[]): Chat
   return model;
 }
 
-/** Whether a conversation can be closed without disturbing the user: it is not shown, and has nothing unsent. */
-export function isIdle({ current }: ChatModel, { key, echoes, draft }: RoomModel): boolean {
-  return key !== current.key && echoes.length === 0 && draft === '';
+/** Whether a conversation can be closed without disturbing the user: it is neither shown nor a favourite, and has nothing unsent. */
+export function isIdle(model: ChatModel, { key, echoes, draft }: RoomModel): boolean {
+  return key !== model.current.key && !isFavourite(model, { key }) && echoes.length === 0 && draft === '';
 }
 
 function withRow(before: RoomModel, row: SidebarRow, isShown: boolean, viewer: Viewer): RoomModel {

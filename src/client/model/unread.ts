@@ -52,9 +52,9 @@ export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Vi
   if (missing < 0) return { readThrough };
   const isNew = countsAsUnread(event, viewer);
   const unread = room.unread + missing + Number(isNew);
-  if (unread === 0 || (isSeen && room.unread === 0)) return { readThrough: index };
-  const mentions = room.mentions + Number(isNew && concerns(event, viewer));
-  const first = room.unread === 0 && {
+  if (isSeen && room.unread === 0) return { readThrough: index };
+  const mentions = room.mentions + Number(isNew && concerns(event));
+  const first = room.unread === 0 && unread > 0 && {
     divider: readThrough,
     opensAtUnread: room.opensAtUnread || !earlier,
   };
@@ -119,7 +119,7 @@ function countUnread(room: RoomModel, readThrough: number, viewer: Viewer): Coun
   // Loaded messages are more recent than the server's count: some may have been deleted since.
   const unread = Math.min(Math.max(expected, left.unread), left.unread + left.missing);
   const expectedMentions = counted.conversation ? unread : counted.mentions - counted.replyMentions - read.mentions;
-  const mentions = Math.min(Math.max(expectedMentions, 0), unread);
+  const mentions = Math.max(expectedMentions, 0);
   return { unread: unread + later.unread + later.missing, mentions: mentions + later.mentions };
 }
 
@@ -131,7 +131,7 @@ function countLoaded(room: RoomModel, after: number, through: number, viewer: Vi
     missing -= 1;
     if (!countsAsUnread(message, viewer)) continue;
     unread += 1;
-    if (concerns(message, viewer)) mentions += 1;
+    if (concerns(message)) mentions += 1;
   }
   return { missing, unread, mentions };
 }

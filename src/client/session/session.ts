@@ -29,7 +29,7 @@ import { Erasures } from './erasures';
 import { idOf, isOtherLog, NO_ORIGIN, type Origin, OTHER_LOG, SESSION_GONE, SESSION_SHARED } from './events';
 import { GapDetector } from './gaps';
 import { Identity, type IdentityOptions } from './identity';
-import { Mentions } from './mention-queries';
+import { MAY_MENTION, Mentions } from './mention-queries';
 import { Outages } from './outages';
 import { acksIn, Posts } from './posts';
 import { Queries, type Query } from './queries';
@@ -158,7 +158,7 @@ export class ClientSession {
     this.gaps = new GapDetector(queries, out);
     this.outages = new Outages(this.gaps, this.outstanding, out);
     this.erasures = new Erasures(queries, out);
-    this.mentions = new Mentions(queries, out);
+    this.mentions = new Mentions(queries, out, this.sidebar);
     this.saver = outbox && new SessionSaver(identity, posts, reader, this.rooms, out);
     if (resumed) this.saver?.restore(resumed);
     this.isRestored = identity.isOpened;
@@ -313,7 +313,7 @@ export class ClientSession {
     else if (query.type === 'sidebar') this.querySidebar(query, origin);
     else if (query.type === 'thread') this.queries.thread(query, options);
     else if (query.type === 'query' && messageListOf(query.what)) this.queries.listMessages(query, options);
-    else if (query.type === 'inbox') this.mentions.inbox(this.nick, options);
+    else if (query.type === 'inbox') this.mentions.inbox(options);
     else this.queries.sendQuery(query, options);
     return this.out.take();
   }
@@ -694,7 +694,8 @@ export class ClientSession {
     if (found > 0) this.queries.onRemoved(found);
     this.gaps.onEvent(event, isOwn, event.session === identity.session);
     this.rooms.onEvent(event, isOwn);
-    if (event.session === identity.session && event.kind === 'message') this.mentions.onOwnMessage(event, this.nowMs);
+    if (event.session === identity.session && MAY_MENTION.has(event.kind))
+      this.mentions.onOwnMessage(event, this.nowMs);
     if (event.kind === 'renamed') this.markers.onNameFreed(event.room, event.text);
     if (event.kind === 'room-deleted') this.markers.onNameFreed(event.room);
   }

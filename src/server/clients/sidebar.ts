@@ -17,7 +17,7 @@ import { runsOf } from '../../store/history/block';
 import { eventOfRoom, messageAt, readBelow } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../context';
-import { levelOf } from '../push/recipients';
+import { levelOf } from '../../chat/notification-levels';
 
 /** Counting stops beyond this many unread messages in a room. */
 export const MAX_COUNTED = 999;

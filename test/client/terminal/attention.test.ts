@@ -111,7 +111,7 @@ describe('attention', () => {
   });
 
   test('@here is not for somebody who came later', () => {
-    expect(away().change({ onlineAfter: 2 }).hear(said('@here')).chat.current.mentions).toBe(0);
+    expect(away().hear({ ...said('@here'), notifies: undefined }).chat.current.mentions).toBe(0);
   });
 
   test('the inbox lists what waits, forgets what is deleted, and leads there', () => {
@@ -119,7 +119,8 @@ describe('attention', () => {
     story.hear({
       type: 'inbox',
       conversations: [{ room: '@carol', unread: 2 }],
-      messages: [said('alice: a secret', 3)],
+      messages: [said('@here lunch'), said('alice: a secret', 3)].map((one) => ({ ...one, unread: true })),
+      threads: [],
     });
     expect(rows(story).slice(1)).toEqual([
       '> new @carol           2 unread messages',
