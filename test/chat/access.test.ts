@@ -510,7 +510,9 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
       return runQuery({ type: 'chunk', id: 1, file, index: 0, bytes: new Uint8Array(0) }).length > 0;
     }
     case 'sidebar':
-      return ['', room].some((name) => JSON.stringify(runQuery({ type: kind, id: 1, room: name, from: 0, watch: false })).includes(`"room":"${room}"`));
+      return ['', room].some((name) =>
+        JSON.stringify(runQuery({ type: kind, id: 1, room: name, from: 0, watch: false })).includes(`"room":"${room}"`),
+      );
     case 'deliver':
       return textsIn(server.toldTo(numberOf(who), 'deliver')).includes(`later in ${room}`);
     case 'typing':

@@ -1,11 +1,11 @@
 /** Read markers: shared by all clients of a person, and invisible to others. */
 
-import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { type Command, toGroupCommands } from '../../src/chat/commands';
 import { LEGACY_MAX_MARKERS, MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
 import { ChatMachine } from '../../src/chat/machine';
 import { conversationKey } from '../../src/chat/rooms';
 import { SchemaError } from '../../src/lib/schema';
+import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { keyFor } from '../people';
 import { runQuery } from './queries';
 import { ALICE, BOB, id, say, verdicts, World } from './world';
@@ -140,7 +140,9 @@ describe('bounds', () => {
     const rooms = Array.from({ length: MARKERS_PER_ROW - 1 }, (_, at) => `r${at}`);
     world.does(ALICE, read('lobby', 1), read('@bob', 1));
     for (const room of rooms) world.does(ALICE, { type: 'join', room }, say(room, 'hi'), read(room, 1));
-    expect(known(ChatMachine.restore(chunksOf(world.state)))).toEqual(['lobby', '@bob', ...rooms].map((room) => [room, 1]));
+    expect(known(ChatMachine.restore(chunksOf(world.state)))).toEqual(
+      ['lobby', '@bob', ...rooms].map((room) => [room, 1]),
+    );
     world.does(ALICE, { type: 'leave', room: 'lobby', text: '' });
     expect(known(world.state)?.[0]).toEqual(['@bob', 1]);
   });

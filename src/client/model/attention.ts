@@ -1,16 +1,16 @@
 /** Notification levels of rooms, the inbox, and typing indicators. Pure. */
 
-import { fold, isConversation, nicksIn } from '../../chat/names';
+import { fold, isConversation } from '../../chat/names';
 import { type Level, usualLevel } from '../../chat/notification-levels';
 import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { linkTo } from '../commands/history-location';
 import type { AnswerEvent, InboxEvent, TypingEvent } from '../session/events';
 import { isIgnored } from '../text/relevance';
-import { type Effect, noEffects, sendQuery, type Updated } from './effects';
+import { type Effect, noEffects, type Updated } from './effects';
 import { goToPlace } from './goto';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
-import { changeRooms, findRoom, NO_ROOM, notice, openRoom, showRoom, viewerOf } from './rooms';
+import { changeRooms, findRoom, NO_ROOM, notice, openRoom, showRoom } from './rooms';
 
 export interface Attention {
   /** Notification levels that differ from the default, by room key. Kept for rooms that are opened later. */
@@ -74,7 +74,6 @@ export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'
 export type InboxItem = InboxEvent['conversations' | 'messages' | 'threads'][number];
 
 export function onInbox(model: ChatModel, { conversations, messages: found, threads }: InboxEvent): ChatModel {
-  const viewer = viewerOf(model);
   // The servers' read markers may lag behind the local read position.
   const messages = found.map((one) => {
     const { unread, ...message } = one;
@@ -83,8 +82,7 @@ export function onInbox(model: ChatModel, { conversations, messages: found, thre
   });
   const waiting = conversations
     .map(({ room, unread }) => ({ room, unread: findRoom(model, room)?.unread ?? unread }))
-    .filter(({ unread }) => unread > 0)
-    .filter(({ room }) => findRoom(model, room) || !nicksIn(room).some((nick) => isIgnored(viewer.ignored, { nick })));
+    .filter(({ unread }) => unread > 0);
   return { ...model, inbox: { conversations: waiting, messages, threads } };
 }
 

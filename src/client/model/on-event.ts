@@ -15,7 +15,7 @@ import {
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
-import { announceLevelChange, LEVELS_ID, onAbsent, onInbox, onLevels, onTyping } from './attention';
+import { announceLevelChange, onAbsent, onInbox, onLevels, onTyping } from './attention';
 import { onAllRooms } from './completion';
 import { onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';

@@ -54,7 +54,11 @@ function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Up
   const effects = [...gap, ...recountOnServer(room, event)];
   const stopped = before.typists.length > 0 ? onTyping(before, { ...event, on: false }) : before;
   const isDirect = isConversation(room.name);
-  const stored = replaceRoom(stopped, room, isDirect ? { ...longer, latest: Math.max(room.latest, event.position) } : longer);
+  const stored = replaceRoom(
+    stopped,
+    room,
+    isDirect ? { ...longer, latest: Math.max(room.latest, event.position) } : longer,
+  );
   const isInPlace = !isDirect || [...stored.rooms.keys()].find(isConversation) === room.key;
   const changed = isInPlace ? stored : inDisplayOrder(stored);
   const isOwnInvitation = event.invitation !== undefined && event.session === before.session;
@@ -144,7 +148,9 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   const effects = queriesAbout(event.room);
   // A room that already has a member list was joined before, so there is no need to switch to it or announce it.
   if (room?.people.length) return { model, effects };
-  return andThen({ model: onEntered(inDisplayOrder(model), event), effects }, (next) => resumeAfterJoin(next, event.room));
+  return andThen({ model: onEntered(inDisplayOrder(model), event), effects }, (next) =>
+    resumeAfterJoin(next, event.room),
+  );
 }
 
 function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {

@@ -1,6 +1,7 @@
 /** Decides what the user has read, opens a room at its first unread message, and sends read markers to the servers. Pure. */
-import { isConversation } from '../../chat/names';
+
 import type { Command } from '../../chat/commands';
+import { isConversation } from '../../chat/names';
 import { type Effect, noEffects, type Updated } from './effects';
 import { showFirstUnread } from './goto';
 import { messageAt, scrollToEnd } from './messages';
@@ -29,7 +30,7 @@ export function markVisibleRead(before: ChatModel, model: ChatModel, visible: Vi
   if (readThrough === undefined || room.awaitsMarker || room.isKeptUnread || !isLooking(model)) return noEffects(model);
   if (unread === 0) return noEffects(lastIndexOf(room) > readThrough ? changeCurrent(model, markAllRead) : model);
   // While missed messages are replayed, each one is at the bottom of the screen for too short a time to be read.
-  if (!isUpToDate(model) && model.position !== before.position) return  noEffects(model);
+  if (!isUpToDate(model) && model.position !== before.position) return noEffects(model);
   if (hasScrolledToEnd(before, model)) return noEffects(changeCurrent(model, markAllRead));
   const viewer = viewerOf(model);
   const firstUnread = firstUnreadAfter(room, readThrough, viewer);
@@ -84,7 +85,9 @@ export function markEverythingRead(model: ChatModel): Updated {
 export function sendReadMarkers(model: ChatModel): Updated {
   const { current, rooms } = model;
   if (model.newlyRead.length === 0) return noEffects(model);
-  const effects = [...new Set(model.newlyRead.flatMap(({ key }) => (key === current.key ? current : (rooms.get(key) ?? []))))]
+  const effects = [
+    ...new Set(model.newlyRead.flatMap(({ key }) => (key === current.key ? current : (rooms.get(key) ?? [])))),
+  ]
     .filter(isAhead)
     .map(({ name, readThrough = 0 }): Effect => ({ type: 'read', room: name, index: readThrough }));
   return { model: { ...model, newlyRead: [] }, effects };

@@ -1,5 +1,5 @@
 /** Applies the server's list of the user's rooms and conversations, and decides when a row must be fetched again. Pure. */
-import { isFavourite } from './settings';
+
 import { fold, isConversation, nicksIn, numberedName } from '../../chat/names';
 import type { SidebarRow } from '../../protocol/wire/sidebar';
 import type { MessageEvent, RoomEvent, SidebarEvent } from '../session/events';
@@ -8,6 +8,7 @@ import { type Effect, sendQuery } from './effects';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import { closeRoom, findRoom, inDisplayOrder, openRoom, roomsOf, viewerOf, withCurrentName } from './rooms';
+import { isFavourite } from './settings';
 import { lastIndexOf, markReadTo } from './unread';
 
 /** Max open direct conversations. Anybody can open one by messaging the user, so the list could otherwise grow unbounded. */

@@ -54,10 +54,11 @@ export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Vi
   const unread = room.unread + missing + Number(isNew);
   if (isSeen && room.unread === 0) return { readThrough: index };
   const mentions = room.mentions + Number(isNew && concerns(event));
-  const first = room.unread === 0 && unread > 0 && {
-    divider: readThrough,
-    opensAtUnread: room.opensAtUnread || !earlier,
-  };
+  const first = room.unread === 0 &&
+    unread > 0 && {
+      divider: readThrough,
+      opensAtUnread: room.opensAtUnread || !earlier,
+    };
   return { unread, mentions, readThrough, ...first };
 }
 

@@ -1,6 +1,5 @@
 /** Queries about mentions: which mentioned people are absent, and which messages belong in the user's inbox. */
 
-import type { Sidebar } from './sidebar';
 import { findMentions } from '../../chat/mentions';
 import { fold, isConversation } from '../../chat/names';
 import type { QueryKind, RowOf } from '../../chat/queries';
@@ -9,6 +8,7 @@ import type { EffectQueue } from './effects';
 import { type InboxEvent, idOf, type MessageEvent } from './events';
 import type { Queries, QueryOptions } from './queries';
 import { eventOf, withLater } from './rooms';
+import type { Sidebar } from './sidebar';
 
 export const MAY_MENTION: ReadonlySet<string> = new Set(['message', 'action', 'edit']);
 
@@ -59,9 +59,10 @@ export class Mentions {
   /** Fetches the inbox, and emits it as an `inbox` event. */
   inbox(options: QueryOptions): void {
     this.sidebar.fetch({ room: '' }, options, (rows) => {
+      // Replies are listed with their threads.
       const conversations = rows
-        .filter(({ room, unread, level }) => isConversation(room) && unread > 0 && level !== 'muted')
-        .map(({ room, unread }) => ({ room, unread }));
+        .filter(({ room, unread, replies, level }) => isConversation(room) && unread > replies && level !== 'muted')
+        .map(({ room, unread, replies }) => ({ room, unread: unread - replies }));
       this.completeInbox(conversations, { origin: options.origin });
     });
   }

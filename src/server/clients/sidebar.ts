@@ -6,6 +6,7 @@ import { ClosedConversations, ReadMarkers } from '../../chat/features/read-marke
 import { Settings } from '../../chat/features/settings';
 import type { PersonKey } from '../../chat/ids';
 import { isConversation, numberedName } from '../../chat/names';
+import { levelOf } from '../../chat/notification-levels';
 import type { Person } from '../../chat/people';
 import { conversationNumber, type Room } from '../../chat/rooms';
 import { withoutErased } from '../../chat/scrub';
@@ -17,7 +18,6 @@ import { runsOf } from '../../store/history/block';
 import { eventOfRoom, messageAt, readBelow } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../context';
-import { levelOf } from '../../chat/notification-levels';
 
 /** Counting stops beyond this many unread messages in a room. */
 export const MAX_COUNTED = 999;

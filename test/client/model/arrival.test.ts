@@ -9,7 +9,7 @@ import { afterChange, opening } from '../../../src/client/model/update';
 import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { sidebar, message, OWN, roomEvent, Story, TIME } from '../terminal/window-model';
+import { message, OWN, roomEvent, Story, sidebar, TIME } from '../terminal/window-model';
 
 jest.mock('../../../src/chat/names', () => {
   const names = jest.requireActual('../../../src/chat/names');

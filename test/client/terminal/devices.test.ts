@@ -5,7 +5,7 @@ import type { ClientEvent, MessageEvent } from '../../../src/client/session/even
 import { openWindow } from '../../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { sidebar, ignoring, message, OTHER, OWN, roomEvent, Story } from './window-model';
+import { ignoring, message, OTHER, OWN, roomEvent, Story, sidebar } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
@@ -21,9 +21,10 @@ const elsewhere = { nick: 'alice', session: OTHER };
 
 describe('a new window', () => {
   const markers: ClientEvent = sidebar(
-      { room: 'lobby', read: 3, messages: 5 },
-      { room: 'dev', read: 2, messages: 5 }, { room: '@bob', messages: 5 },
-    );
+    { room: 'lobby', read: 3, messages: 5 },
+    { room: 'dev', read: 2, messages: 5 },
+    { room: '@bob', messages: 5 },
+  );
   const pages = ['lobby', 'dev', '@bob'].map(
     (room): ClientEvent => ({
       type: 'history',
@@ -186,10 +187,7 @@ describe('a conversation', () => {
   test.each(['/join lobby', '/close'])(
     'begins anew when the next anonymous user has the same nick, after %s',
     (typed) => {
-      const story = Story.online().hear(
-        sidebar({ room: '@gus', read: 2 }),
-        ...messages('@gus', 1, 2),
-      );
+      const story = Story.online().hear(sidebar({ room: '@gus', read: 2 }), ...messages('@gus', 1, 2));
       story
         .press('M-2')
         .enter(typed)

@@ -2,7 +2,7 @@
 
 import { MAX_ENTRIES } from '../../../src/client/model/messages';
 import type { RoomModel } from '../../../src/client/model/room';
-import { sidebar, message, OWN, Story, TIME } from './window-model';
+import { message, OWN, Story, sidebar, TIME } from './window-model';
 
 const lobby = (story: Story) => story.rooms[0] as RoomModel;
 const echoes = (story: Story) => lobby(story).echoes.map(({ text, state }) => `${text} ${state}`);
@@ -127,7 +127,10 @@ describe('a window that continues an earlier one', () => {
       { what: 'names', name: 'Lobby' },
     ]);
     story.hear(online).press('M-2', 'M-1', 'M-2', 'M-1');
-    expect(requested()).toMatchObject([{ type: 'history', room: 'dev', before: 0 }, { what: 'names', name: 'dev' }]);
+    expect(requested()).toMatchObject([
+      { type: 'history', room: 'dev', before: 0 },
+      { what: 'names', name: 'dev' },
+    ]);
     // Nobody says who came and went meanwhile.
     story.hear(sidebar({ room: 'Lobby', read: 7 }), { ...online, state: 'waiting' }, online);
     expect(requested()).toMatchObject([{ what: 'names', name: 'Lobby' }]);

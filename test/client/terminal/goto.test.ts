@@ -172,7 +172,8 @@ describe('the row above the first message', () => {
   test('says how many earlier messages there are', () => {
     const story = Story.online()
       .hear(message({ room: 'dev', index: 41 }))
-      .press('M-2').hear(emptyPage);
+      .press('M-2')
+      .hear(emptyPage);
     expect(rows(story)[0]).toBe(' -- 40 earlier messages: PgUp loads them');
     story.press('pageup');
     expect(rows(story)[0]).toBe(' -- loading earlier messages');
@@ -189,7 +190,8 @@ describe('the row above the first message', () => {
   test('describes one earlier message in the singular', () => {
     const story = Story.online()
       .hear(message({ room: 'dev', index: 2 }))
-      .press('M-2').hear(emptyPage);
+      .press('M-2')
+      .hear(emptyPage);
     expect(rows(story)[0]).toBe(' -- 1 earlier message: PgUp loads it');
   });
 
@@ -515,7 +517,8 @@ describe('conversations', () => {
 
   test('are no more than a hundred: the first one goes in which nothing is being said', () => {
     const story = Story.online();
-    for (let at = 0; at < 100; at += 1) story.hear(message({ room: `@n${at}`, nick: `n${at}`, index: 1, position: 2 + at }));
+    for (let at = 0; at < 100; at += 1)
+      story.hear(message({ room: `@n${at}`, nick: `n${at}`, index: 1, position: 2 + at }));
     story.enter('/query n0').type('a draft').press('M-1');
     story.hear(message({ room: '@more', nick: 'more', index: 1 }));
     const names = story.rooms.map(({ name }) => name);

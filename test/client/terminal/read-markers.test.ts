@@ -1,7 +1,7 @@
 /** How far a person has read is shared by all their windows. */
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { sidebar, message, OWN, roomEvent, Story, TIME } from './window-model';
+import { message, OWN, roomEvent, Story, sidebar } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -94,8 +94,12 @@ test('what was read before the servers answered is told, also if they have no ma
 
 describe('a room with 300 unread messages', () => {
   const all = Array.from({ length: 400 }, (_, at) => message({ index: at + 1, text: `line ${at + 1}` }));
-  const shown = (story: Story) => rows(story).flatMap((row) => / line (\d+)$/.exec(row)?.[1] ?? []).map(Number);
-  const posted = (story: Story) => story.effects().flatMap((effect) => (effect.type === 'post' ? [effect.command] : []));
+  const shown = (story: Story) =>
+    rows(story)
+      .flatMap((row) => / line (\d+)$/.exec(row)?.[1] ?? [])
+      .map(Number);
+  const posted = (story: Story) =>
+    story.effects().flatMap((effect) => (effect.type === 'post' ? [effect.command] : []));
 
   /** Answers all queries for the history of the lobby. */
   function served(story: Story): Story {
@@ -103,7 +107,9 @@ describe('a room with 300 unread messages', () => {
       if (effect.type !== 'query' || effect.query.type !== 'history' || effect.query.room !== 'lobby') continue;
       const older = all.slice(0, (effect.query.before || 401) - 1);
       const messages = older.slice(-effect.query.limit);
-      served(story.hear({ type: 'history', room: 'lobby', messages, more: older.length > messages.length, id: effect.id }));
+      served(
+        story.hear({ type: 'history', room: 'lobby', messages, more: older.length > messages.length, id: effect.id }),
+      );
     }
     return story;
   }
@@ -123,14 +129,20 @@ describe('a room with 300 unread messages', () => {
   test('stays unread after a jump to a late message and an answer to it, but not after /latest', () => {
     const story = opened();
     const { unread } = story.chat.current;
-    story.enter('/goto #399').enter('on it').hear(message({ index: 401 }));
+    story
+      .enter('/goto #399')
+      .enter('on it')
+      .hear(message({ index: 401 }));
     expect(story.chat.current).toMatchObject({ unread: unread + 1, scrolled: undefined });
     expect(story.enter('/latest').chat.current).toMatchObject({ unread: 0, readThrough: 401 });
   });
 
   test.each(['here', 'elsewhere'])('keeps what was marked unread %s until the person returns to it', (where) => {
-    const story = opened().enter('/latest').hear(sidebar({ read: 400 }));
-    if (where === 'here') expect(posted(story.enter('/unread #398'))).toEqual([{ type: 'mark-unread', room: 'lobby', index: 398 }]);
+    const story = opened()
+      .enter('/latest')
+      .hear(sidebar({ read: 400 }));
+    if (where === 'here')
+      expect(posted(story.enter('/unread #398'))).toEqual([{ type: 'mark-unread', room: 'lobby', index: 398 }]);
     story.hear(sidebar({ read: 397, messages: 400 }), message({ index: 401 }));
     expect([story.rooms[0]?.unread, story.press('M-2', 'M-1').rooms[0]?.unread]).toEqual([4, 0]);
   });
@@ -161,13 +173,21 @@ test('a room that is not loaded adds live messages to the count, and has it rene
 });
 
 test('direct messages are listed by recency, and renamed and closed on all devices', () => {
-  const [bob, eve] = [{ room: '@bob', conversation: 7, latest: 5, read: 1 }, { room: '@eve', latest: 6, read: 1 }];
+  const [bob, eve] = [
+    { room: '@bob', conversation: 7, latest: 5, read: 1 },
+    { room: '@eve', latest: 6, read: 1 },
+  ];
   const story = coming(['lobby']).hear(sidebar(bob, eve));
   const names = () => story.rooms.map(({ name }) => name).join(' ');
   expect(names()).toBe('lobby @eve @bob');
   story.hear(message({ room: '@rob', conversation: 7, index: 2, position: 9 }));
   expect(names()).toBe('lobby @rob @eve');
-  story.hear(sidebar({ ...eve, closed: true })).press('M-2').effects();
-  expect(story.enter('/leave').effects()).toMatchObject([{ command: { type: 'close-conversation', room: '@rob', index: 2 } }]);
+  story
+    .hear(sidebar({ ...eve, closed: true }))
+    .press('M-2')
+    .effects();
+  expect(story.enter('/leave').effects()).toMatchObject([
+    { command: { type: 'close-conversation', room: '@rob', index: 2 } },
+  ]);
   expect(names()).toBe('lobby');
 });

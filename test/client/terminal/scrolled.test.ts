@@ -4,7 +4,7 @@ import { MAX_ENTRIES, MAX_ENTRIES_SCROLLED } from '../../../src/client/model/mes
 import type { RoomModel } from '../../../src/client/model/room';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { sidebar, message, OWN, roomEvent, Story } from './window-model';
+import { message, OWN, roomEvent, Story, sidebar } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: that is what it looks for
 const SGR = /\u001b\[[\d;]*m/g;

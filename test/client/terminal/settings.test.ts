@@ -203,7 +203,9 @@ describe('/ignore', () => {
 
   test('unread counts change with the list of ignored people', () => {
     const story = Story.online().hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 0, position: 2 }));
-    story.press('M-2').hear(message({ index: 2, position: 5, text: 'alice!' }), message({ index: 3, position: 6, nick: 'zoe' }));
+    story
+      .press('M-2')
+      .hear(message({ index: 2, position: 5, text: 'alice!' }), message({ index: 3, position: 6, nick: 'zoe' }));
     const prefer = (nicks: readonly string[]) => story.hear(ignoring(...nicks)).rooms[0];
     expect(prefer(['bob'])).toMatchObject({ unread: 1, mentions: 0 });
     expect(prefer([])).toMatchObject({ unread: 2, mentions: 1 });

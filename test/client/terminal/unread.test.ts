@@ -4,7 +4,7 @@ import type { RoomModel } from '../../../src/client/model/room';
 import type { HistoryEvent, MessageEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { sidebar, message, OTHER, OWN, roomEvent, Story } from './window-model';
+import { message, OTHER, OWN, roomEvent, Story, sidebar } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const SGR = /\u001b\[[\d;]*m/g;
@@ -57,7 +57,10 @@ class Reader {
       story.hear(...this.said[room].slice(-20).map((message): MessageEvent => ({ ...message, earlier: true })));
       story.hear(roomEvent({ room, nick: 'alice', session: OWN, index: BEFORE, position: this.next() }));
     }
-    story.hear(sidebar(...ROOMS.map((room) => ({ room, read: BEFORE })))).press('M-1').effects();
+    story
+      .hear(sidebar(...ROOMS.map((room) => ({ room, read: BEFORE }))))
+      .press('M-1')
+      .effects();
   }
 
   private next(): number {
@@ -143,7 +146,10 @@ class Reader {
     const passed = this.said[current as RoomName].slice(met, Math.min(...inSight) - 1);
     const follows = passed.every(({ session, index }) => session === OWN && isHere(index));
     const isAllRead = !room.scrolled && ((wasScrolled && !room.highlighted) || this.seesArrival);
-    const beforeGap = inSight.filter((index) => index <= met || isAllRead || this.said[current as RoomName].slice(met, index).every((one) => isHere(one.index)));
+    const beforeGap = inSight.filter(
+      (index) =>
+        index <= met || isAllRead || this.said[current as RoomName].slice(met, index).every((one) => isHere(one.index)),
+    );
     if (this.isLooking && (follows || isAllRead)) this.met[current as RoomName] = Math.max(met, ...beforeGap);
     this.seesArrival = false;
     for (const effect of this.story.effects()) {

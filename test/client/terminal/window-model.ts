@@ -1,15 +1,15 @@
 /** For tests: a window's state after a story of events. */
 
-import { usualLevel } from '../../../src/chat/notification-levels';
-import type { SidebarRow } from '../../../src/protocol/wire/sidebar';
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/settings';
 import { findMentions } from '../../../src/chat/mentions';
+import { usualLevel } from '../../../src/chat/notification-levels';
 import type { ChatModel } from '../../../src/client/model/model';
 import type { RoomModel } from '../../../src/client/model/room';
 import { roomsOf } from '../../../src/client/model/rooms';
 import type { ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import type { Size, WindowEffect, WindowState } from '../../../src/client/terminal/state';
 import { openWindow, update, type WindowEvent } from '../../../src/client/terminal/update';
+import type { SidebarRow } from '../../../src/protocol/wire/sidebar';
 import { personRow } from '../rows';
 
 /** 09:10 in the time zone of the tests. */
@@ -68,7 +68,17 @@ export function sidebar(...rows: readonly Partial<SidebarRow>[]): ClientEvent {
     type: 'sidebar',
     rows: rows.map(({ room = 'lobby', read = 0, messages = read, ...fields }) => {
       const level = usualLevel(room);
-      return { ...facts, ...counts, room, level, read, messages, firstUnread: read + 1, unread: messages - read, ...fields };
+      return {
+        ...facts,
+        ...counts,
+        room,
+        level,
+        read,
+        messages,
+        firstUnread: read + 1,
+        unread: messages - read,
+        ...fields,
+      };
     }),
   };
 }
