@@ -4,6 +4,8 @@ import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { AnswerCommand, Command, PlainCommand } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
 import { MAX_UNERASED_OF_ONE } from '../../src/chat/limits';
+import type { MessageEvent } from '../../src/client/session/events';
+import { eventOf, withLater } from '../../src/client/session/rooms';
 import { executeTask } from '../../src/store/journal/file-tasks';
 import { KINDS } from '../../src/store/journal/files';
 import { personKey } from '../people';
@@ -283,4 +285,60 @@ test('why somebody wanted a lock is erased with them', async () => {
   await scene.settle();
   expect(await scene.inFiles()).toContain('staging');
   expect(await scene.inFiles()).not.toContain(SECRET);
+});
+
+describe('threads', () => {
+  const reply = (target: number, text = 'reply'): Command => ({
+    type: 'say',
+    room: 'lobby',
+    kind: 'message',
+    text,
+    target,
+  });
+
+  async function thread(scene: Scene, page = {}) {
+    scene.request(ANN, { type: 'thread', id: 1, room: 'lobby', index: 1, before: 0, after: 0, limit: 200, ...page });
+    await scene.work();
+    const { runs = [], ...answer } = scene.toldTo(ANN, 'thread').at(-1) ?? { more: false, moreAfter: false };
+    const events = eventsOf(runs);
+    const [root, ...replies] = events
+      .filter(({ kind }) => kind === 'message')
+      .map((one) => withLater(eventOf(one) as MessageEvent, events));
+    return { ...answer, summary: root?.thread, replies, indexes: replies.map(({ index }) => index) };
+  }
+
+  test('a long thread by one author is counted and paged completely, from files and from memory', async () => {
+    const scene = new Scene({ postBurst: 10_000 }).does(ANN, say('root'), say('deleted, to write a segment'));
+    for (let group = 0; group < 7; group += 1) {
+      scene.does(BOB, ...Array.from({ length: 100 }, () => reply(1)));
+      if (group === 3) await scene.does(ANN, remove(2)).settle();
+    }
+    const all = Array.from({ length: 700 }, (_, at) => at + 3);
+    expect(await thread(scene)).toMatchObject({
+      summary: { count: 700 },
+      indexes: all.slice(-200),
+      more: true,
+      moreAfter: false,
+    });
+    for (const from of [0, 300, 500]) {
+      const page = { indexes: all.slice(from, from + 200), more: from > 0, moreAfter: from < 500 };
+      expect(await thread(scene, { after: from + 2 })).toMatchObject(page);
+      expect(await thread(scene, { before: from + 203, index: 50 })).toMatchObject(page);
+    }
+  });
+
+  test('a deleted reply leaves the thread and its summary, and its tombstone stays out of the room', async () => {
+    const scene = new Scene().does(ANN, say('root'), reply(1)).does(ANN, reply(2)).does(BOB, reply(1));
+    scene.does(ANN, edit(3, 'better')).does(BOB, remove(4));
+    for (const _ of ['hidden', 'erased']) {
+      expect(await thread(scene)).toMatchObject({
+        summary: { count: 2, nicks: ['ann'] },
+        replies: [{ index: 2 }, { text: 'better', root: 1 }],
+      });
+      await scene.page();
+      const events = eventsOf(scene.toldTo(ANN, 'history').at(-1)?.runs ?? []).map(eventOf);
+      expect(events).toContainEqual(expect.objectContaining({ index: 4, deleted: true, threadOnly: true }));
+      await scene.settle();
+    }
+  });
 });

@@ -41,6 +41,7 @@ export function draftsOf(model: ChatModel, unsentIn = (room: RoomModel) => room.
   const kept: RoomDraft[] = [];
   let units = 0;
   const open = roomsOf(model).map((room) => ({ name: room.name, text: unsentIn(room) }));
+  if (model.thread) open.push({ name: threadDraftName(model.thread), text: unsentIn(model.thread) });
   for (const { name, text } of [...open, ...model.drafts]) {
     const fits = units + text.length <= MAX_UNITS;
     if (fits) units += text.length;
@@ -50,6 +51,11 @@ export function draftsOf(model: ChatModel, unsentIn = (room: RoomModel) => room.
     if ((fits && text !== '') || isConversation(name)) kept.push({ name, text: fits ? text : '' });
   }
   return kept;
+}
+
+/** The name under which the draft of a thread is saved. No room has such a name. */
+export function threadDraftName({ key, root }: RoomModel): string {
+  return `thread ${root} ${key}`;
 }
 
 /** Closes a room, and keeps its draft. */

@@ -15,6 +15,7 @@ export type EchoState = 'queued' | 'sent' | 'committed';
 export interface Echo extends DisplayedMessage {
   readonly id: string;
   readonly state: EchoState;
+  readonly inRoom?: true;
   /** The post's position in the log; 0 until it is committed. */
   readonly position: number;
 }
@@ -35,8 +36,17 @@ export function roomOfPost(command: PostCommand): string {
 }
 
 export function addEcho(room: RoomModel, id: string, nick: string, command: PostCommand, state: EchoState): RoomModel {
-  const { text, kind, target } = command;
-  const echo = { id, nick, text, ...marksOf(kind), ...(target && { target }), state, position: 0 };
+  const { text, kind, target, inRoom } = command;
+  const echo = {
+    id,
+    nick,
+    text,
+    ...marksOf(kind),
+    ...(target && { target }),
+    ...(inRoom && { inRoom }),
+    state,
+    position: 0,
+  };
   return { ...room, echoes: [...room.echoes, echo] };
 }
 

@@ -2,6 +2,7 @@
 
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
+import type { ReplyFields } from '../../chat/replies';
 import type { Preferences } from '../../config/preferences';
 import type { Client } from '../session/client';
 import type { Invitation } from '../session/invitations';
@@ -36,7 +37,7 @@ type ViewEffect =
   /** Show the search results. */
   | { readonly type: 'found' }
   /** Read a file and pass it to the session for upload. `path` is as the user typed it. */
-  | { readonly type: 'upload'; readonly room: string; readonly path: string }
+  | ({ readonly type: 'upload'; readonly room: string; readonly path: string } & ReplyFields)
   | { readonly type: 'save'; readonly file: Attachment; readonly path: string }
   /** Open a link in the browser. */
   | { readonly type: 'open-link'; readonly address: string }

@@ -9,6 +9,8 @@ import {
   firstLoggedEntry,
   gapBefore,
   isLoggedEntry,
+  isThreadOnly,
+  MAX_ENTRIES_SCROLLED,
   messagesBefore,
   scrollToEnd,
   viewEnd,
@@ -23,6 +25,9 @@ const HISTORY_MESSAGES = 100;
 const GAP_MESSAGES = 500;
 /** A gap (messages missing between two loaded ones) of at most this size is fetched without the user requesting it. */
 const MAX_AUTO_FETCHED_GAP = 1000;
+
+/** This many entries are enough to fill a screen. */
+const SCREEN_ENTRIES = 60;
 
 const GAP = 'gap ';
 
@@ -55,13 +60,35 @@ export function fetchLastMessages(model: ChatModel): Updated {
   return joined.reduce<Updated>((done, room) => andThen(done, (next) => fetchEarlier(next, room)), noEffects(model));
 }
 
-function fetchEarlier(model: ChatModel, room = model.current): Updated {
-  if (room.name === NO_ROOM || earlierMessages(room) !== 'maybe') return noEffects(model);
+/** Fetches older messages while too few entries remain to fill the screen, because most are replies that stay in their threads. */
+export function fetchPastReplies(model: ChatModel): Updated {
+  const room = model.current;
+  // A failed query resets `earlier`. Repeating it here would loop.
+  if (room.isSparse && room.earlier === 'unrequested') return noEffects(model);
+  if (
+    !room.hasReplies ||
+    earlierMessages(room) !== 'maybe' ||
+    room.entries.length + GAP_MESSAGES > MAX_ENTRIES_SCROLLED
+  )
+    return noEffects(model);
+  const end = viewEnd(room);
+  let shown = 0;
+  for (let at = 0; at < end && shown < SCREEN_ENTRIES; at += 1) if (!isThreadOnly(room.entries.at(at))) shown += 1;
+  if (shown === SCREEN_ENTRIES || shown === end) return noEffects(model);
+  return fetchEarlier(
+    changeCurrent(model, (same) => ({ ...same, isSparse: true })),
+    room,
+    GAP_MESSAGES,
+  );
+}
+
+function fetchEarlier(model: ChatModel, room = model.current, limit = HISTORY_MESSAGES): Updated {
+  if (room.root || room.name === NO_ROOM || earlierMessages(room) !== 'maybe') return noEffects(model);
   const next = changeRoom(model, room.name, (same) => ({ ...same, earlier: 'requested' }));
   const oldest = firstLoggedEntry(room.entries);
   // An event such as a join has the same index as the message before it. Add 1 so that this message is fetched too.
   const before = oldest ? oldest.index + (oldest.type === 'message' ? 0 : 1) : 0;
-  const query = { type: 'history', room: room.name, before, limit: HISTORY_MESSAGES } as const;
+  const query = { type: 'history', room: room.name, before, limit } as const;
   return { model: next, effects: [sendQuery(query, earlierId(room.name))] };
 }
 

@@ -9,7 +9,7 @@ import { type HistoryLocation, linkedRoom, parsePlace, placeProblem } from '../c
 import type { HistoryEvent, PlaceEvent } from '../session/events';
 import type { Query } from '../session/queries';
 import { joinRoom, noEffects, sendQuery, type Updated } from './effects';
-import { findAfter, findMessage, lastLoggedEntry, scrollToEnd } from './messages';
+import { findAfter, findMessage, isThreadOnly, lastLoggedEntry, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
 import {
@@ -216,6 +216,8 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
   const moved = replaceRoom(model, room, { ...room, highlighted, scrolled });
   // Stay in the current room if the user switched to it during the jump. Otherwise their typing could go to the wrong room.
   const isWanted = model.current.key === key || model.current.key === model.destination?.from;
+  if (isWanted && highlighted && isThreadOnly(entry))
+    return noEffects({ ...model, wantedThread: { room: name, index: highlighted } });
   return {
     model: isWanted
       ? showRemark(showRoom(moved, key))

@@ -1,18 +1,23 @@
 /** Applies edits and deletions to every loaded copy of a message, and fetches the messages that replies quote. Pure. */
+
 import { fold } from '../../chat/names';
+import { MAX_COUNTED_REPLIES, withReply } from '../../chat/replies';
+import { pushTo } from '../../lib/multimap';
 import type { HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { afterLater, changesText } from '../session/rooms';
-import { answerLines, threadLines } from '../text/events';
+import { answerLines } from '../text/events';
 import { isInSameRoom } from '../text/recent-messages';
 import { type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { List } from './list';
 import {
   appendNotice,
   findMessage,
+  isThreadOnly,
   type Listing,
   type LoggedEntry,
   lastLoggedEntry,
   messageAt,
+  messagesIn,
   type NoticeEntry,
   type RoomEntry,
   replaceMessage,
@@ -20,7 +25,7 @@ import {
 } from './messages';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
-import { changeCurrent, changeRooms, findRoom, replaceRoom, roomsOf, viewerOf } from './rooms';
+import { changeCurrent, changeOpenThread, changeRooms, findRoom, replaceRoom, roomsOf, viewerOf } from './rooms';
 import { recountUnread } from './unread';
 
 /** Max messages that a room caches in order to quote them above their replies. */
@@ -32,7 +37,13 @@ const MAX_REQUESTED = 4;
 const QUOTE = 'quote ';
 
 /** Applies an edit, deletion or reaction to the loaded messages. Messages fetched later come with it already applied. */
-export function changeMessages(model: ChatModel, event: RoomEvent): ChatModel {
+export function changeMessages(before: ChatModel, event: RoomEvent): ChatModel {
+  const counted = event.event === 'delete' || event.event === 'erased' ? uncountReplies(before, event) : before;
+  const model = changeOpenThread(counted, (thread) =>
+    withEntries(thread, (entry) =>
+      entry.type === 'message' ? (changeList([entry], event)[0] as MessageEvent) : entry,
+    ),
+  );
   const { conversation } = event;
   // A direct conversation is named after a nick, which may have changed while offline. So also look it up by its ID.
   const renamed = () => roomsOf(model).find((one) => lastLoggedEntry(one)?.conversation === conversation);
@@ -50,7 +61,35 @@ export function changeMessages(model: ChatModel, event: RoomEvent): ChatModel {
 
 /** Applies a reaction, edit or reply (`later`) to the earlier message that it refers to, if that message is loaded. */
 export function changeTarget(room: RoomModel, later: MessageEvent | RoomEvent): RoomModel {
-  return later.target ? replaceMessage(room, later.target, (message) => afterLater(message, later)) : room;
+  const target = (later.type === 'message' && later.root) || later.target;
+  return target ? replaceMessage(room, target, (message) => afterLater(message, later)) : room;
+}
+
+/** Takes the loaded replies that an event deletes out of the summaries of their threads. */
+function uncountReplies(model: ChatModel, event: RoomEvent): ChatModel {
+  const room = findRoom(model, event.room);
+  const thread = room === model.current ? model.thread : undefined;
+  if (!room || !(room.hasReplies || thread)) return model;
+  const loaded = [...messagesIn(room.entries), ...(thread ? messagesIn(thread.entries) : [])];
+  const byRoot = new Map<number, MessageEvent[]>();
+  for (const message of new Map(loaded.map((one) => [one.index, one])).values()) {
+    const root = message.root ?? message.target;
+    if (root && !message.deleted) pushTo(byRoot, root, message);
+  }
+  const change = (entry: RoomEntry): RoomEntry => {
+    if (entry.type !== 'message' || !entry.thread) return entry;
+    const replies = byRoot.get(entry.index) ?? [];
+    const left = replies.filter((reply) => !afterLater(reply, event).deleted).sort((a, b) => a.index - b.index);
+    if (left.length === replies.length || entry.thread.count === MAX_COUNTED_REPLIES) return entry;
+    const count = entry.thread.count - replies.length + left.length;
+    return {
+      ...entry,
+      thread:
+        count > left.length ? { ...entry.thread, count } : left.reduce<MessageEvent['thread']>(withReply, undefined),
+    };
+  };
+  const next = replaceRoom(model, room, withEntries(room, change));
+  return thread ? changeOpenThread(next, (same) => withEntries(same, change)) : next;
 }
 
 function changeTexts(room: RoomModel, event: RoomEvent, model: ChatModel): RoomModel {
@@ -72,7 +111,7 @@ function withEntries(room: RoomModel, change: (entry: RoomEntry) => RoomEntry): 
 
 // ---- Lists of messages --------------------------------------------------------------------------------------------
 
-/** Shows a thread or other list of messages as a notice. The notice is updated when one of them is edited or deleted. */
+/** Shows a list of messages as a notice. The notice is updated when one of them is edited or deleted. */
 export function showListing(model: ChatModel, listing: Listing): ChatModel {
   const entry = listingEntry(listing, model, model.time);
   return changeCurrent(model, (room) => ({ ...appendNotice(room, entry, entry.text), hasListing: true }));
@@ -80,7 +119,7 @@ export function showListing(model: ChatModel, listing: Listing): ChatModel {
 
 function listingEntry(listing: Listing, { settings }: ChatModel, time: number): NoticeEntry {
   const { ignored } = settings;
-  const rows = listing.type === 'thread' ? threadLines(listing, ignored) : answerLines(listing, ignored);
+  const rows = answerLines(listing, ignored);
   return { type: 'notice', text: rows.join('\n'), time, listing };
 }
 
@@ -121,9 +160,10 @@ export function fetchQuoted(before: ChatModel, model: ChatModel): Updated {
   const effects: Effect[] = [];
   const quoted = new Map(room.quoted);
   const free = MAX_REQUESTED - [...quoted.values()].filter((one) => one === 'requested').length;
-  const end = viewEnd(room);
-  for (let at = end - 1; at >= Math.max(0, end - QUOTING_ENTRIES) && effects.length < free; at -= 1) {
+  for (let at = viewEnd(room) - 1, left = QUOTING_ENTRIES; at >= 0 && left > 0 && effects.length < free; at -= 1) {
     const entry = entries.at(at);
+    if (isThreadOnly(entry)) continue;
+    left -= 1;
     const target = entry?.type === 'message' ? entry.target : undefined;
     if (!target || quoted.has(target) || findMessage(entries, target) !== undefined) continue;
     quoted.set(target, 'requested');

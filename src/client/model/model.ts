@@ -17,6 +17,7 @@ import type { ReadMarkers } from './read-markers';
 import type { RoomModel } from './room';
 import type { Posting } from './run-command';
 import type { Search } from './search';
+import type { ThreadModel } from './thread';
 
 /** The whole UI state. Each interface that it extends is documented in the file that updates those fields. */
 export interface ChatModel extends Attention, Connection, Joining, Posting, ReadMarkers, ClosedDrafts, Completion {
@@ -46,6 +47,10 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   readonly destination: Destination | undefined;
   /** Queued notices, for a UI that shows them outside the timeline. If undefined, notices go into the room's timeline. */
   readonly notices?: readonly NoticeEntry[];
+  /** The open thread, which is in the current room. */
+  readonly thread?: ThreadModel | undefined;
+  /** The message whose thread a command or a jump has asked for. `afterChange` opens it. */
+  readonly wantedThread?: { readonly room: string; readonly index: number } | undefined;
   readonly search: Search | undefined;
   /** Uploads in progress, in the order in which they are sent. */
   readonly uploads: readonly UploadEvent[];

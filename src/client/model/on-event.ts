@@ -20,7 +20,7 @@ import { onAllRooms } from './completion';
 import { onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, afterPostUpdate, failEcho, roomOfPost } from './echoes';
-import { joinId, noEffects, sendQuery, type Updated } from './effects';
+import { andThen, joinId, noEffects, sendQuery, type Updated } from './effects';
 import { onFetchError, onHistory } from './fetch-messages';
 import { onGotoError, onPlace } from './goto';
 import { onWelcome, TOPIC_ID } from './joining';
@@ -29,9 +29,10 @@ import { appendNotice } from './messages';
 import type { ChatModel } from './model';
 import { onMessage, onRoomEvent } from './on-message';
 import { onMarkers, onMarkersError } from './read-markers';
-import { afterAnswer, forgetLog } from './room';
+import { afterAnswer, forgetLog, type RoomModel } from './room';
 import {
   changeCurrent,
+  changeOpenThread,
   changeRoom,
   changeRooms,
   closeRoom,
@@ -43,20 +44,25 @@ import {
 } from './rooms';
 import { onFound, onSearchError } from './search';
 import { onSettings } from './settings';
+import { closeThread, inThread, onReply, onThreadResponse } from './thread';
 import { onUpload } from './uploads';
 
 const JOIN_REFUSALS = ['bad-room', 'invite-only', 'room-renamed', 'too-many-rooms'];
 
 export function onEvent(model: ChatModel, event: ClientEvent): Updated {
+  const response = onThreadResponse(model, event);
+  if (response) return response;
   switch (event.type) {
     case 'message':
-      return onMessage(model, event);
+      return andThen(onMessage(model, event), (next) => onReply(next, event));
     case 'room-event':
       return onRoomEvent(model, event);
     case 'sent':
     case 'ack':
-    case 'cancelled':
-      return noEffects(changeRooms(model, (room) => afterPostUpdate(room, event)));
+    case 'cancelled': {
+      const change = (room: RoomModel) => afterPostUpdate(room, event);
+      return noEffects(changeOpenThread(changeRooms(model, change), change));
+    }
     case 'history': {
       if (event.room === AUDIT_ROOM) return noEffects(notice(model, auditLines(event).join('\n')));
       const quoted = onQuoted(model, event);
@@ -91,8 +97,6 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(onFound(model, event));
     case 'upload':
       return noEffects(onUpload(model, event));
-    case 'thread':
-      return noEffects(showListing(model, event));
     case 'inbox':
       return noEffects(onInbox(model, event));
     case 'typing':
@@ -101,6 +105,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(notice(model, whyLines(event).join('\n')));
     case 'invited':
       return noEffects(notice(model, ...invitationLines(event)));
+    case 'thread':
     case 'erased':
     case 'ended':
       return noEffects(model);
@@ -120,7 +125,7 @@ function onRestored(model: ChatModel, { posts }: RestoredEvent): ChatModel {
 /** Resets all state that refers to the log. Called when the cluster was recreated or restored from a backup. */
 function forgetLogs(model: ChatModel): ChatModel {
   return {
-    ...changeRooms(model, forgetLog),
+    ...changeRooms(closeThread(model), forgetLog),
     position: 0,
     readMarkers: undefined,
     areMarkersRequested: false,
@@ -137,7 +142,10 @@ function forgetLogs(model: ChatModel): ChatModel {
 /** Shows an error. An error about one of the model's own queries or posts is passed to the code that issued it. */
 function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   const { id = '', code, message } = event;
-  const { leaving } = model;
+  const { leaving, thread, entered } = model;
+  const isOfThread =
+    thread?.echoes.some((echo) => echo.id === id) || (thread && entered?.id === id && entered.root === thread.root);
+  if (isOfThread && !model.current.root) return inThread(model, (same) => noEffects(onError(same, event))).model;
   if (code === 'cancelled') return notice(model, message);
   // `/leave` failed because the user had already been removed from the room, so just close the room locally.
   if (code === 'not-in-room' && id !== '' && id === leaving?.id) return leaveRoom(model, leaving.room);
@@ -175,7 +183,9 @@ function closeFailedConversation(model: ChatModel, id: string): ChatModel | unde
 function restoreRefusedInput(model: ChatModel, id: string): ChatModel {
   const { entered } = model;
   const room = entered?.id === id ? model.rooms.get(entered.room) : undefined;
-  return entered && room?.draft === '' ? setDraft(model, entered.typed, entered.typed.length, room) : model;
+  return entered && room?.draft === '' && room.root === entered.root
+    ? setDraft(model, entered.typed, entered.typed.length, room)
+    : model;
 }
 
 /** Keeps a refused post on screen as a failed entry. @returns undefined if the error is not about a post */

@@ -93,10 +93,16 @@ function closeIdleConversation(model: ChatModel): ChatModel {
   );
 }
 
+function seesArrive({ thread, focused }: ChatModel, event: MessageEvent, { seesEnd }: RoomViewer): boolean {
+  const isInThread = thread && thread.root === (event.root ?? event.target) && thread.key === fold(event.room);
+  return (isInThread && focused && !thread.scrolled) || (seesEnd && !event.threadOnly);
+}
+
 /** The notification for a new message; undefined if none is due, for example because the user sees the message arrive. */
 function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewer, level: Level): Effect | undefined {
   const { preferences, notifiedAt, time } = model;
-  if (preferences.notify === 'off' || event.earlier || event.deleted || viewer.seesEnd) return undefined;
+  if (preferences.notify === 'off' || event.earlier || event.deleted || seesArrive(model, event, viewer))
+    return undefined;
   if (!isOfOthers(viewer, event) || !notifies(event, viewer, level)) return undefined;
   // An absolute difference, because this machine's clock may have been set back.
   if (Math.abs(time - notifiedAt) < NOTIFY_PAUSE_MS || isPaused(model.settings, time)) return undefined;

@@ -17,6 +17,7 @@ import {
   firstLoggedEntry,
   insertEntries,
   isLoggedEntry,
+  isThreadOnly,
   lastLoggedEntry,
   MAX_ENTRIES_SCROLLED,
   messagesBefore,
@@ -29,6 +30,12 @@ export interface RoomModel {
   readonly key: string;
   /** The display name; `@nick` for a direct conversation. */
   readonly name: string;
+  /** Set if this is not the room itself but one of its threads (thread.ts): the index of the thread's first message. */
+  readonly root?: number;
+  /** In a thread: whether the next reply is also sent to the room. */
+  readonly inRoom?: boolean;
+  /** Whether most entries are hidden replies, so that more entries than usual must be kept to fill the screen. */
+  readonly isSparse?: true;
   readonly entries: List<RoomEntry>;
   /** The user's posts that are shown as pending until they come back from the server, oldest first. */
   readonly echoes: readonly Echo[];
@@ -62,7 +69,7 @@ export interface RoomModel {
   readonly quoted: ReadonlyMap<number, MessageEvent | 'requested' | 'gone'>;
   /** Whether the timeline has ever held a reply. If not, scanning it for replies is skipped. */
   readonly hasReplies: boolean;
-  /** Whether the timeline has ever held a notice that lists messages, such as a thread. If not, scanning for one is skipped. */
+  /** Whether the timeline has ever held a notice that lists messages, such as pins. If not, scanning for one is skipped. */
   readonly hasListing: boolean;
   /** The scroll position; undefined if the room is scrolled to its latest message. */
   readonly scrolled: Scrolled | undefined;
@@ -242,9 +249,9 @@ export function earlierId(room: string): string {
 }
 
 /** Whether older messages can be fetched. Always `none` once the room's first message is loaded. */
-export function earlierMessages({ entries, earlier }: RoomModel): Exclude<RoomModel['earlier'], 'unrequested'> {
+export function earlierMessages({ entries, earlier, root }: RoomModel): Exclude<RoomModel['earlier'], 'unrequested'> {
   const oldest = firstLoggedEntry(entries);
-  if (oldest && messagesBefore(oldest) === 0) return 'none';
+  if (!root && oldest && messagesBefore(oldest) === 0) return 'none';
   return earlier === 'unrequested' ? 'maybe' : earlier;
 }
 
@@ -258,7 +265,11 @@ export function withoutOldDivider(room: RoomModel): RoomModel {
  * sorted together with new ones.
  */
 export function forgetLog(room: RoomModel): RoomModel {
-  return { ...room, ...INITIAL_LOG_STATE, entries: List.of([...room.entries].map(asPast)) };
+  return {
+    ...room,
+    ...INITIAL_LOG_STATE,
+    entries: List.of([...room.entries].filter((entry) => !isThreadOnly(entry)).map(asPast)),
+  };
 }
 
 /** Converts a timeline entry to a read-only copy without a position or index, so that it is not tied to the current log. */

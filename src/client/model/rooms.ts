@@ -36,7 +36,7 @@ export function roomToOpen({ current, drafts, draftIds, readMarkers, levels }: C
 export function replaceRoom(model: ChatModel, before: RoomModel, room: RoomModel): ChatModel {
   const rooms = new Map(model.rooms).set(room.key, room);
   const current = room.key === model.current.key ? room : model.current;
-  const newlyRead = room.readThrough === before.readThrough ? model.newlyRead : [...model.newlyRead, room];
+  const newlyRead = room.root || room.readThrough === before.readThrough ? model.newlyRead : [...model.newlyRead, room];
   const next = { ...model, rooms, current, newlyRead };
   if (rooms.size === model.rooms.size) return next;
   return { ...next, drafts: model.drafts.filter(({ name }) => fold(name) !== room.key), draftIds: model.draftIds + 1 };
@@ -58,6 +58,11 @@ export function changeRooms(model: ChatModel, change: (room: RoomModel) => RoomM
     const changed = change(room);
     return changed === room ? next : replaceRoom(next, room, changed);
   }, model);
+}
+
+/** Applies `change` to the open thread, if there is one. */
+export function changeOpenThread(model: ChatModel, change: (thread: RoomModel) => RoomModel): ChatModel {
+  return model.thread ? { ...model, thread: { ...model.thread, ...change(model.thread) } } : model;
 }
 
 /** Opens a room. Does nothing if the room is already open. */

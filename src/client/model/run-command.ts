@@ -2,6 +2,7 @@
 
 import type { Command } from '../../chat/commands';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
+import type { ReplyFields } from '../../chat/replies';
 import { utf8Length } from '../../chat/text';
 import { counted } from '../../lib/format';
 import { type Action, say, type WindowCommand } from '../commands/actions';
@@ -23,7 +24,16 @@ import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
 import { andThen, type Effect, joinRoom, noEffects, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
 import { List } from './list';
-import { findMessage, lastMessageOf, loggedEntryBefore, messageAt, messagesIn, scrollToEnd, viewEnd } from './messages';
+import {
+  findMessage,
+  isThreadOnly,
+  lastMessageOf,
+  loggedEntryBefore,
+  messageAt,
+  messagesIn,
+  scrollToEnd,
+  viewEnd,
+} from './messages';
 import type { ChatModel } from './model';
 import { setPreference } from './preferences';
 import type { RoomModel } from './room';
@@ -43,7 +53,9 @@ export interface Posting {
   /** The room of the user's latest `/leave`, and that command's ID. */
   readonly leaving: { readonly room: string; readonly id: string } | undefined;
   /** The latest input that carried a message or other text. It is put back into the draft if the server refuses it. */
-  readonly entered: { readonly typed: string; readonly room: string; readonly id: string } | undefined;
+  readonly entered:
+    | { readonly typed: string; readonly room: string; readonly root: number | undefined; readonly id: string }
+    | undefined;
   /** Whether the session is being closed. */
   readonly quitting: boolean;
 }
@@ -84,7 +96,9 @@ export function enter(model: ChatModel): Updated {
   if (isRefused && done.model.current.key === model.current.key)
     return { ...done, model: setDraft(done.model, draft, model.current.cursor) };
   const hasText = action.type === 'command' && 'text' in action.command && action.command.text !== '';
-  const entered = hasText ? { typed: draft, room: model.current.key, id: String(done.model.posts) } : undefined;
+  const entered = hasText
+    ? { typed: draft, room: model.current.key, root: model.current.root, id: String(done.model.posts) }
+    : undefined;
   return { ...done, model: { ...warnIfOffline(done, draft), entered } };
 }
 
@@ -173,7 +187,8 @@ function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly
 }
 
 function targetMessageIndex(room: RoomModel): number | undefined {
-  return room.highlighted ?? (loggedEntryBefore(room.entries, viewEnd(room))?.index || undefined);
+  const last = possibleTargets(room, 0).at(-1) ?? loggedEntryBefore(room.entries, viewEnd(room));
+  return room.highlighted ?? (last?.index || undefined);
 }
 
 /** Selects the message to which the next command applies. */
@@ -211,7 +226,9 @@ function post(model: ChatModel, requested: Command): Updated {
   if (!isPost(command)) return { model: next, effects: [{ type: 'post', command, id }] };
   const name = roomOfPost(command);
   if (!isConversation(name) && !findRoom(model, name)) return noEffects(errorNotice(model, notIn(name)));
-  const message = { ...command, text: withEmoji(command.text) };
+  const reply = fold(name) === model.current.key ? replyFieldsOf(model.current) : {};
+  const message = { ...reply, ...command, text: withEmoji(command.text) };
+  if (reply.inRoom) next = changeCurrent(next, (thread) => ({ ...thread, inRoom: false }));
   const effects: Effect[] = [{ type: 'post', command: message, id }];
   // The user may post in the default room before the servers have said whether they are a member, so join the room first.
   if (fold(name) === fold(model.defaultRoom ?? '')) {
@@ -226,6 +243,11 @@ function post(model: ChatModel, requested: Command): Updated {
     ? `your message goes to ${partner}: /msg ${partner} opens the direct message`
     : `your message goes to ${roomLabel(name)}: /join ${name} opens that room`;
   return { model: notice(echoed, where), effects };
+}
+
+/** The fields that make a post a reply, if it is written in a thread. */
+export function replyFieldsOf({ root, inRoom }: RoomModel): ReplyFields {
+  return root ? { target: root, ...(inRoom && { inRoom }) } : {};
 }
 
 /** Normalizes a group conversation's name to the form that the servers use, as the nicks may be typed in any order. */
@@ -273,6 +295,7 @@ function switchTo(model: ChatModel, name: string): ChatModel {
 /** Sends a query that the user entered. The answer is printed. */
 function queryServer(model: ChatModel, query: Query): Updated {
   if (query.type === 'search') return startSearch(model, query.text);
+  if (query.type === 'thread') return noEffects({ ...pick(model, undefined), wantedThread: query });
   if (query.type === 'why') {
     // Without an argument, `/why` is about the highlighted message.
     const { highlighted } = model.current;
@@ -304,7 +327,7 @@ function retry(model: ChatModel, which: string): Updated {
     return noEffects(notice(model, `/retry: ${chosen || 'no message in this room has failed to send'}`));
   const without = noEffects(changeCurrent(model, (same) => withoutFailed(same, chosen)));
   return chosen.reduce<Updated>((done, failed) => {
-    const again = say(room.name, failed.text, kindOf(failed), failed.target);
+    const again = say(room.name, failed.text, kindOf(failed), failed.target, failed.inRoom);
     return again.type === 'command' ? andThen(done, (next) => post(next, again.command)) : done;
   }, without);
 }
@@ -348,7 +371,7 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
     case 'found':
       return model.search ? { model, effects: [command] } : noEffects(errorNotice(model, '/search needs TEXT'));
     case 'upload':
-      return { model, effects: [{ ...command, room: model.current.name }] };
+      return { model, effects: [{ ...command, room: model.current.name, ...replyFieldsOf(model.current) }] };
     case 'save':
       return save(model, command.index, command.path);
     case 'open':
@@ -377,7 +400,7 @@ function save(model: ChatModel, requested: number, path: string): Updated {
 /** The messages that a command may apply to: the given or selected one, or else all up to the bottom of the view. */
 function possibleTargets(room: RoomModel, requested: number): readonly MessageEvent[] {
   const index = requested || room.highlighted;
-  if (!index) return messagesIn(room.entries.first(viewEnd(room)));
+  if (!index) return messagesIn(room.entries.first(viewEnd(room))).filter(({ threadOnly }) => !threadOnly);
   return messagesIn(room.entries).filter((message) => message.index === index);
 }
 
@@ -401,7 +424,7 @@ function openLink(model: ChatModel, back: number): Updated {
   let left = back;
   for (let at = findMessage(entries, highlighted) ?? entries.length - 1; at >= 0; at -= 1) {
     const entry = entries.at(at);
-    if (!entry || !('nick' in entry) || isIgnored(model.settings.ignored, entry)) continue;
+    if (!entry || !('nick' in entry) || isThreadOnly(entry) || isIgnored(model.settings.ignored, entry)) continue;
     const links = linksIn(entry.type === 'room-event' ? eventText(entry) : `${entry.text} ${entry.file?.url ?? ''}`);
     const address = links.at(-left);
     if (address !== undefined) return follow(model, address);

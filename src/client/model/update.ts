@@ -14,7 +14,7 @@ import { NO_COMPLETION } from './completion';
 import { firstConnection } from './connection';
 import type { Drafts } from './drafts';
 import { andThen, joinRoom, noEffects, type Updated } from './effects';
-import { fetchFirstMessages } from './fetch-messages';
+import { fetchFirstMessages, fetchPastReplies } from './fetch-messages';
 import { goToPlace, recountAfterJump } from './goto';
 import { fetchQuoted } from './message-changes';
 import type { ChatModel } from './model';
@@ -30,6 +30,7 @@ import {
 import { newRoom, withoutOldDivider } from './room';
 import { changeCurrent, NO_ROOM, notice, openRoom, showRoom } from './rooms';
 import { INITIAL_POSTING } from './run-command';
+import { updateThread } from './thread';
 
 /** Options for the initial model. */
 export interface Opening {
@@ -119,7 +120,9 @@ export function afterChange(
   const fetched = mayLackMessages ? fetchFirstMessages(changed) : noEffects(changed);
   // Mark nothing as read while a newly joined room's recent history is still arriving, one message at a time.
   const isJoinHistory = cause?.type === 'message' && cause.earlier === true;
-  const quoted = andThen(fetched, (model) => fetchQuoted(before, model));
+  const filled = isJoinHistory ? fetched : andThen(fetched, fetchPastReplies);
+  const threaded = andThen(filled, (model) => updateThread(before, model));
+  const quoted = andThen(threaded, (model) => fetchQuoted(before, model));
   const typing = andThen(quoted, (model) => (cause ? noEffects(model) : tellTyping(before, model)));
   return andThen(typing, (model) =>
     sendReadMarkers(isJoinHistory ? model : recountAfterJump(model, markVisibleRead(model, visible))),

@@ -1,4 +1,5 @@
 /** Replies, edits and deletions in the window. */
+import { openThread } from '../../../src/client/model/thread';
 import type { MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
@@ -72,14 +73,7 @@ test('no copy of a deleted message stays: not in a quotation, a search, a thread
   const story = Story.online().enter('teh secret');
   const chatMessage: MessageEvent = { ...own(2, 'teh secret'), session: story.chat.session };
   const reply = message({ index: 3, text: 'oh', target: 2 });
-  story.hear(chatMessage, reply, {
-    type: 'thread',
-    root: 1,
-    moreAfter: false,
-    room: 'lobby',
-    messages: [chatMessage, reply],
-    more: false,
-  });
+  story.hear(chatMessage, reply);
   story.enter('/search teh').hear({
     type: 'found',
     id: 'search 0 teh',
@@ -90,6 +84,7 @@ test('no copy of a deleted message stays: not in a quotation, a search, a thread
   });
   story.press('escape');
   expect(sent(story.press('M-x', 'return')).at(-1)).toEqual({ type: 'delete', room: 'lobby', index: 2 });
+  story.change(openThread(story.chat, 'lobby', 2).model);
   story.press('f3').hear(change('delete', 2));
   const isCollection = (value: unknown): value is Iterable<unknown> =>
     typeof value === 'object' && value !== null && Symbol.iterator in value;

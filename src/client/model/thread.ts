@@ -1,0 +1,338 @@
+/**
+ * The open thread. It has the shape of a room, so the code that draws, scrolls and edits a room works on it too (`inThread`). Its
+ * timeline is the root, followed by consecutive replies. Pure.
+ */
+import { fold, isConversation } from '../../chat/names';
+import type { AnswerEvent, ClientEvent, ErrorEvent, MessageEvent, ThreadEvent } from '../session/events';
+import { isInSameRoom } from '../text/recent-messages';
+import { threadDraftName } from './drafts';
+import { withoutEchoOf } from './echoes';
+import { andThen, type Effect, noEffects, sendQuery, type Updated } from './effects';
+import { List } from './list';
+import { changeTarget } from './message-changes';
+import {
+  addNewEntry,
+  appendEntry,
+  dropOldest,
+  findAfter,
+  insertEntries,
+  isLoggedEntry,
+  lastLoggedEntry,
+  loggedEntryBefore,
+  MAX_ENTRIES_SCROLLED,
+  messageAt,
+  messagesIn,
+  viewEnd,
+} from './messages';
+import type { ChatModel } from './model';
+import { newRoom, type RoomModel } from './room';
+import { errorNotice, findRoom, notIn, openRoom, replaceRoom, roomsOf, showRoom } from './rooms';
+
+export interface ThreadModel extends RoomModel {
+  readonly root: number;
+  /** The `draftId` of the thread's room, which identifies the room even after it is renamed. */
+  readonly roomId: number;
+  /** Whether there are replies after the loaded ones. `earlier` says the same about those between the root and the loaded ones. */
+  readonly later: 'none' | 'maybe' | 'requested';
+  readonly isFollowed: boolean;
+  readonly inRoom: boolean;
+  /** Whether the last query for replies failed. Then replies are fetched only on request, to avoid a loop of errors. */
+  readonly hasFailed: boolean;
+  /** The last read marker that the servers have, and when it was sent. */
+  readonly marked: { readonly index: number; readonly time: number };
+}
+
+/** The purpose of a request. `open` and `follow` query the followed threads. A `first` or `last` page replaces the timeline. */
+type Purpose = 'open' | 'follow' | 'first' | 'last' | 'earlier' | 'later' | 'read';
+
+const THREAD = 'thread ';
+/** The next page is fetched when at most this many loaded replies remain beyond the bottom of the view, in that direction. */
+const RESERVE = 60;
+/** How many replies are shown below the one at which a thread opens. */
+const REPLIES_BELOW = 3;
+/** The minimum interval between read markers, so that a busy thread does not cause a command for each reply and reader. */
+const MARK_MS = 1000;
+
+/** Shows a room, and opens the thread of one of its messages: at that reply, or for a root at the first unread reply. */
+export function openThread(before: ChatModel, name: string, index: number): Updated {
+  if (!findRoom(before, name) && !isConversation(name)) return noEffects(errorNotice(before, notIn(name)));
+  const model = showRoom(openRoom(closeThread(before), name), name);
+  const message = messageAt(model.current, index);
+  return openAt(model, (message && !message.thread && (message.root ?? message.target)) || index, index);
+}
+
+function openAt(model: ChatModel, root: number, index: number): Updated {
+  const room = model.current;
+  const saved = model.drafts.find(({ name }) => name === threadDraftName({ ...room, root }));
+  const thread: ThreadModel = {
+    ...newRoom(room.name, model.draftIds),
+    root,
+    roomId: room.draftId,
+    entries: List.of(messagesOf(messagesIn(room.entries), root)),
+    people: room.people,
+    draft: saved?.text ?? '',
+    cursor: saved?.text.length ?? 0,
+    highlighted: index === root ? undefined : index,
+    earlier: 'requested',
+    later: 'requested',
+    isFollowed: false,
+    inRoom: false,
+    hasFailed: false,
+    marked: { index: root, time: 0 },
+  };
+  const drafts = model.drafts.filter((draft) => draft !== saved);
+  return {
+    model: { ...model, thread, drafts, draftIds: model.draftIds + 1 },
+    effects: [queryFollowed(thread, 'open')],
+  };
+}
+
+/** Closes the thread and keeps its draft. Its unconfirmed and failed replies move to the room, so that no failure goes unseen. */
+export function closeThread(model: ChatModel): ChatModel {
+  const { thread } = model;
+  if (!thread) return model;
+  // Within `inThread` the room is not available, so that function does the rest.
+  if (model.current.root) return { ...model, thread: undefined };
+  const draft = thread.draft === '' ? [] : [{ name: threadDraftName(thread), text: thread.draft }];
+  const closed = { ...model, thread: undefined, drafts: [...draft, ...model.drafts] };
+  const room = roomsOf(model).find(({ draftId }) => draftId === thread.roomId);
+  if (!room) return closed;
+  const moved = { ...room, echoes: [...room.echoes, ...thread.echoes], failed: [...room.failed, ...thread.failed] };
+  return replaceRoom(closed, room, thread.failed.reduce<RoomModel>(appendEntry, moved));
+}
+
+/** The model with the open thread in place of its room. */
+export function threadAsCurrent(model: ChatModel): ChatModel {
+  const { thread } = model;
+  return thread ? { ...model, current: thread, rooms: new Map(model.rooms).set(thread.key, thread) } : model;
+}
+
+/** Applies to the open thread a change that is written for the current room. Posts become replies. */
+export function inThread<Wanted>(
+  model: ChatModel,
+  change: (model: ChatModel) => Updated<ChatModel, Wanted>,
+): Updated<ChatModel, Wanted> {
+  const room = model.current;
+  if (!model.thread || room.root) return change(model);
+  const { model: changed, effects } = change(threadAsCurrent(model));
+  const thread = changed.rooms.get(room.key) as ThreadModel | undefined;
+  if (!thread) return { model: { ...changed, thread: undefined }, effects };
+  const next = {
+    ...changed,
+    thread,
+    rooms: new Map(changed.rooms).set(room.key, room),
+    current: changed.current.key === room.key ? room : changed.current,
+  };
+  return { model: changed.thread ? next : closeThread(next), effects };
+}
+
+function changeThread(model: ChatModel, change: Partial<ThreadModel>): ChatModel {
+  if (!model.thread) return model;
+  const next = { ...model, thread: { ...model.thread, ...(model.current.root && model.current), ...change } };
+  return model.current.root ? threadAsCurrent(next) : next;
+}
+
+/** Sets whether the next reply is also sent to the room. */
+export function setInRoom(model: ChatModel, inRoom: boolean): ChatModel {
+  return changeThread(model, { inRoom });
+}
+
+export function toggleFollow(model: ChatModel): Updated {
+  const { thread } = model;
+  if (!thread) return noEffects(model);
+  const command = { type: 'follow', room: thread.name, index: thread.root, on: !thread.isFollowed } as const;
+  const effects: Effect[] = [{ type: 'post', command, id: 'follow' }, queryFollowed(thread, 'follow')];
+  return { model: changeThread(model, { isFollowed: command.on }), effects };
+}
+
+// ---- Fetching -----------------------------------------------------------------------------------------------------
+
+function idOf({ draftId }: ThreadModel, purpose: Purpose): string {
+  return `${THREAD}${draftId} ${purpose}`;
+}
+
+function queryFollowed(thread: ThreadModel, purpose: Purpose): Effect {
+  return sendQuery({ type: 'query', what: 'threads', name: '' }, idOf(thread, purpose));
+}
+
+function queryPage(thread: ThreadModel, purpose: Purpose, page: { before?: number; after?: number } = {}): Effect {
+  return sendQuery({ type: 'thread', room: thread.name, index: thread.root, ...page }, idOf(thread, purpose));
+}
+
+/** Fetches the replies before or after the loaded ones. If the view is at the end, `later` skips to the last page. */
+export function fetchReplies(model: ChatModel, side: 'earlier' | 'later'): Updated {
+  const { thread } = model;
+  if (thread?.[side] !== 'maybe' || thread.earlier === 'requested' || thread.later === 'requested')
+    return noEffects(model);
+  const replies = messagesIn(thread.entries).filter(({ index }) => index !== thread.root);
+  const page =
+    side === 'earlier' ? { before: replies[0]?.index ?? 0 } : { after: replies.at(-1)?.index ?? thread.root };
+  const effect = side === 'later' && !thread.scrolled ? queryPage(thread, 'last') : queryPage(thread, side, page);
+  return { model: changeThread(model, { [side]: 'requested', hasFailed: false }), effects: [effect] };
+}
+
+/** Selects the messages of a thread, in the form for its timeline: none is hidden, and none quotes the root. */
+function messagesOf(messages: readonly MessageEvent[], root: number): readonly MessageEvent[] {
+  return messages
+    .filter((message) => message.index === root || (message.root ?? message.target) === root)
+    .map(({ threadOnly, target, ...message }) => ({
+      ...message,
+      ...(target && target !== root && { target }),
+      ...(message.index !== root && { root }),
+    }));
+}
+
+/** Handles the response to one of this file's requests. @returns undefined for any other event */
+export function onThreadResponse(model: ChatModel, event: ClientEvent): Updated | undefined {
+  if (!('id' in event) || !event.id?.startsWith(THREAD)) return undefined;
+  const { thread } = model;
+  const purpose = event.id.split(' ')[2] as Purpose;
+  if (!thread || event.id !== idOf(thread, purpose) || purpose === 'read') return noEffects(model);
+  if (event.type === 'thread') return onPage(model, thread, event, purpose);
+  if (purpose === 'open' || purpose === 'follow')
+    return onFollowed(model, thread, event as AnswerEvent<'threads'> | ErrorEvent, purpose);
+  return noEffects(event.type === 'error' ? onPageError(model, thread, event) : model);
+}
+
+function onFollowed(
+  model: ChatModel,
+  thread: ThreadModel,
+  event: AnswerEvent<'threads'> | ErrorEvent,
+  purpose: Purpose,
+): Updated {
+  const row = (event.type === 'answer' ? event.rows : []).find(
+    ({ room, root }) => root === thread.root && fold(room) === thread.key,
+  );
+  const isFollowed = row !== undefined;
+  if (purpose === 'follow') return noEffects(changeThread(model, { isFollowed }));
+  const marked = { index: Math.max(thread.root, row?.read ?? 0), time: 0 };
+  const divider = row?.unread ? marked.index : undefined;
+  const after = thread.highlighted ? thread.highlighted - 1 : divider;
+  return {
+    model: changeThread(model, { isFollowed, marked, divider }),
+    effects: [queryPage(thread, 'first', after ? { after } : {})],
+  };
+}
+
+function onPageError(model: ChatModel, { earlier, later, entries }: ThreadModel, { message }: ErrorEvent): ChatModel {
+  if (entries.length === 0) return errorNotice(closeThread(model), `error: ${message}`);
+  const again = (state: string) => (state === 'none' ? 'none' : 'maybe');
+  const failed = changeThread(model, { earlier: again(earlier), later: again(later), hasFailed: true });
+  return inThread(failed, (same) => noEffects(errorNotice(same, `could not load the replies: ${message}`))).model;
+}
+
+function onPage(model: ChatModel, before: ThreadModel, page: ThreadEvent, purpose: Purpose): Updated {
+  // The message that was opened was not loaded, and has turned out to be a reply.
+  if (page.root !== before.root) return openAt(closeThread(model), page.root, before.root);
+  const isEnd = purpose !== 'earlier' && !page.moreAfter;
+  // Replies that arrived while the server read the page are only in the room's timeline.
+  const newer = isEnd
+    ? messagesIn(model.current.entries).filter(
+        ({ index, deleted }) => !deleted && index > (page.messages.at(-1)?.index ?? 0),
+      )
+    : [];
+  const messages = messagesOf([...page.messages, ...newer], page.root);
+  const local = [...before.entries].filter((entry) => !isLoggedEntry(entry));
+  const isFresh = purpose === 'first' || purpose === 'last';
+  const merged = insertEntries(
+    isFresh ? { ...before, entries: List.of(local), scrolled: undefined } : before,
+    messages,
+  );
+  const thread: ThreadModel = {
+    ...before,
+    ...merged,
+    ...(purpose !== 'later' && { earlier: page.more ? 'maybe' : 'none' }),
+    ...(purpose !== 'earlier' && { later: page.moreAfter ? 'maybe' : 'none' }),
+    ...(purpose === 'first' && { scrolled: firstScrolled(merged, page) }),
+    readThrough: before.readThrough ?? page.root,
+  };
+  return noEffects(
+    changeThread(
+      model,
+      purpose === 'earlier' ? withoutNewest(thread) : { ...thread, ...dropOldest(thread, MAX_ENTRIES_SCROLLED) },
+    ),
+  );
+}
+
+/** Where a thread opens: at the requested reply, or else at the first unread one, or else at the end. */
+function firstScrolled(
+  { entries, highlighted, divider }: RoomModel,
+  { moreAfter }: ThreadEvent,
+): RoomModel['scrolled'] {
+  const at =
+    findAfter(entries, highlighted ? highlighted - 1 : (divider ?? Number.POSITIVE_INFINITY)) ?? entries.length;
+  const below = Math.max(0, entries.length - 1 - at - REPLIES_BELOW);
+  return below > 0 || moreAfter ? { below, hidden: 0, notices: [] } : undefined;
+}
+
+function withoutNewest(thread: ThreadModel): ThreadModel {
+  const { entries, scrolled } = thread;
+  const dropped = entries.length - MAX_ENTRIES_SCROLLED;
+  if (dropped <= 0 || !scrolled) return thread;
+  const below = Math.max(0, scrolled.below - dropped);
+  return { ...thread, entries: entries.first(MAX_ENTRIES_SCROLLED), scrolled: { ...scrolled, below }, later: 'maybe' };
+}
+
+// ---- Staying up to date -------------------------------------------------------------------------------------------
+
+/** Adds a live message to the open thread, if it is a reply there. */
+export function onReply(model: ChatModel, event: MessageEvent): Updated {
+  const { thread } = model;
+  if (!thread || !event.target || !isInSameRoom(lastLoggedEntry(model.current) ?? { room: thread.name }, event))
+    return noEffects(model);
+  const echoes = withoutEchoOf(thread.echoes, event, event.session === model.session);
+  const [reply] = messagesOf([event], thread.root);
+  if (!reply) return noEffects(changeThread(model, { echoes }));
+  const counted = changeTarget(thread, event);
+  const longer = thread.later === 'none' || thread.hasFailed ? addNewEntry(counted, reply) : counted;
+  // Writing in a thread, or being notified there, may have made the user a follower.
+  const mayFollow = !thread.isFollowed && (event.author === model.person || event.notifies !== undefined);
+  return {
+    model: changeThread(model, { ...longer, echoes }),
+    effects: mayFollow ? [queryFollowed(thread, 'follow')] : [],
+  };
+}
+
+/** Runs after every change: opens or closes the thread, fetches replies ahead of scrolling, and marks visible ones as read. */
+export function updateThread(before: ChatModel, model: ChatModel): Updated {
+  const { wantedThread, current } = model;
+  if (!wantedThread && !model.thread && !before.thread) return noEffects(model);
+  const next = wantedThread
+    ? openThread({ ...model, wantedThread: undefined }, wantedThread.room, wantedThread.index)
+    : model.thread?.roomId === current.draftId
+      ? updateOpen(model, model.thread)
+      : noEffects(closeThread(model));
+  const closed = before.thread?.draftId !== next.model.thread?.draftId && before.thread;
+  // If the log was replaced, the position is reset, and the thread's marker means nothing.
+  return closed && model.position >= before.position
+    ? { ...next, effects: [...markerOf(closed), ...next.effects] }
+    : next;
+}
+
+function updateOpen(model: ChatModel, thread: ThreadModel): Updated {
+  const { key, name, people } = model.current;
+  const isSame = thread.name === name && thread.people === people;
+  const read = markRead(isSame ? model : changeThread(model, { key, name, people }));
+  if (thread.hasFailed) return read;
+  const later = (thread.scrolled?.below ?? 0) <= RESERVE ? andThen(read, (next) => fetchReplies(next, 'later')) : read;
+  return viewEnd(thread) <= RESERVE ? andThen(later, (next) => fetchReplies(next, 'earlier')) : later;
+}
+
+function markRead(model: ChatModel): Updated {
+  const thread = model.thread as ThreadModel;
+  // Until the first page arrives, it is not known where the view will be.
+  if (thread.readThrough === undefined) return noEffects(model);
+  const seen = model.focused ? (loggedEntryBefore(thread.entries, viewEnd(thread))?.index ?? 0) : 0;
+  const readThrough = Math.max(seen, thread.readThrough);
+  const effects = Math.abs(model.time - thread.marked.time) < MARK_MS ? [] : markerOf({ ...thread, readThrough });
+  if (effects.length > 0)
+    return { model: changeThread(model, { readThrough, marked: { index: readThrough, time: model.time } }), effects };
+  return noEffects(readThrough > thread.readThrough ? changeThread(model, { readThrough }) : model);
+}
+
+/** The command that stores how far the user has read, unless the servers already know. */
+function markerOf(thread: ThreadModel): readonly Effect[] {
+  const { name: room, root, readThrough: index = 0, marked } = thread;
+  if (index <= marked.index) return [];
+  return [{ type: 'post', command: { type: 'read-thread', room, root, index }, id: idOf(thread, 'read') }];
+}

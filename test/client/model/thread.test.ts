@@ -1,0 +1,138 @@
+/** The open thread, against a server that has the root 2 and the replies 3 to 502. */
+import { setDraft } from '../../../src/client/model/drafts';
+import { andThen, type Effect, noEffects, type Updated } from '../../../src/client/model/effects';
+import { scrollTo } from '../../../src/client/model/fetch-messages';
+import { goToPlace } from '../../../src/client/model/goto';
+import { messageAt, messagesIn } from '../../../src/client/model/messages';
+import type { ChatModel } from '../../../src/client/model/model';
+import { onEvent } from '../../../src/client/model/on-event';
+import { enter } from '../../../src/client/model/run-command';
+import {
+  closeThread,
+  inThread,
+  openThread,
+  setInRoom,
+  type ThreadModel,
+  updateThread,
+} from '../../../src/client/model/thread';
+import type { ClientEvent, RoomEvent } from '../../../src/client/session/events';
+import { message, OWN, roomEvent, Story, TIME } from '../terminal/window-model';
+
+const ROOT = message({ index: 2 });
+const reply = (index: number, fields = {}) => message({ index, target: 2, threadOnly: true, ...fields });
+const range = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, at) => from + at);
+
+class Scene {
+  model = Story.online().hear(ROOT).chat;
+  readonly posts: Extract<Effect, { type: 'post' }>[] = [];
+
+  constructor(private readonly read = 502) {}
+
+  get thread(): ThreadModel {
+    return this.model.thread as ThreadModel;
+  }
+
+  get indexes(): number[] {
+    return messagesIn(this.thread.entries).map(({ index }) => index);
+  }
+
+  apply(change: (model: ChatModel) => Updated): this {
+    const { model, effects } = andThen(change(this.model), (next) => updateThread(this.model, next));
+    this.model = model;
+    for (const effect of effects) {
+      if (effect.type === 'post') this.posts.push(effect);
+      if (effect.type === 'query') this.answer(effect);
+    }
+    return this;
+  }
+
+  private answer({ query, id }: Extract<Effect, { type: 'query' }>): void {
+    const rows = [{ room: 'lobby', root: 2, read: this.read, unread: 502 - this.read }];
+    if (query.type === 'query' && query.what === 'threads')
+      this.hear({ type: 'answer', what: 'threads', name: '', rows, id });
+    if (query.type !== 'thread') return;
+    const page = query.after
+      ? range(query.after + 1, 502).slice(0, 100)
+      : range(3, (query.before || 503) - 1).slice(-100);
+    const messages = [ROOT, ...page.map((index) => reply(index))];
+    this.hear({
+      type: 'thread',
+      id,
+      room: 'lobby',
+      root: 2,
+      messages,
+      more: page[0] !== 3,
+      moreAfter: page.at(-1) !== 502,
+    });
+  }
+
+  hear = (event: ClientEvent) => this.apply((model) => onEvent(model, event));
+  open = (index = 2) => this.apply((model) => openThread(model, 'lobby', index));
+  close = () => this.apply((model) => noEffects(closeThread(model)));
+  inside = (change: (model: ChatModel) => Updated) => this.apply((model) => inThread(model, change));
+  enter = (text: string) => this.inside((model) => enter(setDraft(model, text, 0)));
+  scroll = (below: number) => this.inside((model) => scrollTo(model, { below, hidden: 0, notices: [] }, 0));
+}
+
+test('a thread opens at the first unread reply, is read as far as it was seen, and pages in both directions', () => {
+  const scene = new Scene(250).open();
+  expect(scene.indexes).toEqual([2, ...range(151, 350)]);
+  expect(scene.hear(reply(400)).indexes).not.toContain(400);
+  expect(scene.scroll(190).scroll(290).scroll(1).scroll(1).indexes).toEqual(range(2, 502));
+  expect(scene.close().posts.map(({ command }) => command)).toEqual(
+    [254, 449].map((index) => ({ type: 'read-thread', room: 'lobby', root: 2, index })),
+  );
+});
+
+test('a reply opens its thread, whether it is loaded or not', () => {
+  expect(new Scene().open(77).thread).toMatchObject({ root: 2, highlighted: 77, isFollowed: true });
+  expect(new Scene().hear(reply(3)).apply((model) => goToPlace(model, '#3')).thread).toMatchObject({
+    root: 2,
+    highlighted: 3,
+  });
+});
+
+test('what is typed in a thread is a reply, and only the one that the user chose goes to the room too', () => {
+  const scene = new Scene()
+    .open()
+    .inside((model) => noEffects(setInRoom(model, true)))
+    .enter('loud')
+    .enter('quiet');
+  const say = { type: 'say', room: 'lobby', kind: 'message', target: 2 };
+  expect(scene.posts.map(({ command }) => command)).toEqual([
+    { ...say, text: 'loud', inRoom: true },
+    { ...say, text: 'quiet' },
+  ]);
+  scene.hear(reply(503, { text: 'loud', session: OWN }));
+  expect([scene.indexes.at(-1), scene.thread.echoes.length, scene.model.current.echoes]).toEqual([503, 1, []]);
+});
+
+test('closing a thread loses neither its draft nor a reply that fails', () => {
+  const scene = new Scene().open().enter('one').enter('two');
+  const fail = (at: number) =>
+    scene.hear({ type: 'error', code: 'muted', message: 'no', id: scene.posts[at]?.id ?? '' });
+  fail(0).inside((model) => noEffects(closeThread(setDraft(model, 'unsent', 0))));
+  expect(fail(1).model.current).toMatchObject({
+    draft: '',
+    failed: [
+      { text: 'one', target: 2 },
+      { text: 'two', target: 2 },
+    ],
+  });
+  expect(scene.open().thread.draft).toBe('unsent');
+});
+
+test('the summary counts each reply once, and forgets a deleted one', () => {
+  const nested = reply(4, { target: 3, root: 2, nick: 'carol' });
+  const story = Story.online().hear(ROOT, reply(3), nested, nested);
+  expect(messageAt(story.chat.current, 2)?.thread).toMatchObject({ count: 2, nicks: ['carol', 'bob'] });
+  story.hear(roomEvent({ event: 'delete', position: 9, index: 4, target: 4 } as RoomEvent));
+  expect(messageAt(story.chat.current, 2)?.thread).toEqual({ count: 1, nicks: ['bob'], lastTime: TIME, lastIndex: 3 });
+});
+
+test('a room that has only hidden replies loaded fetches earlier messages', () => {
+  const story = Story.online().enter('/clear').hear(reply(900));
+  expect(story.effects()).toContainEqual(
+    expect.objectContaining({ query: { type: 'history', room: 'lobby', before: 900, limit: 500 } }),
+  );
+});
