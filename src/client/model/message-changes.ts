@@ -79,11 +79,14 @@ function uncountReplies(model: ChatModel, event: RoomEvent): ChatModel {
   const change = (entry: RoomEntry): RoomEntry => {
     if (entry.type !== 'message' || !entry.thread) return entry;
     const replies = byRoot.get(entry.index) ?? [];
-    const left = replies.filter((reply) => !afterLater(reply, event).deleted).sort((a, b) => a.index - b.index);
-    if (left.length === replies.length || entry.thread.count === MAX_COUNTED_REPLIES) return entry;
-    const count = entry.thread.count - replies.length + left.length;
+    const gone = new Set(replies.filter((reply) => afterLater(reply, event).deleted).map(({ index }) => index));
+    const left = replies.filter(({ index }) => !gone.has(index)).sort((a, b) => a.index - b.index);
+    if (gone.size === 0 || entry.thread.count === MAX_COUNTED_REPLIES) return entry;
+    const count = entry.thread.count - gone.size;
+    const indexes = entry.replies?.filter((index) => !gone.has(index));
     return {
       ...entry,
+      replies: indexes?.length ? indexes : undefined,
       thread:
         count > left.length ? { ...entry.thread, count } : left.reduce<MessageEvent['thread']>(withReply, undefined),
     };

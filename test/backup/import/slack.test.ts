@@ -33,6 +33,7 @@ test('a Slack export', async () => {
   ]);
   expect(messages[0]?.time).toBe('2024-05-17T09:30:00.001Z');
   expect(messages.slice(0, 3).map(({ target }) => target)).toEqual([undefined, 1, undefined]);
+  expect(messages[1]).toMatchObject({ threadOnly: true });
   expect(told).toEqual([
     'stray: left out a folder, as the export lists no such channel, 1 in all',
     'cafe\u0301/2024-05-17.json: left out a join, a leave or another channel event, 1 in all',

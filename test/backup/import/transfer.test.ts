@@ -208,7 +208,7 @@ describe('JSON Lines', () => {
     const { folder } = await imported({
       all: jsonl(
         message({ id: 7 }),
-        message({ text: 'answer', target: 7 }),
+        message({ text: 'answer', target: 8, root: 7, threadOnly: true }),
         message({ text: 'to nothing', target: 9 }),
         edit,
       ),
@@ -216,7 +216,7 @@ describe('JSON Lines', () => {
     const records = (await exported(folder)).slice(-5, -1);
     expect(records).toMatchObject([
       { id: 1 },
-      { target: 1 },
+      { target: 1, threadOnly: true },
       { text: 'to nothing' },
       { kind: 'edit', target: 1, text: 'better' },
     ]);

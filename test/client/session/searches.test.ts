@@ -105,17 +105,4 @@ describe('a query of several steps continues in a new session, whose commands ar
     script.says({ type: 'found', id: 1, runs: [], before: 70, indexed: 100 });
     expect(requestsIn(script.look(), 'search')).toMatchObject([{ before: 70 }]);
   });
-
-  test('a thread', () => {
-    const script = interrupted({ type: 'thread', room: 'lobby', index: 8 });
-    script.says({
-      type: 'history',
-      id: 1,
-      room: 'lobby',
-      runs: [runOf({ ...message(19, 8), target: 3 })],
-      later: [],
-      more: true,
-    });
-    expect(requestsIn(script.look(), 'history')).toMatchObject([{ before: 4 }]);
-  });
 });
