@@ -3,9 +3,9 @@
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { AnswerCommand, Command, PlainCommand } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
+import { EDIT_BYTES, MAX_EDIT_BYTES_OF_ONE, MAX_UNERASED_OF_ONE } from '../../src/chat/limits';
 import type { MessageEvent } from '../../src/client/session/events';
 import { eventOf, withLater } from '../../src/client/session/rooms';
-import { EDIT_BYTES, MAX_EDIT_BYTES_OF_ONE, MAX_UNERASED_OF_ONE } from '../../src/chat/limits';
 import { executeTask } from '../../src/store/journal/file-tasks';
 import { KINDS } from '../../src/store/journal/files';
 import { personKey } from '../people';
