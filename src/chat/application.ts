@@ -16,6 +16,7 @@ import type {
 } from './events';
 import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
 import { AUDIT_ROOM, isConversation } from './names';
+import type { Resolution } from './notified';
 import { ANONYMOUS_MS, type EditablePerson, endMembership, isBot, type Person } from './people';
 import type { Refusal } from './refusals';
 import { EVENT_BYTES, markBefore } from './retention';
@@ -47,6 +48,8 @@ export interface Request {
   readonly author: Author;
   /** Facts about the earlier messages that the command refers to. The server read them from the history before proposing it. */
   readonly checked: readonly CheckedMessage[];
+  /** The mentions and threads that the server found for the command. */
+  readonly resolved: readonly Resolution[];
   /** Adds an event to a room, attributed to this command. */
   emit(room: Room, happening: Happening): undefined;
 }

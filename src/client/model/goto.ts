@@ -20,6 +20,7 @@ import {
   notice,
   openRoom,
   replaceRoom,
+  roomAsCurrent,
   showRoom,
   viewerOf,
 } from './rooms';
@@ -52,7 +53,8 @@ const MESSAGES_BEFORE = 40;
 const GOTO = 'goto ';
 
 /** Jumps to the first unread message. If there is none, jumps to the "new messages" divider, or else to the end of the room. */
-export function goToFirstUnread(model: ChatModel): Updated {
+export function goToFirstUnread(before: ChatModel): Updated {
+  const model = roomAsCurrent(before);
   const room = model.current;
   const { name, divider, unread, readThrough } = room;
   if (name === NO_ROOM) return noEffects(model);
@@ -62,7 +64,8 @@ export function goToFirstUnread(model: ChatModel): Updated {
 }
 
 /** Jumps to a message. @param typed `unread`, a log position, an index, a time or a link */
-export function goToPlace(model: ChatModel, typed: string): Updated {
+export function goToPlace(before: ChatModel, typed: string): Updated {
+  const model = roomAsCurrent(before);
   if (typed === 'unread') return goToFirstUnread(model);
   const place = parsePlace(typed, model.time);
   if (!place) return noEffects(errorNotice(model, placeProblem(typed)));

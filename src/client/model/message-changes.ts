@@ -1,5 +1,6 @@
 /** Applies edits and deletions to every loaded copy of a message, and fetches the messages that replies quote. Pure. */
 
+import { rootOf } from '../../chat/features/threads';
 import { fold } from '../../chat/names';
 import { MAX_COUNTED_REPLIES, withReply } from '../../chat/replies';
 import { pushTo } from '../../lib/multimap';
@@ -55,7 +56,11 @@ export function changeMessages(before: ChatModel, event: RoomEvent): ChatModel {
   return {
     ...changeRooms(changed, (one) => changeListings(one, event, model)),
     search: search && { ...search, messages: search.messages.filter(isUnchanged) },
-    inbox: inbox && { ...inbox, messages: changeList(inbox.messages, event) },
+    inbox: inbox && {
+      ...inbox,
+      messages: changeList(inbox.messages, event),
+      threads: inbox.threads.map((one) => ({ ...one, root: changeList([one.root], event)[0] as MessageEvent })),
+    },
   };
 }
 
@@ -73,7 +78,7 @@ function uncountReplies(model: ChatModel, event: RoomEvent): ChatModel {
   const loaded = [...messagesIn(room.entries), ...(thread ? messagesIn(thread.entries) : [])];
   const byRoot = new Map<number, MessageEvent[]>();
   for (const message of new Map(loaded.map((one) => [one.index, one])).values()) {
-    const root = message.root ?? message.target;
+    const root = rootOf(message);
     if (root && !message.deleted) pushTo(byRoot, root, message);
   }
   const change = (entry: RoomEntry): RoomEntry => {

@@ -49,6 +49,8 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   readonly notices?: readonly NoticeEntry[];
   /** The open thread, which is in the current room. */
   readonly thread?: ThreadModel | undefined;
+  /** The current room, while its thread stands in for it (`inThread`). */
+  readonly roomOfThread?: RoomModel | undefined;
   /** The message whose thread a command or a jump has asked for. `afterChange` opens it. */
   readonly wantedThread?: { readonly room: string; readonly index: number } | undefined;
   readonly search: Search | undefined;

@@ -1,6 +1,7 @@
 /** Applies an incoming message or room event to the model. For speed, its room is looked up and replaced only once. Pure. */
 
 import { changesTarget } from '../../chat/event-kinds';
+import { rootOf } from '../../chat/features/threads';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
 import type { Level } from '../../chat/notification-levels';
 import { isPaused } from '../../chat/quiet-hours';
@@ -94,7 +95,7 @@ function closeIdleConversation(model: ChatModel): ChatModel {
 }
 
 function seesArrive({ thread, focused }: ChatModel, event: MessageEvent, { seesEnd }: RoomViewer): boolean {
-  const isInThread = thread && thread.root === (event.root ?? event.target) && thread.key === fold(event.room);
+  const isInThread = thread && thread.root === rootOf(event) && thread.key === fold(event.room);
   return (isInThread && focused && !thread.scrolled) || (seesEnd && !event.threadOnly);
 }
 
@@ -103,7 +104,7 @@ function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewe
   const { preferences, notifiedAt, time } = model;
   if (preferences.notify === 'off' || event.earlier || event.deleted || seesArrive(model, event, viewer))
     return undefined;
-  if (!isOfOthers(viewer, event) || !notifies(event, viewer, level)) return undefined;
+  if (!isOfOthers(viewer, event) || !notifies(event, level)) return undefined;
   // An absolute difference, because this machine's clock may have been set back.
   if (Math.abs(time - notifiedAt) < NOTIFY_PAUSE_MS || isPaused(model.settings, time)) return undefined;
   const short = (text: string) =>

@@ -60,6 +60,15 @@ export function changeRooms(model: ChatModel, change: (room: RoomModel) => RoomM
   }, model);
 }
 
+/** Undoes `threadAsCurrent`, for a change that is about the room even if it was requested in the thread. */
+export function roomAsCurrent(model: ChatModel): ChatModel {
+  const { roomOfThread: room, rooms, current } = model;
+  if (!room) return model;
+  const thread = rooms.get(room.key) as ChatModel['thread'];
+  const restored = thread && { rooms: new Map(rooms).set(room.key, room), current: current.root ? room : current };
+  return { ...model, ...restored, thread, roomOfThread: undefined };
+}
+
 /** Applies `change` to the open thread, if there is one. */
 export function changeOpenThread(model: ChatModel, change: (thread: RoomModel) => RoomModel): ChatModel {
   return model.thread ? { ...model, thread: { ...model.thread, ...change(model.thread) } } : model;
@@ -145,8 +154,8 @@ export function isLooking({ focused, covered, connecting }: ChatModel): boolean 
 
 /** Collects the information about the user that a room needs to count unread messages and mentions. */
 export function viewerOf(model: ChatModel, room = model.current): RoomViewer {
-  const { session, nick, settings, current, onlineAfter } = model;
-  const { ignored, keywords: highlights } = settings;
+  const { session, nick, settings, current } = model;
+  const { ignored } = settings;
   const seesEnd = isLooking(model) && room.key === current.key && !room.scrolled;
-  return { session, nick, ignored, highlights, onlineAfter, seesEnd };
+  return { session, nick, ignored, seesEnd };
 }

@@ -2,6 +2,7 @@
  * The open thread. It has the shape of a room, so the code that draws, scrolls and edits a room works on it too (`inThread`). Its
  * timeline is the root, followed by consecutive replies. Pure.
  */
+import { rootOf } from '../../chat/features/threads';
 import { fold, isConversation } from '../../chat/names';
 import type { AnswerEvent, ClientEvent, ErrorEvent, MessageEvent, ThreadEvent } from '../session/events';
 import { isInSameRoom } from '../text/recent-messages';
@@ -26,7 +27,7 @@ import {
 } from './messages';
 import type { ChatModel } from './model';
 import { newRoom, type RoomModel } from './room';
-import { errorNotice, findRoom, notIn, openRoom, replaceRoom, roomsOf, showRoom } from './rooms';
+import { errorNotice, findRoom, notIn, openRoom, replaceRoom, roomAsCurrent, roomsOf, showRoom } from './rooms';
 
 export interface ThreadModel extends RoomModel {
   readonly root: number;
@@ -58,7 +59,7 @@ export function openThread(before: ChatModel, name: string, index: number): Upda
   if (!findRoom(before, name) && !isConversation(name)) return noEffects(errorNotice(before, notIn(name)));
   const model = showRoom(openRoom(closeThread(before), name), name);
   const message = messageAt(model.current, index);
-  return openAt(model, (message && !message.thread && (message.root ?? message.target)) || index, index);
+  return openAt(model, (message && !message.thread && rootOf(message)) || index, index);
 }
 
 function openAt(model: ChatModel, root: number, index: number): Updated {
@@ -88,11 +89,10 @@ function openAt(model: ChatModel, root: number, index: number): Updated {
 }
 
 /** Closes the thread and keeps its draft. Its unconfirmed and failed replies move to the room, so that no failure goes unseen. */
-export function closeThread(model: ChatModel): ChatModel {
+export function closeThread(before: ChatModel): ChatModel {
+  const model = roomAsCurrent(before);
   const { thread } = model;
   if (!thread) return model;
-  // Within `inThread` the room is not available, so that function does the rest.
-  if (model.current.root) return { ...model, thread: undefined };
   const draft = thread.draft === '' ? [] : [{ name: threadDraftName(thread), text: thread.draft }];
   const closed = { ...model, thread: undefined, drafts: [...draft, ...model.drafts] };
   const room = roomsOf(model).find(({ draftId }) => draftId === thread.roomId);
@@ -104,7 +104,14 @@ export function closeThread(model: ChatModel): ChatModel {
 /** The model with the open thread in place of its room. */
 export function threadAsCurrent(model: ChatModel): ChatModel {
   const { thread } = model;
-  return thread ? { ...model, current: thread, rooms: new Map(model.rooms).set(thread.key, thread) } : model;
+  return thread
+    ? {
+        ...model,
+        roomOfThread: model.roomOfThread ?? model.current,
+        current: thread,
+        rooms: new Map(model.rooms).set(thread.key, thread),
+      }
+    : model;
 }
 
 /** Applies to the open thread a change that is written for the current room. Posts become replies. */
@@ -112,18 +119,8 @@ export function inThread<Wanted>(
   model: ChatModel,
   change: (model: ChatModel) => Updated<ChatModel, Wanted>,
 ): Updated<ChatModel, Wanted> {
-  const room = model.current;
-  if (!model.thread || room.root) return change(model);
-  const { model: changed, effects } = change(threadAsCurrent(model));
-  const thread = changed.rooms.get(room.key) as ThreadModel | undefined;
-  if (!thread) return { model: { ...changed, thread: undefined }, effects };
-  const next = {
-    ...changed,
-    thread,
-    rooms: new Map(changed.rooms).set(room.key, room),
-    current: changed.current.key === room.key ? room : changed.current,
-  };
-  return { model: changed.thread ? next : closeThread(next), effects };
+  const changed = change(threadAsCurrent(roomAsCurrent(model)));
+  return { ...changed, model: roomAsCurrent(changed.model) };
 }
 
 function changeThread(model: ChatModel, change: Partial<ThreadModel>): ChatModel {
@@ -174,7 +171,7 @@ export function fetchReplies(model: ChatModel, side: 'earlier' | 'later'): Updat
 /** Selects the messages of a thread, in the form for its timeline: none is hidden, and none quotes the root. */
 function messagesOf(messages: readonly MessageEvent[], root: number): readonly MessageEvent[] {
   return messages
-    .filter((message) => message.index === root || (message.root ?? message.target) === root)
+    .filter((message) => message.index === root || rootOf(message) === root)
     .map(({ threadOnly, target, ...message }) => ({
       ...message,
       ...(target && target !== root && { target }),

@@ -123,7 +123,8 @@ test('a direct reply has a quotation only if other messages came in between', ()
   withGateway(async (gateway, enter) => {
     const [ann, old] = [gateway.client(), gateway.client()];
     await ann.does(...caps('message-tags'), ...enter('ann'));
-    await old.does(...enter('old'), `PRIVMSG ann${runs} :lunch?`);
+    // WeeChat asks for these capabilities, but does not show the reply tag.
+    await old.does(...caps('message-tags server-time'), ...enter('old'), `PRIVMSG ann${runs} :lunch?`);
     await ann.gets('lunch?');
     const reply = `@+reply=${tagOf('msgid', withText(ann.lines, 'lunch?'))} PRIVMSG old${runs}`;
     await ann.does(`${reply} :yes`, `${reply} :at noon`);
