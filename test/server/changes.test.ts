@@ -351,7 +351,7 @@ describe('threads', () => {
   test('a long thread by one author is counted and paged completely, from files and from memory', async () => {
     const scene = new Scene({ postBurst: 10_000 }).does(ANN, say('root'), say('deleted, to write a segment'));
     for (let group = 0; group < 7; group += 1) {
-      scene.does(BOB, ...Array.from({ length: 100 }, () => reply(1)));
+      await scene.does(BOB, ...Array.from({ length: 100 }, () => reply(1))).work();
       if (group === 3) await scene.does(ANN, remove(2)).settle();
     }
     const all = Array.from({ length: 700 }, (_, at) => at + 3);
