@@ -29,6 +29,7 @@ const WHAT_IS_SAID: readonly string[] = [
   'erasure',
   'scrub',
   'replies',
+  'features/threads',
   'refusals',
   'cluster',
   'notification-levels',

@@ -47,7 +47,7 @@ class Scene {
   }
 
   private answer({ query, id }: Extract<Effect, { type: 'query' }>): void {
-    const rows = [{ room: 'lobby', root: 2, read: this.read, unread: 502 - this.read }];
+    const rows = [{ room: 'lobby', root: 2, read: this.read, unread: 502 - this.read, muted: false }];
     if (query.type === 'query' && query.what === 'threads')
       this.hear({ type: 'answer', what: 'threads', name: '', rows, id });
     if (query.type !== 'thread') return;
