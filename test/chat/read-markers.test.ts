@@ -1,5 +1,6 @@
 /** Read markers: shared by all clients of a person, and invisible to others. */
 
+import { FIRST_LIMITS } from '../../src/chat/limits';
 import { type Command, toGroupCommands } from '../../src/chat/commands';
 import { LEGACY_MAX_MARKERS, MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
 import { ChatMachine } from '../../src/chat/machine';
@@ -137,6 +138,7 @@ describe('bounds', () => {
   test('a marker lives as long as its membership, however many one has', () => {
     const world = talked();
     world.apply({ type: 'version', version: PROTOCOL_VERSION });
+    world.apply({ type: 'limits', limits: FIRST_LIMITS });
     const rooms = Array.from({ length: MARKERS_PER_ROW - 1 }, (_, at) => `r${at}`);
     world.does(ALICE, read('lobby', 1), read('@bob', 1));
     for (const room of rooms) world.does(ALICE, { type: 'join', room }, say(room, 'hi'), read(room, 1));

@@ -168,8 +168,8 @@ export class Author {
   judge(): void {
     const { author, reader, cluster } = this;
     const drawn = (messages: readonly MessageEvent[]) =>
-      messages.map(({ index, text, target, edited, deleted, replies }) =>
-        JSON.stringify([index, text, target, edited, deleted, replies]),
+      messages.map(({ index, text, target, edited, deleted, replies, thread }) =>
+        JSON.stringify([index, text, target, edited, deleted, replies, thread]),
       );
     const screen = drawn(author.messages);
     for (const [what, messages] of [

@@ -145,7 +145,7 @@ function notYours({ index }: CheckedMessage, what: string): Refusal {
 type Deleted = { readonly deleted?: true };
 type Edited = { readonly edited?: boolean };
 /** The indexes of the replies to a message. */
-type Replied = { readonly replies?: readonly number[] };
+type Replied = { readonly replies?: readonly number[] | undefined };
 type Summarized = { readonly thread?: ThreadSummary | undefined };
 
 /** The field values that turn a message into a tombstone when it is deleted. */

@@ -97,7 +97,7 @@ export function inboxItems({ inbox }: ChatModel): readonly InboxItem[] {
 export function openItem(before: ChatModel, item: InboxItem): Updated {
   const model = { ...before, inbox: undefined };
   if ('position' in item) return goToPlace(model, linkTo(item.room, item.position));
-  if ('root' in item) return goToPlace(model, linkTo(item.room, item.root.position));
+  if ('root' in item) return noEffects({ ...model, wantedThread: { room: item.room, index: item.root.index } });
   return noEffects(showRoom(openRoom(model, item.room), item.room));
 }
 

@@ -9,7 +9,7 @@ import { type HistoryLocation, linkedRoom, parsePlace, placeProblem } from '../c
 import type { AnswerEvent, HistoryEvent, PlaceEvent } from '../session/events';
 import type { Query } from '../session/queries';
 import { joinRoom, noEffects, sendQuery, type Updated } from './effects';
-import { findAfter, findMessage, lastLoggedEntry, scrollToEnd } from './messages';
+import { findAfter, findMessage, isThreadOnly, lastLoggedEntry, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
 import { isJoined, type RoomModel } from './room';
 import {
@@ -20,6 +20,7 @@ import {
   NO_ROOM,
   notice,
   replaceRoom,
+  roomAsCurrent,
   showRoom,
   viewerOf,
 } from './rooms';
@@ -52,7 +53,8 @@ const MESSAGES_BEFORE = 40;
 const GOTO = 'goto ';
 
 /** Jumps to the first unread message. If there is none, jumps to the "new messages" divider, or else to the end of the room. */
-export function goToFirstUnread(model: ChatModel): Updated {
+export function goToFirstUnread(before: ChatModel): Updated {
+  const model = roomAsCurrent(before);
   const room = model.current;
   const { name, divider, unread, readThrough } = room;
   if (name === NO_ROOM) return noEffects(model);
@@ -67,7 +69,8 @@ export function showFirstUnread(model: ChatModel, index: number): Updated {
 }
 
 /** Jumps to a message. @param typed `unread`, a log position, an index, a time or a link */
-export function goToPlace(model: ChatModel, typed: string): Updated {
+export function goToPlace(before: ChatModel, typed: string): Updated {
+  const model = roomAsCurrent(before);
   if (typed === 'unread') return goToFirstUnread(model);
   const place = parsePlace(typed, model.time);
   if (!place) return noEffects(errorNotice(model, placeProblem(typed)));
@@ -247,6 +250,8 @@ function reveal(model: ChatModel, room: RoomModel, at: number): Updated {
   const moved = replaceRoom(model, room, { ...room, highlighted, scrolled, opensAtUnread: false });
   // Stay in the current room if the user switched to it during the jump. Otherwise their typing could go to the wrong room.
   const isWanted = model.current.key === key || model.current.key === model.destination?.from;
+  if (isWanted && highlighted && isThreadOnly(entry))
+    return noEffects({ ...model, wantedThread: { room: name, index: highlighted } });
   return {
     model: isWanted
       ? showRemark(showRoom(moved, key))

@@ -35,7 +35,7 @@ export function roomToOpen({ current, drafts, draftIds, levels }: ChatModel, nam
 export function replaceRoom(model: ChatModel, before: RoomModel, room: RoomModel): ChatModel {
   const rooms = new Map(model.rooms).set(room.key, room);
   const current = room.key === model.current.key ? room : model.current;
-  const newlyRead = room.readThrough === before.readThrough ? model.newlyRead : [...model.newlyRead, room];
+  const newlyRead = room.root || room.readThrough === before.readThrough ? model.newlyRead : [...model.newlyRead, room];
   const next = { ...model, rooms, current, newlyRead };
   if (rooms.size === model.rooms.size) return next;
   return { ...next, drafts: model.drafts.filter(({ name }) => fold(name) !== room.key), draftIds: model.draftIds + 1 };
@@ -57,6 +57,20 @@ export function changeRooms(model: ChatModel, change: (room: RoomModel) => RoomM
     const changed = change(room);
     return changed === room ? next : replaceRoom(next, room, changed);
   }, model);
+}
+
+/** Undoes `threadAsCurrent`, for a change that is about the room even if it was requested in the thread. */
+export function roomAsCurrent(model: ChatModel): ChatModel {
+  const { roomOfThread: room, rooms, current } = model;
+  if (!room) return model;
+  const thread = rooms.get(room.key) as ChatModel['thread'];
+  const restored = thread && { rooms: new Map(rooms).set(room.key, room), current: current.root ? room : current };
+  return { ...model, ...restored, thread, roomOfThread: undefined };
+}
+
+/** Applies `change` to the open thread, if there is one. */
+export function changeOpenThread(model: ChatModel, change: (thread: RoomModel) => RoomModel): ChatModel {
+  return model.thread ? { ...model, thread: { ...model.thread, ...change(model.thread) } } : model;
 }
 
 /** Opens a room. Does nothing if the room is already open. */

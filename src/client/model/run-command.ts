@@ -4,6 +4,7 @@ import type { Command } from '../../chat/commands';
 import { PEOPLE_ROWS } from '../../chat/limits';
 import { findMentions } from '../../chat/mentions';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
+import type { ReplyFields } from '../../chat/replies';
 import { utf8Length } from '../../chat/text';
 import { counted } from '../../lib/format';
 import { type Action, say, type WindowCommand } from '../commands/actions';
@@ -25,12 +26,31 @@ import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
 import { andThen, type Effect, joinRoom, noEffects, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
 import { List } from './list';
-import { findMessage, lastMessageOf, loggedEntryBefore, messageAt, messagesIn, scrollToEnd, viewEnd } from './messages';
+import {
+  findMessage,
+  isThreadOnly,
+  lastMessageOf,
+  loggedEntryBefore,
+  messageAt,
+  messagesIn,
+  scrollToEnd,
+  viewEnd,
+} from './messages';
 import type { ChatModel } from './model';
 import { setPreference } from './preferences';
 import { jumpToLatest, markEverythingRead, markUnread } from './read-markers';
 import type { RoomModel } from './room';
-import { changeCurrent, changeRoom, errorNotice, findRoom, notIn, notice, openRoom, showRoom } from './rooms';
+import {
+  changeCurrent,
+  changeRoom,
+  errorNotice,
+  findRoom,
+  notIn,
+  notice,
+  openRoom,
+  roomAsCurrent,
+  showRoom,
+} from './rooms';
 import { startSearch } from './search';
 import { lastIndexOf, markAllRead } from './unread';
 
@@ -46,7 +66,9 @@ export interface Posting {
   /** The room of the user's latest `/leave`, and that command's ID. */
   readonly leaving: { readonly room: string; readonly id: string } | undefined;
   /** The latest input that carried a message or other text. It is put back into the draft if the server refuses it. */
-  readonly entered: { readonly typed: string; readonly room: string; readonly id: string } | undefined;
+  readonly entered:
+    | { readonly typed: string; readonly room: string; readonly root: number | undefined; readonly id: string }
+    | undefined;
   /** Whether the session is being closed. */
   readonly quitting: boolean;
 }
@@ -92,10 +114,12 @@ export function enter(model: ChatModel): Updated {
   const done = deletes ? confirmFirst(next, deletes, draft) : runAfterReview(next, action, draft);
   const last = (done.model.notices ?? done.model.current.entries).at(-1);
   const isRefused = last?.type === 'notice' && last.isError && last !== model.current.entries.at(-1);
-  if (isRefused && done.model.current.key === model.current.key)
+  if (isRefused && done.model.current.draftId === model.current.draftId)
     return { ...done, model: setDraft(done.model, draft, model.current.cursor) };
   const hasText = action.type === 'command' && 'text' in action.command && action.command.text !== '';
-  const entered = hasText ? { typed: draft, room: model.current.key, id: String(done.model.posts) } : undefined;
+  const entered = hasText
+    ? { typed: draft, room: model.current.key, root: model.current.root, id: String(done.model.posts) }
+    : undefined;
   return { ...done, model: { ...warnIfOffline(done, draft), entered } };
 }
 
@@ -185,7 +209,7 @@ function nextPostId({ posts }: ChatModel): string {
 function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly index: number }>): Updated {
   const index = command.index || targetMessageIndex(model.current);
   if (!index) return noEffects(errorNotice(model, NO_MESSAGE));
-  if (command.type === 'mark-unread') return markUnread(model, index);
+  if (command.type === 'mark-unread') return markUnread(roomAsCurrent(pick(model, undefined)), index);
   const text = command.type === 'edit' && { text: withEmoji(command.text) };
   // Deselect the selected message, unless the user clicked a reaction: a click does not act on the selection.
   const isClick = command.type === 'react' && command.index > 0;
@@ -193,7 +217,8 @@ function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly
 }
 
 function targetMessageIndex(room: RoomModel): number | undefined {
-  return room.highlighted ?? (loggedEntryBefore(room.entries, viewEnd(room))?.index || undefined);
+  const last = possibleTargets(room, 0).at(-1) ?? loggedEntryBefore(room.entries, viewEnd(room));
+  return room.highlighted ?? (last?.index || undefined);
 }
 
 /** Selects the message to which the next command applies. */
@@ -231,7 +256,9 @@ function post(model: ChatModel, requested: Command): Updated {
   if (!isPost(command)) return { model: next, effects: [{ type: 'post', command, id }] };
   const name = roomOfPost(command);
   if (!isConversation(name) && !findRoom(model, name)) return noEffects(errorNotice(model, notIn(name)));
-  const message = { ...command, text: withEmoji(command.text) };
+  const reply = fold(name) === model.current.key ? replyFieldsOf(model.current) : {};
+  const message = { ...reply, ...command, text: withEmoji(command.text) };
+  if (reply.inRoom) next = changeCurrent(next, (thread) => ({ ...thread, inRoom: false }));
   const effects: Effect[] = [{ type: 'post', command: message, id }];
   // The user may post in the default room before the servers have said whether they are a member, so join the room first.
   if (fold(name) === fold(model.defaultRoom ?? '')) {
@@ -246,6 +273,11 @@ function post(model: ChatModel, requested: Command): Updated {
     ? `your message goes to ${partner}: /msg ${partner} opens the direct message`
     : `your message goes to ${roomLabel(name)}: /join ${name} opens that room`;
   return { model: notice(echoed, where), effects };
+}
+
+/** The fields that make a post a reply, if it is written in a thread. */
+export function replyFieldsOf({ root, inRoom }: RoomModel): ReplyFields {
+  return root ? { target: root, ...(inRoom && { inRoom }) } : {};
 }
 
 /** Normalizes a group conversation's name to the form that the servers use, as the nicks may be typed in any order. */
@@ -294,6 +326,7 @@ function switchTo(model: ChatModel, name: string): ChatModel {
 /** Sends a query that the user entered. The answer is printed. */
 function queryServer(model: ChatModel, query: Query): Updated {
   if (query.type === 'search') return startSearch(model, query.text);
+  if (query.type === 'thread') return noEffects({ ...pick(model, undefined), wantedThread: query });
   if (query.type === 'why') {
     // Without an argument, `/why` is about the highlighted message.
     const { highlighted } = model.current;
@@ -325,7 +358,7 @@ function retry(model: ChatModel, which: string): Updated {
     return noEffects(notice(model, `/retry: ${chosen || 'no message in this room has failed to send'}`));
   const without = noEffects(changeCurrent(model, (same) => withoutFailed(same, chosen)));
   return chosen.reduce<Updated>((done, failed) => {
-    const again = say(room.name, failed.text, kindOf(failed), failed.target);
+    const again = say(room.name, failed.text, kindOf(failed), failed.target, failed.inRoom);
     return again.type === 'command' ? andThen(done, (next) => post(next, again.command)) : done;
   }, without);
 }
@@ -363,17 +396,17 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
     case 'set':
       return setPreference(model, command.key, command.value);
     case 'clear':
-      return noEffects(changeCurrent(model, clear));
+      return noEffects(changeCurrent(roomAsCurrent(model), clear));
     case 'latest':
-      return jumpToLatest(model);
+      return jumpToLatest(roomAsCurrent(model));
     case 'read-all':
-      return markEverythingRead(model);
+      return markEverythingRead(roomAsCurrent(model));
     case 'goto':
       return goToPlace(model, command.place);
     case 'found':
       return model.search ? { model, effects: [command] } : noEffects(errorNotice(model, '/search needs TEXT'));
     case 'upload':
-      return { model, effects: [{ ...command, room: model.current.name }] };
+      return { model, effects: [{ ...command, room: model.current.name, ...replyFieldsOf(model.current) }] };
     case 'save':
       return save(model, command.index, command.path);
     case 'open':
@@ -402,7 +435,7 @@ function save(model: ChatModel, requested: number, path: string): Updated {
 /** The messages that a command may apply to: the given or selected one, or else all up to the bottom of the view. */
 function possibleTargets(room: RoomModel, requested: number): readonly MessageEvent[] {
   const index = requested || room.highlighted;
-  if (!index) return messagesIn(room.entries.first(viewEnd(room)));
+  if (!index) return messagesIn(room.entries.first(viewEnd(room))).filter(({ threadOnly }) => !threadOnly);
   return messagesIn(room.entries).filter((message) => message.index === index);
 }
 
@@ -426,7 +459,7 @@ function openLink(model: ChatModel, back: number): Updated {
   let left = back;
   for (let at = findMessage(entries, highlighted) ?? entries.length - 1; at >= 0; at -= 1) {
     const entry = entries.at(at);
-    if (!entry || !('nick' in entry) || isIgnored(model.settings.ignored, entry)) continue;
+    if (!entry || !('nick' in entry) || isThreadOnly(entry) || isIgnored(model.settings.ignored, entry)) continue;
     const links = linksIn(entry.type === 'room-event' ? eventText(entry) : `${entry.text} ${entry.file?.url ?? ''}`);
     const address = links.at(-left);
     if (address !== undefined) return follow(model, address);

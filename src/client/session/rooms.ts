@@ -6,6 +6,7 @@
 import type { Command } from '../../chat/commands';
 import { ALL_MESSAGE_KINDS, amended, decodeDetails, type EventKind, isPostedMessage } from '../../chat/event-kinds';
 import type { MessageKind } from '../../chat/features/messages';
+import { rootOf } from '../../chat/features/threads';
 import { fold, isConversation } from '../../chat/names';
 import { MAX_DELAYED_EVENTS, MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { RoomState, WireEvent } from '../../protocol/wire/client';
@@ -338,7 +339,7 @@ export function afterLater(message: MessageEvent, later: MessageEvent | RoomEven
     return message.author === later.person && !message.deleted ? amended(message, 'delete', later) : message;
   if (later.type === 'room-event')
     return later.target === message.index ? amended(message, later.event, later) : message;
-  if ((later.root ?? later.target) !== message.index || later.deleted) return message;
+  if (rootOf(later) !== message.index || later.deleted) return message;
   return amended(message, 'reply', { ...later, ...{ replyIndex: later.index } });
 }
 

@@ -609,6 +609,7 @@ export class ClientSession {
         this.queries.onAnswer(message);
         this.outages.onProgress();
         return this.sendPosts();
+      case 'thread':
       case 'found':
       case 'answer':
       case 'sidebar':

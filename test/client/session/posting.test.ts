@@ -6,6 +6,7 @@ import { Posts } from '../../../src/client/session/posts';
 import { MAX_REMEMBERED_POSTS } from '../../../src/config/client-limits';
 import { defaultLimits } from '../../../src/config/limits';
 import { seededRandom } from '../../../src/lib/prng';
+import { decodeGroup } from '../../../src/protocol/wire/batch';
 import { createClientCodec } from '../../../src/protocol/wire/client';
 import { eventsIn, groupsIn, LIMITS, message, requestsIn, Script, SESSION, settledIn } from './script';
 
@@ -175,6 +176,14 @@ describe('posting', () => {
         { id: 'pin', message: expect.stringContaining('upgraded') },
       ]);
       expect(eventsIn(script.says(error).look(), 'error')).toMatchObject([{ code }]);
+    });
+
+    test('is posted in the room instead, if it is a reply', () => {
+      const reply = { type: 'say', room: 'lobby', text: 'a', kind: 'message', target: 1 } as const;
+      const script = new Script().online().command(reply).flush();
+      script.look();
+      const groups = requestsIn(script.says(error).look(), 'submit').map(({ group }) => decodeGroup(group));
+      expect(groups).toMatchObject([{ firstSeq: 1, commands: [{ type: 'messages', target: 1, inRoom: true }] }]);
     });
 
     test('is acknowledged if another server had proposed it already', () => {

@@ -395,7 +395,7 @@ describe('the divider before new messages', () => {
 test('mentions are counted until the person has scrolled past them', () => {
   const story = Story.online({ columns: 80, rows: 14 });
   story.hear(...Array.from({ length: 30 }, (_, at) => message({ index: 2 + at }))).press('pageup');
-  story.hear(...Array.from({ length: 40 }, (_, at) => message({ index: 32 + at, text: at % 30 ? 'x' : 'alice?' })));
+  story.hear(...Array.from({ length: 40 }, (_, at) => message({ index: 32 + at, text: at % 30 ? 'x' : '@alice?' })));
   expect(roomOf(story, 'lobby')).toMatchObject({ unread: 40, mentions: 2 });
   expect(roomOf(story.press('M-n'), 'lobby')).toMatchObject({ unread: 31, mentions: 1 });
   expect(roomOf(story.press('M-a'), 'lobby')).toMatchObject({ unread: 21, mentions: 1 });

@@ -61,7 +61,7 @@ export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
 }
 
 /** Rows of the sidebar. By default a row is about the lobby, and all messages after `read` are unread. */
-export function sidebar(...rows: readonly Partial<SidebarRow>[]): ClientEvent {
+export function sidebar(...rows: Partial<SidebarRow>[]): ClientEvent {
   const facts = { conversation: 0, topic: '', private: false, closed: false, latest: 0, floor: 0 };
   const counts = { capped: false, mentions: 0, replies: 0, replyMentions: 0 };
   return {
