@@ -1,8 +1,8 @@
 /** Read markers: shared by all clients of a person, and invisible to others. */
 
-import { FIRST_LIMITS } from '../../src/chat/limits';
 import { type Command, toGroupCommands } from '../../src/chat/commands';
 import { LEGACY_MAX_MARKERS, MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
+import { FIRST_LIMITS } from '../../src/chat/limits';
 import { ChatMachine } from '../../src/chat/machine';
 import { conversationKey } from '../../src/chat/rooms';
 import { SchemaError } from '../../src/lib/schema';

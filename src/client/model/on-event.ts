@@ -43,8 +43,8 @@ import {
 } from './rooms';
 import { onFound, onSearchError } from './search';
 import { onSettings } from './settings';
-import { closeThread, inThread, onReply, onThreadResponse } from './thread';
 import { onSidebar } from './sidebar';
+import { closeThread, inThread, onReply, onThreadResponse } from './thread';
 import { onUpload } from './uploads';
 
 const JOIN_REFUSALS = ['bad-room', 'invite-only', 'room-renamed', 'too-many-rooms'];

@@ -58,7 +58,8 @@ export function jumpToLatest(model: ChatModel): Updated {
 /** Marks a message of the current room as unread, with all later ones. They stay unread until the user returns to the room. */
 export function markUnread(model: ChatModel, index: number): Updated {
   const message = messageAt(model.current, index);
-  if (!message || message.threadOnly) return noEffects(errorNotice(model, 'only a message that is shown in the room can be marked unread'));
+  if (!message || message.threadOnly)
+    return noEffects(errorNotice(model, 'only a message that is shown in the room can be marked unread'));
   const { name, readThrough = index } = model.current;
   const read = Math.min(readThrough, index - 1);
   const next = changeCurrent(model, (room) => ({
