@@ -24,7 +24,7 @@ import {
   showRoom,
   viewerOf,
 } from './rooms';
-import { firstUnreadAfter } from './unread';
+import { firstUnreadAfter, lastIndexOf } from './unread';
 
 export interface Destination {
   /** The ID of the latest query for this jump. Answers to earlier queries are ignored. */
@@ -197,7 +197,10 @@ function goToIndex(model: ChatModel, name: string, index: number): Updated {
   if (at !== undefined) return reveal(model, room, at);
   const before = index + MESSAGES_AROUND - MESSAGES_BEFORE;
   const query = { type: 'history', room: room.name, before, limit: MESSAGES_AROUND } as const;
-  return continueWith(changeDestination(model, { index }), query, gotoId(room.name, `#${index}`));
+  const going = continueWith(changeDestination(model, { index }), query, gotoId(room.name, `#${index}`));
+  // A room that was never shown needs its latest messages too, or it would seem to end after the destination.
+  const lacksEnd = !lastLoggedEntry(room) && (room.awaitsMarker || lastIndexOf(room) >= before);
+  return lacksEnd ? { ...going, effects: [sendQuery({ ...query, before: 0 }), ...going.effects] } : going;
 }
 
 /** Resumes a jump that was waiting for the user to join this room. */

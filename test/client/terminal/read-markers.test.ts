@@ -1,4 +1,5 @@
 /** How far a person has read is shared by all their windows. */
+import { linkTo } from '../../../src/client/commands/history-location';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { message, OWN, roomEvent, Story, sidebar } from './window-model';
@@ -145,6 +146,15 @@ describe('a room with 300 unread messages', () => {
       expect(posted(story.enter('/unread #398'))).toEqual([{ type: 'mark-unread', room: 'lobby', index: 398 }]);
     story.hear(sidebar({ read: 397, messages: 400 }), message({ index: 401 }));
     expect([story.rooms[0]?.unread, story.press('M-2', 'M-1').rooms[0]?.unread]).toEqual([4, 0]);
+  });
+
+  test('gets its end too if a link leads into it before it was ever shown', () => {
+    const story = new Story().enter('/query bob');
+    story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms: ['lobby'] });
+    story.hear({ type: 'status', state: 'online', server: 1, reason: '' }, counts).enter(`/goto ${linkTo('lobby', 200)}`);
+    served(story.hear({ type: 'place', room: 'lobby', time: 0, index: 200, id: 'goto 200 lobby' }));
+    expect([shown(story)[0], story.chat.current.unread]).toEqual([200, 300]);
+    expect(shown(story.enter('/latest')).at(-1)).toBe(400);
   });
 
   test('is read by /readall, as are rooms that were never shown and their threads', () => {
