@@ -98,6 +98,9 @@ export function notify(application: Application, sender: Person, resolution: Res
   };
   const json = JSON.stringify(recorded);
   if (json !== '{}') runs[runs.length - 1] = { ...run, details: json };
+  // The copy of an edit that will replace the stored message needs these details too.
+  const replaced = edited && state.unerased.replacedAt(room, index);
+  if (replaced && json !== '{}') state.unerased.addReplaced({ ...replaced, details: json });
   work.chargeRecipients(sender.key, Math.max(to.length, held.size, mentions.length));
   if (everyone === 'here') work.chargeScan(sender.key, listeners.length);
 }

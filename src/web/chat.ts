@@ -6,7 +6,7 @@ import { type Action, JOIN_FIRST, post } from '../client/commands/actions';
 import { draftsOf } from '../client/model/drafts';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
 import { goToPlace } from '../client/model/goto';
-import { changeList } from '../client/model/message-changes';
+import { changeList, isExpired } from '../client/model/message-changes';
 import { loggedEntryBefore, type NoticeEntry } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
 import { onEvent } from '../client/model/on-event';
@@ -340,6 +340,14 @@ export class Chat {
     this.drafts.onEvent(event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
     if (event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased')) this.forgetCopies(event);
+    if (event.type === 'room-event' && event.event === 'edit') this.clearAnnouncements();
+    if (
+      event.type === 'sidebar' &&
+      event.rows.some(({ room, floor }) => floor > (findRoom(before, room)?.counted?.floor ?? 0))
+    ) {
+      this.navigation.closeAll((layer) => 'message' in layer && isExpired(layer.message, event));
+      this.clearAnnouncements();
+    }
     if (isAccessRevoked(event)) withPush((push) => push.closeNotifications());
     if (event.type === 'message' && !event.earlier && !event.deleted && isOfOthers(viewerOf(before), event)) {
       const announcement = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
@@ -356,8 +364,12 @@ export class Chat {
   /** Removes a deleted message from outside the model: open overlays, the screen reader's live region, and notifications. */
   private forgetCopies(event: RoomEvent): void {
     this.navigation.closeAll((layer) => 'message' in layer && changeList([layer.message], event)[0]?.deleted === true);
-    this.announcements = this.announcements.map(([number]) => [number, '']);
+    this.clearAnnouncements();
     withPush((push) => push.closeDeleted(event));
+  }
+
+  private clearAnnouncements(): void {
+    this.announcements = this.announcements.map(([number]) => [number, '']);
   }
 
   private onFirstOnline(): void {

@@ -2,7 +2,7 @@
 
 import { fold } from '../chat/names';
 import { messageListOf, type QueryKind } from '../chat/queries';
-import { changeList } from '../client/model/message-changes';
+import { changeList, isExpired } from '../client/model/message-changes';
 import type { ClientEvent, MessageEvent } from '../client/session/events';
 import { changesText } from '../client/session/rooms';
 import type { Chat } from './chat';
@@ -36,6 +36,7 @@ export class MessageLists {
     // The response to a slash command such as /pins opens the panel.
     if (event.type === 'answer' && event.messages && fold(event.name) === chat.model.current.key)
       return this.open(event.what, event.messages);
+    if (event.type === 'sidebar' && shown) shown.messages &&= shown.messages.filter((one) => !isExpired(one, event));
     if (event.type !== 'room-event' || !shown) return;
     shown.messages &&= changeList(shown.messages, event).filter(({ deleted }) => !deleted);
     if (fold(event.room) !== chat.model.current.key) return;

@@ -12,7 +12,7 @@ const SHOW_AFTER_MS = 1000;
 const SAVE_AFTER_MS = 5000;
 const REVOKED_CODES = ['removed', 'device-removed', 'not-invited', 'bad-nick'];
 /** Events that schedule a save. `welcome` is included so that the copy is emptied for a user who is no longer in any room. */
-const CHANGES = ['welcome', 'message', 'history'];
+const CHANGES = ['welcome', 'message', 'history', 'sidebar'];
 const ERASING = ['delete', 'erased', 'edit', 'topic', 'room-deleted'];
 
 /** Whether the event means that this browser has no access to the chat, for example because its device was removed. */

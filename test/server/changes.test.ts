@@ -129,6 +129,23 @@ describe.each<[string, Command, (text: string) => Command]>([
   });
 });
 
+test('a replayed message has the mentions of its latest edit, before and after the erasure', async () => {
+  const scene = new Scene().does(BOB, say('hello')).does(BOB, edit(1, 'hello @ann'));
+  for (let turn = 0; turn < 2; turn += 1) {
+    scene.request(ANN, { type: 'read', after: 0 });
+    await scene.settle();
+    const run = scene
+      .toldTo(ANN, 'page')
+      .at(-1)
+      ?.runs.find(({ kind }) => kind === 'message');
+    expect(JSON.parse(run?.details ?? '{}')).toMatchObject({
+      edited: true,
+      mentions: [{ from: 6, to: 10 }],
+      notifies: 'mention',
+    });
+  }
+});
+
 test('one person cannot use up the room for edits, and can still shorten and delete', async () => {
   const scene = new Scene().does(BOB, ...Array.from({ length: 65 }, () => say('x'))).does(ANN, say('x'));
   const long = 'y'.repeat(MAX_EDIT_BYTES_OF_ONE / 64 - EDIT_BYTES);

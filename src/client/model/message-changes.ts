@@ -4,7 +4,7 @@ import { rootOf } from '../../chat/features/threads';
 import { fold } from '../../chat/names';
 import { MAX_COUNTED_REPLIES, withReply } from '../../chat/replies';
 import { pushTo } from '../../lib/multimap';
-import type { HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
+import type { HistoryEvent, MessageEvent, RoomEvent, SidebarEvent } from '../session/events';
 import { afterLater, changesText } from '../session/rooms';
 import { answerLines } from '../text/events';
 import { isInSameRoom } from '../text/recent-messages';
@@ -13,15 +13,18 @@ import { List } from './list';
 import {
   appendNotice,
   findMessage,
+  isLoggedEntry,
   isThreadOnly,
   type Listing,
   type LoggedEntry,
   messageAt,
+  messagesBefore,
   messagesIn,
   type NoticeEntry,
   type RoomEntry,
   replaceMessage,
   viewEnd,
+  withoutEntries,
 } from './messages';
 import type { ChatModel } from './model';
 import { conversationOf, type RoomModel } from './room';
@@ -53,12 +56,46 @@ export function changeMessages(before: ChatModel, event: RoomEvent): ChatModel {
   const { search, inbox } = changed;
   const isUnchanged = (message: MessageEvent) => changeList([message], event)[0] === message;
   return {
-    ...changeRooms(changed, (one) => changeListings(one, event, model)),
+    ...changeRooms(changed, (one) => changeListings(one, (messages) => changeList(messages, event), model)),
     search: search && { ...search, messages: search.messages.filter(isUnchanged) },
     inbox: inbox && {
       ...inbox,
       messages: changeList(inbox.messages, event),
       threads: inbox.threads.map((one) => ({ ...one, root: changeList([one.root], event)[0] as MessageEvent })),
+    },
+  };
+}
+
+/** Whether retention has deleted a message, or an event before it, according to these rows of the sidebar. */
+export function isExpired(entry: LoggedEntry, { rows }: Pick<SidebarEvent, 'rows'>): boolean {
+  return rows.some(({ room, floor }) => messagesBefore(entry) < floor && fold(room) === fold(entry.room));
+}
+
+/** Removes every loaded copy of the messages that retention has deleted. */
+export function dropExpired(before: ChatModel, event: SidebarEvent): ChatModel {
+  const rows = event.rows.filter(({ room, floor }) => floor > (findRoom(before, room)?.counted?.floor ?? 0));
+  if (rows.length === 0) return before;
+  const isKept = (message: MessageEvent) => !isExpired(message, { rows });
+  const kept = (messages: readonly MessageEvent[]) => (messages.every(isKept) ? messages : messages.filter(isKept));
+  const change = (room: RoomModel): RoomModel => {
+    const listed = changeListings(room, kept, before);
+    const floor = rows.find((row) => fold(row.room) === room.key)?.floor;
+    if (!floor) return listed;
+    const quoted = new Map([...room.quoted].filter(([index]) => index > floor));
+    const highlighted = (room.highlighted ?? 0) > floor ? room.highlighted : undefined;
+    return withoutEntries(
+      { ...listed, quoted, highlighted },
+      (entry) => isLoggedEntry(entry) && messagesBefore(entry) < floor,
+    );
+  };
+  const { search, inbox } = before;
+  return {
+    ...changeOpenThread(changeRooms(before, change), change),
+    search: search && { ...search, messages: search.messages.filter(isKept) },
+    inbox: inbox && {
+      ...inbox,
+      messages: kept(inbox.messages),
+      threads: inbox.threads.filter(({ root }) => isKept(root)),
     },
   };
 }
@@ -130,11 +167,15 @@ function listingEntry(listing: Listing, { settings }: ChatModel, time: number): 
   return { type: 'notice', text: rows.join('\n'), time, listing };
 }
 
-function changeListings(room: RoomModel, event: RoomEvent, model: ChatModel): RoomModel {
+function changeListings(
+  room: RoomModel,
+  change: (messages: readonly MessageEvent[]) => readonly MessageEvent[],
+  model: ChatModel,
+): RoomModel {
   if (!room.hasListing) return room;
   const next = withEntries(room, (entry) => {
     if (entry.type !== 'notice' || !entry.listing) return entry;
-    const messages = changeList(entry.listing.messages, event);
+    const messages = change(entry.listing.messages);
     if (messages === entry.listing.messages) return entry;
     return listingEntry({ ...entry.listing, messages }, model, entry.time);
   });

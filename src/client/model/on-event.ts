@@ -24,7 +24,7 @@ import { andThen, joinId, noEffects, sendQuery, type Updated } from './effects';
 import { onFetchError, onHistory } from './fetch-messages';
 import { onGotoError, onLinkedRoom, onPlace } from './goto';
 import { onWelcome } from './joining';
-import { onQuoted, showListing } from './message-changes';
+import { dropExpired, onQuoted, showListing } from './message-changes';
 import { appendNotice } from './messages';
 import type { ChatModel } from './model';
 import { onMessage, onRoomEvent } from './on-message';
@@ -82,7 +82,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
     case 'answer':
       return onLinkedRoom(model, event) ?? noEffects(onAnswer(model, event));
     case 'sidebar':
-      return noEffects(onSidebar(model, event));
+      return noEffects(onSidebar(dropExpired(model, event), event));
     case 'place':
       return onPlace(model, event);
     case 'cluster':

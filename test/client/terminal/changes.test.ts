@@ -3,7 +3,7 @@ import { openThread } from '../../../src/client/model/thread';
 import type { MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { message, OWN, roomEvent, Story } from './window-model';
+import { message, OWN, roomEvent, Story, sidebar } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the window's own styles
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
@@ -20,6 +20,23 @@ function withMessages(): Story {
     message({ index: 4, text: 'other' }),
   );
 }
+
+test('messages that retention deletes leave the room, its quotations and the open thread', () => {
+  const story = withMessages()
+    .hear(message({ index: 5, text: 'an answer', target: 3 }))
+    .enter('/thread #3');
+  const texts = () => JSON.stringify([story.chat.current, story.chat.thread].map((room) => [...(room?.entries ?? [])]));
+  expect(texts().match(/teh secret/g)).toHaveLength(2);
+  story.hear(sidebar({ floor: 3, read: 5 }));
+  expect(texts() + rows(story).join()).not.toMatch(/teh secret|a question/);
+  expect(texts()).toContain('other');
+});
+
+test('a replaced topic leaves the room', () => {
+  const topic = (text: string, position: number) => roomEvent({ event: 'topic', text, position, index: 4 });
+  const shown = rows(withMessages().hear(topic('first', 100), topic('second', 101))).join();
+  expect(shown.match(/set the topic: \w+/g)).toEqual(['set the topic: second']);
+});
 
 test('a reply shows what it answers, and the answered message says so', () => {
   const story = withMessages().press('C-up', 'C-up', 'C-up', 'M-q').enter('an answer');
