@@ -30,9 +30,10 @@ import { applyChunk } from './features/uploads';
 import { HOST_ADMIN_COMMANDS, NOT_A_MEMBER } from './host-admin';
 import { HOST_ADMIN } from './ids';
 import { endSlowMode } from './legacy-slow-mode';
+import { BUDGETS_VERSION } from './limits';
 import { hasLogId } from './log-id';
 import { isConversation } from './names';
-import { notify, withParent } from './notify';
+import { applyLegacyMentions, beginLegacyScan, notify, withParent } from './notify';
 import { applyAccess, applyOpen, NO_ACCOUNT } from './open-session';
 import { pushOutcome } from './outcomes';
 import { isBot, type Person } from './people';
@@ -100,7 +101,10 @@ function applyEntry(application: Application, entry: Entry): void {
     case 'limits':
       state.limits = entry.limits;
       return;
+    case 'legacy-mentions':
+      return applyLegacyMentions(application, entry);
     case 'version':
+      if (state.isLegacy && entry.version >= BUDGETS_VERSION) beginLegacyScan(state);
       state.cluster = withVersion(state.cluster, entry.version);
       endSlowMode(state);
       return;

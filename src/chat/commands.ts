@@ -33,6 +33,7 @@ import { Rescue } from './features/people';
 import { Active } from './features/push';
 import { UploadedChunk } from './features/uploads';
 import { ID, Name, PersonKey, SessionId } from './ids';
+import { LegacyMentions } from './legacy-mentions';
 import { ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS } from './limits';
 import { hasLogId, LogId } from './log-id';
 import { Resolution } from './notified';
@@ -294,6 +295,7 @@ export const Entry = union(
   Active,
   /** Like `checked`, and with the mentions and threads of the group's texts (ADR 51). Servers of 0.2.0 cannot decode it. */
   typed('resolved', { ...CHECKED_GROUP, resolved: listOf(Resolution, MAX_GROUP_COMMANDS) }),
+  LegacyMentions,
 );
 export type Entry = Of<typeof Entry>;
 

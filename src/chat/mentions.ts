@@ -34,6 +34,12 @@ const NAME = /[\p{L}\p{N}][\p{L}\p{N}\p{M}_.-]{0,127}/u.source;
 const CANDIDATE = new RegExp(String.raw`[@＠](${NAME})|^(${NAME})[:：](?![:/\\\d\0])`, 'gu');
 const WHOLE_ROOM = /^(?:channel|all|everyone|room|here)$/i;
 
+/** Where no space ends a nick, each beginning of the word is looked up. These bound its length, and the lookups for one text. */
+const MAX_PREFIX_UNITS = 32;
+const MAX_PREFIXES = 2048;
+/** Keywords are matched in this many UTF-16 units at the start of a text. */
+export const KEYWORD_UNITS = 8192;
+
 function matchesAt(pattern: RegExp, text: string, at: number): boolean {
   pattern.lastIndex = at;
   return pattern.test(text);
@@ -57,6 +63,7 @@ export function findMentions(
   numberOf: (nick: string) => number | undefined,
 ): Pick<Resolution, 'mentions' | 'everyone'> {
   const mentions: Mention[] = [];
+  let prefixesLeft = MAX_PREFIXES;
   let everyone: Resolution['everyone'];
   const prose = text.search(CANDIDATE) < 0 ? '' : proseOf(text);
   for (const { index: from, 1: word = '', 2: leading = '' } of prose === '' ? [] : prose.matchAll(CANDIDATE)) {
@@ -64,8 +71,15 @@ export function findMentions(
     if (addressed) mentions.push({ person: addressed, from, to: leading.length });
     // `@ann/@bob` is no path.
     if (matchesAt(IS_INSIDE, prose, from) && mentions.at(-1)?.to !== from - 1) continue;
-    for (let to = from + 1 + word.length; to > from + 1 && mentions.length < MAX_MENTIONS; to -= 1) {
+    const end = from + 1 + word.length;
+    for (
+      let to = end;
+      to > from + 1 && mentions.length < MAX_MENTIONS;
+      to = Math.min(to - 1, from + 1 + MAX_PREFIX_UNITS)
+    ) {
+      if (to < end && prefixesLeft === 0) break;
       if (matchesAt(CONTINUES, prose, to)) continue;
+      if (to < end) prefixesLeft -= 1;
       const name = prose.slice(from + 1, to);
       const person = WHOLE_ROOM.test(name) ? 0 : numberOf(name);
       if (person === undefined) continue;
@@ -93,7 +107,7 @@ export class KeywordIndex<Owner> {
   }
 
   ownersIn(text: string): readonly Owner[] {
-    const prose = comparable(proseOf(text));
+    const prose = comparable(proseOf(text.slice(0, KEYWORD_UNITS)));
     const found = new Set<ReadonlySet<Owner>>();
     for (let from = 0; from < prose.length; from += 1) {
       const lengths = this.lengths.get(prose.charAt(from));

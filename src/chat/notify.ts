@@ -4,8 +4,10 @@ import type { Application } from './application';
 import { ALL_MESSAGE_KINDS, isPostedMessage } from './event-kinds';
 import type { EventRun } from './events';
 import { Inbox, WHOLE_ROOM } from './features/inbox';
+import { ReadMarkers } from './features/read-markers';
 import { Threads } from './features/threads';
 import type { PersonKey } from './ids';
+import { type LegacyMentions, UnscannedRooms } from './legacy-mentions';
 import { isConversation } from './names';
 import { type Reason, type Resolution, reasonsOf, type StoredDetails, storedDetails } from './notified';
 import { isBot, type Person, wasMember } from './people';
@@ -46,7 +48,8 @@ export function notify(application: Application, sender: Person, resolution: Res
   const others = (people: Iterable<number>) => [...new Set(people)].filter((one) => one !== author && canReach(one));
   const listeners = listenersOf(state.roomsByKey.get(room) as Room);
   const numbersOf = (keys: readonly string[]) => keys.map((key) => state.people.get(key)?.number ?? 0);
-  const held = new Set(state.table(Inbox).get(room, index)?.to);
+  const earlier = state.table(Inbox).get(room, index);
+  const held = new Set(earlier?.to);
 
   const mentions = resolution.mentions.filter(({ person }) => person === WHOLE_ROOM || canReach(person));
   const mention = others(mentions.map(({ person }) => person));
@@ -84,7 +87,9 @@ export function notify(application: Application, sender: Person, resolution: Res
   // A direct message is listed in the inbox with its conversation, unless it stays in a thread.
   if (threadOnly || !isConversation(room)) {
     const facts = { author, isOfBot: isBot(sender), hasMentions: mentions.length > 0, root, threadOnly };
-    state.table(Inbox).set({ room, index, position, ...facts, to });
+    const wasLate = (person: number) => earlier?.late?.has(person);
+    const late = edited ? to.filter((person) => isNew(person) || wasLate(person)) : [];
+    state.table(Inbox).set({ room, index, position, ...facts, to, late });
   }
 
   const lists = { mention, everyone: here, reply, keyword, added: edited ? [...new Set(named)].filter(isNew) : [] };
@@ -100,6 +105,39 @@ export function notify(application: Application, sender: Person, resolution: Res
   if (json !== '{}') runs[runs.length - 1] = { ...run, details: json };
   work.chargeRecipients(sender.key, Math.max(to.length, held.size, mentions.length));
   if (everyone === 'here') work.chargeScan(sender.key, listeners.length);
+}
+
+/** Call when the rules of 0.2.0 end: lists the rooms whose unread messages have to be scanned for mentions. */
+export function beginLegacyScan(state: ChatState): void {
+  for (const { key, members, messages } of state.roomsByKey.values())
+    if (members.some((one) => (state.table(ReadMarkers).indexOf(one, key) ?? 0) < messages))
+      state.table(UnscannedRooms).before.set(key, messages + 1);
+}
+
+export function applyLegacyMentions(
+  application: Application,
+  { room, before, next, erasedAt, found }: LegacyMentions,
+): void {
+  const { state } = application;
+  const [unscanned, inbox] = [state.table(UnscannedRooms).before, state.table(Inbox)];
+  if (unscanned.get(room) !== before || erasedAt !== state.lastErasure.round) return;
+  unscanned.delete(room);
+  if (next > 0) unscanned.set(room, next);
+  state.note(`scanned ${room} ${next}`);
+  for (const message of found) {
+    if (inbox.get(room, message.index) || state.unerased.hasMessage(room, message.index)) continue;
+    const people = message.to.map((one) => state.personNumbered(one)).filter((one) => isReachable(state, one, room));
+    inbox.set({
+      ...message,
+      room,
+      hasMentions: true,
+      root: 0,
+      threadOnly: false,
+      to: people.map(({ number }) => number),
+      late: [],
+    });
+    for (const { key } of people) application.onAttentionChanged(key, room);
+  }
 }
 
 type Recorded = Pick<EventRun, 'room' | 'position' | 'author' | 'details'>;

@@ -26,6 +26,8 @@ export interface Table<Row = unknown> {
   onRoundStart?(): void;
   onSessionOffline?(person: PersonKey): void;
   onRoomLeft?(person: PersonKey, room: string): void;
+  /** A person has read a room up to the message `index`, perhaps not for the first time. */
+  onRoomRead?(person: Person, room: string, index: number): void;
   onDevicesRevoked?(person: PersonKey, devices: readonly PersonKey[]): void;
   /** A member, bot or webhook was removed from the chat. The account stays in the state, and can be recovered. */
   onPersonRemoved?(person: Person): void;

@@ -11,6 +11,7 @@ import type { Ballot } from '../paxos/ballot';
 import { encodeEntry } from '../protocol/wire/batch';
 import type { Assignment } from '../protocol/wire/frames';
 import type { ServerContext } from './context';
+import { LegacyMentionScan } from './legacy-mentions';
 
 /** The maximum number of sessions whose online status is corrected in one pass. */
 const MAX_SESSIONS = 4000;
@@ -31,7 +32,10 @@ export class Housekeeping {
   /** When each client was first noticed to be disconnected although the log shows its session as online, by assignment. */
   private missed = new Map<string, number>();
 
+  private readonly legacyMentions: LegacyMentionScan;
+
   constructor(private readonly context: ServerContext) {
+    this.legacyMentions = new LegacyMentionScan(context);
     this.touchDueMs = this.context.nowMs() + context.options.limits.server.touchMs;
   }
 
@@ -41,6 +45,7 @@ export class Housekeeping {
     this.watchMajority(now);
     if (now >= this.touchDueMs) this.touch(now);
     this.unassignDisconnected(now);
+    this.legacyMentions.tick(now);
   }
 
   /** Call on a leader change. The first leader of a new cluster proposes the log ID; any later log ID entry is ignored. */

@@ -108,7 +108,7 @@ test('its last line invites the admin', async () => {
   webhook = added.stdout.trim().replace(/.*\/hooks/, 'hooks');
 });
 
-test('its gateway sends pushes', () => host.says(/sends the push notifications/));
+test('its gateway sends pushes', () => host.says(/sends the pushes/));
 
 test('a second one for the same cluster ends, and leaves the first alone', async () => {
   expect([71, 73]).toContain(await run().ended);

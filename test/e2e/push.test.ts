@@ -55,7 +55,7 @@ testWith(
 
     // The first gateway sends, and the second one serves Bob.
     await startGateway('first gateway', '--port', String(web + 1));
-    await cluster.untilLogged('first gateway', /sends the push notifications/);
+    await cluster.untilLogged('first gateway', /sends the pushes/);
     await startGateway('second gateway', '--port', String(web + 2), '--web-port', String(web));
     const ann = cluster.client('ann');
     await ann.joined();
@@ -109,7 +109,7 @@ testWith(
     await has('notified', [first, second]);
     await comesSilently(first);
     expect(await worker.evaluate(ON_SCREEN)).toHaveLength(2);
-    expect(cluster.logs.get('second gateway')).toContain('sends the push notifications');
+    expect(cluster.logs.get('second gateway')).toContain('sends the pushes');
     await until('the IRC client has the message', () =>
       onPhone.some((line) => / PRIVMSG #lobby :and now, bob\?$/.test(line)),
     );

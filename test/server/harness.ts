@@ -41,6 +41,7 @@ export class ServerHarness {
   readonly files: Extract<ServerEffect, { readonly type: 'files' }>[] = [];
   readonly index = memoryDatabase();
   readonly core: ServerCore;
+  readonly options: { maxVersion: number };
 
   constructor(
     serverLimits: Partial<ServerLimits> = {},
@@ -67,6 +68,7 @@ export class ServerHarness {
       limits,
       maxVersion,
     };
+    this.options = options;
     this.core = new ServerCore(options, NOTHING_STORED);
     this.perform(this.core.start());
     this.pass(2000);

@@ -96,6 +96,16 @@ describe('a message is pushed', () => {
     expect([muted.pushes(), ignoring.pushes(), late.pushes()]).toEqual([[], [], []]);
   });
 
+  test('once for an edit that adds the person, and for replies only in followed threads', () => {
+    const edit = (text: string): Command => ({ type: 'edit', room: 'lobby', index: 1, text });
+    const reply = { ...say('yes'), target: 1, inRoom: false };
+    const story = new Story().does(BOB, level('all')).does(ANN, say('hi'), reply);
+    expect(story.pushes()).toEqual(['lobby: hi']);
+    expect(story.does(ANN, edit('hi @bob')).pushes()).toEqual(['lobby: hi @bob']);
+    story.does(ANN, edit('hi @bob!')).does(BOB, { type: 'follow', room: 'lobby', index: 1, on: true });
+    expect(story.does(ANN, reply).pushes()).toEqual(['lobby: yes']);
+  });
+
   test('for @here only while the person is online', () => {
     const story = new Story().does(ANN, say('@here one'));
     expect(story.pushes()).toEqual(['lobby: @here one']);
@@ -103,13 +113,13 @@ describe('a message is pushed', () => {
   });
 
   test('with its present text, and not once it was deleted or the person has left', () => {
-    const story = new Story().active().does(ANN, say('bob 1'), say('bob 2'), say('bob 3'));
+    const story = new Story().active().does(ANN, say('@bob 1'), say('@bob 2'), say('@bob 3'));
     story.pushes();
     story.does(ANN, { type: 'edit', room: 'lobby', index: 1, text: 'better' });
     story.does(ANN, { type: 'delete', room: 'lobby', index: 2 });
-    expect(story.active(false).pushes()).toEqual(['lobby: better', 'lobby: bob 3']);
-    story.active().does(ANN, say('bob 4')).pushes();
-    story.does(BOB, { type: 'leave', room: 'lobby', text: '' }).does(ANN, say('bob 5'));
+    expect(story.active(false).pushes()).toEqual(['lobby: better', 'lobby: @bob 3']);
+    story.active().does(ANN, say('@bob 4')).pushes();
+    story.does(BOB, { type: 'leave', room: 'lobby', text: '' }).does(ANN, say('@bob 5'));
     expect(story.active(false).pushes()).toEqual(['other 1', 'other 3']);
   });
 
@@ -128,11 +138,11 @@ describe('a message is pushed', () => {
   });
 
   test('again after a failure, with growing pauses; never to a subscription that is gone', () => {
-    const story = new Story().does(ANN, say('bob'));
+    const story = new Story().does(ANN, say('@bob'));
     const tries = [0, 1000, 1500, 3000, 1500].map((ms) => story.pass(ms).pushes('failed').length);
     expect(tries).toEqual([1, 0, 1, 0, 1]);
     expect(story.pass(8500).pushes('gone')).toHaveLength(1);
-    expect([story.does(ANN, say('bob')).pushes(), story.sendQuery().isInUse]).toEqual([[], false]);
+    expect([story.does(ANN, say('@bob')).pushes(), story.sendQuery().isInUse]).toEqual([[], false]);
   });
 });
 
@@ -144,9 +154,9 @@ describe('who may read', () => {
     story.does(ANN, { type: 'invite-to-room', room: 'den', nick: 'bob' }).does(BOB, { type: 'join', room: 'den' });
 
   test('a private room notifies only those who are in it, and were when the message was written', () => {
-    const story = secret(new Story()).does(ANN, say('bob 1', 'den'));
-    expect(withBob(story).does(ANN, say('bob 2', 'den')).pushes()).toEqual(['@ann: den', 'den: bob 2']);
-    story.active().does(ANN, say('bob 3', 'den')).pushes();
+    const story = secret(new Story()).does(ANN, say('@bob 1', 'den'));
+    expect(withBob(story).does(ANN, say('@bob 2', 'den')).pushes()).toEqual(['@ann: den', 'den: @bob 2']);
+    story.active().does(ANN, say('@bob 3', 'den')).pushes();
     expect(story.does(ANN, KICK).active(false).pushes()).toEqual(['other 2']);
   });
 
@@ -154,7 +164,7 @@ describe('who may read', () => {
     ['is kicked', KICK],
     ['loses the room as it is deleted', { type: 'delete-room', room: 'den', confirmed: true }],
   ])('a message leaves the screen of somebody who %s, without their doing anything', (_, command) => {
-    const story = withBob(secret(new Story())).does(ANN, say('bob', 'den'));
+    const story = withBob(secret(new Story())).does(ANN, say('@bob', 'den'));
     story.pushes();
     expect(story.does(ANN, command).pushes()).toEqual(['other 1']);
   });
@@ -165,7 +175,7 @@ describe('who may read', () => {
   ])('a message that was on its way from the disk is not pushed to somebody who %s meanwhile', (_, who, command) => {
     const story = withBob(secret(new Story()));
     story.pushes();
-    for (const notification of story.does(ANN, say('bob', 'den')).sendQuery().notifications)
+    for (const notification of story.does(ANN, say('@bob', 'den')).sendQuery().notifications)
       story.does(GATEWAY, { type: 'add-notification', ...notification });
     const answer = jest.spyOn(PushRequests.prototype, 'answer');
     expect(story.sendQuery().pushes).toHaveLength(1);
@@ -176,7 +186,7 @@ describe('who may read', () => {
   });
 
   test('a notification that a gateway makes up gets it no message', () => {
-    const story = secret(new Story()).does(ANN, say('bob'), say('for nobody', 'den'));
+    const story = secret(new Story()).does(ANN, say('@bob'), say('for nobody', 'den'));
     const { notifications } = story.sendQuery();
     const { position } = story.server.core.status();
     expect(notifications).toHaveLength(1);
@@ -198,19 +208,19 @@ describe('while the person is active, a push waits', () => {
     ['has left a screen that goes dark much later', (story) => story.pass(ACTIVE_MS).active(false)],
     ['closes the chat', (story) => story.does(BOB, { type: 'close' })],
   ])('until the person %s, also if a client has moved the read marker by itself', (_, goes) => {
-    const story = new Story().active().does(ANN, say('bob')).does(BOB, read(1));
+    const story = new Story().active().does(ANN, say('@bob')).does(BOB, read(1));
     expect([story.pushes(), story.sendQuery().againMs !== undefined]).toEqual([[], true]);
     goes(story);
-    expect(story.pushes()).toEqual(['lobby: bob']);
+    expect(story.pushes()).toEqual(['lobby: @bob']);
   });
 
   test('until they put the device away, unless the message was on its screen', () => {
-    const story = new Story().active().does(ANN, say('bob 1'), say('bob 2')).does(BOB, read(1));
-    expect([story.pushes(), story.active(false).pushes()]).toEqual([[], ['lobby: bob 2']]);
+    const story = new Story().active().does(ANN, say('@bob 1'), say('@bob 2')).does(BOB, read(1));
+    expect([story.pushes(), story.active(false).pushes()]).toEqual([[], ['lobby: @bob 2']]);
   });
 
   test('and is never sent if they read the message', () => {
-    const story = new Story().active().does(ANN, say('bob'));
+    const story = new Story().active().does(ANN, say('@bob'));
     story.pushes();
     story.does(BOB, read(1)).active().pass(ACTIVE_MS);
     expect([story.pushes(), story.sendQuery().againMs]).toEqual([[], undefined]);
@@ -219,7 +229,7 @@ describe('while the person is active, a push waits', () => {
 
 describe('a notification goes away', () => {
   const shown = (subscription = {}) => {
-    const story = new Story(subscription).does(ANN, say('bob 1'), say('bob 2'));
+    const story = new Story(subscription).does(ANN, say('@bob 1'), say('@bob 2'));
     story.pushes();
     return story;
   };

@@ -5,6 +5,7 @@ import { count, flag, listOf, type Of, record, text } from '../../lib/schema';
 import { evictFairly } from '../fair-share';
 import { feature, listed, query, since } from '../feature';
 import type { PersonKey } from '../ids';
+import { UnscannedRooms } from '../legacy-mentions';
 import { BUDGETS_VERSION } from '../limits';
 import { roomLabel } from '../names';
 import { levelOf } from '../notification-levels';
@@ -40,9 +41,11 @@ const StoredItem = record({
   threadOnly: flag,
   /** The numbers of the people in whose inboxes the message is. */
   to: listOf(count),
+  /** Those of them whom an edit has added. Their marker may be past the message, so it is unread until they read the room again. */
+  late: listOf(count),
 });
 type StoredItem = Of<typeof StoredItem>;
-type Item = Omit<StoredItem, 'to'> & { readonly to: Set<number> };
+type Item = Omit<StoredItem, 'to' | 'late'> & { readonly to: Set<number>; readonly late: Set<number> | undefined };
 
 export class Inbox implements Table<StoredItem> {
   static readonly format: TableFormat<StoredItem> = {
@@ -50,7 +53,11 @@ export class Inbox implements Table<StoredItem> {
     row: StoredItem,
     since: BUDGETS_VERSION,
     check: ({ room, index }, snapshot) => snapshot.once('message in the inboxes', `${room} ${index}`),
-    bounds: (limits) => ({ 'inbox.room': maxRoomKeyUnits(limits), 'inbox.to': limits.people }),
+    bounds: (limits) => ({
+      'inbox.room': maxRoomKeyUnits(limits),
+      'inbox.to': limits.people,
+      'inbox.late': limits.people,
+    }),
   };
 
   private readonly byRoom = new Map<string, Map<number, Item>>();
@@ -64,7 +71,7 @@ export class Inbox implements Table<StoredItem> {
   }
 
   rows(): readonly StoredItem[] {
-    return this.all().map((item) => ({ ...item, to: [...item.to] }));
+    return this.all().map((item) => ({ ...item, to: [...item.to], late: [...(item.late ?? [])] }));
   }
 
   get(room: string, index: number): Item | undefined {
@@ -90,6 +97,12 @@ export class Inbox implements Table<StoredItem> {
           found.push(item);
     const { ignored } = this.state.table(Settings).of(key);
     return found.filter(({ author }) => !ignored.includes(author));
+  }
+
+  onRoomRead({ number }: Person, room: string, index: number): void {
+    for (const item of this.itemsOf(number))
+      if (item.late && item.room === room && item.index <= index && item.late.delete(number))
+        this.state.note(`inbox read ${item.position} ${number}`);
   }
 
   onRoomLeft(key: PersonKey, room: string): void {
@@ -127,7 +140,7 @@ export class Inbox implements Table<StoredItem> {
   }
 
   private insert(row: StoredItem): void {
-    const item = { ...row, to: new Set(row.to) };
+    const item = { ...row, to: new Set(row.to), late: row.late.length > 0 ? new Set(row.late) : undefined };
     this.byRoom.set(row.room, (this.byRoom.get(row.room) ?? new Map()).set(row.index, item));
     for (const person of row.to) addTo(this.byRecipient, person || row.room, item);
   }
@@ -179,7 +192,7 @@ export function hasRead(
   const item = state.table(Inbox).get(room, index);
   const reader = item && state.table(Threads).get(room, item.root)?.readers.get(number);
   if (reader && item.threadOnly && (reader.on || index <= reader.read)) return index <= reader.read;
-  return index <= (state.table(ReadMarkers).indexOf(key, room) ?? 0);
+  return !item?.late?.has(number) && index <= (state.table(ReadMarkers).indexOf(key, room) ?? 0);
 }
 
 /**
@@ -235,4 +248,4 @@ const notifications = query('notifications', {
     ),
 });
 
-export const inbox = feature({ queries: [since(BUDGETS_VERSION, notifications)], tables: [Inbox] });
+export const inbox = feature({ queries: [since(BUDGETS_VERSION, notifications)], tables: [Inbox, UnscannedRooms] });

@@ -164,7 +164,11 @@ const read = command(
   'read',
   { room: text, index: count },
   (request, sent): Result =>
-    changeMarker(request, sent, (marker) => request.state.table(ReadMarkers).advance(request.person.key, marker)),
+    changeMarker(request, sent, (marker) => {
+      const { state, person } = request;
+      state.table(ReadMarkers).advance(person.key, marker);
+      for (const table of state.tables) table.onRoomRead?.(person, marker.room, marker.index);
+    }),
 );
 
 /** Moves a read marker back, so that this message and all later ones are unread. */

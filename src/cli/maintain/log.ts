@@ -82,6 +82,7 @@ function entryOf(entry: Entry): string {
       return `${entry.on ? 'active' : 'idle'} ${entry.session}`;
     case 'expire':
       return `expire ${entry.lock}`;
+    case 'legacy-mentions':
     case 'sweep':
     case 'erase':
       return entry.type;

@@ -155,7 +155,7 @@ export class PushSender {
     const { vapid, log } = this.options;
     this.refusals = 0;
     this.isInUse = answer.isInUse;
-    if (sender === 'you' && !this.isSending) log.info('this gateway now sends the push notifications of the cluster');
+    if (sender === 'you' && !this.isSending) log.info('this gateway now sends the pushes of the cluster');
     this.isSending = sender === 'you';
     if (sender === 'another') return undefined;
     if (sender === 'nobody') return session.post({ type: 'send-pushes', vapid, position: 0 }).then(() => 0);

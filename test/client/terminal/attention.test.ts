@@ -110,6 +110,16 @@ describe('attention', () => {
     expect(/ 1( !1)?$/.test(bare(shown(story).rooms[0] ?? ''))).toBe(level !== 'muted');
   });
 
+  test('@channel in a large room is sent only at the second Enter', () => {
+    const joins = Array.from({ length: 10 }, (_, at) =>
+      roomEvent({ event: 'join', nick: `n${at}`, position: 10 + at }),
+    );
+    const story = Story.online()
+      .hear(...joins)
+      .enter('@channel lunch');
+    expect([ofType(story, 'post').length, ofType(story.press('return'), 'post').length]).toEqual([0, 1]);
+  });
+
   test('@here is not for somebody who came later', () => {
     expect(away().hear({ ...said('@here'), notifies: undefined }).chat.current.mentions).toBe(0);
   });

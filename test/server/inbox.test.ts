@@ -1,0 +1,128 @@
+/** Whom a message notifies: what a server delivers, and what it lists in inboxes and followed threads. */
+import type { Command } from '../../src/chat/commands';
+import { eventsOf } from '../../src/chat/events';
+import { encodeEntry } from '../../src/protocol/wire/batch';
+import { ServerHarness, say } from './harness';
+
+const [ANN, BOB, EVE] = [1, 2, 3];
+const room = 'lobby';
+const reply = (target: number, text = 'yes'): Command => ({
+  type: 'say',
+  kind: 'message',
+  room,
+  text,
+  target,
+  inRoom: false,
+});
+const edit = (text: string): Command => ({ type: 'edit', room, index: 1, text });
+const read = (index: number): Command => ({ type: 'read', room, index });
+
+class Story {
+  private readonly sent = [0, 1, 1, 1];
+
+  constructor(readonly server = new ServerHarness({ answerBytesAtOnce: 1e9 })) {
+    for (const [at, nick] of ['ann', 'bob', 'eve'].entries()) server.enter(at + 1, at + 1, nick);
+  }
+
+  does(who: number, ...commands: readonly Command[]): this {
+    const before = this.sent[who] as number;
+    this.server.submit(who, who, before + 1, commands);
+    this.sent[who] = before + commands.length;
+    this.server.pass(20);
+    return this;
+  }
+
+  rows(who: number, what: 'notifications' | 'threads') {
+    this.server.request(who, { type: 'query', id: 1, what, name: '' });
+    return this.server.toldTo(who, 'answer').at(-1)?.rows as unknown as readonly { index: number; unread: unknown }[];
+  }
+
+  unread(who: number): readonly number[] {
+    return this.rows(who, 'notifications').flatMap(({ index, unread }) => (unread ? index : []));
+  }
+
+  /** The details of the messages that a client has received live, or gets from the history. */
+  details(who: number, how: 'deliver' | 'history' = 'deliver') {
+    if (how === 'history') this.server.request(who, { type: how, id: 1, room, before: 0, limit: 100 });
+    const runs = this.server.toldTo(who, how).flatMap((one) => one.runs);
+    return eventsOf(runs).flatMap(({ kind, details = '{}' }) => (kind === 'message' ? JSON.parse(details) : []));
+  }
+}
+
+test.each(['deliver', 'history'] as const)(
+  'with %s, each reader learns only why a message notifies themselves',
+  (how) => {
+    const story = new Story().does(BOB, { type: 'keyword', text: 'deploy', on: true }, say('may I?'));
+    story.does(ANN, say('bob'), say('Deploy!')).does(ANN, say('@bob @all'), reply(1), say('@here'));
+    const [ann, bob, eve] = [ANN, BOB, EVE].map((who) => story.details(who, how));
+    expect([ann, bob, eve].map((all) => all?.map(({ notifies }) => notifies).join())).toEqual([
+      ',,,,,',
+      ',,keyword,mention,reply,everyone',
+      ',,,everyone,,everyone',
+    ]);
+    expect([eve?.[2], eve?.[4]]).toEqual([{}, { threadOnly: true }]);
+    expect([ANN, BOB, EVE].map((who) => story.unread(who))).toEqual([[], [3, 4, 5, 6], [4, 6]]);
+  },
+);
+
+test('somebody outside the room is not mentioned, and gets no earlier @channel on joining', () => {
+  const story = new Story().does(ANN, say('@bob')).does(BOB, { type: 'leave', room, text: '' });
+  story.does(ANN, say('@bob'), say('@channel')).does(BOB, { type: 'join', room });
+  expect([story.details(ANN)[1], story.unread(BOB)]).toEqual([{}, []]);
+});
+
+test('an edit notifies only those who are new in it, even if they had read the message', () => {
+  const story = new Story().does(ANN, say('@bob')).does(BOB, read(1)).does(EVE, read(1)).does(ANN, edit('@bob @eve'));
+  expect([story.unread(BOB), story.unread(EVE), story.does(EVE, read(1)).unread(EVE)]).toEqual([[], [1], []]);
+  expect(story.does(ANN, edit('no, @eve')).rows(BOB, 'notifications')).toEqual([]);
+  expect(story.details(EVE, 'history')).toMatchObject([{ mentions: [{ from: 4, to: 8 }], notifies: 'mention' }]);
+});
+
+test('a thread is followed by its writers, and read apart from its room', () => {
+  const story = new Story().does(BOB, say('may I?')).does(ANN, reply(1), reply(2), reply(3)).does(BOB, read(4));
+  expect(story.details(EVE).map(({ root }) => root)).toEqual([undefined, undefined, 1, 1]);
+  story.does(ANN, { type: 'delete', room, index: 4 }).does(BOB, { type: 'read-thread', room, root: 1, index: 2 });
+  expect([story.unread(BOB), story.rows(BOB, 'threads'), story.rows(EVE, 'threads')]).toMatchObject([
+    [3],
+    [{ root: 1, unread: 1 }],
+    [],
+  ]);
+  story
+    .does(BOB, { type: 'follow', room, index: 1, on: false })
+    .does(EVE, { type: 'follow', room, index: 3, on: true });
+  story.does(ANN, reply(1), reply(1, '@bob'), reply(1));
+  expect([story.unread(BOB), story.unread(EVE)]).toEqual([
+    [6, 7],
+    [5, 6, 7],
+  ]);
+});
+
+test('a reply that overtakes its parent is applied when it is sent again', () => {
+  const story = new Story();
+  story.server.inOneRound(
+    () => story.does(BOB, say('may I?')),
+    () => story.does(ANN, reply(1)),
+  );
+  story.server.submit(ANN, ANN, 2, [reply(1)]);
+  story.server.pass(20);
+  expect(story.unread(BOB)).toEqual([2]);
+});
+
+test('a group with very many mentions is applied whole', () => {
+  const story = new Story().does(ANN, ...Array(128).fill(say('@bob '.repeat(100))));
+  story.server.pass(5000, 50);
+  expect(story.unread(BOB)).toHaveLength(128);
+});
+
+test('what was unread under 0.2.0 stays unread, and its threads notify their writers', () => {
+  const server = new ServerHarness({ answerBytesAtOnce: 1e9 }, undefined, undefined, undefined, 17);
+  const story = new Story(server).does(ANN, say('@bob'), say('ask Bob')).does(BOB, read(1));
+  story.does(EVE, { ...reply(1), inRoom: true } as Command).does(ANN, { ...reply(3), inRoom: true } as Command);
+  for (let page = 0; page < 3; page += 1) story.does(ANN, ...Array(100).fill(say('filler')));
+  story.does(ANN, say('@bob'));
+  server.options.maxVersion = 18;
+  server.propose(encodeEntry({ type: 'version', version: 18 }));
+  server.pass(100);
+  expect([story.unread(BOB), story.does(BOB, reply(1)).unread(EVE)]).toEqual([[2, 305], [306]]);
+  expect(story.does(BOB, reply(4)).details(BOB).at(-1).root).toBe(1);
+});
