@@ -1,16 +1,16 @@
 /** Notification levels of rooms, the inbox, and typing indicators. Pure. */
 
-import { fold, isConversation, nicksIn } from '../../chat/names';
+import { fold, isConversation } from '../../chat/names';
 import { type Level, usualLevel } from '../../chat/notification-levels';
 import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { linkTo } from '../commands/history-location';
 import type { AnswerEvent, InboxEvent, TypingEvent } from '../session/events';
 import { isIgnored } from '../text/relevance';
-import { type Effect, noEffects, sendQuery, type Updated } from './effects';
+import { type Effect, noEffects, type Updated } from './effects';
 import { goToPlace } from './goto';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
-import { changeRooms, findRoom, NO_ROOM, notice, openRoom, showRoom, viewerOf } from './rooms';
+import { changeRooms, findRoom, NO_ROOM, notice, openRoom, showRoom } from './rooms';
 
 export interface Attention {
   /** Notification levels that differ from the default, by room key. Kept for rooms that are opened later. */
@@ -37,12 +37,8 @@ export const NO_ATTENTION: Attention = {
 const MAX_TYPISTS = 32;
 /** Max people whom the typing indicator lists by name. */
 const MAX_NAMED = 2;
-/** The ID of the automatic query for notification levels, whose answer is not printed. */
-export const LEVELS_ID = 'levels';
 
 // ---- Levels -------------------------------------------------------------------------------------------------------
-
-export const QUERY_LEVELS: Effect = sendQuery({ type: 'query', what: 'levels', name: '' }, LEVELS_ID);
 
 const LEVEL_TEXTS: Readonly<Record<Level, string>> = {
   all: 'every message here notifies you',
@@ -64,9 +60,12 @@ export function announceLevelChange({ current: before }: ChatModel, model: ChatM
   return level === before.level ? model : notice(model, LEVEL_TEXTS[level]);
 }
 
-/** The unread and mention counts to show in a room list. They are zero for a muted room. */
-export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'> {
-  return room.level === 'muted' ? { unread: 0, mentions: 0 } : room;
+/** The counts to show in a room list, including followed threads; zero for a muted room. `isCapped`: there may be more. */
+export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'> & { readonly isCapped: boolean } {
+  if (room.level === 'muted' || room.isKicked) return { unread: 0, mentions: 0, isCapped: false };
+  const { replies = 0, replyMentions = 0, capped = false, messages = 0 } = room.counted ?? {};
+  const isCapped = capped && room.unread > 0 && (room.readThrough ?? 0) < messages;
+  return { unread: room.unread + replies, mentions: room.mentions + replyMentions, isCapped };
 }
 
 // ---- The inbox ----------------------------------------------------------------------------------------------------
@@ -75,7 +74,6 @@ export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'
 export type InboxItem = InboxEvent['conversations' | 'messages' | 'threads'][number];
 
 export function onInbox(model: ChatModel, { conversations, messages: found, threads }: InboxEvent): ChatModel {
-  const viewer = viewerOf(model);
   // The servers' read markers may lag behind the local read position.
   const messages = found.map((one) => {
     const { unread, ...message } = one;
@@ -84,8 +82,7 @@ export function onInbox(model: ChatModel, { conversations, messages: found, thre
   });
   const waiting = conversations
     .map(({ room, unread }) => ({ room, unread: findRoom(model, room)?.unread ?? unread }))
-    .filter(({ unread }) => unread > 0)
-    .filter(({ room }) => findRoom(model, room) || !nicksIn(room).some((nick) => isIgnored(viewer.ignored, { nick })));
+    .filter(({ unread }) => unread > 0);
   return { ...model, inbox: { conversations: waiting, messages, threads } };
 }
 

@@ -16,7 +16,6 @@ import {
   isThreadOnly,
   type Listing,
   type LoggedEntry,
-  lastLoggedEntry,
   messageAt,
   messagesIn,
   type NoticeEntry,
@@ -25,7 +24,7 @@ import {
   viewEnd,
 } from './messages';
 import type { ChatModel } from './model';
-import type { RoomModel } from './room';
+import { conversationOf, type RoomModel } from './room';
 import { changeCurrent, changeOpenThread, changeRooms, findRoom, replaceRoom, roomsOf, viewerOf } from './rooms';
 import { recountUnread } from './unread';
 
@@ -47,7 +46,7 @@ export function changeMessages(before: ChatModel, event: RoomEvent): ChatModel {
   );
   const { conversation } = event;
   // A direct conversation is named after a nick, which may have changed while offline. So also look it up by its ID.
-  const renamed = () => roomsOf(model).find((one) => lastLoggedEntry(one)?.conversation === conversation);
+  const renamed = () => roomsOf(model).find((one) => conversationOf(one) === conversation);
   const room = findRoom(model, event.room) ?? (conversation === undefined ? undefined : renamed());
   if (!changesText(event)) return room ? replaceRoom(model, room, changeTarget(room, event)) : model;
   const changed = room ? replaceRoom(model, room, changeTexts(room, event, model)) : model;

@@ -15,7 +15,7 @@ import {
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
-import { announceLevelChange, LEVELS_ID, onAbsent, onInbox, onLevels, onTyping } from './attention';
+import { announceLevelChange, onAbsent, onInbox, onLevels, onTyping } from './attention';
 import { onAllRooms } from './completion';
 import { onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';
@@ -23,12 +23,11 @@ import { addEcho, afterPostUpdate, failEcho, roomOfPost } from './echoes';
 import { andThen, joinId, noEffects, sendQuery, type Updated } from './effects';
 import { onFetchError, onHistory } from './fetch-messages';
 import { onGotoError, onLinkedRoom, onPlace } from './goto';
-import { onWelcome, TOPIC_ID } from './joining';
+import { onWelcome } from './joining';
 import { onQuoted, showListing } from './message-changes';
 import { appendNotice } from './messages';
 import type { ChatModel } from './model';
 import { onMessage, onRoomEvent } from './on-message';
-import { onMarkers, onMarkersError } from './read-markers';
 import { afterAnswer, forgetLog, type RoomModel } from './room';
 import {
   changeCurrent,
@@ -44,6 +43,7 @@ import {
 } from './rooms';
 import { onFound, onSearchError } from './search';
 import { onSettings } from './settings';
+import { onSidebar } from './sidebar';
 import { closeThread, inThread, onReply, onThreadResponse } from './thread';
 import { onUpload } from './uploads';
 
@@ -81,8 +81,8 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : onSearchError(model, event), event));
     case 'answer':
       return onLinkedRoom(model, event) ?? noEffects(onAnswer(model, event));
-    case 'markers':
-      return noEffects(onMarkers(model, event));
+    case 'sidebar':
+      return noEffects(onSidebar(model, event));
     case 'place':
       return onPlace(model, event);
     case 'cluster':
@@ -106,6 +106,7 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
     case 'invited':
       return noEffects(notice(model, ...invitationLines(event)));
     case 'thread':
+    case 'markers':
     case 'erased':
     case 'ended':
       return noEffects(model);
@@ -127,8 +128,6 @@ function forgetLogs(model: ChatModel): ChatModel {
   return {
     ...changeRooms(closeThread(model), forgetLog),
     position: 0,
-    readMarkers: undefined,
-    areMarkersRequested: false,
     alarm: undefined,
     settings: DEFAULT_SETTINGS,
     allRooms: [],
@@ -165,7 +164,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
     if (without) return errorNotice(restoreRefusedInput(without, id), `not posted: ${message}`);
   }
   const failed = onPostError(model, id, code === UNCONFIRMED ? message : `not posted: ${message}`);
-  return failed ?? errorNotice(restoreRefusedInput(onMarkersError(model, id), id), `error: ${message}`);
+  return failed ?? errorNotice(restoreRefusedInput(model, id), `error: ${message}`);
 }
 
 /** Closes the empty conversation that a failed `/msg` opened. @returns undefined if none can be closed without losing text */
@@ -206,7 +205,6 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   if (event.what === 'absent') return notice(onAbsent(model, event), answerLines(event).join('\n'));
   if (event.what === 'levels') {
     const next = onLevels(model, event);
-    if (event.id === LEVELS_ID) return next;
     // If the server pushed the notification levels (`isNews`), report only a change. If the user asked for them, print them all.
     return event.isNews ? announceLevelChange(model, next) : notice(next, answerLines(event).join('\n'));
   }
@@ -216,7 +214,7 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   const isTopic = event.what === 'rooms' && event.name !== '';
   const room = isTopic || event.what === 'names' ? findRoom(model, event.name) : undefined;
   const next = room ? replaceRoom(model, room, afterAnswer(room, event)) : model;
-  if (isTopic) return event.id === TOPIC_ID ? next : notice(next, text + topicSetter(model, event));
+  if (isTopic) return notice(next, text + topicSetter(model, event));
   return !room || room.namesRequested ? notice(next, text) : next;
 }
 

@@ -8,6 +8,7 @@ import type { EffectQueue } from './effects';
 import { type InboxEvent, idOf, type MessageEvent } from './events';
 import type { Queries, QueryOptions } from './queries';
 import { eventOf, withLater } from './rooms';
+import type { Sidebar } from './sidebar';
 
 export const MAY_MENTION: ReadonlySet<string> = new Set(['message', 'action', 'edit']);
 
@@ -29,6 +30,7 @@ export class Mentions {
   constructor(
     private readonly queries: Queries,
     private readonly out: EffectQueue,
+    private readonly sidebar: Sidebar,
   ) {}
 
   /** After the user posts a message, warns them with an `absent` event if somebody they @mentioned will not see it now. */
@@ -56,10 +58,11 @@ export class Mentions {
 
   /** Fetches the inbox, and emits it as an `inbox` event. */
   inbox(options: QueryOptions): void {
-    this.queries.sendQuery({ type: 'query', what: 'unread', name: '' }, options, (answer) => {
-      const conversations = (answer.what === 'unread' ? answer.rows : [])
-        .filter(({ name }) => isConversation(name))
-        .map(({ name, messages, read }) => ({ room: name, unread: messages - read }));
+    this.sidebar.fetch({ room: '' }, options, (rows) => {
+      // Replies are listed with their threads.
+      const conversations = rows
+        .filter(({ room, unread, replies, level }) => isConversation(room) && unread > replies && level !== 'muted')
+        .map(({ room, unread, replies }) => ({ room, unread: unread - replies }));
       this.completeInbox(conversations, { origin: options.origin });
     });
   }

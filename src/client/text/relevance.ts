@@ -14,12 +14,14 @@ export const NOTIFY_PAUSE_MS = 2000;
 export interface Viewer {
   readonly session: string;
   readonly nick: string;
+  /** The user's numeric ID, if it is known. */
+  readonly person?: number;
   readonly ignored: Ignored;
 }
 
-/** Whether the viewer posted the message. Messages from their other sessions are recognized by the nick. */
-export function isOwn({ session, nick }: Pick<Viewer, 'session' | 'nick'>, message: MessageEvent): boolean {
-  return message.session === session || message.nick === nick;
+/** Whether the viewer posted the message. The nick decides only without an ID, because it may have changed hands. */
+export function isOwn({ session, nick, person }: Omit<Viewer, 'ignored'>, message: MessageEvent): boolean {
+  return message.session === session || (person && message.author ? message.author === person : message.nick === nick);
 }
 
 /** Whether the message is from somebody else whom the viewer does not ignore. */

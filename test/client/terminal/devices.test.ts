@@ -5,7 +5,7 @@ import type { ClientEvent, MessageEvent } from '../../../src/client/session/even
 import { openWindow } from '../../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { ignoring, message, OTHER, OWN, roomEvent, Story } from './window-model';
+import { ignoring, message, OTHER, OWN, roomEvent, Story, sidebar } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m/g, '').trimEnd();
@@ -20,13 +20,11 @@ const messages = (room: string, from: number, to: number, fields: Partial<Messag
 const elsewhere = { nick: 'alice', session: OTHER };
 
 describe('a new window', () => {
-  const markers: ClientEvent = {
-    type: 'markers',
-    markers: [
-      { room: 'lobby', index: 3 },
-      { room: 'dev', index: 2 },
-    ],
-  };
+  const markers: ClientEvent = sidebar(
+    { room: 'lobby', read: 3, messages: 5 },
+    { room: 'dev', read: 2, messages: 5 },
+    { room: '@bob', messages: 5 },
+  );
   const pages = ['lobby', 'dev', '@bob'].map(
     (room): ClientEvent => ({
       type: 'history',
@@ -39,7 +37,7 @@ describe('a new window', () => {
 
   test.each([
     ['before', [markers, ...pages]],
-    ['behind', [...pages, markers]],
+    ['behind', [...pages.slice(0, 2), markers, ...pages.slice(2)]],
   ])('counts what was said meanwhile in each room, with read markers %s the messages', (_, events) => {
     const story = new Story();
     const rooms = ['lobby', 'dev', '@bob'];
@@ -85,6 +83,7 @@ describe('a new window', () => {
       position: 20,
       rooms: ['dev', 'lobby', '@bob'],
     });
+    story.hear(sidebar({ room: '@bob', messages: 1, latest: 9 }));
     expect(names(story)).toEqual(['dev', 'lobby', '@bob', '@carol']);
     expect(story.current).toBe('@carol');
   });
@@ -112,6 +111,7 @@ describe('a new window', () => {
       position: 20,
       rooms: ['@troll', '@bob'],
     });
+    story.hear(sidebar({ room: '@troll', messages: 1, unread: 0 }, { room: '@bob', messages: 1 }));
     expect(names(story)).toEqual(['lobby', '@bob']);
   });
 });
@@ -187,10 +187,7 @@ describe('a conversation', () => {
   test.each(['/join lobby', '/close'])(
     'begins anew when the next anonymous user has the same nick, after %s',
     (typed) => {
-      const story = Story.online().hear(
-        { type: 'markers', markers: [{ room: '@gus', index: 2 }] },
-        ...messages('@gus', 1, 2),
-      );
+      const story = Story.online().hear(sidebar({ room: '@gus', read: 2 }), ...messages('@gus', 1, 2));
       story
         .press('M-2')
         .enter(typed)

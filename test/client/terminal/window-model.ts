@@ -2,12 +2,14 @@
 
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/settings';
 import { findMentions } from '../../../src/chat/mentions';
+import { usualLevel } from '../../../src/chat/notification-levels';
 import type { ChatModel } from '../../../src/client/model/model';
 import type { RoomModel } from '../../../src/client/model/room';
 import { roomsOf } from '../../../src/client/model/rooms';
 import type { ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import type { Size, WindowEffect, WindowState } from '../../../src/client/terminal/state';
 import { openWindow, update, type WindowEvent } from '../../../src/client/terminal/update';
+import type { SidebarRow } from '../../../src/protocol/wire/sidebar';
 import { personRow } from '../rows';
 
 /** 09:10 in the time zone of the tests. */
@@ -56,6 +58,29 @@ export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
     index,
     ...fields,
   } as RoomEvent;
+}
+
+/** Rows of the sidebar. By default a row is about the lobby, and all messages after `read` are unread. */
+export function sidebar(...rows: Partial<SidebarRow>[]): ClientEvent {
+  const facts = { conversation: 0, topic: '', private: false, closed: false, latest: 0, floor: 0 };
+  const counts = { capped: false, mentions: 0, replies: 0, replyMentions: 0 };
+  return {
+    type: 'sidebar',
+    rows: rows.map(({ room = 'lobby', read = 0, messages = read, ...fields }) => {
+      const level = usualLevel(room);
+      return {
+        ...facts,
+        ...counts,
+        room,
+        level,
+        read,
+        messages,
+        firstUnread: read + 1,
+        unread: messages - read,
+        ...fields,
+      };
+    }),
+  };
 }
 
 /** A window, and what happens to it. */

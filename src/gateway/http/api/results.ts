@@ -10,6 +10,7 @@ import type * as events from '../../../client/session/events';
 import type { Fields } from '../../../lib/schema';
 import { count, flag, listOf, oneOf, optional, record, text } from '../../../lib/schema';
 import { ServerSummary } from '../../../protocol/wire/client';
+import { SidebarRow } from '../../../protocol/wire/sidebar';
 import { arrayOf, fieldsOf, type JsonSchema, objectOf, type Properties, ref } from './json-schema';
 
 /** A schema for each field of an event, except the omitted ones. */
@@ -119,6 +120,7 @@ export const RESULTS = {
     threads: listOf(record({ room: text, root: record(MESSAGE as Fields), unread: count })),
   } satisfies Describes<events.InboxEvent>,
   place: { room: text, time: count, index: count, position: optional(count) } satisfies Describes<events.PlaceEvent>,
+  sidebar: { rows: listOf(SidebarRow) } satisfies Describes<events.SidebarEvent>,
   why: {
     room: text,
     position: count,

@@ -1,0 +1,38 @@
+/** How a session fetches the sidebar and keeps it up to date. */
+import type { SidebarEvent } from '../../../src/client/session/events';
+import type { ServerMessage } from '../../../src/protocol/wire/client';
+import { sidebar } from '../terminal/window-model';
+import { eventsIn, requestsIn, Script } from './script';
+
+const rowsOf = (...rows: Parameters<typeof sidebar>) => (sidebar(...rows) as SidebarEvent).rows;
+const watching = () => new Script().online().sendQuery({ type: 'sidebar', room: '', watch: true });
+const answer = (script: Script, rows = rowsOf(), next = 0) =>
+  script.says({ type: 'sidebar', id: requestsIn(script.look(), 'sidebar')[0]?.id ?? 0, rows, next });
+
+test('pages become one event, with the rooms first and then the latest conversation', () => {
+  const script = answer(watching(), rowsOf({ room: '@old', latest: 1 }, { room: 'dev' }), 5);
+  const events = eventsIn(answer(script, rowsOf({ room: '@new', latest: 2 })).look(), 'sidebar');
+  expect(events.map(({ rows }) => rows.map(({ room }) => room))).toEqual([['dev', '@new', '@old']]);
+});
+
+test('changes during a fetch lead to one more fetch', () => {
+  const script = watching();
+  for (let at = 0; at < 300; at += 1) script.says({ type: 'sidebar-changed', room: `r${at}` });
+  expect(requestsIn(answer(script).look(), 'sidebar')).toMatchObject([{ room: '' }]);
+});
+
+test('"Mark unread" is not undone by a marker that was still waiting to be sent', () => {
+  const script = new Script().online();
+  script.session.markRead('lobby', 9);
+  script.command({ type: 'mark-unread', room: 'lobby', index: 3 }, '');
+  expect(script.pass(200).session.unconfirmed).toBe(1);
+});
+
+test('a server of 0.2.0 gives rough counts', () => {
+  const script = watching().says({ type: 'error', id: 0, seq: 0, code: 'bad-request', message: '' });
+  for (const rows of [[], [], [{ name: 'lobby', messages: 5, read: 2 }]]) {
+    const { id, what } = requestsIn(script.look(), 'query')[0] ?? {};
+    script.says({ type: 'answer', id, what, rows } as ServerMessage);
+  }
+  expect(eventsIn(script.look(), 'sidebar')).toEqual([sidebar({ read: 2, messages: 5 })]);
+});
