@@ -161,6 +161,9 @@ export class Chat {
   /** Shows the model's notices as a toast. Lists and new invitation links or tokens get a dialog, so that they stay on screen. */
   private showNotices(notices: readonly NoticeEntry[], cause: ClientEvent | undefined): void {
     if (notices.length === 0) return;
+    // Buttons and switches show a changed setting themselves.
+    if (cause?.type === 'answer' && cause.what === 'own-settings' && cause.isNews && !this.drafts.hasTypedCommand)
+      return;
     const lines = notices.flatMap((one) => one.text.replace(/^error: /, '').split('\n'));
     const isError = notices.some((one) => one.isError);
     const isList = lines.length > 1 && !isError && !(cause?.type === 'answer' && cause.what === 'absent');

@@ -173,6 +173,8 @@ const favourite = command('favourite', { room: text, on }, (request, { room: nam
     .of(person.key)
     .favourites.filter((key) => key !== room.key);
   if (on && others.length >= MAX_FAVOURITES) return full(MAX_FAVOURITES, 'favourites');
+  // Another device may not list an old conversation yet.
+  if (on && isConversation(room.key)) request.application.onAttentionChanged(person.key, room.key);
   return save(request, { favourites: on ? [...others, room.key] : others });
 });
 

@@ -153,7 +153,7 @@ export function Notifications() {
   );
 }
 
-const PAUSE_HOURS = { '1 hour': 1, '8 hours': 8, '1 day': 24, '1 week': 7 * 24 };
+const PAUSE_HOURS = { '1 hour': 1, '1 day': 24, '1 week': 7 * 24 };
 
 function Pause() {
   const { requests, model } = useDialogContext().chat;
@@ -181,7 +181,7 @@ function QuietHours() {
     <>
       <Switch
         title="Quiet hours"
-        detail={quietHours ? `Each day, in the time zone ${zone}` : 'No notifications at the same time each day'}
+        detail={quietHours ? `Each day, in the time zone ${zone}` : 'A daily pause, such as at night'}
         value={quietHours !== undefined}
         set={(on) => (on ? set('22:00', '07:00') : set('', ''))}
       />
