@@ -99,6 +99,7 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .option('-r, --room <room>', 'the room, or people: @bob,carol', 'lobby')
     .option('-n, --nick <name>', NICK)
     .option('--file <path>', 'attach this file; standard input is then not read')
+    .option('--keep-location', 'do not remove the location from a photo')
     .option('--code', 'show it as code, with its tabs and spaces')
     .action(async (words, flags) => (await import('./chat/post')).post(words, flags));
   userCommand(program, 'history', 'print the messages of a room, or search them')

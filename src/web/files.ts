@@ -1,6 +1,7 @@
 /** Prepares a pasted, dropped or chosen file for upload, with the dimensions and a preview if it is an image. */
 import { safeName } from '../chat/attachments';
 import { MAX_STRING_BYTES } from '../chat/limits';
+import { withoutLocation } from '../client/session/photo-location';
 import type { FileToSend } from '../client/session/transfers';
 
 /** Preview settings as [longer side in pixels, quality]. They are tried in order until the result is small enough. */
@@ -12,11 +13,18 @@ const PREVIEWS = [
 ] as const;
 const MAX_PIXELS = 65_535;
 
-export async function toSend(file: File): Promise<Omit<FileToSend, 'room'>> {
+export interface PreparedFile {
+  readonly original: Omit<FileToSend, 'room'>;
+  /** Set for a photo that has location data: its content without it. */
+  readonly withoutLocation: Pick<FileToSend, 'bytes' | 'read'> | undefined;
+}
+
+export async function prepare(file: File): Promise<PreparedFile> {
   const read = (offset: number, length: number) => bytesOf(file.slice(offset, offset + length));
   // An image that the browser cannot decode is sent as an ordinary file.
   const picture = file.type.startsWith('image/') && (await describePicture(file).catch(() => undefined));
-  return { name: safeName(file.name), bytes: file.size, read, ...picture };
+  const original = { name: safeName(file.name), bytes: file.size, read, ...picture };
+  return { original, withoutLocation: await withoutLocation(original) };
 }
 
 async function describePicture(file: File): Promise<Pick<FileToSend, 'width' | 'height' | 'preview'>> {

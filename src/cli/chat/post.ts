@@ -22,6 +22,7 @@ import { type SessionFlags, type UserSession, withUserSession } from './user-ses
 export interface PostFlags extends SessionFlags {
   readonly room: string;
   readonly file?: string;
+  readonly keepLocation?: boolean;
   readonly code?: boolean;
 }
 
@@ -37,7 +38,7 @@ export async function post(words: readonly string[], flags: PostFlags): Promise<
   const target = chatTargetOf(flags);
   const file =
     flags.file !== undefined &&
-    (await fileAt(flags.file).catch(({ message }: Error) => {
+    (await fileAt(flags.file, flags.keepLocation).catch(({ message }: Error) => {
       throw usageError(`--file ${message}`);
     }));
   if (words.length === 0 && !file && process.stdin.isTTY)

@@ -6,6 +6,7 @@ import path from 'node:path';
 import { safeName } from '../../chat/attachments';
 import { errorCode } from '../../lib/files';
 import { fileProblem } from '../../lib/system-errors';
+import { withoutLocation } from '../session/photo-location';
 import type { FileToSend } from '../session/transfers';
 
 /** If a download's file name exists already, numeric suffixes are tried up to this number. */
@@ -17,8 +18,11 @@ export function pathOf(typed: string): string {
   return existsSync(typed) ? typed : bare.replace(/^~(?=\/|$)/, homedir);
 }
 
-/** Prepares a file for upload. Each read reopens it, so the caller has nothing to close. @throws Error with a user-facing message */
-export async function fileAt(file: string): Promise<Pick<FileToSend, 'name' | 'bytes' | 'read'>> {
+/**
+ * Prepares a file for upload. Each read reopens it, so the caller has nothing to close.
+ * @param keepsLocation whether a photo keeps its location data @throws Error with a user-facing message
+ */
+export async function fileAt(file: string, keepsLocation = false): Promise<Pick<FileToSend, 'name' | 'bytes' | 'read'>> {
   const failed = (cause: unknown): never => {
     throw new Error(fileProblem(file, 'cannot be read', cause));
   };
@@ -40,7 +44,8 @@ export async function fileAt(file: string): Promise<Pick<FileToSend, 'name' | 'b
     }
   };
   await read(0, 0);
-  return { name: safeName(path.basename(file)), bytes: before.size, read };
+  const original = { name: safeName(path.basename(file)), bytes: before.size, read };
+  return keepsLocation ? original : { ...original, ...(await withoutLocation(original)) };
 }
 
 /**

@@ -1,4 +1,8 @@
-/** Renders a message's file, and the progress of uploads. */
+/** Renders a message's file, the files that wait in an input, and the progress of uploads. */
+import { useEffect, useRef } from 'preact/hooks';
+import type { AttachedFile } from '../attachments';
+import type { ComposerKind } from '../drafts';
+import { focusInput } from './focus';
 import type { Attachment } from '../../chat/attachments';
 import { formatUpload } from '../../client/model/uploads';
 import type { MessageEvent } from '../../client/session/events';
@@ -10,6 +14,7 @@ import { Icon, IconButton } from './icon';
 const [MAX_WIDTH, MAX_HEIGHT] = [480, 300];
 /** An image that exceeds this size and has no preview is shown as a download link instead of inline. */
 const MAX_SHOWN_BYTES = 4 * 1024 * 1024;
+const THUMBNAIL_PX = 192;
 
 export function isPicture(file: Attachment | undefined): boolean {
   return file?.type.startsWith('image/') === true;
@@ -48,6 +53,47 @@ export function FileView({ chat, message, file }: { chat: Chat; message: Message
       </a>
     </figure>
   );
+}
+
+export function WaitingFile({ chat, kind, attached }: { chat: Chat; kind: ComposerKind; attached: AttachedFile }) {
+  const { file, prepared, keepsLocation = false } = attached;
+  const remove = () => {
+    chat.attachments.remove(attached);
+    focusInput(kind);
+  };
+  const toggleLocation = () => {
+    attached.keepsLocation = !keepsLocation;
+    chat.redraw();
+  };
+  return (
+    <li>
+      {prepared?.original.width ? <Thumbnail file={file} preview={prepared.original.preview} /> : <Icon name="file" />}
+      <div>
+        <bdi class="truncated">{prepared?.original.name ?? file.name}</bdi>
+        <small>{formatBytes(file.size)}</small>
+        {prepared?.withoutLocation && (
+          <label>
+            <input type="checkbox" checked={!keepsLocation} onChange={toggleLocation} /> Remove location
+          </label>
+        )}
+      </div>
+      <IconButton icon="close" label={`Remove ${file.name}`} onClick={remove} />
+    </li>
+  );
+}
+
+/** Draws a local image on a canvas, because the content security policy allows no `blob:` URLs. */
+function Thumbnail({ file, preview }: { file: File; preview: Uint8Array | undefined }) {
+  const canvas = useRef<HTMLCanvasElement>(null);
+  useEffect(() => {
+    void createImageBitmap(preview ? new Blob([preview.slice()]) : file).then((picture) => {
+      const scale = THUMBNAIL_PX / Math.max(picture.width, picture.height);
+      const [width, height] = [Math.ceil(scale * picture.width), Math.ceil(scale * picture.height)];
+      if (canvas.current)
+        Object.assign(canvas.current, { width, height }).getContext('2d')?.drawImage(picture, 0, 0, width, height);
+    });
+  }, [file]);
+  return <canvas ref={canvas} role="img" aria-label="Preview" />;
 }
 
 export function Uploads({ chat }: { chat: Chat }) {
