@@ -25,7 +25,7 @@ export interface Table<Row = unknown> {
 
   onRoundStart?(): void;
   onSessionOffline?(person: PersonKey): void;
-  onRoomLeft?(person: PersonKey): void;
+  onRoomLeft?(person: PersonKey, room: string): void;
   onDevicesRevoked?(person: PersonKey, devices: readonly PersonKey[]): void;
   /** A member, bot or webhook was removed from the chat. The account stays in the state, and can be recovered. */
   onPersonRemoved?(person: Person): void;
@@ -60,6 +60,8 @@ export interface ImportedEvent {
 export interface ImportedMessage {
   readonly index: number;
   readonly author: number;
+  /** For a reply: the index of the first message of its thread. */
+  readonly root?: number | undefined;
 }
 
 /** How a table is stored in a snapshot. */

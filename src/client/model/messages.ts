@@ -4,8 +4,8 @@
  */
 import type { Preferences } from '../../config/preferences';
 import type { AnswerEvent, MessageEvent, OutageEvent, RoomEvent, ThreadEvent } from '../session/events';
-import { isIgnored } from '../text/relevance';
-import type { List } from './list';
+import { isIgnored, type Viewer } from '../text/relevance';
+import { List } from './list';
 import type { RoomModel } from './room';
 
 export type RoomEntry = LoggedEntry | NoticeEntry | OutageEntry | FailedEntry | PastEntry;
@@ -73,9 +73,12 @@ export function isLoggedEntry(entry: RoomEntry | undefined): entry is LoggedEntr
 }
 
 /** Whether the user's preferences hide this entry: it is from an ignored person, or is a hidden join or leave. */
-export function isHidden(entry: RoomEntry, { ignored, joins }: Pick<Preferences, 'ignored' | 'joins'>): boolean {
+export function isHidden(
+  entry: RoomEntry,
+  { ignored, joins }: Pick<Preferences, 'joins'> & Pick<Viewer, 'ignored'>,
+): boolean {
   if (entry.type === 'room-event' && joins === 'off' && ['join', 'leave', 'quit'].includes(entry.event)) return true;
-  return (isLoggedEntry(entry) || entry.type === 'past') && isIgnored(ignored, entry.nick);
+  return (isLoggedEntry(entry) || entry.type === 'past') && isIgnored(ignored, entry);
 }
 
 /** How many messages of the room precede this entry. An event such as a join has the index of the message before it. */
@@ -155,6 +158,19 @@ export function replaceMessage(
   const at = findMessage(entries, index);
   if (at === undefined) return room;
   return { ...room, entries: entries.replaced(at, at + 1, [change(entries.at(at) as MessageEvent)]) };
+}
+
+/** Removes entries from the timeline. The scroll position is preserved. */
+export function withoutEntries(room: RoomModel, isGone: (entry: RoomEntry) => boolean): RoomModel {
+  const all = [...room.entries];
+  const kept = all.filter((entry) => !isGone(entry));
+  if (kept.length === all.length) return room;
+  const below = Math.min(kept.length - 1, all.slice(viewEnd(room)).filter((entry) => !isGone(entry)).length);
+  return {
+    ...room,
+    entries: List.of(kept),
+    scrolled: room.scrolled && below >= 0 ? { ...room.scrolled, below } : undefined,
+  };
 }
 
 function messageFrom(entries: List<RoomEntry>, from: number): number | undefined {
