@@ -18,7 +18,7 @@ export interface AttachedFile {
   onFailure?: (() => void) | undefined;
 }
 
-type Message = Pick<FileToSend, 'room' | 'text' | 'target'>;
+type Message = Pick<FileToSend, 'room' | 'text' | 'target' | 'inRoom'>;
 
 const MAX_FILES_PER_DRAFT = 20;
 

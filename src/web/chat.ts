@@ -7,13 +7,14 @@ import { draftsOf } from '../client/model/drafts';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
 import { goToPlace } from '../client/model/goto';
 import { changeList } from '../client/model/message-changes';
-import { loggedEntryBefore, type NoticeEntry } from '../client/model/messages';
+import type { NoticeEntry } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
 import { onEvent } from '../client/model/on-event';
 import { onPreferenceSet } from '../client/model/preferences';
 import type { VisibleMessages } from '../client/model/read-markers';
 import { errorNotice, findRoom, NO_ROOM, notice, showRoom, viewerOf } from '../client/model/rooms';
 import { run } from '../client/model/run-command';
+import { closeThread, inThread, openThread, threadAsCurrent } from '../client/model/thread';
 import { afterChange, onFocus, onTick, opening } from '../client/model/update';
 import { Client } from '../client/session/client';
 import {
@@ -31,17 +32,18 @@ import { isOfOthers, notifies } from '../client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import { linkParts } from '../lib/format';
 import { systemClock } from '../lib/machine';
+import { Attachments } from './attachments';
 import type { Dialog } from './dialogs/catalog';
-import { Drafts } from './drafts';
-import { toSend } from './files';
+import { Drafts, type Pane } from './drafts';
 import { MessageLists } from './message-lists';
 import { Navigation } from './navigation';
 import { sentence } from './notice-text';
 import { isAccessRevoked, OfflineCopyStore } from './offline-copy-store';
+import { isTouch } from './screen';
 import { GatewaySocket, type Greeting } from './socket';
 import { load, save } from './storage';
-import { Threads } from './threads';
 import { Toasts } from './toasts';
+import { focusInput } from './view/focus';
 
 export interface ChatOptions {
   readonly greeting: Greeting;
@@ -73,13 +75,15 @@ export class Chat {
   announcements: readonly (readonly [number, string])[] = [];
   /** Set when the user tried to open a room that does not exist. Holds similar room names to offer. */
   missingRoom: AnswerEvent<'similar'> | undefined;
-  /** How many messages of the room were visible at the last scroll. */
-  visibleEntries = 1;
+  /** The indexes of the room's first and last visible message, and the entries that were drawn when they were measured. */
+  visible: { readonly entries: unknown; readonly range: readonly [number, number] } | undefined;
+  /** The message to which its room's list must scroll when it is next drawn. */
+  toReveal: { readonly room: string; readonly index: number } | undefined;
   /** Schedules a render. Call it after changing state that is outside the model. */
   readonly redraw = () => this.options.onChange();
   readonly toasts = new Toasts(this.redraw);
   readonly navigation = new Navigation((room) => this.showAgain(room), this.redraw);
-  readonly threads = new Threads(this);
+  readonly attachments: Attachments = new Attachments(this, (file, id) => this.client.transfers.upload(file, id));
   readonly messageLists = new MessageLists(this);
   readonly drafts = new Drafts(this);
   /** Sends the dialogs' queries and commands. Their results bypass the model, so they produce no notice or toast. */
@@ -88,12 +92,8 @@ export class Chat {
   /** Unconfirmed posts left by closed tabs. Each outbox gets a temporary client that sends its posts and then closes. */
   private readonly orphanedOutboxes: readonly Outbox[];
   private readonly offlineCopy = new OfflineCopyStore(this);
-  private isCovered = false;
   private lastError = '';
   private savedDrafts = '';
-  private uploads = 0;
-  /** Serializes the preparation of uploads, so that images are decoded one at a time. */
-  private uploadQueue = Promise.resolve();
 
   constructor(private readonly options: ChatOptions) {
     const link = linkParts(location.hash.slice(1));
@@ -132,7 +132,13 @@ export class Chat {
     this.model = { ...model, notices: [] };
     const { name, entries, draft, draftId } = model.current;
     if (name !== before.current.name && draftId !== before.current.draftId) this.onRoomSwitch(before, cause);
-    if (draft !== before.current.draft || draftId !== before.current.draftId) this.drafts.syncInputs();
+    if (model.thread?.draftId !== before.thread?.draftId) this.onThreadSwitch();
+    if (
+      draft !== before.current.draft ||
+      draftId !== before.current.draftId ||
+      model.thread?.draft !== before.thread?.draft
+    )
+      this.drafts.syncInputs();
     const last = name === before.current.name && entries.at(-1) !== before.current.entries.at(-1) && entries.at(-1);
     if (last && last.type === 'failed') this.announce(this.formatNotice(last.reason));
     this.showNotices(model.notices ?? [], cause);
@@ -140,17 +146,33 @@ export class Chat {
     this.redraw();
   }
 
+  /** The model as a pane sees it: for the thread, `current` is the thread instead of its room. */
+  modelOf(pane: Pane): ChatModel {
+    return pane === 'thread' ? threadAsCurrent(this.model) : this.model;
+  }
+
+  /** Applies a change to the room or to the open thread. What is meant for a thread that has just closed never goes to the room. */
+  actIn(pane: Pane, change: (model: ChatModel) => Updated): void {
+    if (pane === 'room') this.act(change);
+    else if (this.model.thread) this.act((model) => inThread(model, change));
+  }
+
   /** Runs an action as if the user had typed its slash command. */
-  run(action: Action): void {
-    this.act((model) => run(model, action));
+  run(action: Action, pane: Pane = 'room'): void {
+    this.actIn(pane, (model) => run(model, action));
   }
 
   post(command: Command): void {
     this.run(post(command));
   }
 
+  private onThreadSwitch(): void {
+    if (this.model.thread) this.navigation.openThread(this.model.thread.root);
+    else this.navigation.closeAll(({ type }) => type === 'thread');
+  }
+
   private onRoomSwitch({ current, connecting }: ChatModel, cause: ClientEvent | undefined): void {
-    this.threads.shown = undefined;
+    this.visible = undefined;
     this.messageLists.shown = undefined;
     const wasOnlyAssumed = connecting && cause;
     this.navigation.leave(wasOnlyAssumed || !findRoom(this.model, current.name) ? undefined : current.name);
@@ -160,10 +182,12 @@ export class Chat {
 
   /** Shows the model's notices as a toast. Lists and new invitation links or tokens get a dialog, so that they stay on screen. */
   private showNotices(notices: readonly NoticeEntry[], cause: ClientEvent | undefined): void {
-    if (notices.length === 0) return;
+    const isAbsence = cause?.type === 'answer' && cause.what === 'absent';
+    // A banner names the mentioned people who are not in the room.
+    if (notices.length === 0 || (isAbsence && this.model.outsiders?.nicks.length === cause.rows.length)) return;
     const lines = notices.flatMap((one) => one.text.replace(/^error: /, '').split('\n'));
     const isError = notices.some((one) => one.isError);
-    const isList = lines.length > 1 && !isError && !(cause?.type === 'answer' && cause.what === 'absent');
+    const isList = lines.length > 1 && !isError && !isAbsence;
     if (isList || cause?.type === 'invited') this.navigation.open({ type: 'text', text: lines.join('\n') });
     else this.toasts.add(lines.map((line) => this.formatNotice(line)).join('\n'), isError);
   }
@@ -173,10 +197,8 @@ export class Chat {
     return sentence(notice, this.drafts.hasTypedCommand);
   }
 
-  private readonly visibleMessages: VisibleMessages = ({ current: { entries } }, { below }) => {
-    const indexAbove = (count: number) => loggedEntryBefore(entries, entries.length - count)?.index ?? 0;
-    return [indexAbove(below + this.visibleEntries) + 1, indexAbove(below)];
-  };
+  private readonly visibleMessages: VisibleMessages = ({ current }) =>
+    this.visible?.entries === current.entries ? this.visible.range : undefined;
 
   /** Shows a room or a conversation, joining the room if necessary. @param create whether to create a room that does not exist */
   open(room: string, create = false): void {
@@ -197,17 +219,12 @@ export class Chat {
     else this.navigation.closeAll(({ type }) => type === 'dialog');
   }
 
-  /** Uploads files to the current room, in the given order. */
-  send(files: readonly File[]): void {
-    const { name: room } = this.model.current;
-    if (room === NO_ROOM) return this.act((model) => errorNotice(model, JOIN_FIRST));
-    for (const file of files) {
-      this.uploads += 1;
-      const id = `upload ${this.uploads}`;
-      this.uploadQueue = this.uploadQueue.then(async () =>
-        this.client.transfers.upload({ ...(await toSend(file)), room }, id),
-      );
-    }
+  /** Puts files into an input, where they wait until the user sends them. */
+  attach(pane: Pane, files: readonly File[]): void {
+    if (this.model.current.name === NO_ROOM) return this.act((model) => errorNotice(model, JOIN_FIRST));
+    if (pane === 'room') this.navigation.uncover();
+    this.attachments.add(this.drafts.keyOf(pane), files);
+    if (!isTouch()) focusInput(pane);
   }
 
   forgetMissingRoom(): void {
@@ -215,11 +232,12 @@ export class Chat {
     this.redraw();
   }
 
-  /** Records whether a panel or the sidebar covers the room, as on a narrow screen. Covered messages do not count as read. */
-  setCovered(isCovered: boolean): void {
-    if (isCovered === this.isCovered) return;
-    this.isCovered = isCovered;
-    this.onViewChange();
+  /** Tells the model which thread the navigation shows, and whether the room is covered. Covered messages do not count as read. */
+  followNavigation(): void {
+    const { coversRoom: covered, threadRoot } = this.navigation;
+    if (covered !== this.model.covered) this.act((model) => ({ ...model, covered }));
+    if (threadRoot !== this.model.thread?.root)
+      this.act((model) => (threadRoot ? openThread(model, model.current.name, threadRoot) : closeThread(model)));
   }
 
   /**
@@ -267,7 +285,7 @@ export class Chat {
   }
 
   private readonly onViewChange = () => {
-    this.act((model) => onFocus(model, !this.isCovered && !document.hidden && document.hasFocus()));
+    this.act((model) => onFocus(model, !document.hidden && document.hasFocus()));
     this.saveDrafts();
   };
 
@@ -279,7 +297,7 @@ export class Chat {
     );
     addEventListener('beforeunload', (event) => {
       const isUnsaved = this.client.state.unconfirmedMessages > 0 && this.client.savedIn === '';
-      if (isUnsaved || this.model.uploads.length > 0) event.preventDefault();
+      if (isUnsaved || this.attachments.hasUnsent) event.preventDefault();
     });
     addEventListener('dragover', (event) => event.dataTransfer?.types.includes('Files') && event.preventDefault());
     addEventListener('drop', (event) => this.takeFiles(event, event.dataTransfer));
@@ -297,7 +315,9 @@ export class Chat {
     const isText = event.type === 'paste' && data?.types.includes('text/html') && data.getData('text/plain') !== '';
     if (!data || data.files.length === 0 || isText || this.ending) return;
     event.preventDefault();
-    this.send([...data.files]);
+    const isInThread =
+      this.navigation.coversRoom || (event.target instanceof Element && event.target.closest('.thread'));
+    this.attach(this.model.thread && isInThread ? 'thread' : 'room', [...data.files]);
   }
 
   private followLink(): void {
@@ -332,10 +352,10 @@ export class Chat {
         this.missingRoom = event;
         return model;
       }
-      const hasPanel = event.type === 'thread' || (event.type === 'answer' && event.messages);
+      const hasPanel = event.type === 'answer' && event.messages;
       return hasPanel ? model : onEvent(model, event);
     }, event);
-    this.threads.onEvent(event);
+    this.attachments.onEvent(event);
     this.messageLists.onEvent(event);
     this.drafts.onEvent(event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
@@ -343,7 +363,8 @@ export class Chat {
     if (isAccessRevoked(event)) withPush((push) => push.closeNotifications());
     if (event.type === 'message' && !event.earlier && !event.deleted && isOfOthers(viewerOf(before), event)) {
       const announcement = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
-      if (event.room === before.current.name) this.announce(announcement);
+      const isShown = !event.threadOnly || (event.root ?? event.target) === before.thread?.root;
+      if (event.room === before.current.name && isShown) this.announce(announcement);
       else if (notifies(event, viewerOf(before), findRoom(this.model, event.room)?.level ?? 'muted'))
         this.announce(`in ${roomLabel(event.room)}, ${announcement}`);
     }
@@ -410,7 +431,10 @@ export class Chat {
       case 'found':
         return this.navigation.open({ type: 'search' });
       case 'upload':
-        return chooseFiles();
+        return chooseFiles(effect.target ? 'thread' : 'room');
+      case 'reveal':
+        this.toReveal = effect;
+        return;
       case 'save':
         return Object.assign(document.createElement('a'), {
           href: effect.file.url,
@@ -432,8 +456,8 @@ function endingOf({ code, message }: ErrorEvent): string {
   return `${sentence(message.split('; ')[0] ?? '')} To sign in again, get a new link from another of your devices or from an admin.`;
 }
 
-export function chooseFiles(): void {
-  document.querySelector<HTMLElement>('[type=file]')?.click();
+export function chooseFiles(pane: Pane): void {
+  document.querySelector<HTMLElement>(`.${pane} [type=file]`)?.click();
 }
 
 /** A name such as `Firefox on Android`. Order matters: Edge's user agent contains "Chrome", and Chrome's contains "Safari". */

@@ -1,18 +1,21 @@
 /**
- * The user's drafts: in the room, in a thread, or as an edit of an earlier message. The room's draft lives in the model. A reply
+ * The user's drafts: in the room, in a thread, or as an edit of an earlier message. The first two live in the model. A reply
  * is stored there with a `/reply #N` prefix, which the input hides.
  */
 
 import { type Action, post, say } from '../client/commands/actions';
-import { tellTyping } from '../client/model/attention';
 import { setDraft } from '../client/model/drafts';
+import { noEffects } from '../client/model/effects';
+import { messageAt } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
-import { enter, tooLong } from '../client/model/run-command';
+import { enter, questionBefore, replyFieldsOf, tooLong } from '../client/model/run-command';
+import { setInRoom } from '../client/model/thread';
 import type { ClientEvent, MessageEvent } from '../client/session/events';
+import { withEmoji } from '../client/text/emoji';
 import type { Chat } from './chat';
 
-/** Identifies one of the two message inputs. */
-export type ComposerKind = 'room' | 'thread';
+/** One of the two places with a message list and an input. */
+export type Pane = 'room' | 'thread';
 
 export interface Draft {
   readonly text: string;
@@ -23,11 +26,9 @@ export interface Draft {
 }
 
 const REPLY = /^\/reply #([1-9]\d{0,14}) /;
-const EMPTY: Draft = { text: '', cursor: 0 };
-const MAX_THREAD_DRAFTS = 32;
 
-/** An edit in progress. `draftId` identifies its room, even across a rename. */
-type Edit = Draft & { readonly about: number; readonly draftId: number };
+/** An edit in progress. `key` identifies its room or thread. */
+type Edit = Draft & { readonly about: number; readonly key: string };
 
 export class Drafts {
   /** One callback per mounted input, which copies the current draft into it. */
@@ -36,8 +37,8 @@ export class Drafts {
   private edit: Edit | undefined;
   /** The last submitted edit and its command ID, kept so that the edit returns to the input if it is refused. */
   private sent: { readonly id: string; readonly edit: Edit } | undefined;
-  /** The drafts of threads, by the position of the thread's first message. */
-  private threadDrafts = new Map<number, Draft>();
+  /** The edit or caption for which the user was last asked whether to notify the whole room. */
+  private askedAbout = '';
 
   constructor(private readonly chat: Chat) {}
 
@@ -48,62 +49,82 @@ export class Drafts {
   }
 
   /** Which message input, the room's or the thread panel's, to use for replying to or editing the message with this index. */
-  composerFor(index: number): ComposerKind {
-    return this.chat.threads.has(index) ? 'thread' : 'room';
+  paneOf(index: number): Pane {
+    const { thread } = this.chat.model;
+    return thread && messageAt(thread, index) ? 'thread' : 'room';
   }
 
-  read(kind: ComposerKind): Draft {
+  /** Identifies the room or thread that an input writes to, even after it was renamed or closed. */
+  keyOf(pane: Pane): string {
+    const { current, thread } = this.chat.model;
+    return `${current.draftId} ${pane === 'thread' ? thread?.root : ''}`;
+  }
+
+  read(pane: Pane): Draft {
     const { edit } = this;
-    const { draft, cursor, draftId } = this.chat.model.current;
-    if (edit?.draftId === draftId && this.composerFor(edit.about) === kind) return edit;
-    if (kind === 'thread') return this.threadDrafts.get(this.first?.position ?? 0) ?? EMPTY;
+    const { draft, cursor } = this.chat.modelOf(pane).current;
+    if (edit?.key === this.keyOf(pane)) return edit;
     const [command = '', index] = REPLY.exec(draft) ?? [];
     return { text: draft.slice(command.length), cursor: cursor - command.length, about: Number(index) || undefined };
   }
 
-  write(kind: ComposerKind, change: Partial<Draft>): void {
-    const before = this.read(kind);
+  write(pane: Pane, change: Partial<Draft>): void {
+    const before = this.read(pane);
     const draft = { ...before, ...change };
     if (before.isEdit) this.edit = draft as Edit;
-    else if (kind === 'thread') this.writeInThread(before, draft);
     else {
       const command = draft.about ? `/reply #${draft.about} ` : '';
-      this.chat.act((model) => setDraft(model, command + draft.text, command.length + draft.cursor));
+      this.chat.actIn(pane, (model) => noEffects(setDraft(model, command + draft.text, command.length + draft.cursor)));
     }
     this.syncInputs();
   }
 
   beginReply({ index }: MessageEvent): void {
     this.edit = undefined;
-    this.write(this.composerFor(index), { about: index });
+    this.write('thread', { about: index === this.chat.model.thread?.root ? undefined : index });
   }
 
   /** Starts editing a message. The input's draft is kept, and reappears after the edit. */
   beginEdit({ index, text }: MessageEvent): void {
-    this.edit = { text, cursor: text.length, about: index, isEdit: true, draftId: this.chat.model.current.draftId };
+    this.edit = { text, cursor: text.length, about: index, isEdit: true, key: this.keyOf(this.paneOf(index)) };
     this.syncInputs();
   }
 
   /** Discards the edit in progress, or turns a reply into an ordinary draft. */
-  cancel(kind: ComposerKind): void {
-    if (!this.read(kind).isEdit) return this.write(kind, { about: undefined });
+  cancel(pane: Pane): void {
+    if (!this.read(pane).isEdit) return this.write(pane, { about: undefined });
     this.edit = undefined;
     this.syncInputs();
   }
 
-  submit(kind: ComposerKind): void {
-    const { text, about, isEdit } = this.read(kind);
+  submit(pane: Pane): void {
+    const { text, about, isEdit } = this.read(pane);
     const { name: room } = this.chat.model.current;
+    if (!isEdit && this.chat.attachments.waitingIn(this.keyOf(pane)).length > 0) return this.sendFiles(pane);
     if (text.trim() === '') return;
-    this.hasTypedCommand ||= kind === 'room' && about === undefined && /^\/[a-z]/.test(text);
+    this.hasTypedCommand ||= about === undefined && /^\/[a-z]/.test(text);
     if (isEdit) {
       const edit = this.edit as Edit;
-      if (!this.run(post({ type: 'edit', room, index: edit.about, text }))) return;
+      const action = post({ type: 'edit', room, index: edit.about, text });
+      if (!this.maySend(action, text)) return;
+      this.chat.run(action, pane);
       this.sent = { id: String(this.chat.model.posts), edit };
-      this.cancel(kind);
-    } else if (kind === 'room') this.chat.act(enter);
-    else if (this.run(say(room, text, 'message', about ?? this.first?.index)))
-      this.write(kind, { ...EMPTY, about: undefined });
+      this.cancel(pane);
+    } else this.chat.actIn(pane, enter);
+  }
+
+  /** Sends the files that wait in an input, with its text as their caption. */
+  private sendFiles(pane: Pane): void {
+    const { chat } = this;
+    const [draft, key, { current }] = [this.read(pane), this.keyOf(pane), chat.modelOf(pane)];
+    const text = withEmoji(draft.text.trim());
+    if (!this.maySend(say(current.name, text, 'message'), text)) return;
+    const reply = { ...replyFieldsOf(current), ...(draft.about && { target: draft.about }) };
+    chat.attachments.send(key, { room: current.name, text, ...reply }, () => {
+      if (this.keyOf(pane) === key && this.read(pane).text === '') this.write(pane, draft);
+    });
+    this.write(pane, { text: '', cursor: 0, about: undefined });
+    if (reply.inRoom) chat.act((model) => setInRoom(model, false));
   }
 
   onEvent(event: ClientEvent): void {
@@ -113,26 +134,14 @@ export class Drafts {
     this.syncInputs();
   }
 
-  private get first(): MessageEvent | undefined {
-    return this.chat.threads.shown?.messages[0];
-  }
-
-  /** Runs the action. @returns false, after showing an error, if its text is too long */
-  private run(action: Action): boolean {
-    const problem = tooLong(action, this.chat.model.maxTextBytes);
-    if (problem === '') this.chat.run(action);
-    else this.chat.toasts.add(this.chat.formatNotice(problem), true);
-    return problem === '';
-  }
-
-  private writeInThread(before: Draft, draft: Draft): void {
-    const key = this.first?.position ?? 0;
-    this.threadDrafts.delete(key);
-    this.threadDrafts = new Map([...this.threadDrafts, [key, draft] as const].slice(-MAX_THREAD_DRAFTS));
-    this.chat.act((model) => {
-      const typing = tellTyping(withDraft(model, before), withDraft(model, draft));
-      return { model: { ...model, typed: typing.model.typed }, effects: typing.effects };
-    });
+  /** Checks an edit or a caption as the model checks a message. @returns false after showing an error or a question */
+  private maySend(action: Action, text: string): boolean {
+    const { model, toasts } = this.chat;
+    const problem = tooLong(action, model.maxTextBytes);
+    const obstacle = problem || (text === this.askedAbout ? '' : questionBefore(model, action));
+    this.askedAbout = obstacle && text;
+    if (obstacle) toasts.add(this.chat.formatNotice(obstacle), problem !== '');
+    return obstacle === '';
   }
 }
 

@@ -9,8 +9,12 @@ import { screenSize } from './screen';
 import type { Choice } from './view/menu';
 
 const PANELS = ['thread', 'search', 'inbox', 'members', 'message-list'] as const;
-/** A panel appears beside the room on a wide screen, and replaces it on smaller ones. At most one is open. */
-export type Panel = { readonly type: (typeof PANELS)[number] };
+/** A panel appears beside the room on a wide screen, and replaces it on smaller ones. Only the topmost one is shown. */
+export type Panel = {
+  readonly type: (typeof PANELS)[number];
+  /** For a thread: the index of its first message, with which Back reopens it. */
+  readonly root?: number;
+};
 
 /** An overlay covers everything else, and only the topmost one is shown. `near` is the rectangle of the element that opened it. */
 export type Overlay =
@@ -55,7 +59,11 @@ export class Navigation {
   }
 
   get panel(): Panel['type'] | undefined {
-    return this.layers.find(isPanel)?.type;
+    return this.layers.findLast(isPanel)?.type;
+  }
+
+  get threadRoot(): number | undefined {
+    return this.layers.findLast(isPanel)?.root;
   }
 
   get overlay(): Overlay | undefined {
@@ -79,6 +87,14 @@ export class Navigation {
   /** Opens an overlay on top of whatever is open, or opens a panel in place of all open panels and overlays. */
   open(layer: Layer): void {
     this.change(isPanel(layer) ? [layer] : [...this.layers, layer]);
+  }
+
+  /** Shows a thread over the open panel, so that closing it leads back to the inbox or the search results. */
+  openThread(root: number): void {
+    this.change([
+      ...this.layers.filter((layer) => isPanel(layer) && layer.type !== 'thread'),
+      { type: 'thread', root },
+    ]);
   }
 
   /** Closes the topmost panel or overlay. */

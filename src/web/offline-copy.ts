@@ -27,8 +27,9 @@ export interface OfflineCopy {
 
 export function offlineCopyOf(model: ChatModel): OfflineCopy {
   const joined = roomsOf(model).filter((room) => isJoined(room) || isConversation(room.name));
+  const loaded = joined.filter(({ entries }) => entries.length > 0).length;
   const rooms = joined.map(({ name, topic, isPrivate, level, entries }) => {
-    return { name, topic, isPrivate, level, entries: lastMessages(entries, MAX_UNITS / joined.length) };
+    return { name, topic, isPrivate, level, entries: lastMessages(entries, MAX_UNITS / loaded) };
   });
   return { nick: model.nick, rooms };
 }
@@ -37,7 +38,7 @@ function lastMessages(entries: List<RoomEntry>, units: number): readonly RoomEnt
   const last: RoomEntry[] = [];
   for (let [at, left] = [entries.length - 1, units]; at >= 0 && last.length < MAX_MESSAGES; at -= 1) {
     const entry = entries.at(at);
-    if (entry?.type !== 'message' || entry.deleted) continue;
+    if (entry?.type !== 'message' || entry.deleted || entry.threadOnly) continue;
     left -= MESSAGE_UNITS + entry.text.length;
     if (left < 0) break;
     last.unshift(asPast(entry));

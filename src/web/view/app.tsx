@@ -1,8 +1,9 @@
 /** The root component: the sidebar, the room, a panel and the overlays. It also handles the global keyboard shortcuts. */
 
+import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
 import { roomLabel } from '../../chat/names';
-import { countsOf, formatTyping } from '../../client/model/attention';
+import { addOutsiders, countsOf, formatTyping } from '../../client/model/attention';
 import { leaveRoom } from '../../client/model/drafts';
 import type { ChatModel } from '../../client/model/model';
 import { nicksOf } from '../../client/model/room';
@@ -44,7 +45,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   }, []);
   useLayoutEffect(() => {
     applyPendingFocus();
-    chat.setCovered(chat.navigation.coversRoom);
+    chat.followNavigation();
   });
 
   const { model, ending, announcements } = chat;
@@ -59,6 +60,14 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   if (document.title !== title) document.title = title;
   // Assign avatar colours from the first room, which usually has the whole team, so that they stay the same in every room.
   const nicks = nicksOf(listedRooms(model)[0] ?? model.current, model.nick);
+  const isThreadAlone = chat.navigation.panel === 'thread' && screenSize() !== 'wide';
+  const notices = (
+    <>
+      <Outsiders chat={chat} />
+      <Banner chat={chat} gateway={gateway} />
+      <Uploads chat={chat} />
+    </>
+  );
   return (
     <Nicks.Provider value={nicks.join()}>
       <div class="app">
@@ -68,17 +77,16 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
           <div class="room">
             <Header chat={chat} />
             <NotificationOffer chat={chat} />
-            <Conversation key={name} chat={chat} />
+            <Conversation key={name} chat={chat} pane="room" />
             <p class="typing truncated" aria-hidden="true">
               {sanitize(formatTyping(model))}
             </p>
             <MissingRoom chat={chat} />
             <Kicked chat={chat} />
-            <Banner chat={chat} gateway={gateway} />
-            <Uploads chat={chat} />
-            <Composer chat={chat} kind="room" />
+            {!isThreadAlone && notices}
+            <Composer chat={chat} pane="room" />
           </div>
-          {panelOf(chat)}
+          {panelOf(chat, isThreadAlone && notices)}
           <div class="sr-only" role="log" aria-label="New messages">
             {announcements.map(([key, text]) => (
               <p key={key}>{text}</p>
@@ -121,11 +129,17 @@ function leaveToInputMethod(event: KeyboardEvent): void {
   if (event.isComposing || event.keyCode === COMPOSING) event.stopPropagation();
 }
 
-function panelOf(chat: Chat) {
-  const thread = chat.threads.shown;
+function panelOf(chat: Chat, notices: ComponentChildren) {
+  const { thread } = chat.model;
   switch (chat.navigation.panel) {
     case 'thread':
-      return thread && <ThreadView key={thread.messages[0]?.position} chat={chat} thread={thread} />;
+      return (
+        thread && (
+          <ThreadView chat={chat} thread={thread}>
+            {notices}
+          </ThreadView>
+        )
+      );
     case 'search':
       return <Search chat={chat} />;
     case 'inbox':
@@ -165,6 +179,26 @@ function statusOf({ connection, troubleSince = 0, time, connecting, current }: C
   // Show the reason only for a rate limit or a server's refusal. An outage gets a generic text; the Servers dialog has details.
   const isAboutUser = connection.state === 'slowed' || (connection.state === 'waiting' && connection.server !== 0);
   return isAboutUser ? sentence(connection.reason) : 'Reconnecting. Your messages will be sent.';
+}
+
+/** The banner shown when the user has mentioned people who are not in the room. */
+function Outsiders({ chat }: { chat: Chat }) {
+  if (!chat.model.outsiders) return null;
+  const { room, nicks } = chat.model.outsiders;
+  return (
+    <div class="banner prompt" role="alert">
+      <p>
+        Not notified, because they are not in <bdi>{sanitize(roomLabel(room))}</bdi>:{' '}
+        <bdi>{sanitize(nicks.join(', '))}</bdi>
+      </p>
+      <button type="button" onClick={() => chat.act(addOutsiders)}>
+        Invite them
+      </button>
+      <button type="button" onClick={() => chat.act((model) => ({ ...model, outsiders: undefined }))}>
+        Dismiss
+      </button>
+    </div>
+  );
 }
 
 /** The banner shown after a kick. The room's messages stay visible until the user closes the room. */

@@ -3,10 +3,14 @@
 import type { Command } from '../../chat/commands';
 import { window } from '../../client/commands/actions';
 import type { MessageEvent } from '../../client/session/events';
+import { clockOf } from '../../client/text/dates';
 import { folded } from '../../client/text/folding';
-import { badgesFor, isOwn } from '../../client/text/relevance';
+import { badgesFor, isIgnored, isOwn } from '../../client/text/relevance';
 import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
+import type { Pane } from '../drafts';
+import { Avatar } from './avatar';
+import { dayOf } from './day';
 import { Icon } from './icon';
 import { boundsOf } from './menu';
 import { pickReaction, showThread } from './message-menu';
@@ -14,15 +18,16 @@ import { pickReaction, showThread } from './message-menu';
 interface Props {
   readonly chat: Chat;
   readonly message: MessageEvent;
+  readonly pane: Pane;
 }
 
 /** The button that a message's content calls for: expand or collapse a long text, or accept an invitation to a room. */
-export function MessageButton({ chat, message, isUnfolded }: Props & { isUnfolded: boolean }) {
+export function MessageButton({ chat, message, pane, isUnfolded }: Props & { isUnfolded: boolean }) {
   const { index, invitation } = message;
   const rest = folded(message.text)?.rest;
   const isInvited = invitation !== undefined && !isOwn(chat.model, message);
   if (!isInvited && !rest) return null;
-  const onClick = () => (isInvited ? chat.open(invitation) : chat.run(window({ type: 'fold', index })));
+  const onClick = () => (isInvited ? chat.open(invitation) : chat.run(window({ type: 'fold', index }), pane));
   return (
     <div class="badges">
       <button type="button" onClick={onClick}>
@@ -32,14 +37,18 @@ export function MessageButton({ chat, message, isUnfolded }: Props & { isUnfolde
   );
 }
 
-/** A message's labels, reactions and reply count. */
-export function Badges({ chat, message, isInThread }: Props & { isInThread: boolean }) {
+/** A message's labels, reactions and thread summary. */
+export function Badges({ chat, message, pane }: Props) {
   const { settings, person } = chat.model;
-  const badges = badgesFor(message, settings.ignored, person).filter(({ opensThread }) => !(opensThread && isInThread));
+  const badges = badgesFor(message, settings.ignored, person).filter(
+    ({ opensThread }) => !(opensThread && pane === 'thread'),
+  );
   if (badges.length === 0) return null;
   const send = (command: object) =>
     chat.post({ ...command, room: chat.model.current.name, index: message.index } as Command);
   const [reactions, replies] = [badges.filter(({ command }) => command), badges.find(({ opensThread }) => opensThread)];
+  const { thread } = message;
+  const nicks = thread?.nicks.filter((nick) => !isIgnored(settings.ignored, { nick })) ?? [];
   const labels = badges.filter(({ command, opensThread }) => !command && !opensThread);
   return (
     <div class="badges">
@@ -71,9 +80,21 @@ export function Badges({ chat, message, isInThread }: Props & { isInThread: bool
           <Icon name="smile" />
         </button>
       )}
-      {replies && (
-        <button type="button" class="replies" tabIndex={-1} onClick={() => showThread(chat, message)}>
-          <Icon name="thread" /> {replies.label}
+      {replies && thread && (
+        <button
+          type="button"
+          class="replies"
+          title={sanitizeLine(nicks.join(', '))}
+          tabIndex={-1}
+          onClick={() => showThread(chat, message)}
+        >
+          {nicks.map((nick) => (
+            <Avatar key={nick} nick={nick} size="small" />
+          ))}
+          {replies.label}{' '}
+          <small>
+            {dayOf(thread.lastTime, chat.model.time, 'short')}, {clockOf(thread.lastTime)}
+          </small>
         </button>
       )}
     </div>

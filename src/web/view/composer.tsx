@@ -1,17 +1,19 @@
 /** The message input of a room or a thread. The browser handles the editing, and the model supplies the completions. */
 
 import { Component, createRef } from 'preact';
-import { roomLabel } from '../../chat/names';
+import { isConversation, roomLabel } from '../../chat/names';
 import { accept, type Menu, menuFor } from '../../client/model/completion';
 import { lastMessageOf } from '../../client/model/messages';
+import { setInRoom } from '../../client/model/thread';
 import { isInCodeBlock } from '../../client/text/code';
 import { quotation } from '../../client/text/events';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { type Chat, chooseFiles } from '../chat';
-import { type ComposerKind, type Draft, withDraft } from '../drafts';
+import { type Draft, type Pane, withDraft } from '../drafts';
 import { EMOJI_NAMES, loadEmojiNames } from '../emoji-names';
 import { isTouch } from '../screen';
 import { Avatar } from './avatar';
+import { WaitingFile } from './files';
 import { focusInput } from './focus';
 import { Icon, IconButton } from './icon';
 import { boundsOf } from './menu';
@@ -26,7 +28,7 @@ const COMPLETABLE = /^\/\w*$|(?:^|\s)(?:[@#]\S*|:[a-z+-][\w+-]+)$/;
 const EMOJI_BEGUN = /(?:^|\W):[\w+-]/;
 const EMOJI_NAMED = /:[\w+-]+:/;
 
-export class Composer extends Component<{ chat: Chat; kind: ComposerKind }> {
+export class Composer extends Component<{ chat: Chat; pane: Pane }> {
   private readonly ref = createRef<HTMLTextAreaElement>();
   /**
    * The completion menu's state. `at` is the index of the selected entry.
@@ -39,7 +41,7 @@ export class Composer extends Component<{ chat: Chat; kind: ComposerKind }> {
   }
 
   private get draft(): Draft {
-    return this.props.chat.drafts.read(this.props.kind);
+    return this.props.chat.drafts.read(this.props.pane);
   }
 
   private get menu(): Menu | undefined {
@@ -75,9 +77,9 @@ export class Composer extends Component<{ chat: Chat; kind: ComposerKind }> {
   };
 
   private write(text: string, cursor: number): void {
-    const { chat, kind } = this.props;
+    const { chat, pane } = this.props;
     this.list = { at: 0 };
-    chat.drafts.write(kind, { text, cursor });
+    chat.drafts.write(pane, { text, cursor });
     if (!EMOJI_NAMES && EMOJI_BEGUN.test(text)) void loadEmojiNames().then(() => chat.redraw());
   }
 
@@ -99,16 +101,15 @@ export class Composer extends Component<{ chat: Chat; kind: ComposerKind }> {
     const choose = (emoji: string) => {
       const { text } = this.draft;
       this.write(text.slice(0, selectionStart) + emoji + text.slice(selectionEnd), selectionStart + emoji.length);
-      focusInput(this.props.kind);
+      focusInput(this.props.pane);
     };
     this.props.chat.navigation.open({ type: 'emoji', near: boundsOf(event), choose });
   };
 
   private readonly onChosen = ({ target }: Event) => {
     const input = target as HTMLInputElement;
-    this.props.chat.send([...(input.files ?? [])]);
+    this.props.chat.attach(this.props.pane, [...(input.files ?? [])]);
     input.value = '';
-    if (!isTouch()) this.input.focus();
   };
 
   private readonly onKeyDown = (event: KeyboardEvent) => {
@@ -141,27 +142,27 @@ export class Composer extends Component<{ chat: Chat; kind: ComposerKind }> {
 
   /** Handles the input's other shortcuts. @returns whether the key was consumed */
   private onKey({ key, shiftKey, ctrlKey }: KeyboardEvent): boolean {
-    const { chat, kind } = this.props;
-    const { current, person, orphanedDraft } = chat.model;
+    const { chat, pane } = this.props;
+    const { current, person, orphanedDraft } = chat.modelOf(pane);
     const { text, about } = this.draft;
     const last =
       key === 'ArrowUp' && text === '' && !about && current.echoes.length === 0 && lastMessageOf(current, person);
     if (key === 'Enter' && !shiftKey && !isInCodeBlock(text) && !isTouch()) void this.submit();
-    else if (key === 'Escape' && about) chat.drafts.cancel(kind);
+    else if (key === 'Escape' && about) chat.drafts.cancel(pane);
     else if (key === 'y' && ctrlKey && text === '' && orphanedDraft)
       this.write(orphanedDraft.text, orphanedDraft.text.length);
     else if (last) beginEdit(chat, last);
-    else if (key === 'PageUp' || key === 'PageDown') turnPage(kind, key === 'PageUp' ? -1 : 1);
+    else if (key === 'PageUp' || key === 'PageDown') turnPage(pane, key === 'PageUp' ? -1 : 1);
     else return false;
     return true;
   }
 
   private async submit(): Promise<void> {
-    const { chat, kind } = this.props;
-    const { draftId } = chat.model.current;
+    const { chat, pane } = this.props;
+    const key = chat.drafts.keyOf(pane);
     this.input.focus();
     if (!EMOJI_NAMES && EMOJI_NAMED.test(this.draft.text)) await loadEmojiNames();
-    if (chat.model.current.draftId === draftId) chat.drafts.submit(kind);
+    if (chat.drafts.keyOf(pane) === key) chat.drafts.submit(pane);
   }
 
   private readonly onSubmit = (event: Event) => {
@@ -169,12 +170,13 @@ export class Composer extends Component<{ chat: Chat; kind: ComposerKind }> {
     void this.submit();
   };
 
-  render({ chat, kind }: this['props']) {
+  render({ chat, pane }: this['props']) {
     const { name } = chat.model.current;
     const { draft, menu } = this;
     const { text, about, isEdit } = draft;
+    const files = isEdit ? [] : chat.attachments.waitingIn(chat.drafts.keyOf(pane));
     const label =
-      kind === 'thread' ? 'Reply in the thread' : name ? `Message ${roomLabel(name)}` : 'Join a room to send messages';
+      pane === 'thread' ? 'Reply in the thread' : name ? `Message ${roomLabel(name)}` : 'Join a room to send messages';
     return (
       <form class="composer" onSubmit={this.onSubmit}>
         {menu && <Completions menu={menu} onChoose={(at) => this.complete({ ...menu, at })} />}
@@ -188,19 +190,26 @@ export class Composer extends Component<{ chat: Chat; kind: ComposerKind }> {
               <b>{isEdit ? 'Editing your message' : 'Replying to'}</b>{' '}
               {!isEdit && <bdi>{sanitizeLine(quotation(about, messageAt(chat, about)))}</bdi>}
             </small>
-            <IconButton icon="close" label="Cancel" onClick={() => chat.drafts.cancel(kind)} />
+            <IconButton icon="close" label="Cancel" onClick={() => chat.drafts.cancel(pane)} />
           </div>
         )}
+        {files.length > 0 && (
+          <ul class="attached" aria-label="Files to send">
+            {files.map((one) => (
+              <WaitingFile key={one.id} chat={chat} pane={pane} attached={one} />
+            ))}
+          </ul>
+        )}
         <div class="field">
-          {kind === 'room' && <input type="file" multiple hidden onChange={this.onChosen} />}
-          {kind === 'room' && <IconButton icon="plus" label="Send a file" onClick={chooseFiles} />}
+          <input type="file" multiple hidden onChange={this.onChosen} />
+          <IconButton icon="plus" label="Attach a file" onClick={() => chooseFiles(pane)} />
           <div class="growing">
             <textarea
               ref={this.ref}
               dir="auto"
               rows={1}
               aria-label={label}
-              placeholder={label}
+              placeholder={files.length > 0 ? 'Add a caption' : label}
               onInput={this.onInput}
               onKeyDown={this.onKeyDown}
             />
@@ -208,13 +217,23 @@ export class Composer extends Component<{ chat: Chat; kind: ComposerKind }> {
           <IconButton icon="smile" label="Emoji" onClick={this.pickEmoji} />
           <button
             type="submit"
-            class={text.trim() === '' ? 'icon-button' : 'icon-button primary'}
+            class={text.trim() === '' && files.length === 0 ? 'icon-button' : 'icon-button primary'}
             aria-label={isEdit ? 'Save' : 'Send'}
             onMouseDown={keepFocus}
           >
-            <Icon name={isEdit ? 'check' : 'send'} />
+            <Icon name={isEdit ? 'check' : 'up'} />
           </button>
         </div>
+        {pane === 'thread' && !isEdit && (
+          <label>
+            <input
+              type="checkbox"
+              checked={chat.model.thread?.inRoom}
+              onChange={({ currentTarget }) => chat.act((model) => setInRoom(model, currentTarget.checked))}
+            />
+            Also send to the {isConversation(name) ? 'conversation' : 'room'}
+          </label>
+        )}
       </form>
     );
   }
@@ -248,8 +267,8 @@ function keepFocus(event: Event): void {
   event.preventDefault();
 }
 
-function turnPage(kind: ComposerKind, by: number): void {
-  const list = document.querySelector(`.${kind} .messages`) as HTMLElement;
+function turnPage(pane: Pane, by: number): void {
+  const list = document.querySelector(`.${pane} .messages`) as HTMLElement;
   // PageUp at the very top cannot scroll, so it loads earlier messages instead.
   if (by < 0 && list.scrollTop === 0) list.querySelector<HTMLElement>('.earlier')?.click();
   list.scrollTop += 0.9 * by * list.clientHeight;

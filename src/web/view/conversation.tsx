@@ -1,24 +1,30 @@
 /**
- * The room's message list, virtualized: only rows near the viewport are in the DOM. When rows above are added or removed, the
- * last visible row keeps its position on the screen.
+ * The message list of a room or a thread, virtualized: only rows near the viewport are in the DOM. When rows above are added or
+ * removed, the last visible row keeps its position on the screen.
  */
 
 import { Component, createRef, type VNode } from 'preact';
+import { formatReplyCount } from '../../chat/replies';
 import { andThen, noEffects, type Updated } from '../../client/model/effects';
 import { fetchGap, scrollTo } from '../../client/model/fetch-messages';
 import { answeredBy } from '../../client/model/message-changes';
 import { gapBefore, isHidden, isLoggedEntry, messagesBefore, type RoomEntry } from '../../client/model/messages';
 import type { ChatModel } from '../../client/model/model';
+import { jumpToLatest } from '../../client/model/read-markers';
 import { earlierMessages, type RoomModel } from '../../client/model/room';
 import { changeCurrent, NO_ROOM, viewerOf } from '../../client/model/rooms';
+import { fetchReplies } from '../../client/model/thread';
 import { isFirstUnread } from '../../client/model/unread';
 import { dateOf, isSameDay } from '../../client/text/dates';
 import { isMention } from '../../client/text/relevance';
 import type { Chat } from '../chat';
+import type { Pane } from '../drafts';
+import { dayOf } from './day';
 import { Icon } from './icon';
-import { continues, dayOf, EchoView, EntryView } from './message';
+import { continues, EchoView, EntryView } from './message';
 import { MessagePane } from './message-pane';
 import { RoomIntro } from './room-intro';
+import { UnreadBar } from './unread-bar';
 
 /** The minimum height of a row. */
 const ENTRY_PX = 24;
@@ -26,6 +32,8 @@ const ENTRY_PX = 24;
 const [SCREENS_AT_FIRST, SCREENS_AT_END] = [0.4, 1.5];
 /** A scroll position within this distance of the bottom counts as the bottom. */
 const END_PX = 8;
+/** The space above the first unread message when a list opens there. It leaves room for the date and some context. */
+const UNREAD_TOP_PX = 72;
 
 const keys = new WeakMap<RoomEntry, number>();
 let keysGiven = 0;
@@ -37,8 +45,8 @@ function keyOf(entry: RoomEntry): number | string {
   return keys.get(entry) as number;
 }
 
-export class Conversation extends Component<{ chat: Chat }> {
-  private readonly pane = createRef<HTMLElement>();
+export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
+  private readonly list = createRef<HTMLElement>();
   private readonly resizing = new ResizeObserver(() => this.restoreScroll());
   /** The room as last rendered. */
   private room!: RoomModel;
@@ -50,7 +58,8 @@ export class Conversation extends Component<{ chat: Chat }> {
   private placedTop = 0;
   /** The pane's size at the last `restoreScroll`. If it has changed, a scroll event comes from the resize and not from the user. */
   private placedSize = '';
-  private shownPlace: readonly unknown[] = [];
+  /** Whether a thread has been scrolled to the reply at which it opens. */
+  private hasOpened = false;
   private shown: readonly unknown[] = [];
   private hadFocus = false;
   /** The first render has only enough rows to fill a typical screen, for a fast first paint. The rest follow in the next frame. */
@@ -77,7 +86,7 @@ export class Conversation extends Component<{ chat: Chat }> {
     // Read the scroll position now, because a scroll event may still be pending.
     if (this.drawn.length > 0) this.onScroll();
     if (this.inputs.every((input, at) => input === this.shown[at])) return false;
-    const row = this.props.chat.model.current.scrolled && this.visibleRows().at(-1);
+    const row = this.model.current.scrolled && this.visibleRows().at(-1);
     this.anchor = row && [row, row.offsetTop - this.element.scrollTop];
     this.hadFocus = this.element.contains(document.activeElement);
     return true;
@@ -92,11 +101,17 @@ export class Conversation extends Component<{ chat: Chat }> {
 
   /** Everything that the rendering depends on. It excludes the draft's text, so typing does not re-render the list. */
   private get inputs(): readonly unknown[] {
-    const { model, drafts } = this.props.chat;
+    const { model } = this;
+    const { drafts, toReveal, visible } = this.props.chat;
     const { draft, cursor, people, ...room } = model.current;
     const { nick, preferences, settings, destination, time } = model;
-    const { about } = drafts.read('room');
-    return [...Object.values(room), nick, preferences, settings, destination, dateOf(time), about, this.lastEntries];
+    const { about } = drafts.read(this.props.pane);
+    const view = [about, toReveal, room.unread > 0 && visible?.range[0], this.lastEntries];
+    return [...Object.values(room), nick, preferences, settings, destination, dateOf(time), ...view];
+  }
+
+  private get model(): ChatModel {
+    return this.props.chat.modelOf(this.props.pane);
   }
 
   /** How many rows are rendered while the list is scrolled to the bottom. */
@@ -105,7 +120,7 @@ export class Conversation extends Component<{ chat: Chat }> {
   }
 
   private get element(): HTMLElement {
-    return this.pane.current as HTMLElement;
+    return this.list.current as HTMLElement;
   }
 
   private get size(): string {
@@ -125,17 +140,14 @@ export class Conversation extends Component<{ chat: Chat }> {
 
   private restoreScroll(): void {
     const { element, anchor } = this;
-    const { scrolled, highlighted, entries } = this.room;
-    const wanted = [highlighted, this.props.chat.model.destination];
-    const found =
-      wanted.some((part, at) => part !== this.shownPlace[at]) && element.querySelector<HTMLElement>('.highlighted');
+    const { scrolled, entries } = this.room;
     // Skip an empty list during startup, because measuring forces a layout.
     if (this.props.chat.model.connecting && entries.length + this.room.echoes.length === 0) return;
     this.placedSize = this.size;
     if (element.clientHeight === 0) return;
-    this.shownPlace = wanted;
+    const found = this.takeRowToReveal();
     let top = element.scrollHeight - element.clientHeight;
-    if (found) top = found.offsetTop - element.clientHeight / 3;
+    if (found) top = found.offsetTop - (this.room.highlighted ? element.clientHeight / 3 : UNREAD_TOP_PX);
     else if (scrolled && anchor?.[0].isConnected) top = anchor[0].offsetTop - anchor[1];
     else if (scrolled) {
       const last = this.rows[this.drawn.findLastIndex((at) => at < entries.length - scrolled.below)];
@@ -145,6 +157,33 @@ export class Conversation extends Component<{ chat: Chat }> {
     if (Math.abs(element.scrollTop - top) >= (found || scrolled ? 1 : END_PX)) element.scrollTop = top;
     this.placedTop = element.scrollTop;
     if (found) this.report();
+    else if (this.room.unread > 0 && this.measure()) this.props.chat.act(noEffects);
+  }
+
+  /** The row to scroll to, once: the target of a jump, or the first unread message. */
+  private takeRowToReveal(): HTMLElement | undefined {
+    const { chat, pane } = this.props;
+    const { key, readThrough, highlighted, divider } = this.room;
+    let index: number | undefined;
+    if (pane === 'thread' && !this.hasOpened && readThrough !== undefined) {
+      index = highlighted ?? (divider && divider + 1);
+      this.hasOpened = true;
+    } else if (pane === 'room' && chat.toReveal?.room === key && this.shown.includes(chat.toReveal)) {
+      index = chat.toReveal.index;
+      chat.toReveal = undefined;
+    }
+    return index ? this.rows.find((row) => indexOf(row) >= index) : undefined;
+  }
+
+  /** Records which messages of the room are visible. One whose end is below the view does not count. @returns whether that changed */
+  private measure(): boolean {
+    const { chat, pane } = this.props;
+    if (pane === 'thread') return false;
+    const [{ visible }, { entries }, { scrollTop, clientHeight }] = [chat, this.room, this.element];
+    const rows = this.visibleRows().filter(indexOf);
+    const last = rows.findLast((row) => row.offsetTop + row.offsetHeight < scrollTop + clientHeight + END_PX);
+    chat.visible = { entries, range: [indexOf(rows[0]), indexOf(last)] };
+    return visible?.entries !== entries || visible.range.join() !== chat.visible.range.join();
   }
 
   private readonly onScroll = () => {
@@ -155,7 +194,8 @@ export class Conversation extends Component<{ chat: Chat }> {
   };
 
   private readonly toEnd = () => {
-    this.props.chat.act((model) => scrollTo(model, undefined, 0));
+    const { chat, pane } = this.props;
+    chat.actIn(pane, pane === 'room' ? jumpToLatest : (model) => scrollTo(model, undefined, 0));
     // The clicked button is about to disappear, so move the focus to the list.
     this.element.focus();
   };
@@ -168,10 +208,10 @@ export class Conversation extends Component<{ chat: Chat }> {
     const last = this.room.entries.at(lastAt);
     const lastKey = last && keyOf(last);
     const isEnd = scrollHeight - scrollTop - clientHeight < END_PX && this.hasEnd;
-    this.props.chat.visibleEntries = visible.length;
-    this.props.chat.act((model) => {
-      const { name, entries, highlighted } = model.current;
-      if (name !== this.room.name) return model;
+    this.measure();
+    this.props.chat.actIn(this.props.pane, (model) => {
+      const { draftId, entries, highlighted } = model.current;
+      if (draftId !== this.room.draftId) return noEffects(model);
       let below = 0;
       while (below < entries.length - 1 && keyOf(entries.at(-1 - below) as RoomEntry) !== lastKey) below += 1;
       const moved = scrollTo(model, isEnd ? undefined : { below, hidden: 0, notices: [] }, 3 * screenEntries());
@@ -179,16 +219,16 @@ export class Conversation extends Component<{ chat: Chat }> {
     });
   }
 
-  render({ chat }: this['props']) {
-    const { model } = chat;
+  render({ chat, pane }: this['props']) {
+    const { model } = this;
     const room = model.current;
     const { entries, scrolled, echoes, unread } = room;
     const { start, end, drawn } = entriesToDraw(model, this.lastEntries);
     this.room = room;
     this.drawn = drawn;
-    this.hasEnd = end === entries.length;
+    this.hasEnd = end === entries.length && (pane === 'room' || !scrolled || model.thread?.later === 'none');
     this.shown = this.inputs;
-    const isKnown = !model.connecting && room.name !== NO_ROOM;
+    const isKnown = pane === 'room' && !model.connecting && room.name !== NO_ROOM;
     const hasEarlier = start === 0 ? earlierMessages(room) !== 'none' : isGapBefore(room, start);
     const fetchEarlier = () =>
       chat.act((now) =>
@@ -197,23 +237,36 @@ export class Conversation extends Component<{ chat: Chat }> {
     const last = entries.at(drawn.at(-1) ?? entries.length);
     return (
       <div class="conversation">
-        <MessagePane chat={chat} aria-label="Conversation" ref={this.pane} onScroll={this.onScroll}>
+        {pane === 'room' && <UnreadBar chat={chat} />}
+        <MessagePane
+          chat={chat}
+          aria-label={pane === 'room' ? 'Conversation' : 'Messages of the thread'}
+          ref={this.list}
+          onScroll={this.onScroll}
+        >
           {isKnown && hasEarlier && (
             <button type="button" class="earlier" onClick={fetchEarlier}>
               Earlier messages
             </button>
           )}
-          {!model.connecting && start === 0 && !(isKnown && hasEarlier) && <RoomIntro chat={chat} />}
-          {daysOf(chat, drawn)}
+          {pane === 'room' && !model.connecting && start === 0 && !(isKnown && hasEarlier) && <RoomIntro chat={chat} />}
+          {daysOf(chat, pane, drawn)}
+          {pane === 'thread' && end === entries.length && <MoreReplies chat={chat} side="later" />}
           {this.hasEnd &&
             echoes.map((echo, at) => (
-              <EchoView key={`echo ${echo.id}`} chat={chat} echo={echo} before={at === 0 ? last : echoes[at - 1]} />
+              <EchoView
+                key={`echo ${echo.id}`}
+                chat={chat}
+                pane={pane}
+                echo={echo}
+                before={at === 0 ? last : echoes[at - 1]}
+              />
             ))}
         </MessagePane>
         {scrolled && (
           <button type="button" class={unread > 0 ? 'to-end primary' : 'to-end'} onClick={this.toEnd}>
             <Icon name="down" />
-            {unread + scrolled.notices.length > 0 ? `${unread + scrolled.notices.length} new below` : 'Jump to latest'}
+            {unread > 0 && `${unread} unread · `}Jump to latest
           </button>
         )}
       </div>
@@ -221,12 +274,27 @@ export class Conversation extends Component<{ chat: Chat }> {
   }
 }
 
+/** The index of the message in a row; 0 for any other row. */
+function indexOf(row: HTMLElement | undefined): number {
+  return Number(row?.querySelector<HTMLElement>('.message')?.dataset.index ?? 0);
+}
+
+/** Replies load as the user scrolls. This button tries again after that has failed. */
+function MoreReplies({ chat, side }: { chat: Chat; side: 'earlier' | 'later' }) {
+  if (chat.model.thread?.[side] !== 'maybe') return null;
+  return (
+    <button type="button" class="earlier" onClick={() => chat.act((model) => fetchReplies(model, side))}>
+      Show {side} replies
+    </button>
+  );
+}
+
 /** Renders the rows in one group per day, each with a sticky date heading. @param drawn indexes into the room's entries */
-function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
-  const { model, drafts } = chat;
+function daysOf(chat: Chat, pane: Pane, drawn: readonly number[]): VNode[] {
+  const model = chat.modelOf(pane);
   const room = model.current;
   const viewer = viewerOf(model);
-  const about = drafts.read('room').about;
+  const about = chat.drafts.read(pane).about;
   const days = new Map<string, { time: number; rows: VNode[] }>();
   let rows: VNode[] = [];
   let before: RoomEntry | undefined;
@@ -246,13 +314,20 @@ function daysOf(chat: Chat, drawn: readonly number[]): VNode[] {
         {isNew && <p class="new">New</p>}
         <EntryView
           chat={chat}
+          pane={pane}
           ignored={viewer.ignored}
           ownNick={model.nick}
           entry={entry}
-          isContinued={rows.length > 0 && !isNew && continues(before, entry, entry.time)}
+          isContinued={rows.length > 0 && !(room.root && at === 1) && !isNew && continues(before, entry, entry.time)}
           answered={message ? answeredBy(room, message) : undefined}
           isUnfolded={message && room.unfolded.includes(message.index)}
         />
+        {message && message.index === room.root && (
+          <p class="rule">
+            {message.thread?.count ? formatReplyCount(message.thread.count) : 'No replies yet'}
+            <MoreReplies chat={chat} side="earlier" />
+          </p>
+        )}
       </div>,
     );
     before = entry;
@@ -291,7 +366,7 @@ function entriesToDraw(
 /** Whether there are unloaded messages just before row `at` that the server can still supply. */
 function isGapBefore(room: RoomModel, at: number): boolean {
   const entry = room.entries.at(at);
-  return isLoggedEntry(entry) && gapBefore(room, at) > 0 && messagesBefore(entry) > room.deletedThrough;
+  return !room.root && isLoggedEntry(entry) && gapBefore(room, at) > 0 && messagesBefore(entry) > room.deletedThrough;
 }
 
 function fetchNearGap(model: ChatModel): Updated {

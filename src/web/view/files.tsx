@@ -1,13 +1,13 @@
 /** Renders a message's file, the files that wait in an input, and the progress of uploads. */
 import { useEffect, useRef } from 'preact/hooks';
-import type { AttachedFile } from '../attachments';
-import type { ComposerKind } from '../drafts';
-import { focusInput } from './focus';
 import type { Attachment } from '../../chat/attachments';
 import { formatUpload } from '../../client/model/uploads';
 import type { MessageEvent } from '../../client/session/events';
 import { formatBytes } from '../../lib/format';
+import type { AttachedFile } from '../attachments';
 import type { Chat } from '../chat';
+import type { Pane } from '../drafts';
+import { focusInput } from './focus';
 import { Icon, IconButton } from './icon';
 
 /** The maximum size of an inline image, in CSS pixels. */
@@ -55,11 +55,11 @@ export function FileView({ chat, message, file }: { chat: Chat; message: Message
   );
 }
 
-export function WaitingFile({ chat, kind, attached }: { chat: Chat; kind: ComposerKind; attached: AttachedFile }) {
+export function WaitingFile({ chat, pane, attached }: { chat: Chat; pane: Pane; attached: AttachedFile }) {
   const { file, prepared, keepsLocation = false } = attached;
   const remove = () => {
     chat.attachments.remove(attached);
-    focusInput(kind);
+    focusInput(pane);
   };
   const toggleLocation = () => {
     attached.keepsLocation = !keepsLocation;

@@ -1,6 +1,6 @@
 /** Focus management, including for elements that only become focusable with the next render, such as those under a closing dialog. */
 
-import type { ComposerKind } from '../drafts';
+import type { Pane } from '../drafts';
 import { isTouch } from '../screen';
 
 let wanted = '';
@@ -11,8 +11,8 @@ export function focusSoon(selector: string): void {
   document.querySelector<HTMLElement>(selector)?.focus();
 }
 
-export function focusInput(kind: ComposerKind): void {
-  focusSoon(`.${kind} textarea`);
+export function focusInput(pane: Pane): void {
+  focusSoon(`.${pane} textarea`);
 }
 
 /** Focuses the room's input. On a touch screen it focuses the message list instead, to keep the keyboard closed. */

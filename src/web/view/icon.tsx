@@ -42,13 +42,14 @@ const PATHS = {
   plus: 'M12 5v14M5 12h14',
   reply: 'M9 6l-5 5 5 5M4.5 11H14q6 0 6 7',
   search: `${circle(10.5, 10.5, 6.5)}M15.5 15.5l5 5`,
-  send: 'M12 19V5M6 11l6-6 6 6',
   server: `${box(4, 4, 16, 7)}${box(4, 13, 16, 7)}M8 7.5h.1M8 16.5h.1`,
   settings: `M4 7h9M19 7h1M4 17h1M11 17h9${circle(16, 7, 2.5)}${circle(8, 17, 2.5)}`,
   smile: `${circle(12, 12, 9)}M8.5 14.5q3.5 3.5 7 0M9 9.5v.5M15 9.5v.5`,
   star: 'M12 3.5l2.6 5.6 6 .7-4.4 4.2 1.1 6-5.3-3-5.3 3 1.1-6-4.4-4.2 6-.7z',
   thread: 'M6 4h12q2.5 0 2.5 2.5v8Q20.5 17 18 17h-7l-4.5 3.5V17H6q-2.5 0-2.5-2.5v-8Q3.5 4 6 4M8 8.5h8M8 12.5h5',
   trash: 'M4 7h16M9 7V4h6v3M6 7l1 13h10l1-13M10 11v5M14 11v5',
+  unread: `${box(3, 5, 18, 14)}M4 7.5l8 6 8-6`,
+  up: 'M12 19V5M6 11l6-6 6 6',
 };
 
 export type IconName = keyof typeof PATHS;

@@ -5,6 +5,7 @@ import { parseInput } from '../../client/commands/input';
 import { MESSAGE_COMMANDS } from '../../client/commands/table';
 import { answeredBy } from '../../client/model/message-changes';
 import { shownNick } from '../../client/model/messages';
+import { openThread } from '../../client/model/thread';
 import type { MessageEvent } from '../../client/session/events';
 import { quotation } from '../../client/text/events';
 import { copiedOf } from '../../client/text/markdown';
@@ -26,25 +27,24 @@ interface Props {
 }
 
 /** The current version of the message with this index, from the room or the open thread; undefined if it is not loaded. */
-export function messageAt({ model, threads }: Chat, index: number): MessageEvent | undefined {
-  return (
-    answeredBy(model.current, { target: index }) ?? threads.shown?.messages.find((message) => message.index === index)
-  );
+export function messageAt({ model }: Chat, index: number): MessageEvent | undefined {
+  return answeredBy(model.current, { target: index }) ?? (model.thread && answeredBy(model.thread, { target: index }));
 }
 
-export function showThread(chat: Chat, message: MessageEvent): void {
-  chat.threads.open(message);
+export function showThread(chat: Chat, { index }: { index: number }, room = chat.model.current.name): void {
+  chat.act((model) => openThread(model, room, index));
   focusSoon(isTouch() ? '.thread .messages' : '.thread textarea');
 }
 
 export function beginEdit({ drafts }: Chat, message: MessageEvent): void {
   drafts.beginEdit(message);
-  focusInput(drafts.composerFor(message.index));
+  focusInput(drafts.paneOf(message.index));
 }
 
-function beginReply({ drafts }: Chat, message: MessageEvent): void {
-  drafts.beginReply(message);
-  focusInput(drafts.composerFor(message.index));
+function beginReply(chat: Chat, message: MessageEvent): void {
+  if (chat.drafts.paneOf(message.index) === 'room') showThread(chat, message);
+  chat.drafts.beginReply(message);
+  focusInput('thread');
 }
 
 /** Toggles the user's reaction with this emoji. */
@@ -88,9 +88,6 @@ export function Toolbar({ chat, message }: Props) {
       <div class="toolbar">
         <Reactions chat={chat} message={message} count={IN_TOOLBAR} />
         <IconButton icon="reply" label="Reply" tabIndex={-1} onClick={() => beginReply(chat, message)} />
-        {!chat.threads.has(message.index) && (
-          <IconButton icon="thread" label="Open the thread" tabIndex={-1} onClick={() => showThread(chat, message)} />
-        )}
         <IconButton icon="more" label="More" tabIndex={-1} onClick={more} />
       </div>
     </div>
@@ -125,7 +122,7 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   const choices: Choice[] = [];
   const add = (icon: IconName, label: string, act: () => void) => choices.push({ icon, label, act });
   if (exists) add('reply', 'Reply', () => beginReply(chat, message));
-  if (!chat.threads.has(message.index)) add('thread', 'Open the thread', () => showThread(chat, message));
+  if (chat.drafts.paneOf(message.index) === 'room') add('thread', 'Open the thread', () => showThread(chat, message));
   if (exists && isOwn) add('edit', 'Edit', () => beginEdit(chat, message));
   if (exists) choices.push(...commandChoices(chat, message));
   if (exists) add('copy', 'Copy text', () => chat.copy(message.text));
@@ -140,7 +137,9 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
 /** Menu entries for the slash commands that define a `menuLabel`, such as /pin. Each uses the icon named like the command, if any. */
 function commandChoices(chat: Chat, message: MessageEvent): readonly Choice[] {
   return MESSAGE_COMMANDS.flatMap(({ name, start, menuLabel }) => {
-    if (!start || !menuLabel) return [];
+    // The room's read marker does not cover the replies that stay in a thread.
+    const isInRoom = answeredBy(chat.model.current, { target: message.index }) && !message.threadOnly;
+    if (!start || !menuLabel || (name === 'unread' && !isInRoom)) return [];
     const act = () => chat.run(parseInput(start(message), chat.model.current.name, 'window'));
     return [{ icon: isIconName(name) ? name : 'next', label: menuLabel(message), act }];
   });

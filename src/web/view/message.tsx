@@ -3,6 +3,7 @@
 import type { VNode } from 'preact';
 import { linkTo } from '../../client/commands/history-location';
 import { type Echo, withoutFailed } from '../../client/model/echoes';
+import { noEffects } from '../../client/model/effects';
 import { answeredBy } from '../../client/model/message-changes';
 import {
   type DisplayedMessage,
@@ -13,14 +14,14 @@ import {
 } from '../../client/model/messages';
 import { changeCurrent } from '../../client/model/rooms';
 import type { MessageEvent } from '../../client/session/events';
-import { clockOf, formatDay, isSameDay } from '../../client/text/dates';
+import { clockOf, formatDay } from '../../client/text/dates';
 import { eventText, outageText, quotation } from '../../client/text/events';
 import { folded } from '../../client/text/folding';
 import { blocksOf, plainOf } from '../../client/text/markdown';
 import { type Ignored, isIgnored } from '../../client/text/relevance';
 import { sanitize, sanitizeLine } from '../../client/text/sanitize';
-import { toDate } from '../../lib/format';
 import type { Chat } from '../chat';
+import type { Pane } from '../drafts';
 import { Avatar, Nick } from './avatar';
 import { Badges, MessageButton } from './badges';
 import { FileView } from './files';
@@ -44,8 +45,7 @@ interface Props {
   readonly ignored: Ignored;
   /** The message that this one replies to, if it is loaded. */
   readonly answered: MessageEvent | undefined;
-  /** Set when rendered in a thread: the index of the thread's first message. */
-  readonly thread?: number;
+  readonly pane: Pane;
 }
 
 /** One row. Its toolbar is rendered only while it is hovered (`isHovered`), because a toolbar for every row would be expensive. */
@@ -53,11 +53,11 @@ export class EntryView extends Pure<Props, { isHovered: boolean }> {
   private readonly onPointer = ({ type, pointerType }: PointerEvent) =>
     this.setState({ isHovered: type === 'pointerenter' && pointerType !== 'touch' });
 
-  render({ chat, entry, isContinued, ownNick, answered, isUnfolded, thread }: Props) {
-    if (entry.type === 'failed') return <Failed chat={chat} entry={entry} />;
+  render({ chat, entry, isContinued, ownNick, answered, isUnfolded, pane }: Props) {
+    if (entry.type === 'failed') return <Failed chat={chat} pane={pane} entry={entry} />;
     if (entry.type !== 'message' && entry.type !== 'past') return <EventRow entry={entry} />;
     const message = entry.type === 'message' ? entry : undefined;
-    const when = `${thread && !isContinued ? `${dayOf(entry.time, chat.model.time, 'short')}, ` : ''}${clockOf(entry.time)}`;
+    const when = clockOf(entry.time);
     const link = message && `#${linkTo(message.room, message.position, ownNick)}`;
     const time = link ? (
       <a class="time" tabIndex={-1} title={formatDay(entry.time)} href={link}>
@@ -75,14 +75,14 @@ export class EntryView extends Pure<Props, { isHovered: boolean }> {
         onPointerEnter={this.onPointer}
         onPointerLeave={this.onPointer}
       >
-        {message?.target && message.target !== thread && !isContinued && (
+        {message?.target && !isContinued && (
           <Quote chat={chat} target={message.target} answered={answered} onClick={() => showThread(chat, message)} />
         )}
         {isContinued ? time : <Heading chat={chat} message={entry} time={time} />}
         <Text message={entry} isUnfolded={isUnfolded} />
         {message?.file && <FileView chat={chat} message={message} file={message.file} />}
-        {message && <MessageButton chat={chat} message={message} isUnfolded={isUnfolded} />}
-        {message && <Badges chat={chat} message={message} isInThread={thread !== undefined} />}
+        {message && <MessageButton chat={chat} pane={pane} message={message} isUnfolded={isUnfolded} />}
+        {message && <Badges chat={chat} message={message} pane={pane} />}
         {message && this.state.isHovered && <Toolbar chat={chat} message={message} />}
       </article>
     );
@@ -98,25 +98,16 @@ export function continues(before: RoomEntry | Echo | undefined, entry: RoomEntry
   return isSoon && shownNick(before) === shownNick(entry) && before.bot === entry.bot && before.target === entry.target;
 }
 
-/** `Today`, `Yesterday` or the date. */
-export function dayOf(time: number, now: number, length?: 'short'): string {
-  const date = toDate(now);
-  if (isSameDay(time, now)) return 'Today';
-  if (isSameDay(time, date.setDate(date.getDate() - 1))) return 'Yesterday';
-  const text = formatDay(time).replace(` ${toDate(now).getFullYear()}`, '');
-  return length ? text.replace(/^\w+, (\d+ \w{3})[a-z]*/, '$1') : text;
-}
-
 /** The local echo of the user's own message, with a clock icon until it is committed. Other messages have no status icon. */
-export function EchoView(props: { chat: Chat; echo: Echo; before: RoomEntry | Echo | undefined; thread?: number }) {
-  const { chat, echo, before, thread } = props;
+export function EchoView(props: { chat: Chat; echo: Echo; before: RoomEntry | Echo | undefined; pane: Pane }) {
+  const { chat, echo, before, pane } = props;
   const { id, state, target } = echo;
-  const { current, time } = chat.model;
+  const { current, time } = chat.modelOf(pane);
   const isContinued = continues(before, echo, time);
   const cancel = () => chat.execute({ type: 'cancel', id });
   return (
     <div class={`room-entry echo${isContinued ? '' : ' first'}`}>
-      {target && target !== thread && !isContinued && (
+      {target && target !== current.root && !isContinued && (
         <Quote chat={chat} target={target} answered={answeredBy(current, echo)} />
       )}
       {!isContinued && <Heading chat={chat} message={echo} />}
@@ -135,12 +126,13 @@ export function EchoView(props: { chat: Chat; echo: Echo; before: RoomEntry | Ec
   );
 }
 
-export function Failed({ chat, entry }: { chat: Chat; entry: FailedEntry }) {
+function Failed({ chat, pane, entry }: { chat: Chat; pane: Pane; entry: FailedEntry }) {
   const retry = () => {
-    const { failed } = chat.model.current;
-    chat.run({ type: 'retry', which: String(failed.length - failed.indexOf(entry)) });
+    const { failed } = chat.modelOf(pane).current;
+    chat.run({ type: 'retry', which: String(failed.length - failed.indexOf(entry)) }, pane);
   };
-  const discard = () => chat.act((model) => changeCurrent(model, (room) => withoutFailed(room, [entry])));
+  const discard = () =>
+    chat.actIn(pane, (model) => noEffects(changeCurrent(model, (room) => withoutFailed(room, [entry]))));
   return (
     <div class="room-entry failed first">
       <Heading chat={chat} message={entry} />

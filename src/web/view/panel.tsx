@@ -9,12 +9,13 @@ import { clockOf } from '../../client/text/dates';
 import { foundParts } from '../../client/text/events';
 import { plainOf } from '../../client/text/markdown';
 import type { Chat } from '../chat';
-import { isPanel, type Panel as PanelLayer } from '../navigation';
+import type { Panel as PanelLayer } from '../navigation';
 import { screenSize } from '../screen';
 import { Avatar, Nick } from './avatar';
+import { dayOf } from './day';
 import { focusRoom, focusSoon } from './focus';
 import { Icon, IconButton, type IconName } from './icon';
-import { dayOf } from './message';
+import { showThread } from './message-menu';
 import { RoomName } from './room-name';
 
 const FENCE = /```\w*/g;
@@ -27,8 +28,10 @@ export function showPanel(chat: Chat, type: PanelLayer['type']): void {
 }
 
 export function closePanel(chat: Chat): void {
-  chat.navigation.closeAll(isPanel);
-  focusRoom();
+  const { panel } = chat.navigation;
+  chat.navigation.closeAll(({ type }) => type === panel);
+  if (chat.navigation.panel) focusSoon('.panel h2');
+  else focusRoom();
 }
 
 interface PanelProps {
@@ -36,10 +39,12 @@ interface PanelProps {
   readonly title: string;
   /** Small text next to the title. */
   readonly note?: string;
+  /** A button next to the title. */
+  readonly action?: ComponentChildren;
   readonly children: ComponentChildren;
 }
 
-export function Panel({ chat, title, note, children }: PanelProps) {
+export function Panel({ chat, title, note, action, children }: PanelProps) {
   const isBeside = screenSize() === 'wide';
   return (
     <section class={`panel ${chat.navigation.panel}`} aria-label={title}>
@@ -48,6 +53,7 @@ export function Panel({ chat, title, note, children }: PanelProps) {
         <h2 tabIndex={-1} aria-level={isBeside ? 2 : 1}>
           {title} {note && <small>{note}</small>}
         </h2>
+        {action}
         {isBeside && <IconButton icon="close" label="Close" onClick={() => closePanel(chat)} />}
       </div>
       {children}
@@ -66,15 +72,20 @@ export function Empty({ icon, title, children }: { icon: IconName; title: string
   );
 }
 
-type ListedMessage = Omit<FoundMessage, 'matches'> & { readonly unread?: true };
+type ListedMessage = Omit<FoundMessage, 'matches'> & { readonly unread?: true; readonly threadOnly?: boolean };
 
-/** A message in a list, such as the search results. A click shows it in its room. */
-export function MessageCard({ chat, message }: { chat: Chat; message: ListedMessage }) {
+/**
+ * A message in a list, such as the search results. A click shows it in its room or thread.
+ * @param props.newReplies set if the card stands for the message's thread
+ */
+export function MessageCard(props: { chat: Chat; message: ListedMessage; newReplies?: number }) {
+  const { chat, message, newReplies } = props;
   const found = { matches: [], ...message };
   const { model, navigation } = chat;
   const [nick, room] = [shownNick(message), findRoom(model, message.room)];
   const parts = plainOf(foundParts(found).join(MATCH).replace(FENCE, '')).split(MATCH);
   const open = () => {
+    if (room && (newReplies || message.threadOnly)) return showThread(chat, message, room.name);
     if (navigation.coversRoom) focusRoom();
     navigation.beforeJump(model.current.name);
     chat.act((now) => openFound(now, found));
@@ -89,6 +100,11 @@ export function MessageCard({ chat, message }: { chat: Chat; message: ListedMess
       >
         <small class="where">
           <RoomName name={message.room} isPrivate={room?.isPrivate} />
+          {newReplies && (
+            <b class="count">
+              {newReplies} new {newReplies === 1 ? 'reply' : 'replies'}
+            </b>
+          )}
           {message.unread && <b class="count notifying">new</b>}
           {dayOf(message.time, model.time, 'short')}, {clockOf(message.time)}
         </small>

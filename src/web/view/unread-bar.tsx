@@ -1,0 +1,37 @@
+/** The bar over a room that leads to unread messages which scrolling down would not show: those above the view, and in threads. */
+
+import { countsOf } from '../../client/model/attention';
+import { goToFirstUnread } from '../../client/model/goto';
+import { jumpToLatest } from '../../client/model/read-markers';
+import { viewerOf } from '../../client/model/rooms';
+import { firstUnreadAfter } from '../../client/model/unread';
+import type { Chat } from '../chat';
+import { Icon } from './icon';
+import { showPanel } from './panel';
+
+export function UnreadBar({ chat }: { chat: Chat }) {
+  const { model, visible } = chat;
+  const { current } = model;
+  const { unread, readThrough = 0 } = current;
+  const isAbove = unread > 0 && firstUnreadAfter(current, readThrough, viewerOf(model)) < (visible?.range[0] ?? 0);
+  const inThreads = countsOf(current).unread - unread;
+  return (
+    <div class="unread-bar">
+      {isAbove && (
+        <>
+          <button type="button" class="primary" onClick={() => chat.act(goToFirstUnread)}>
+            <Icon name="up" /> First unread
+          </button>
+          <button type="button" onClick={() => chat.act(jumpToLatest)}>
+            Mark read
+          </button>
+        </>
+      )}
+      {inThreads > 0 && (
+        <button type="button" onClick={() => showPanel(chat, 'inbox')}>
+          <Icon name="thread" /> {inThreads} unread in threads
+        </button>
+      )}
+    </div>
+  );
+}
