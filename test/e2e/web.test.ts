@@ -28,6 +28,7 @@ import {
   testPage,
   visit,
 } from './browser';
+import { busyDay } from './busy-day';
 import { ChatWindow } from './chat-window';
 import { synod } from './cluster';
 import { filesWith } from './files';
@@ -75,9 +76,10 @@ testPage(
       await message(host, `helo from ${nick}`).waitFor();
 
       const { leader } = await cluster.untilServing();
-      const [chooser] = await Promise.all([page.waitForEvent('filechooser'), press(page, 'Send a file')]);
+      const [chooser] = await Promise.all([page.waitForEvent('filechooser'), press(page, 'Attach a file')]);
+      await chooser.setFiles({ ...picture, name: `${nick}.png` });
       await Promise.all([
-        chooser.setFiles({ ...picture, name: `${nick}.png` }),
+ press(page, 'Send'),
         cluster.signal(`server ${leader}`, 'SIGKILL'),
       ]);
       expect(await widthOf(page, `[alt="${nick}.png"]`)).toBe(512);
@@ -90,8 +92,9 @@ testPage(
       await openMenu(message(host, `hello from ${nick}`));
       await press(host, 'Open the thread');
       await say(host, `welcome, ${nick}`, '.thread');
-      await press(message(page, `hello from ${nick}`), '1 reply');
+      await press(message(page, `hello from ${nick}`), /^1 reply/);
       await sees(page, `welcome, ${nick}`, '.thread');
+      await page.getByLabel('Also send to the room').check();
       await say(page, `thanks, says ${nick}`, '.thread');
       await sees(host, `thanks, says ${nick}`, '.thread');
       await inspect(page, `thread-${nick}`);
@@ -105,7 +108,6 @@ testPage(
       await sees(device, `thanks, says ${nick}`);
       expect((await shown(device)).split('\n').filter((line) => line.includes(nick))).toEqual([
         `hello from ${nick} (edited)`,
-        `welcome, ${nick}`,
         `thanks, says ${nick}`,
       ]);
       expect([
@@ -296,7 +298,10 @@ testPage(
     net.set('up');
     await page.evaluate(`dispatchEvent(new Event('online'))`);
     for (const text of ['the plan', '😀']) await message(page, text).waitFor();
-    expect([await shown(page, '.room-entry .text'), await shown(page, '.banner')]).toEqual(['the plan\n😀', '']);
+    expect([await shown(page, '.room-entry .text'), await shown(page, '.banner:not(.offer)')]).toEqual([
+      'the plan\n😀',
+      '',
+    ]);
     await press(page, /^Rooms/);
     await press(page, /ann/);
     await message(page, 'from the tunnel').waitFor();
@@ -318,7 +323,7 @@ testPage(
       writeFileSync(`${file}.gzip`, gzipSync(text));
       writeFileSync(`${file}.br`, brotliCompressSync(text, { params: { [constants.BROTLI_PARAM_QUALITY]: 1 } }));
     };
-    expect(await shown(page, '.banner')).toBe('');
+    expect(await shown(page, '.banner:not(.offer)')).toBe('');
     change('main.js', ';window.isNext = true');
     change('service-worker.js', '');
     await cluster.restartGateway('SIGTERM');
@@ -327,7 +332,7 @@ testPage(
     await Promise.all([page.waitForEvent('load'), press(page, 'Reload')]);
     const state = async () => [await page.inputValue('textarea'), await page.evaluate('window.isNext')];
     await page.locator('header .members').waitFor();
-    expect([...(await state()), await shown(page, '.banner')]).toEqual(['half a thought', true, '']);
+    expect([...(await state()), await shown(page, '.banner:not(.offer)')]).toEqual(['half a thought', true, '']);
     const isActive = `navigator.serviceWorker.ready.then(async (all) =>
       (await caches.keys()).length === 2 && !all.installing && !all.waiting && all.active.state === 'activated')`;
     await until('the new version is kept', () => page.evaluate(isActive));
@@ -394,8 +399,9 @@ testPage(
     await sees(page, `the password is ${SECRET} (edited)`);
     await page.hover('.message');
     await press(page, 'Reply');
-    await page.keyboard.type('delete that');
-    await page.keyboard.press('Enter');
+    await page.getByLabel('Also send to the room').check();
+    await say(page, 'delete that', '.thread');
+    await press(page, 'Close');
     await window.until(/┌ ann: the password is tulip/);
     await page.click('.message .quote');
     await sees(page, SECRET, '.thread');
@@ -473,7 +479,7 @@ testPage('code, emphasis and long messages are drawn; levels, the inbox and conv
   await openMenu(message(page, 'a plan'));
   await press(page, 'Unpin');
   await sees(page, 'choose Pin in its menu', '.message-list');
-  await press(page, 'Notification level');
+  await press(page, /^Notification level/);
   await press(page, 'Mute');
   await page.locator('nav').getByLabel('muted').waitFor();
   expect((await post('the three of us', '--room', '@bob,ann')).status).toBe(0);
@@ -526,7 +532,7 @@ testPage(
     expect(top).toBeGreaterThan(100);
     expect(top).toBeLessThan(800);
     ann.post('new', `see synod://lobby/${ann.transcript()[299]?.position}`);
-    await sees(page, '1 new below', 'main');
+    await sees(page, '1 unread · Jump to latest', 'main');
     expect(await topOf('number 77.')).toBe(top);
     const date = await page.locator('.day h2').first().boundingBox();
     expect(date?.y).toBeGreaterThan((await page.locator('.messages').boundingBox())?.y ?? Number.NaN);
@@ -812,6 +818,10 @@ testPage('a pasted picture is shown from its preview, sound plays, and a search 
     clipboardData.items.add(new File([await canvas.convertToBlob()], 'Réunion.png', { type: 'image/png' }));
     document.querySelector('textarea').dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
   })()`);
+  await page.getByRole('img', { name: 'Preview' }).waitFor();
+  await inspect(page, 'attached');
+  expect(await page.locator('.upload, .message').count()).toBe(0);
+  await press(page, 'Send');
   expect(await widthOf(phone, 'figure img')).toBeLessThan(1000);
   expect(await page.locator('figure img').boundingBox()).toMatchObject({ width: 480, height: 240 });
   await page.click('figure img');
@@ -824,8 +834,12 @@ testPage('a pasted picture is shown from its preview, sound plays, and a search 
   await page.locator('[type=file]').setInputFiles([
     { name: 'beep', mimeType: 'text/plain', buffer: sound },
     { name: 'logo.png', mimeType: 'image/png', buffer: Buffer.from('<svg xmlns="http://www.w3.org/2000/svg"/>') },
+    { name: 'wrong.txt', mimeType: 'text/plain', buffer: sound },
   ]);
+  await press(page, 'Remove wrong.txt');
+  await say(page, 'listen');
   await sees(page, 'logo.png');
+  expect([await shown(page), await shown(page, '.file bdi')]).toEqual(['listen', 'beep\nlogo.png']);
   expect(
     await page.evaluate("(async (one) => (await one.play(), one.duration))(document.querySelector('audio'))"),
   ).toBe(2);
@@ -852,4 +866,76 @@ testPage('a pasted picture is shown from its preview, sound plays, and a search 
   const cached = `caches.keys().then(([name]) => caches.open(name)).then((cache) => cache.keys()).then((all) => all.map(({ url }) => url).join())`;
   expect(await page.evaluate(cached)).toContain('/main.js');
   expect(await page.evaluate(cached)).not.toContain('/files/');
+});
+
+testPage('somebody returns to 300 messages, and finds and answers those for them without a slash command', async () => {
+  const { maya, ada } = await busyDay(cluster);
+  const { hash } = new URL(String((await maya.command('/devices add')).link));
+  const page = await enter(`http://127.0.0.1:${ports.web}/${hash}`);
+  const card = (text: RegExp) => press(page.locator('.inbox'), text);
+  const badges = async (expected: string) => {
+    const now = async () => (await shown(page, 'nav li:has(.count)')).replaceAll(' unread', '').split('\n').sort().join(', ');
+    await until('the badges', async () => (await now()) === expected).catch(() => {});
+    expect(await now()).toBe(expected);
+  };
+  await badges('#design2 for you, #launch1 for you, #on-call1 for you, #random1, #support1 for you, @ada1 for you');
+
+  await press(page.locator('nav'), /launch/);
+  await sees(page, 'Good morning', '.row:has(.new)');
+  await sees(page, /^1[12]\d unread/, '.to-end');
+  const top = (await page.locator('.new').boundingBox())?.y ?? 0;
+  expect(top > 50 && top < 300).toBe(true);
+  await press(page, /^Inbox/);
+  await sees(page, '2 new replies', '.inbox');
+  await inspect(page, 'return');
+
+  await card(/release notes/);
+  await sees(page, '@maya', '.highlighted .mention');
+  expect(await shown(page, '.mention')).toBe('@maya');
+  await openMenu(message(page, 'release notes'));
+  await press(page.locator('.menu'), 'Reply');
+  await say(page, 'Yes, today.', '.thread');
+  await ada.sees(['Yes, today.'], 'launch');
+  await press(page, 'Close');
+
+  await card(/Which icon/);
+  await sees(page, 'The round one', '.thread .row:has(.new)');
+  await page.evaluate(`{
+    const dataTransfer = new DataTransfer();
+    dataTransfer.items.add(new File([new Uint8Array([255, 216, 255]), '<a exif:GPSLatitude="48N"/>'], 'round.jpg'));
+    document.querySelector('.thread .messages').dispatchEvent(new DragEvent('drop', { dataTransfer, bubbles: true }));
+  }`);
+  await page.getByLabel('Remove location').waitFor();
+  await say(page, 'Round it is.', '.thread');
+  const photo = await fetch(new URL(String(await page.getAttribute('.thread figure img', 'src')), page.url()));
+  expect(await photo.text()).toMatch(/<a +\/>$/);
+  await sees(page, '3 replies');
+  expect(await shown(page)).not.toContain('Round');
+  await press(page, 'Close');
+
+  await card(/rebuild the index/);
+  await sees(page, 'rebuild the index', '.thread .highlighted');
+  await say(page, 'Go ahead.', '.thread');
+  await ada.sees(['Go ahead.'], 'on-call');
+  await press(page, 'Unfollow');
+  await press(page, 'Close');
+
+  await card(/ada.*1 unread/);
+  await sees(page, 'a minute');
+  await say(page, 'At three?');
+  await ada.sees(['At three?'], '@maya');
+  await card(/the phone on Friday/);
+  await sees(page, '@channel', '.highlighted .mention');
+  await say(page, 'I can.');
+  await ada.sees(['I can.'], 'support');
+  await press(page, 'Mark read');
+  await press(page.locator('nav'), /launch/);
+  await press(page, /Jump to latest/);
+  await badges('#random1');
+
+  await openMenu(page.locator('.message').nth(-3));
+  await press(page, 'Mark unread');
+  await badges('#launch3, #random1');
+  await press(page, 'Mark all read');
+  await badges('');
 });
