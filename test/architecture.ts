@@ -29,6 +29,7 @@ const WHAT_IS_SAID: readonly string[] = [
   'erasure',
   'scrub',
   'replies',
+  'features/threads',
   'refusals',
   'cluster',
   'notification-levels',
@@ -158,7 +159,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     chat: ['attachments', 'commands', 'event-kinds', 'limits', 'people', 'queries'],
     'config/keys': ['token'],
     'gateway/webhooks': 'all',
-    'protocol/wire': ['client', 'frames'],
+    'protocol/wire': ['client', 'frames', 'sidebar'],
     'protocol/transport': 'types',
   },
   web: {

@@ -143,7 +143,10 @@ async function measureRooms(browser: Browser, link: () => string, writer: Return
       input.dispatchEvent(new Event('input'));
       input.form.requestSubmit();
     }`);
-    await page.locator('nav li').nth(count - 1).waitFor();
+    await page
+      .locator('nav li')
+      .nth(count - 1)
+      .waitFor();
     await page.click('nav li:has-text("lobby")');
     readers.push({ count, page, url: page.url(), times: [] as number[] });
     await page.goto('about:blank');
@@ -156,7 +159,10 @@ async function measureRooms(browser: Browser, link: () => string, writer: Return
       await page.goto(url, { waitUntil: 'commit' });
       await untilMessages(page);
       times.push(await page.evaluate('seen.messages'));
-      await page.locator('nav li .count').nth(count - 2).waitFor();
+      await page
+        .locator('nav li .count')
+        .nth(count - 2)
+        .waitFor();
       await page.goto('about:blank');
     }
   }

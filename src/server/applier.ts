@@ -24,6 +24,7 @@ import { deliveriesOf, messagesOf } from './clients/delivery';
 import { payerFor } from './clients/invitation-tree-rate';
 import type { PresenceUpdates } from './clients/presence-updates';
 import { sendChangedSettings, sendSettings } from './clients/settings-updates';
+import { sendSidebarChanges } from './clients/sidebar';
 import type { ServerContext } from './context';
 import type { Checkpoints } from './disk/checkpoints';
 import type { PushRequests } from './push/push-requests';
@@ -94,6 +95,7 @@ export class Applier {
       const epoch = this.context.chat.epochs.at(lastPositionOf(runs.at(-1) as WireRun));
       this.context.sendToAll(clients, { type: 'deliver', epoch, runs });
     }
+    sendSidebarChanges(this.context, result);
     this.presence.onChanged(result.changed);
     this.pushes.onApplied(result);
     for (const person of result.newLevels) this.sendLevels(person);
@@ -122,7 +124,7 @@ export class Applier {
     if (clients.size === 0) return;
     const nowMs = this.context.nowMs();
     for (const [at, entry] of entries.entries()) {
-      const group = entry.type === 'checked' ? entry.group : entry;
+      const group = 'group' in entry ? entry.group : entry;
       if (group.type !== 'group' || (chat.sessions.get(group.session)?.server ?? options.id) === options.id) continue;
       const payer = rateLimiter.payerOf(group.session);
       if (payer) rateLimiter.charge(payer, Math.max(COMMAND_BYTES * countOfAll(group.commands), sizes[at] ?? 0), nowMs);
@@ -196,7 +198,7 @@ export class Applier {
   private settle(entries: readonly Entry[]): void {
     const now = this.context.nowMs();
     for (const entry of entries) {
-      const group = entry.type === 'checked' ? entry.group : entry;
+      const group = 'group' in entry ? entry.group : entry;
       const session = group.type === 'group' ? this.context.chat.sessions.get(group.session) : undefined;
       if (session) this.context.pending.settle(session.id, session.outcomes.droppedThrough, now);
     }

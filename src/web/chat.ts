@@ -365,7 +365,7 @@ export class Chat {
       const announcement = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
       const isShown = !event.threadOnly || (event.root ?? event.target) === before.thread?.root;
       if (event.room === before.current.name && isShown) this.announce(announcement);
-      else if (notifies(event, viewerOf(before), findRoom(this.model, event.room)?.level ?? 'muted'))
+      else if (notifies(event, findRoom(this.model, event.room)?.level ?? 'muted'))
         this.announce(`in ${roomLabel(event.room)}, ${announcement}`);
     }
     if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = REFUSALS[event.code] ?? endingOf(event);

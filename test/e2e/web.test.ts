@@ -78,10 +78,7 @@ testPage(
       const { leader } = await cluster.untilServing();
       const [chooser] = await Promise.all([page.waitForEvent('filechooser'), press(page, 'Attach a file')]);
       await chooser.setFiles({ ...picture, name: `${nick}.png` });
-      await Promise.all([
- press(page, 'Send'),
-        cluster.signal(`server ${leader}`, 'SIGKILL'),
-      ]);
+      await Promise.all([press(page, 'Send'), cluster.signal(`server ${leader}`, 'SIGKILL')]);
       expect(await widthOf(page, `[alt="${nick}.png"]`)).toBe(512);
       await page.locator('.upload').waitFor({ state: 'detached' });
       await openMenu(message(page, `helo from ${nick}`));
@@ -874,7 +871,8 @@ testPage('somebody returns to 300 messages, and finds and answers those for them
   const page = await enter(`http://127.0.0.1:${ports.web}/${hash}`);
   const card = (text: RegExp) => press(page.locator('.inbox'), text);
   const badges = async (expected: string) => {
-    const now = async () => (await shown(page, 'nav li:has(.count)')).replaceAll(' unread', '').split('\n').sort().join(', ');
+    const now = async () =>
+      (await shown(page, 'nav li:has(.count)')).replaceAll(' unread', '').split('\n').sort().join(', ');
     await until('the badges', async () => (await now()) === expected).catch(() => {});
     expect(await now()).toBe(expected);
   };

@@ -4,6 +4,7 @@ import { away } from './away';
 import { bots } from './bots';
 import { consumers } from './consumers';
 import { devices } from './devices';
+import { inbox } from './inbox';
 import { invitations } from './invitations';
 import { locks } from './locks';
 import { membership } from './membership';
@@ -21,6 +22,7 @@ import { retention } from './retention';
 import { roomLifecycle } from './room-lifecycle';
 import { roomOptions } from './room-options';
 import { settings } from './settings';
+import { threads } from './threads';
 import { topic } from './topic';
 import { uploads } from './uploads';
 
@@ -47,5 +49,7 @@ export const FEATURES = [
   locks,
   push,
   pins,
+  inbox,
+  threads,
   settings,
 ] as const;

@@ -5,7 +5,7 @@ import type { Request } from '../application';
 import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
 import { bytesOfEdit, ReplacedText, stretchOf } from '../erasure';
 import type { CheckedMessage, EventRun } from '../events';
-import { aboutMessage, command, event, feature, type Happened, messageKind, type Result } from '../feature';
+import { aboutMessage, command, event, feature, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import {
   BUDGETS_VERSION,
@@ -17,6 +17,7 @@ import {
   MAX_UNERASED_OF_ONE,
 } from '../limits';
 import { AUDIT_ROOM, isConversation } from '../names';
+import { MENTION_DETAILS } from '../notified';
 import { checkedMessage, notInRoom, refuseInRoom, requireStrictModerator, roomOrConversation } from '../preconditions';
 import type { Refusal } from '../refusals';
 import { formatReplyCount, REPLY_DETAILS, type ThreadSummary, withReply } from '../replies';
@@ -144,7 +145,7 @@ function notYours({ index }: CheckedMessage, what: string): Refusal {
 type Deleted = { readonly deleted?: true };
 type Edited = { readonly edited?: boolean };
 /** The indexes of the replies to a message. */
-type Replied = { readonly replies?: readonly number[] };
+type Replied = { readonly replies?: readonly number[] | undefined };
 type Summarized = { readonly thread?: ThreadSummary | undefined };
 
 /** The field values that turn a message into a tombstone when it is deleted. */
@@ -155,6 +156,9 @@ export const DELETED = {
   reactions: undefined,
   tags: undefined,
   file: undefined,
+  mentions: undefined,
+  everyone: undefined,
+  notifies: undefined,
 } as const;
 
 export const messageChanges = feature({
@@ -162,8 +166,12 @@ export const messageChanges = feature({
   tables: [ReplacedTexts],
   events: [
     event('edit', {
+      details: MENTION_DETAILS,
       format: ({ nick, target, text }) => `${nick} edited message ${target}: ${text}`,
-      onTarget: (_: Edited, { text }: Happened): Edited => ({ edited: true, ...{ text } }),
+      onTarget: (_: Edited, { text, mentions, everyone, notifies }): Edited => ({
+        edited: true,
+        ...{ text, mentions, everyone, notifies },
+      }),
     }),
     event('delete', {
       format: ({ nick, target }) => `${nick} deleted message ${target}`,

@@ -1,5 +1,5 @@
 /** Drafts: the unsent text of each room. They are saved for the next run, and survive the closing of their room. Pure. */
-import { isConversation, roomLabel } from '../../chat/names';
+import { roomLabel } from '../../chat/names';
 import { MAX_NAME_UNITS } from '../../config/client-limits';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
@@ -34,22 +34,28 @@ export function setDraft(model: ChatModel, draft: string, cursor: number, room =
 }
 
 /**
- * The drafts to save. Direct conversations are saved even without a draft, because nothing else records that they were open.
+ * The drafts to save.
  * @param unsentIn returns the text to save for a room; a UI overrides it if it keeps unsent text outside `room.draft`
  */
 export function draftsOf(model: ChatModel, unsentIn = (room: RoomModel) => room.draft): Drafts {
   const kept: RoomDraft[] = [];
   let units = 0;
   const open = roomsOf(model).map((room) => ({ name: room.name, text: unsentIn(room) }));
+  if (model.thread) open.push({ name: threadDraftName(model.thread), text: unsentIn(model.thread) });
   for (const { name, text } of [...open, ...model.drafts]) {
     const fits = units + text.length <= MAX_UNITS;
     if (fits) units += text.length;
     if (kept.length >= MAX_DRAFTS) break;
     // Skip an overlong name, because it would make the whole file of drafts fail validation when it is loaded.
     if (name.length > MAX_NAME_UNITS) continue;
-    if ((fits && text !== '') || isConversation(name)) kept.push({ name, text: fits ? text : '' });
+    if (fits && text !== '') kept.push({ name, text });
   }
   return kept;
+}
+
+/** The name under which the draft of a thread is saved. No room has such a name. */
+export function threadDraftName({ key, root }: RoomModel): string {
+  return `thread ${root} ${key}`;
 }
 
 /** Closes a room, and keeps its draft. */

@@ -2,6 +2,7 @@
 
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
+import type { ReplyFields } from '../../chat/replies';
 import type { Preferences } from '../../config/preferences';
 import type { Client } from '../session/client';
 import type { Invitation } from '../session/invitations';
@@ -36,14 +37,14 @@ type ViewEffect =
   /** Show the search results. */
   | { readonly type: 'found' }
   /** Read a file and pass it to the session for upload. `path` is as the user typed it. */
-  | { readonly type: 'upload'; readonly room: string; readonly path: string }
+  | ({ readonly type: 'upload'; readonly room: string; readonly path: string } & ReplyFields)
   | { readonly type: 'save'; readonly file: Attachment; readonly path: string }
   /** Open a link in the browser. */
   | { readonly type: 'open-link'; readonly address: string }
   /** Show the list of slash commands: those reserved for admins if `admins` is set, and otherwise the rest. */
   | { readonly type: 'help'; readonly admins: boolean }
-  /** A jump has put the room's highlighted message at the bottom of the screen. The UI may scroll it to a better place. */
-  | { readonly type: 'reveal'; readonly room: string };
+  /** A jump has put the message with this index at the bottom of the screen. The UI may scroll it to a better place. */
+  | { readonly type: 'reveal'; readonly room: string; readonly index: number };
 
 export interface Updated<Model = ChatModel, Wanted = Effect> {
   readonly model: Model;

@@ -2,13 +2,15 @@
 
 import { isConversation } from '../../chat/names';
 import type { ErrorEvent, HistoryEvent } from '../session/events';
-import { andThen, noEffects, sendQuery, type Updated } from './effects';
+import { noEffects, sendQuery, type Updated } from './effects';
 import { finishJump, isPageForJump } from './goto';
 import {
   findAfter,
   firstLoggedEntry,
   gapBefore,
   isLoggedEntry,
+  isThreadOnly,
+  MAX_ENTRIES_SCROLLED,
   messagesBefore,
   scrollToEnd,
   viewEnd,
@@ -23,6 +25,9 @@ const HISTORY_MESSAGES = 100;
 const GAP_MESSAGES = 500;
 /** A gap (messages missing between two loaded ones) of at most this size is fetched without the user requesting it. */
 const MAX_AUTO_FETCHED_GAP = 1000;
+
+/** This many entries are enough to fill a screen. */
+const SCREEN_ENTRIES = 60;
 
 const GAP = 'gap ';
 
@@ -40,28 +45,54 @@ export function scrollTo(model: ChatModel, scrolled: Scrolled | undefined, reser
 }
 
 /**
- * Fetches the latest messages of the current room if none are loaded. A room that is still being joined is skipped, because the
+ * Fetches the latest messages of the current room when it is first shown. A room that is still being joined is skipped, because the
  * session fetches its history as part of the join.
  */
 export function fetchFirstMessages(model: ChatModel): Updated {
-  const { name, entries, readThrough, earlier } = model.current;
+  const { name, readThrough, earlier } = model.current;
   const isOpen = isConversation(name) || readThrough !== undefined;
-  return isOpen && earlier === 'unrequested' && !firstLoggedEntry(entries) ? fetchEarlier(model) : noEffects(model);
+  return isOpen && earlier === 'unrequested' ? fetchEarlier(model) : noEffects(model);
 }
 
-/** Fetches the latest messages of all rooms that the user was already in at startup, so that unread ones can be counted. */
-export function fetchLastMessages(model: ChatModel): Updated {
-  const joined = roomsOf(model).filter(({ name, readThrough }) => readThrough !== undefined || isConversation(name));
-  return joined.reduce<Updated>((done, room) => andThen(done, (next) => fetchEarlier(next, room)), noEffects(model));
+/** Fetches unread messages that are missing just below the view, so that the user can read on without skipping any. */
+export function fetchUnreadAhead({ current: was }: ChatModel, model: ChatModel): Updated {
+  const room = model.current;
+  if (room.unread === 0 || !room.scrolled || room.readThrough === was.readThrough) return noEffects(model);
+  const from = viewEnd(room) - 1;
+  for (let at = from; at < Math.min(from + HISTORY_MESSAGES, room.entries.length); at += 1)
+    if (gapBefore(room, at) > 0) return fetchGap(model, room, at, 'first');
+  return noEffects(model);
 }
 
-function fetchEarlier(model: ChatModel, room = model.current): Updated {
-  if (room.name === NO_ROOM || earlierMessages(room) !== 'maybe') return noEffects(model);
+/** Fetches older messages while too few entries remain to fill the screen, because most are replies that stay in their threads. */
+export function fetchPastReplies(model: ChatModel): Updated {
+  const room = model.current;
+  // A failed query resets `earlier`. Repeating it here would loop.
+  if (room.isSparse && room.earlier === 'unrequested') return noEffects(model);
+  if (
+    !room.hasReplies ||
+    earlierMessages(room) !== 'maybe' ||
+    room.entries.length + GAP_MESSAGES > MAX_ENTRIES_SCROLLED
+  )
+    return noEffects(model);
+  const end = viewEnd(room);
+  let shown = 0;
+  for (let at = 0; at < end && shown < SCREEN_ENTRIES; at += 1) if (!isThreadOnly(room.entries.at(at))) shown += 1;
+  if (shown === SCREEN_ENTRIES || shown === end) return noEffects(model);
+  return fetchEarlier(
+    changeCurrent(model, (same) => ({ ...same, isSparse: true })),
+    room,
+    GAP_MESSAGES,
+  );
+}
+
+function fetchEarlier(model: ChatModel, room = model.current, limit = HISTORY_MESSAGES): Updated {
+  if (room.root || room.name === NO_ROOM || earlierMessages(room) !== 'maybe') return noEffects(model);
   const next = changeRoom(model, room.name, (same) => ({ ...same, earlier: 'requested' }));
   const oldest = firstLoggedEntry(room.entries);
   // An event such as a join has the same index as the message before it. Add 1 so that this message is fetched too.
   const before = oldest ? oldest.index + (oldest.type === 'message' ? 0 : 1) : 0;
-  const query = { type: 'history', room: room.name, before, limit: HISTORY_MESSAGES } as const;
+  const query = { type: 'history', room: room.name, before, limit } as const;
   return { model: next, effects: [sendQuery(query, earlierId(room.name))] };
 }
 
@@ -106,10 +137,7 @@ export function onHistory(model: ChatModel, event: HistoryEvent): Updated {
   if (!before) return noEffects(model);
   const isForGoto = isPageForJump(model, event);
   const viewer = viewerOf(model, before);
-  // Setting `seesEnd` makes `afterHistory` skip counting unread messages. Never skip that for a room's first page, which the
-  // user has not seen, unless the page is for `/goto`: such a page is counted later, once the jump is complete.
-  const seesEnd = isForGoto || (viewer.seesEnd && firstLoggedEntry(before.entries) !== undefined);
-  const next = replaceRoom(model, before, afterHistory(before, event, { ...viewer, seesEnd }));
+  const next = replaceRoom(model, before, afterHistory(before, event, viewer));
   if (isForGoto) return finishJump(next, event);
   return event.id === GAP + before.name ? continueGap(next, event) : noEffects(next);
 }

@@ -15,23 +15,23 @@ import {
 import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
-import { announceLevelChange, LEVELS_ID, onInbox, onLevels, onTyping } from './attention';
+import { announceLevelChange, onAbsent, onInbox, onLevels, onTyping } from './attention';
 import { onAllRooms } from './completion';
 import { onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, afterPostUpdate, failEcho, roomOfPost } from './echoes';
-import { joinId, noEffects, sendQuery, type Updated } from './effects';
+import { andThen, joinId, noEffects, sendQuery, type Updated } from './effects';
 import { onFetchError, onHistory } from './fetch-messages';
 import { onGotoError, onLinkedRoom, onPlace } from './goto';
-import { onWelcome, TOPIC_ID } from './joining';
+import { onWelcome } from './joining';
 import { onQuoted, showListing } from './message-changes';
 import { appendNotice } from './messages';
 import type { ChatModel } from './model';
 import { onMessage, onRoomEvent } from './on-message';
-import { onMarkers, onMarkersError } from './read-markers';
-import { afterAnswer, forgetLog } from './room';
+import { afterAnswer, forgetLog, type RoomModel } from './room';
 import {
   changeCurrent,
+  changeOpenThread,
   changeRoom,
   changeRooms,
   closeRoom,
@@ -43,20 +43,26 @@ import {
 } from './rooms';
 import { onFound, onSearchError } from './search';
 import { onSettings } from './settings';
+import { onSidebar } from './sidebar';
+import { closeThread, inThread, onReply, onThreadResponse } from './thread';
 import { onUpload } from './uploads';
 
 const JOIN_REFUSALS = ['bad-room', 'invite-only', 'room-renamed', 'too-many-rooms'];
 
 export function onEvent(model: ChatModel, event: ClientEvent): Updated {
+  const response = onThreadResponse(model, event);
+  if (response) return response;
   switch (event.type) {
     case 'message':
-      return onMessage(model, event);
+      return andThen(onMessage(model, event), (next) => onReply(next, event));
     case 'room-event':
       return onRoomEvent(model, event);
     case 'sent':
     case 'ack':
-    case 'cancelled':
-      return noEffects(changeRooms(model, (room) => afterPostUpdate(room, event)));
+    case 'cancelled': {
+      const change = (room: RoomModel) => afterPostUpdate(room, event);
+      return noEffects(changeOpenThread(changeRooms(model, change), change));
+    }
     case 'history': {
       if (event.room === AUDIT_ROOM) return noEffects(notice(model, auditLines(event).join('\n')));
       const quoted = onQuoted(model, event);
@@ -75,8 +81,8 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : onSearchError(model, event), event));
     case 'answer':
       return onLinkedRoom(model, event) ?? noEffects(onAnswer(model, event));
-    case 'markers':
-      return noEffects(onMarkers(model, event));
+    case 'sidebar':
+      return noEffects(onSidebar(model, event));
     case 'place':
       return onPlace(model, event);
     case 'cluster':
@@ -91,8 +97,6 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(onFound(model, event));
     case 'upload':
       return noEffects(onUpload(model, event));
-    case 'thread':
-      return noEffects(showListing(model, event));
     case 'inbox':
       return noEffects(onInbox(model, event));
     case 'typing':
@@ -101,6 +105,8 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(notice(model, whyLines(event).join('\n')));
     case 'invited':
       return noEffects(notice(model, ...invitationLines(event)));
+    case 'thread':
+    case 'markers':
     case 'erased':
     case 'ended':
       return noEffects(model);
@@ -120,24 +126,24 @@ function onRestored(model: ChatModel, { posts }: RestoredEvent): ChatModel {
 /** Resets all state that refers to the log. Called when the cluster was recreated or restored from a backup. */
 function forgetLogs(model: ChatModel): ChatModel {
   return {
-    ...changeRooms(model, forgetLog),
+    ...changeRooms(closeThread(model), forgetLog),
     position: 0,
-    readMarkers: undefined,
-    areMarkersRequested: false,
     alarm: undefined,
     settings: DEFAULT_SETTINGS,
     allRooms: [],
     destination: undefined,
     search: undefined,
     inbox: undefined,
-    onlineAfter: undefined,
   };
 }
 
 /** Shows an error. An error about one of the model's own queries or posts is passed to the code that issued it. */
 function onError(model: ChatModel, event: ErrorEvent): ChatModel {
   const { id = '', code, message } = event;
-  const { leaving } = model;
+  const { leaving, thread, entered } = model;
+  const isOfThread =
+    thread?.echoes.some((echo) => echo.id === id) || (thread && entered?.id === id && entered.root === thread.root);
+  if (isOfThread && !model.current.root) return inThread(model, (same) => noEffects(onError(same, event))).model;
   if (code === 'cancelled') return notice(model, message);
   // `/leave` failed because the user had already been removed from the room, so just close the room locally.
   if (code === 'not-in-room' && id !== '' && id === leaving?.id) return leaveRoom(model, leaving.room);
@@ -158,7 +164,7 @@ function onError(model: ChatModel, event: ErrorEvent): ChatModel {
     if (without) return errorNotice(restoreRefusedInput(without, id), `not posted: ${message}`);
   }
   const failed = onPostError(model, id, code === UNCONFIRMED ? message : `not posted: ${message}`);
-  return failed ?? errorNotice(restoreRefusedInput(onMarkersError(model, id), id), `error: ${message}`);
+  return failed ?? errorNotice(restoreRefusedInput(model, id), `error: ${message}`);
 }
 
 /** Closes the empty conversation that a failed `/msg` opened. @returns undefined if none can be closed without losing text */
@@ -175,7 +181,9 @@ function closeFailedConversation(model: ChatModel, id: string): ChatModel | unde
 function restoreRefusedInput(model: ChatModel, id: string): ChatModel {
   const { entered } = model;
   const room = entered?.id === id ? model.rooms.get(entered.room) : undefined;
-  return entered && room?.draft === '' ? setDraft(model, entered.typed, entered.typed.length, room) : model;
+  return entered && room?.draft === '' && room.root === entered.root
+    ? setDraft(model, entered.typed, entered.typed.length, room)
+    : model;
 }
 
 /** Keeps a refused post on screen as a failed entry. @returns undefined if the error is not about a post */
@@ -194,9 +202,9 @@ function onPostError(model: ChatModel, id: string, reason: string): ChatModel | 
 function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   if (event.messages) return showListing(model, { ...event, messages: event.messages });
   if (event.what === 'own-settings') return onSettings(model, event);
+  if (event.what === 'absent') return notice(onAbsent(model, event), answerLines(event).join('\n'));
   if (event.what === 'levels') {
     const next = onLevels(model, event);
-    if (event.id === LEVELS_ID) return next;
     // If the server pushed the notification levels (`isNews`), report only a change. If the user asked for them, print them all.
     return event.isNews ? announceLevelChange(model, next) : notice(next, answerLines(event).join('\n'));
   }
@@ -206,7 +214,7 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   const isTopic = event.what === 'rooms' && event.name !== '';
   const room = isTopic || event.what === 'names' ? findRoom(model, event.name) : undefined;
   const next = room ? replaceRoom(model, room, afterAnswer(room, event)) : model;
-  if (isTopic) return event.id === TOPIC_ID ? next : notice(next, text + topicSetter(model, event));
+  if (isTopic) return notice(next, text + topicSetter(model, event));
   return !room || room.namesRequested ? notice(next, text) : next;
 }
 

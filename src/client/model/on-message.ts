@@ -1,6 +1,7 @@
 /** Applies an incoming message or room event to the model. For speed, its room is looked up and replaced only once. Pure. */
 
 import { changesTarget } from '../../chat/event-kinds';
+import { rootOf } from '../../chat/features/threads';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
 import type { Level } from '../../chat/notification-levels';
 import { isPaused } from '../../chat/quiet-hours';
@@ -22,16 +23,17 @@ import {
   changeRooms,
   closeRoom,
   findRoom,
+  inDisplayOrder,
   notice,
   renameRoom,
   replaceRoom,
   roomsOf,
   roomToOpen,
   viewerOf,
+  withCurrentName,
 } from './rooms';
+import { isIdle, MAX_CONVERSATIONS, recountOnServer } from './sidebar';
 
-/** Max open direct conversations. Anybody can open one by messaging the user, so the list could otherwise grow unbounded. */
-const MAX_CONVERSATIONS = 100;
 /** The longest notification, in characters. It is only a hint, not the whole message. */
 const MAX_NOTIFICATION_CHARS = 120;
 
@@ -49,9 +51,17 @@ export function onMessage(earlier: ChatModel, event: MessageEvent): Updated {
 
 function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Updated {
   const viewer = viewerOf(before, room);
-  const { model: longer, effects } = fetchNewGap(afterMessage(changeTarget(room, event), event, viewer));
+  const { model: longer, effects: gap } = fetchNewGap(afterMessage(changeTarget(room, event), event, viewer));
+  const effects = [...gap, ...recountOnServer(room, event)];
   const stopped = before.typists.length > 0 ? onTyping(before, { ...event, on: false }) : before;
-  const changed = replaceRoom(stopped, room, longer);
+  const isDirect = isConversation(room.name);
+  const stored = replaceRoom(
+    stopped,
+    room,
+    isDirect ? { ...longer, latest: Math.max(room.latest, event.position) } : longer,
+  );
+  const isInPlace = !isDirect || [...stored.rooms.keys()].find(isConversation) === room.key;
+  const changed = isInPlace ? stored : inDisplayOrder(stored);
   const isOwnInvitation = event.invitation !== undefined && event.session === before.session;
   const model = isOwnInvitation
     ? notice(changed, `you invited ${event.room.slice(1)} to #${event.invitation}`)
@@ -64,13 +74,12 @@ function addMessage(before: ChatModel, room: RoomModel, event: MessageEvent): Up
 /** Resets a direct conversation if a new person has taken the partner's nick. The sign is that message numbers restart at 1. */
 function resetReusedConversation(model: ChatModel, { room: name, index, position, earlier }: MessageEvent): ChatModel {
   if (index !== 1 || earlier || !isConversation(name)) return model;
-  const unmarked = { ...model, readMarkers: model.readMarkers && new Map(model.readMarkers).set(fold(name), 0) };
   const room = findRoom(model, name);
-  if (!room) return unmarked;
-  const last = lastLoggedEntry(room);
-  if (!last || last.index === 0 || last.position >= position) return model;
+  const last = room && lastLoggedEntry(room);
+  const latest = last?.index ? last.position : room?.latest;
+  if (!room || !latest || latest >= position) return model;
   const text = `the username ${name.slice(1)} now belongs to somebody else`;
-  return replaceRoom(unmarked, room, appendNotice(forgetLog(room), { type: 'notice', text, time: model.time }, text));
+  return replaceRoom(model, room, appendNotice(forgetLog(room), { type: 'notice', text, time: model.time }, text));
 }
 
 /**
@@ -79,7 +88,7 @@ function resetReusedConversation(model: ChatModel, { room: name, index, position
  */
 function closeIdleConversation(model: ChatModel): ChatModel {
   const all = roomsOf(model).filter((room) => isConversation(room.name));
-  const idle = all.filter((room) => room !== model.current && room.echoes.length === 0 && room.draft === '');
+  const idle = all.filter((room) => isIdle(model, room)).reverse();
   const oldest = idle.find(({ unread }) => unread === 0) ?? idle[0];
   if (all.length < MAX_CONVERSATIONS || !oldest) return model;
   const { unread, name } = oldest;
@@ -93,11 +102,17 @@ function closeIdleConversation(model: ChatModel): ChatModel {
   );
 }
 
+function seesArrive({ thread, focused }: ChatModel, event: MessageEvent, { seesEnd }: RoomViewer): boolean {
+  const isInThread = thread && thread.root === rootOf(event) && thread.key === fold(event.room);
+  return (isInThread && focused && !thread.scrolled) || (seesEnd && !event.threadOnly);
+}
+
 /** The notification for a new message; undefined if none is due, for example because the user sees the message arrive. */
 function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewer, level: Level): Effect | undefined {
   const { preferences, notifiedAt, time } = model;
-  if (preferences.notify === 'off' || event.earlier || event.deleted || viewer.seesEnd) return undefined;
-  if (!isOfOthers(viewer, event) || !notifies(event, viewer, level)) return undefined;
+  if (preferences.notify === 'off' || event.earlier || event.deleted || seesArrive(model, event, viewer))
+    return undefined;
+  if (!isOfOthers(viewer, event) || !notifies(event, level)) return undefined;
   // An absolute difference, because this machine's clock may have been set back.
   if (Math.abs(time - notifiedAt) < NOTIFY_PAUSE_MS || isPaused(model.settings, time)) return undefined;
   const short = (text: string) =>
@@ -112,10 +127,12 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
     const nick = event.event === 'nick' ? event.text : before.nick;
     return noEffects({ ...changeRooms(before, (room) => afterPresence(room, event)), nick });
   }
-  if (event.event === 'delete' && event.session === before.session) {
-    return noEffects(notice(changeMessages(before, event), 'Message deleted'));
+  if (changesTarget(event.event) || event.event === 'erased') {
+    const changed = changeMessages(before, event);
+    const isOwnDeletion = event.event === 'delete' && event.session === before.session;
+    const effects = recountOnServer(findRoom(before, event.room), event);
+    return { model: isOwnDeletion ? notice(changed, 'Message deleted') : changed, effects };
   }
-  if (changesTarget(event.event) || event.event === 'erased') return noEffects(changeMessages(before, event));
   if (event.again) {
     // A room that is named at the start is opened under that name, before it is known to be a former one.
     const named = event.former ? renameRoom(before, event.former, event.room) : before;
@@ -138,21 +155,13 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   const effects = queriesAbout(event.room);
   // A room that already has a member list was joined before, so there is no need to switch to it or announce it.
   if (room?.people.length) return { model, effects };
-  return andThen({ model: onEntered(model, event), effects }, (next) => resumeAfterJoin(next, event.room));
+  return andThen({ model: onEntered(inDisplayOrder(model), event), effects }, (next) =>
+    resumeAfterJoin(next, event.room),
+  );
 }
 
 function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
-  const without = leaveRoom(model, room);
-  // Reset the read marker, because a new room may reuse the name.
-  const readMarkers = without.readMarkers && new Map(without.readMarkers).set(fold(room), 0);
-  return notice({ ...without, readMarkers }, `${nick} deleted ${roomLabel(room)}`);
-}
-
-/** Renames an open direct conversation to the room name in the event. The name changes when a participant changes their nick. */
-function withCurrentName(model: ChatModel, { room, conversation }: MessageEvent | RoomEvent): ChatModel {
-  if (conversation === undefined || findRoom(model, room)) return model;
-  const known = roomsOf(model).find((one) => lastLoggedEntry(one)?.conversation === conversation);
-  return known ? renameRoom(model, known.name, room) : model;
+  return notice(leaveRoom(model, room), `${nick} deleted ${roomLabel(room)}`);
 }
 
 /** Renames a direct conversation after a nick change, because it is named after the other participants. */

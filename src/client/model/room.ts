@@ -2,6 +2,7 @@
 
 import { fold, isConversation, nicksIn } from '../../chat/names';
 import { type Level, usualLevel } from '../../chat/notification-levels';
+import type { SidebarRow } from '../../protocol/wire/sidebar';
 import type { AnswerEvent, HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
 import { eventText, shownText } from '../text/events';
@@ -17,6 +18,7 @@ import {
   firstLoggedEntry,
   insertEntries,
   isLoggedEntry,
+  isThreadOnly,
   lastLoggedEntry,
   MAX_ENTRIES_SCROLLED,
   messagesBefore,
@@ -30,6 +32,12 @@ export interface RoomModel {
   readonly key: string;
   /** The display name; `@nick` for a direct conversation. */
   readonly name: string;
+  /** Set if this is not the room itself but one of its threads (thread.ts): the index of the thread's first message. */
+  readonly root?: number;
+  /** In a thread: whether the next reply is also sent to the room. */
+  readonly inRoom?: boolean;
+  /** Whether most entries are hidden replies, so that more entries than usual must be kept to fill the screen. */
+  readonly isSparse?: true;
   readonly entries: List<RoomEntry>;
   /** The user's posts that are shown as pending until they come back from the server, oldest first. */
   readonly echoes: readonly Echo[];
@@ -45,7 +53,21 @@ export interface RoomModel {
   readonly unfolded: readonly number[];
   /** The people in the room, in the order of joining. */
   readonly people: readonly Person[];
-  /** How many messages of others are unread, including those that are not loaded. */
+  /** Whether the members were queried since the last reconnect. That happens when the room is shown. */
+  readonly hasPeople: boolean;
+  /** The position of a conversation's last message, by which conversations are sorted; 0 if it is unknown. */
+  readonly latest: number;
+  /** The server's latest count of the unread messages. */
+  readonly counted: SidebarRow | undefined;
+  /** Whether the user is a member whose read marker has not arrived yet. Until then nothing is counted or marked as read. */
+  readonly awaitsMarker: boolean;
+  /** The read marker that the servers have, or that is on its way to them. */
+  readonly sentMarker: number;
+  /** Whether to scroll to the first unread message when the user next looks at the room. */
+  readonly opensAtUnread: boolean;
+  /** Set by "Mark unread": looking at the room marks nothing as read until the user has left it. */
+  readonly isKeptUnread: boolean;
+  /** How many messages of others are unread outside of threads, including those that are not loaded. */
   readonly unread: number;
   /** How many of the unread messages mention the user or are direct messages. */
   readonly mentions: number;
@@ -63,7 +85,7 @@ export interface RoomModel {
   readonly quoted: ReadonlyMap<number, MessageEvent | 'requested' | 'gone'>;
   /** Whether the timeline has ever held a reply. If not, scanning it for replies is skipped. */
   readonly hasReplies: boolean;
-  /** Whether the timeline has ever held a notice that lists messages, such as a thread. If not, scanning for one is skipped. */
+  /** Whether the timeline has ever held a notice that lists messages, such as pins. If not, scanning for one is skipped. */
   readonly hasListing: boolean;
   /** The scroll position; undefined if the room is scrolled to its latest message. */
   readonly scrolled: Scrolled | undefined;
@@ -113,6 +135,13 @@ const MAX_COLOURS = 20;
 /** The initial values of the room fields that must be reset if the cluster is recreated or restored from a backup. */
 const INITIAL_LOG_STATE = {
   isKicked: false,
+  hasPeople: false,
+  latest: 0,
+  counted: undefined,
+  awaitsMarker: false,
+  sentMarker: 0,
+  opensAtUnread: true,
+  isKeptUnread: false,
   unread: 0,
   mentions: 0,
   readThrough: undefined,
@@ -178,7 +207,15 @@ export function afterRoomEvent(room: RoomModel, event: RoomEvent, viewer: RoomVi
   };
   if (!isOwn || event.event !== 'join' || room.people.length > 0) return next;
   // If the user has never read this room, nothing from before the join counts as unread.
-  return recountUnread({ ...next, readThrough: next.readThrough || event.index }, viewer);
+  const readThrough = next.readThrough || event.index;
+  // The session has fetched the latest messages as part of the join.
+  const earlier = next.earlier === 'unrequested' ? 'maybe' : next.earlier;
+  return recountUnread({ ...next, readThrough, earlier, hasPeople: true }, viewer);
+}
+
+/** The ID of a direct conversation, which stays the same when a participant changes their nick. */
+export function conversationOf(room: RoomModel): number | undefined {
+  return lastLoggedEntry(room)?.conversation ?? room.counted?.conversation;
 }
 
 /** Whether the servers have confirmed that the user is in the room, and the user has not been kicked since. */
@@ -198,7 +235,7 @@ export function afterHistory(room: RoomModel, { id, messages, more }: HistoryEve
   const echoes = room.echoes.filter(({ position }) => !positions.has(position));
   const hasReplies = room.hasReplies || messages.some(({ target }) => target);
   const longer = { ...insertEntries(room, messages), echoes, earlier, deletedThrough, hasReplies };
-  const counted = viewer.seesEnd ? longer : recountUnread(longer, viewer);
+  const counted = recountUnread(longer, viewer);
   // If the timeline is too long, evict from the end opposite to the page that was just fetched.
   return isOldest ? dropNewest(counted, MAX_ENTRIES_SCROLLED) : dropOldest(counted, MAX_ENTRIES_SCROLLED);
 }
@@ -223,6 +260,9 @@ export function withConversation(room: RoomModel, other: RoomModel): RoomModel {
     ...both,
     echoes: [...room.echoes, ...other.echoes].filter(({ position }) => !hasMessage(both.entries, position)),
     readThrough: room.readThrough ?? other.readThrough,
+    awaitsMarker: (room.readThrough === undefined ? other : room).awaitsMarker,
+    counted: room.counted ?? other.counted,
+    latest: Math.max(room.latest, other.latest),
     failed: [...room.failed, ...other.failed],
     hasReplies: room.hasReplies || other.hasReplies,
     unread: room.unread + other.unread,
@@ -245,9 +285,9 @@ export function earlierId(room: string): string {
 }
 
 /** Whether older messages can be fetched. Always `none` once the room's first message is loaded. */
-export function earlierMessages({ entries, earlier }: RoomModel): Exclude<RoomModel['earlier'], 'unrequested'> {
+export function earlierMessages({ entries, earlier, root }: RoomModel): Exclude<RoomModel['earlier'], 'unrequested'> {
   const oldest = firstLoggedEntry(entries);
-  if (oldest && messagesBefore(oldest) === 0) return 'none';
+  if (!root && oldest && messagesBefore(oldest) === 0) return 'none';
   return earlier === 'unrequested' ? 'maybe' : earlier;
 }
 
@@ -261,7 +301,11 @@ export function withoutOldDivider(room: RoomModel): RoomModel {
  * sorted together with new ones.
  */
 export function forgetLog(room: RoomModel): RoomModel {
-  return { ...room, ...INITIAL_LOG_STATE, entries: List.of([...room.entries].map(asPast)) };
+  return {
+    ...room,
+    ...INITIAL_LOG_STATE,
+    entries: List.of([...room.entries].filter((entry) => !isThreadOnly(entry)).map(asPast)),
+  };
 }
 
 /** Converts a timeline entry to a read-only copy without a position or index, so that it is not tied to the current log. */

@@ -1,7 +1,10 @@
 /** Executes the user's input: posts a message, queries the servers, or changes the model. Pure. */
 
 import type { Command } from '../../chat/commands';
+import { PEOPLE_ROWS } from '../../chat/limits';
+import { findMentions } from '../../chat/mentions';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
+import type { ReplyFields } from '../../chat/replies';
 import { utf8Length } from '../../chat/text';
 import { counted } from '../../lib/format';
 import { type Action, say, type WindowCommand } from '../commands/actions';
@@ -23,13 +26,33 @@ import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
 import { andThen, type Effect, joinRoom, noEffects, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
 import { List } from './list';
-import { findMessage, lastMessageOf, loggedEntryBefore, messageAt, messagesIn, scrollToEnd, viewEnd } from './messages';
+import {
+  findMessage,
+  isThreadOnly,
+  lastMessageOf,
+  loggedEntryBefore,
+  messageAt,
+  messagesIn,
+  scrollToEnd,
+  viewEnd,
+} from './messages';
 import type { ChatModel } from './model';
 import { setPreference } from './preferences';
+import { jumpToLatest, markEverythingRead, markUnread } from './read-markers';
 import type { RoomModel } from './room';
-import { changeCurrent, changeRoom, errorNotice, findRoom, notIn, notice, openRoom, showRoom } from './rooms';
+import {
+  changeCurrent,
+  changeRoom,
+  errorNotice,
+  findRoom,
+  notIn,
+  notice,
+  openRoom,
+  roomAsCurrent,
+  showRoom,
+} from './rooms';
 import { startSearch } from './search';
-import { markAllRead } from './unread';
+import { lastIndexOf, markAllRead } from './unread';
 
 export interface Posting {
   /** A counter of posted commands, whose value is the ID of the latest one. */
@@ -43,7 +66,9 @@ export interface Posting {
   /** The room of the user's latest `/leave`, and that command's ID. */
   readonly leaving: { readonly room: string; readonly id: string } | undefined;
   /** The latest input that carried a message or other text. It is put back into the draft if the server refuses it. */
-  readonly entered: { readonly typed: string; readonly room: string; readonly id: string } | undefined;
+  readonly entered:
+    | { readonly typed: string; readonly room: string; readonly root: number | undefined; readonly id: string }
+    | undefined;
   /** Whether the session is being closed. */
   readonly quitting: boolean;
 }
@@ -58,6 +83,8 @@ interface PendingConfirmation {
   readonly isWarned: boolean;
 }
 
+/** From this many members on, the user has to confirm `@channel`. */
+const LARGE_ROOM = 10;
 /** Max long messages per room that are expanded at the same time. */
 const MAX_UNFOLDED = 8;
 
@@ -76,16 +103,33 @@ export function enter(model: ChatModel): Updated {
   const action = parseInput(draft, name, 'window');
   const problem = tooLong(action, model.maxTextBytes);
   if (problem !== '') return noEffects(errorNotice(model, problem));
-  const next = setDraft(model, '', 0);
+  const question =
+    model.confirmation?.typed === draft && model.confirmation.room === name ? '' : questionBefore(model, action);
+  if (question !== '')
+    return noEffects(
+      notice({ ...model, confirmation: { typed: draft, room: name, id: '', isWarned: true } }, question),
+    );
+  const next = setDraft({ ...model, outsiders: undefined }, '', 0);
   const deletes = action.type === 'command' && 'confirmed' in action.command && action.command;
   const done = deletes ? confirmFirst(next, deletes, draft) : runAfterReview(next, action, draft);
   const last = (done.model.notices ?? done.model.current.entries).at(-1);
   const isRefused = last?.type === 'notice' && last.isError && last !== model.current.entries.at(-1);
-  if (isRefused && done.model.current.key === model.current.key)
+  if (isRefused && done.model.current.draftId === model.current.draftId)
     return { ...done, model: setDraft(done.model, draft, model.current.cursor) };
   const hasText = action.type === 'command' && 'text' in action.command && action.command.text !== '';
-  const entered = hasText ? { typed: draft, room: model.current.key, id: String(done.model.posts) } : undefined;
+  const entered = hasText
+    ? { typed: draft, room: model.current.key, root: model.current.root, id: String(done.model.posts) }
+    : undefined;
   return { ...done, model: { ...warnIfOffline(done, draft), entered } };
+}
+
+/** The question to ask before a message notifies everybody in a large room; '' for any other action. */
+export function questionBefore(model: ChatModel, action: Action): string {
+  if (action.type !== 'command' || (action.command.type !== 'say' && action.command.type !== 'edit')) return '';
+  const { room, text } = action.command;
+  const people = findRoom(model, room)?.people.length ?? 0;
+  if (people < LARGE_ROOM || findMentions(text, () => undefined).everyone !== 'channel') return '';
+  return `Notify all ${people >= PEOPLE_ROWS ? `${PEOPLE_ROWS}+` : people} people in ${roomLabel(room)}? Send the message again to confirm.`;
 }
 
 /** Checks a post against a length limit in UTF-8 bytes. @returns an error that says how far over it is; '' if it fits */
@@ -149,9 +193,8 @@ function runCommand(model: ChatModel, command: Command): Updated {
     // Do not create a missing room unless the user said so: the name may be a typo.
     return post(next, { ...command, create: command.create ?? false });
   }
-  // A direct conversation has no membership on the servers, so leaving it only closes it locally.
-  if (command.type === 'leave' && isConversation(command.room))
-    return noEffects(closeConversation(model, command.room));
+  // A direct conversation has no membership on the servers, so leaving it only closes it.
+  if (command.type === 'leave' && isConversation(command.room)) return closeConversation(model, command.room);
   if ('index' in command) return postAboutMessage(model, command);
   if ('target' in command) return post(pick(model, undefined), command);
   if (command.type !== 'leave') return post(model, command);
@@ -166,6 +209,7 @@ function nextPostId({ posts }: ChatModel): string {
 function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly index: number }>): Updated {
   const index = command.index || targetMessageIndex(model.current);
   if (!index) return noEffects(errorNotice(model, NO_MESSAGE));
+  if (command.type === 'mark-unread') return markUnread(roomAsCurrent(pick(model, undefined)), index);
   const text = command.type === 'edit' && { text: withEmoji(command.text) };
   // Deselect the selected message, unless the user clicked a reaction: a click does not act on the selection.
   const isClick = command.type === 'react' && command.index > 0;
@@ -173,7 +217,8 @@ function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly
 }
 
 function targetMessageIndex(room: RoomModel): number | undefined {
-  return room.highlighted ?? (loggedEntryBefore(room.entries, viewEnd(room))?.index || undefined);
+  const last = possibleTargets(room, 0).at(-1) ?? loggedEntryBefore(room.entries, viewEnd(room));
+  return room.highlighted ?? (last?.index || undefined);
 }
 
 /** Selects the message to which the next command applies. */
@@ -211,7 +256,9 @@ function post(model: ChatModel, requested: Command): Updated {
   if (!isPost(command)) return { model: next, effects: [{ type: 'post', command, id }] };
   const name = roomOfPost(command);
   if (!isConversation(name) && !findRoom(model, name)) return noEffects(errorNotice(model, notIn(name)));
-  const message = { ...command, text: withEmoji(command.text) };
+  const reply = fold(name) === model.current.key ? replyFieldsOf(model.current) : {};
+  const message = { ...reply, ...command, text: withEmoji(command.text) };
+  if (reply.inRoom) next = changeCurrent(next, (thread) => ({ ...thread, inRoom: false }));
   const effects: Effect[] = [{ type: 'post', command: message, id }];
   // The user may post in the default room before the servers have said whether they are a member, so join the room first.
   if (fold(name) === fold(model.defaultRoom ?? '')) {
@@ -226,6 +273,11 @@ function post(model: ChatModel, requested: Command): Updated {
     ? `your message goes to ${partner}: /msg ${partner} opens the direct message`
     : `your message goes to ${roomLabel(name)}: /join ${name} opens that room`;
   return { model: notice(echoed, where), effects };
+}
+
+/** The fields that make a post a reply, if it is written in a thread. */
+export function replyFieldsOf({ root, inRoom }: RoomModel): ReplyFields {
+  return root ? { target: root, ...(inRoom && { inRoom }) } : {};
 }
 
 /** Normalizes a group conversation's name to the form that the servers use, as the nicks may be typed in any order. */
@@ -255,13 +307,14 @@ function runAfterReview(model: ChatModel, action: Action, typed: string): Update
 }
 
 /** Closes a conversation, unless it has a pending post, whose outcome the user would then never see. */
-function closeConversation(model: ChatModel, name: string): ChatModel {
-  const isPosting = findRoom(model, name)?.echoes.some(({ state }) => state !== 'committed');
-  if (!isPosting) return leaveRoom(model, name);
-  return notice(
-    model,
-    `your last message to ${name.slice(1)} is still being sent: /leave again in a moment, or /cancel it first`,
-  );
+function closeConversation(model: ChatModel, name: string): Updated {
+  const room = findRoom(model, name);
+  if (room?.echoes.some(({ state }) => state !== 'committed')) {
+    const text = `your last message to ${name.slice(1)} is still being sent: /leave again in a moment, or /cancel it first`;
+    return noEffects(notice(model, text));
+  }
+  const command = { type: 'close-conversation', room: name, index: room ? lastIndexOf(room) : 0 } as const;
+  return { model: leaveRoom(model, name), effects: command.index > 0 ? [{ type: 'post', command, id: '' }] : [] };
 }
 
 function switchTo(model: ChatModel, name: string): ChatModel {
@@ -273,6 +326,7 @@ function switchTo(model: ChatModel, name: string): ChatModel {
 /** Sends a query that the user entered. The answer is printed. */
 function queryServer(model: ChatModel, query: Query): Updated {
   if (query.type === 'search') return startSearch(model, query.text);
+  if (query.type === 'thread') return noEffects({ ...pick(model, undefined), wantedThread: query });
   if (query.type === 'why') {
     // Without an argument, `/why` is about the highlighted message.
     const { highlighted } = model.current;
@@ -304,7 +358,7 @@ function retry(model: ChatModel, which: string): Updated {
     return noEffects(notice(model, `/retry: ${chosen || 'no message in this room has failed to send'}`));
   const without = noEffects(changeCurrent(model, (same) => withoutFailed(same, chosen)));
   return chosen.reduce<Updated>((done, failed) => {
-    const again = say(room.name, failed.text, kindOf(failed), failed.target);
+    const again = say(room.name, failed.text, kindOf(failed), failed.target, failed.inRoom);
     return again.type === 'command' ? andThen(done, (next) => post(next, again.command)) : done;
   }, without);
 }
@@ -342,13 +396,17 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
     case 'set':
       return setPreference(model, command.key, command.value);
     case 'clear':
-      return noEffects(changeCurrent(model, clear));
+      return noEffects(changeCurrent(roomAsCurrent(model), clear));
+    case 'latest':
+      return jumpToLatest(roomAsCurrent(model));
+    case 'read-all':
+      return markEverythingRead(roomAsCurrent(model));
     case 'goto':
       return goToPlace(model, command.place);
     case 'found':
       return model.search ? { model, effects: [command] } : noEffects(errorNotice(model, '/search needs TEXT'));
     case 'upload':
-      return { model, effects: [{ ...command, room: model.current.name }] };
+      return { model, effects: [{ ...command, room: model.current.name, ...replyFieldsOf(model.current) }] };
     case 'save':
       return save(model, command.index, command.path);
     case 'open':
@@ -377,7 +435,7 @@ function save(model: ChatModel, requested: number, path: string): Updated {
 /** The messages that a command may apply to: the given or selected one, or else all up to the bottom of the view. */
 function possibleTargets(room: RoomModel, requested: number): readonly MessageEvent[] {
   const index = requested || room.highlighted;
-  if (!index) return messagesIn(room.entries.first(viewEnd(room)));
+  if (!index) return messagesIn(room.entries.first(viewEnd(room))).filter(({ threadOnly }) => !threadOnly);
   return messagesIn(room.entries).filter((message) => message.index === index);
 }
 
@@ -401,7 +459,7 @@ function openLink(model: ChatModel, back: number): Updated {
   let left = back;
   for (let at = findMessage(entries, highlighted) ?? entries.length - 1; at >= 0; at -= 1) {
     const entry = entries.at(at);
-    if (!entry || !('nick' in entry) || isIgnored(model.settings.ignored, entry)) continue;
+    if (!entry || !('nick' in entry) || isThreadOnly(entry) || isIgnored(model.settings.ignored, entry)) continue;
     const links = linksIn(entry.type === 'room-event' ? eventText(entry) : `${entry.text} ${entry.file?.url ?? ''}`);
     const address = links.at(-left);
     if (address !== undefined) return follow(model, address);

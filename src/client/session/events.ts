@@ -6,9 +6,11 @@
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { DetailedOther, MessageMarks } from '../../chat/event-kinds';
+import type { MentionDetails } from '../../chat/notified';
 import type { QueryKind, QueryResult } from '../../chat/queries';
 import type { Range } from '../../chat/search-words';
 import type { ServerSummary } from '../../protocol/wire/client';
+import type { SidebarRow } from '../../protocol/wire/sidebar';
 import type { Invitation } from './invitations';
 
 export interface WelcomeEvent {
@@ -39,7 +41,7 @@ export function idOf({ id }: Origin = NO_ORIGIN): { readonly id?: string } {
 }
 
 /** A posted message. In a message from the history, later edits, deletions and reactions are already applied. */
-export interface MessageEvent extends MessageMarks {
+export interface MessageEvent extends MessageMarks, MentionDetails {
   readonly type: 'message';
   /** The message's position in the log, which orders everything that happens in the cluster. */
   readonly position: number;
@@ -287,8 +289,10 @@ export interface InboxEvent extends Reply {
   readonly type: 'inbox';
   /** Direct conversations with unread messages. */
   readonly conversations: readonly { readonly room: string; readonly unread: number }[];
-  /** The latest messages in the user's rooms that mention the user, oldest first. */
+  /** The messages that notified the user, oldest first: the unread ones, and the latest that they have read. */
   readonly messages: readonly (MessageEvent & { readonly unread?: true })[];
+  /** Followed threads with unread replies, the most recently active first. */
+  readonly threads: readonly { readonly room: string; readonly root: MessageEvent; readonly unread: number }[];
 }
 
 /** Another person started or stopped typing in a room. The indicator expires after `TYPING_MS` unless it is refreshed. */
@@ -383,6 +387,12 @@ export interface MarkersEvent extends Reply {
   readonly markers: readonly { readonly room: string; readonly index: number }[];
 }
 
+/** The user's rooms in the order of joining, then their conversations, the latest first; or the one row that was requested. */
+export interface SidebarEvent extends Reply {
+  readonly type: 'sidebar';
+  readonly rows: readonly SidebarRow[];
+}
+
 /** An invitation or credential was created, with which a new device can log in. */
 export interface InvitedEvent {
   readonly type: 'invited';
@@ -430,5 +440,6 @@ export type ClientEvent =
   | DiscontinuityEvent
   | PlaceEvent
   | MarkersEvent
+  | SidebarEvent
   | InvitedEvent
   | EndedEvent;

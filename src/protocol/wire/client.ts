@@ -46,6 +46,7 @@ import { MAX_REQUEST_BYTES, MAX_REQUEST_VALUES } from './limits';
 import { type Bad, packPayload, unpackPayload } from './msgpack';
 import { NONCE_BYTES, SALT_BYTES } from './proof';
 import { PushesAnswer, PushesRequest } from './pushes';
+import { SidebarAnswer, SidebarChanged, SidebarRequest } from './sidebar';
 
 export type { WireEvent, WireRun };
 
@@ -125,6 +126,7 @@ export const ClientRequest = union(
   PushesRequest,
   /** Replies in the thread of message `index`: the first after the index `after`, or else the last before `before` (0: the end). */
   typed('thread', { id: count, room: text, index: count, before: count, after: count, limit: count }),
+  SidebarRequest,
 );
 export type ClientRequest = Of<typeof ClientRequest>;
 
@@ -298,6 +300,8 @@ export const ServerMessage = union(
   typed('thread', { id: count, root: count, runs: WireRuns, more: flag, moreAfter: flag }),
   /** Precedes the acknowledgement of a member's `join` by a former name of the room. */
   typed('renamed', { former: text, name: text }),
+  SidebarAnswer,
+  SidebarChanged,
 );
 export type ServerMessage = Of<typeof ServerMessage>;
 

@@ -1,13 +1,14 @@
 /** The root component: the sidebar, the room, a panel and the overlays. It also handles the global keyboard shortcuts. */
 
 import type { ComponentChildren } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { roomLabel } from '../../chat/names';
 import { addOutsiders, countsOf, formatTyping } from '../../client/model/attention';
 import { leaveRoom } from '../../client/model/drafts';
+import { fetchPeople } from '../../client/model/fetch-messages';
 import type { ChatModel } from '../../client/model/model';
-import { nicksOf } from '../../client/model/room';
-import { roomsOf } from '../../client/model/rooms';
+import { isJoined, nicksOf } from '../../client/model/room';
+import { findRoom, roomsOf } from '../../client/model/rooms';
 import { sanitize } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import { type GatewayCheck, NO_WEBSOCKETS } from '../gateway-check';
@@ -48,6 +49,12 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
     chat.followNavigation();
   });
 
+  // The first room usually has the whole team. Its members give the presence dots, and avatar colours that are the same in every room.
+  const team = roomsOf(chat.model)[0] ?? chat.model.current;
+  useEffect(() => {
+    if (!team.hasPeople) chat.act((model) => fetchPeople(model, findRoom(model, team.name)));
+  }, [team.key, team.hasPeople, isJoined(team)]);
+
   const { model, ending, announcements } = chat;
   const rooms = roomsOf(model);
   if (ending) {
@@ -58,8 +65,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   const unread = rooms.reduce((sum, room) => sum + countsOf(room).unread, 0);
   const title = `${roomLabel(name) || 'No room'}${unread > 0 ? ` (${unread})` : ''} – Synod`;
   if (document.title !== title) document.title = title;
-  // Assign avatar colours from the first room, which usually has the whole team, so that they stay the same in every room.
-  const nicks = nicksOf(listedRooms(model)[0] ?? model.current, model.nick);
+  const nicks = nicksOf(team, model.nick);
   const isThreadAlone = chat.navigation.panel === 'thread' && screenSize() !== 'wide';
   const notices = (
     <>

@@ -202,7 +202,7 @@ function Text({ message, isUnfolded }: { message: DisplayedMessage; isUnfolded?:
   return (
     <div class={`text${style}`}>
       {action && <bdi>{sanitize(shownNick(message))} </bdi>}
-      <Blocks blocks={blocksOf((isUnfolded ? undefined : folded(text)?.start) ?? text)} />
+      <Blocks blocks={blocksOf((isUnfolded ? undefined : folded(text)?.start) ?? text, message.mentions)} />
       {edited && <small> (edited)</small>}
     </div>
   );

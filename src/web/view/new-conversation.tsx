@@ -30,11 +30,7 @@ export function NewConversation({ chat }: { chat: Chat }) {
       <form onSubmit={onSubmit}>
         <Filter label="Find a person" value={typed} onInput={setTyped} focusOnMount />
         <div class="people">
-          {found.length === 0 && (
-            <p class="empty">
-              {name ? 'Nobody has that username.' : 'Nobody else is here yet.'}
-            </p>
-          )}
+          {found.length === 0 && <p class="empty">{name ? 'Nobody has that username.' : 'Nobody else is here yet.'}</p>}
           {found.slice(0, MAX_SHOWN).map((person) => (
             <label key={person.nick} class="item">
               <PersonRow person={person} />

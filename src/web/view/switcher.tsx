@@ -5,6 +5,7 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import { countsOf } from '../../client/model/attention';
 import { QUERY_ALL_ROOMS } from '../../client/model/completion';
+import { markEverythingRead } from '../../client/model/read-markers';
 import type { Person } from '../../client/model/room';
 import { findRoom, NO_ROOM } from '../../client/model/rooms';
 import { startSearch } from '../../client/model/search';
@@ -16,7 +17,7 @@ import { Icon } from './icon';
 import type { Choice } from './menu';
 import { Modal } from './modal';
 import { showPanel } from './panel';
-import { usePeople, presenceOf } from './people';
+import { presenceOf, usePeople } from './people';
 import { RoomName } from './room-name';
 import { Count, goTo, listedRooms, settingsOf } from './sidebar';
 
@@ -124,6 +125,7 @@ function allTargets(chat: Chat, known: readonly Person[]): readonly Target[] {
   const { name } = model.current;
   const choices: readonly Choice[] = [
     { icon: 'inbox', label: 'Inbox', act: () => showPanel(chat, 'inbox') },
+    { icon: 'check', label: 'Mark all read', act: () => chat.act(markEverythingRead) },
     dialogChoice(chat, 'rooms'),
     dialogChoice(chat, 'new-room'),
     { icon: 'plus', label: 'New direct message', act: () => navigation.open({ type: 'new-conversation' }) },
