@@ -1,5 +1,7 @@
 /** What the log keeps for Web Push: who may be the sender, and the bounds and ends of subscriptions. */
+
 import type { Command } from '../../src/chat/commands';
+import { GroupCommand } from '../../src/chat/commands';
 import {
   MAX_NOTIFICATIONS,
   MAX_NOTIFICATIONS_OF_ROOM,
@@ -128,8 +130,8 @@ test('with a greedy member and a greedy gateway, the state keeps its bounds, and
     const to = subscriptionsOf(world, BOB).map(({ number }) => number);
     const fitted = (one: Command, at: number): readonly Command[] =>
       one.type === 'add-notification' ? [{ ...one, to, position: 100 * round + at, isDeleted: false }] : [];
-    // Few of the random commands are notifications. The oldest subscription has 80 rounds to fill up.
-    const commands = greed.burst(120, { rooms: [], nicks: [], consumers: [] }).flatMap(fitted);
+    const kinds = GroupCommand.members.filter(({ type }) => type === 'add-notification');
+    const commands = greed.burst(8, { rooms: [], nicks: [], consumers: [] }, kinds).flatMap(fitted);
     if (commands.length > 0) world.does(GATEWAY, ...commands);
     world.apply({ type: 'active', session: BOB, on: round % 2 === 0 });
   }

@@ -24,6 +24,7 @@ import type { SessionId } from '../../src/chat/ids';
 import { ChatMachine } from '../../src/chat/machine';
 import { ANONYMOUS_MS } from '../../src/chat/people';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
+import { resolveTexts } from '../../src/server/clients/resolve';
 import { keyFor, NOTHING_SEEN } from '../people';
 import {
   CODES,
@@ -46,7 +47,11 @@ const ROOMS = ['lobby', 'Lobby', 'garden', 'attic', 'cellar'];
 const NICKS = ['ann', 'Ann', 'bob', 'b0b', 'cy', 'eve'];
 const room = fc.constantFrom(...ROOMS, 'lobby', 'lobby');
 const nick = fc.constantFrom(...NICKS);
-const text = fc.oneof(fc.string({ maxLength: 8 }), fc.string({ unit: 'grapheme', maxLength: 12 }));
+const text = fc.oneof(
+  fc.oneof(nick, fc.constantFrom('all', 'here')).map((name) => `@${name}`),
+  fc.string({ maxLength: 8 }),
+  fc.string({ unit: 'grapheme', maxLength: 12 }),
+);
 const amount = fc.constantFrom(0, 0, 1, 5, 40);
 
 const key = fc.constantFrom(...SESSIONS.map(keyFor));
@@ -65,6 +70,29 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       text,
       kind: fc.constantFrom('message' as const, 'action' as const, 'notice' as const),
     }),
+  },
+  {
+    weight: 3,
+    arbitrary: fc.record({
+      type: fc.constant('say'),
+      room,
+      text,
+      kind: fc.constant('message'),
+      target: fc.constantFrom(1, 2),
+      inRoom: fc.boolean(),
+    }),
+  },
+  {
+    weight: 4,
+    arbitrary: fc.oneof(
+      fc.record({ type: fc.constant('follow'), room, index: fc.nat(2), on: fc.boolean() }),
+      fc.record({ type: fc.constant('read-thread'), room, root: fc.nat(2), index: fc.nat(4) }),
+      fc.record({ type: fc.constant('mark-unread'), room, index: fc.constantFrom(1, 2) }),
+      fc.record({ type: fc.constant('close-conversation'), room: nick.map((name) => `@${name}`), index: fc.nat(2) }),
+      fc.record({ type: fc.constant('keyword'), text, on: fc.boolean() }),
+      fc.record({ type: fc.constant('pause'), minutes: fc.nat(2) }),
+      fc.constant({ type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: 'UTC' }),
+    ),
   },
   { weight: 4, arbitrary: fc.record({ type: fc.constant('join' as const), room }) },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('edit' as const), room, index: fc.nat(3), text }) },
@@ -269,6 +297,8 @@ function nextOf(
     const found = { room: state.resolveRoom(person?.key ?? '', room) ?? '', index, position: 1 };
     return { ...found, author: person?.number ?? 0, isText: true, isDeleted: false };
   });
+  const resolved = resolveTexts(state, person?.key ?? '', group);
+  if (resolved.length > 0) return { type: 'resolved', group, messages, erasedAt: state.lastErasure.round, resolved };
   return messages.length > 0 ? { type: 'checked', group, messages, erasedAt: state.lastErasure.round } : group;
 }
 

@@ -58,7 +58,7 @@ export class Greed {
   }
 
   /** Up to so many commands: of one kind, or of a few kinds in turns. */
-  burst(count: number, holdings: Holdings): readonly Command[] {
+  burst(count: number, holdings: Holdings, among = GroupCommand.members): readonly Command[] {
     const { random, limits } = this.options;
     this.holdings = holdings;
     if (this.firstRooms.length < limits.roomsPerPerson)
@@ -67,7 +67,7 @@ export class Greed {
     // Most commands need a room, and many rooms make others expensive.
     const isRoomy = 2 * holdings.rooms.length >= limits.roomsPerPerson;
     if (!isRoomy && random.next() < 0.3) return this.joins(fresh);
-    const kinds = Array.from({ length: this.pick([1, 1, 2, 3]) }, () => this.pick(GroupCommand.members));
+    const kinds = Array.from({ length: this.pick([1, 1, 2, 3]) }, () => this.pick(among));
     const makers = kinds.map((kind) => this.makerOf(kind, '', fresh));
     const commands: Command[] = [];
     for (let [at, units] = [0, 0]; at < count && units < BURST_UNITS; at += 1) {

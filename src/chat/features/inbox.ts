@@ -197,15 +197,16 @@ export function hasRead(
 
 /**
  * What awaits a person in a room. `mentions`: the unread messages that notify them. `replyMentions`: those of them that reading the
- * room leaves unread. `replies`: the unread replies that stay in the threads which they follow.
+ * room leaves unread. `otherMentions`: those that it reads, but that are not below the marker in its timeline.
+ * `replies`: the unread replies that stay in the threads which they follow.
  */
 export function attentionIn(
   state: ChatState,
   key: PersonKey,
   room: string,
-): Record<'mentions' | 'replyMentions' | 'replies', number> {
+): Record<'mentions' | 'replyMentions' | 'otherMentions' | 'replies', number> {
   const person = state.people.get(key);
-  if (!person) return { mentions: 0, replyMentions: 0, replies: 0 };
+  if (!person) return { mentions: 0, replyMentions: 0, otherMentions: 0, replies: 0 };
   const { ignored } = state.table(Settings).of(key);
   const threads = state.table(Threads).of(person.number, room);
   const followed = new Set(threads.filter(({ readers }) => readers.get(person.number)?.on).map(({ root }) => root));
@@ -213,9 +214,12 @@ export function attentionIn(
     .table(Inbox)
     .of(person, room)
     .filter((item) => !hasRead(state, person, item));
+  const marker = state.table(ReadMarkers).indexOf(key, room) ?? 0;
   return {
     mentions: unread.length,
     replyMentions: unread.filter(({ threadOnly, root }) => threadOnly && followed.has(root)).length,
+    otherMentions: unread.filter(({ threadOnly, root, index }) => (threadOnly ? !followed.has(root) : index <= marker))
+      .length,
     replies: threads.reduce((sum, thread) => sum + unreadReplies(thread, person.number, ignored), 0),
   };
 }

@@ -25,7 +25,7 @@ export const MAX_UNREAD_REPLIES = 1000;
 const DAY_MS = 24 * 3600 * 1000;
 /** A thread leaves the state when it has been quiet for this long, or for `UNREAD_QUIET_MS` if it has unread replies. */
 export const QUIET_MS = 90 * DAY_MS;
-const UNREAD_QUIET_MS = 365 * DAY_MS;
+export const UNREAD_QUIET_MS = 365 * DAY_MS;
 
 /** The index of the root of the thread that a message replies in; undefined if it is no reply. */
 export function rootOf(message: {

@@ -63,9 +63,9 @@ export function announceLevelChange({ current: before }: ChatModel, model: ChatM
 /** The counts to show in a room list, including followed threads; zero for a muted room. `isCapped`: there may be more. */
 export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'> & { readonly isCapped: boolean } {
   if (room.level === 'muted' || room.isKicked) return { unread: 0, mentions: 0, isCapped: false };
-  const { replies = 0, replyMentions = 0, capped = false, messages = 0 } = room.counted ?? {};
+  const { replies = 0, replyMentions = 0, otherMentions = 0, capped = false, messages = 0 } = room.counted ?? {};
   const isCapped = capped && room.unread > 0 && (room.readThrough ?? 0) < messages;
-  return { unread: room.unread + replies, mentions: room.mentions + replyMentions, isCapped };
+  return { unread: room.unread + replies, mentions: room.mentions + replyMentions + otherMentions, isCapped };
 }
 
 // ---- The inbox ----------------------------------------------------------------------------------------------------
@@ -78,7 +78,8 @@ export function onInbox(model: ChatModel, { conversations, messages: found, thre
   const messages = found.map((one) => {
     const { unread, ...message } = one;
     const room = findRoom(model, one.room);
-    return unread && !one.threadOnly && one.index <= (room?.readThrough ?? 0) ? message : one;
+    const isReadWithRoom = !one.threadOnly && !(one.edited && room?.counted?.otherMentions);
+    return unread && isReadWithRoom && one.index <= (room?.readThrough ?? 0) ? message : one;
   });
   const waiting = conversations
     .map(({ room, unread }) => ({ room, unread: findRoom(model, room)?.unread ?? unread }))

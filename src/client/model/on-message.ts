@@ -7,6 +7,7 @@ import type { Level } from '../../chat/notification-levels';
 import { isPaused } from '../../chat/quiet-hours';
 import { counted } from '../../lib/format';
 import type { MessageEvent, RoomEvent } from '../session/events';
+import { afterLater } from '../session/rooms';
 import { isIgnored, isOfOthers, NOTIFY_PAUSE_MS, notifies } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
 import { onTyping } from './attention';
@@ -16,7 +17,7 @@ import { fetchNewGap } from './fetch-messages';
 import { resumeAfterJoin } from './goto';
 import { onEntered, queriesAbout, showJoined } from './joining';
 import { changeMessages, changeTarget } from './message-changes';
-import { appendNotice, lastLoggedEntry } from './messages';
+import { appendNotice, lastLoggedEntry, messageAt } from './messages';
 import type { ChatModel } from './model';
 import { afterMessage, afterPresence, afterRoomEvent, forgetLog, type RoomModel, type RoomViewer } from './room';
 import {
@@ -121,6 +122,16 @@ function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewe
   return { type: 'notify', how: preferences.notify, title, text: short(`${event.nick}: ${event.text}`) };
 }
 
+/** Notifies the user of an edit that adds them to a loaded message. @param before the model before the edit */
+function notifyOfEdit(before: ChatModel, model: ChatModel, event: RoomEvent): Updated {
+  const room = event.event === 'edit' && event.notifies ? findRoom(before, event.room) : undefined;
+  const message = room && messageAt(room, event.target);
+  if (!message || message.notifies) return noEffects(model);
+  const { earlier, ...edited } = afterLater(message, event);
+  const notification = notificationOf(model, edited, viewerOf(before, room), room.level);
+  return notification ? { model: { ...model, notifiedAt: model.time }, effects: [notification] } : noEffects(model);
+}
+
 /** Applies a room event. The user may have caused it themselves, here or on another device. */
 export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   if (event.room === '') {
@@ -128,9 +139,9 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
     return noEffects({ ...changeRooms(before, (room) => afterPresence(room, event)), nick });
   }
   if (changesTarget(event.event) || event.event === 'erased') {
-    const changed = changeMessages(before, event);
+    const { model: changed, effects: notifications } = notifyOfEdit(before, changeMessages(before, event), event);
     const isOwnDeletion = event.event === 'delete' && event.session === before.session;
-    const effects = recountOnServer(findRoom(before, event.room), event);
+    const effects = [...notifications, ...recountOnServer(findRoom(before, event.room), event)];
     return { model: isOwnDeletion ? notice(changed, 'Message deleted') : changed, effects };
   }
   if (event.again) {

@@ -28,6 +28,13 @@ export function markVisibleRead(before: ChatModel, model: ChatModel, visible: Vi
   const room = model.current;
   const { scrolled, readThrough, unread, opensAtUnread } = room;
   if (readThrough === undefined || room.awaitsMarker || room.isKeptUnread || !isLooking(model)) return noEffects(model);
+  if (unread === 0 && room.counted?.otherMentions) {
+    const counted = { ...room.counted, mentions: room.counted.mentions - room.counted.otherMentions, otherMentions: 0 };
+    return {
+      model: changeCurrent(model, (same) => markAllRead({ ...same, counted })),
+      effects: readOtherMentions(room),
+    };
+  }
   if (unread === 0) return noEffects(lastIndexOf(room) > readThrough ? changeCurrent(model, markAllRead) : model);
   // While missed messages are replayed, each one is at the bottom of the screen for too short a time to be read.
   if (!isUpToDate(model) && model.position !== before.position) return noEffects(model);
@@ -81,7 +88,10 @@ export function markEverythingRead(model: ChatModel): Updated {
     .map((room) => post({ type: 'read-thread', room: room.name, root: 0, index: lastIndexOf(room) }));
   const read = changeRooms(model, (room) => (hasMarker(room) ? { ...markAllRead(room), divider: undefined } : room));
   const flushed = flushReadMarkers(read);
-  return { model: flushed.model, effects: [...flushed.effects, ...threads] };
+  return {
+    model: flushed.model,
+    effects: [...flushed.effects, ...threads, ...roomsOf(model).filter(hasMarker).flatMap(readOtherMentions)],
+  };
 }
 
 /** Queues a read marker for each room in `newlyRead` in which the user has read further than the servers know. */
@@ -104,6 +114,11 @@ export function flushReadMarkers(model: ChatModel): Updated {
     .map(({ name, readThrough = 0 }) => post({ type: 'read', room: name, index: readThrough }));
   const next = changeRooms(model, (room) => (isAhead(room) ? { ...room, sentMarker: room.readThrough ?? 0 } : room));
   return { model: next, effects };
+}
+
+/** Mentions that are not among the unread messages need a `read` command even if the marker does not move. */
+function readOtherMentions(room: RoomModel): readonly Effect[] {
+  return room.counted?.otherMentions ? [post({ type: 'read', room: room.name, index: lastIndexOf(room) })] : [];
 }
 
 function hasMarker(room: RoomModel): boolean {

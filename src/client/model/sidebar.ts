@@ -27,7 +27,7 @@ export function recountOnServer(room: RoomModel | undefined, event: MessageEvent
 
 function needsRecount({ name, readThrough, counted, mentions }: RoomModel, event: MessageEvent | RoomEvent): boolean {
   const notifies = 'notifies' in event && event.notifies !== undefined;
-  const hasReplies = counted !== undefined && counted.replies + counted.replyMentions > 0;
+  const hasReplies = counted !== undefined && counted.replies + counted.replyMentions + counted.otherMentions > 0;
   if (event.type === 'message') {
     const isReopened = readThrough === undefined && event.index > 1 && isConversation(name);
     return (

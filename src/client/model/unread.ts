@@ -119,7 +119,9 @@ function countUnread(room: RoomModel, readThrough: number, viewer: Viewer): Coun
   const expected = counted.unread - counted.replies - (counted.capped ? 0 : read.unread);
   // Loaded messages are more recent than the server's count: some may have been deleted since.
   const unread = Math.min(Math.max(expected, left.unread), left.unread + left.missing);
-  const expectedMentions = counted.conversation ? unread : counted.mentions - counted.replyMentions - read.mentions;
+  const expectedMentions = counted.conversation
+    ? unread
+    : counted.mentions - counted.replyMentions - counted.otherMentions - read.mentions;
   const mentions = Math.max(expectedMentions, 0);
   return { unread: unread + later.unread + later.missing, mentions: mentions + later.mentions };
 }

@@ -121,4 +121,13 @@ export class Sidebar {
 }
 
 /** The fields of a row that a server of 0.2.0 cannot supply. */
-const UNKNOWN = { conversation: 0, closed: false, latest: 0, floor: 0, capped: false, replies: 0, replyMentions: 0 };
+const UNKNOWN = {
+  conversation: 0,
+  closed: false,
+  latest: 0,
+  floor: 0,
+  capped: false,
+  replies: 0,
+  replyMentions: 0,
+  otherMentions: 0,
+};

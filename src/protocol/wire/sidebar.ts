@@ -31,6 +31,8 @@ export const SidebarRow = record({
   replies: count,
   /** Unread messages that notify the person and are shown only in threads. */
   replyMentions: count,
+  /** The `mentions` that an edit has added to read messages, or that are in threads which the person does not follow. */
+  otherMentions: count,
 });
 export type SidebarRow = Of<typeof SidebarRow>;
 

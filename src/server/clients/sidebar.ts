@@ -91,14 +91,14 @@ export class SidebarPage {
   private *count(room: Room): Work<void> {
     const { chat } = this.context;
     const { key, messages, floor } = room;
-    const { mentions, replies, replyMentions } = attentionIn(chat, this.person, key);
+    const { mentions, replies, replyMentions, otherMentions } = attentionIn(chat, this.person, key);
     const marker = chat.table(ReadMarkers).indexOf(this.person, key) ?? (yield* this.messagesAtJoin(room));
     const read = Math.max(marker, floor.index);
     const found = yield* this.findUnread(key, read, messages);
     const unread = found.unread + replies;
     const byKind = isConversation(key)
-      ? { mentions: unread, replyMentions: replies, latest: yield* this.latestIn(room) }
-      : { mentions, replyMentions, latest: 0 };
+      ? { mentions: unread, replyMentions: replies, otherMentions: 0, latest: yield* this.latestIn(room) }
+      : { mentions, replyMentions, otherMentions, latest: 0 };
     this.counted.set(key, { messages, read, ...found, unread, replies, ...byKind });
   }
 

@@ -1,10 +1,11 @@
 /** Markdown, levels, the inbox, typing, conversations of several, and what is refused. */
-import { formatTyping } from '../../../src/client/model/attention';
+
+import { countsOf, formatTyping } from '../../../src/client/model/attention';
 import { needsTick } from '../../../src/client/terminal/update';
 import { SGR, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { colourNumber } from '../../../src/client/text/events';
-import { message, OWN, roomEvent, Story, TIME } from './window-model';
+import { message, OWN, roomEvent, Story, sidebar, TIME } from './window-model';
 
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own styles and links
 const bare = (row: string) => row.replace(/\u001b\[[\d;]*m|\u001b\]8;[^\u001b]*\u001b\\/g, '').trimEnd();
@@ -118,6 +119,19 @@ describe('attention', () => {
       .hear(...joins)
       .enter('@channel lunch');
     expect([ofType(story, 'post').length, ofType(story.press('return'), 'post').length]).toEqual([0, 1]);
+  });
+
+  test('an edit that adds the user notifies once, and is counted until they look at the room', () => {
+    const edit = roomEvent({ event: 'edit', target: 2, index: 2, position: 3, text: '@alice', notifies: 'mention' });
+    const story = away().hear(
+      said('hi'),
+      edit,
+      sidebar({ room: 'lobby', read: 2, messages: 2, mentions: 1, otherMentions: 1 }),
+    );
+    expect([ofType(story, 'notify').length, countsOf(story.chat.current).mentions]).toEqual([1, 1]);
+    expect(ofType(story.happen({ type: 'focus', focused: true }), 'post')).toMatchObject([
+      { command: { type: 'read', index: 2 } },
+    ]);
   });
 
   test('@here is not for somebody who came later', () => {
