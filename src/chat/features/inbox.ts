@@ -197,7 +197,7 @@ export function hasRead(
 
 /**
  * What awaits a person in a room. `mentions`: the unread messages that notify them. `replyMentions`: those of them that reading the
- * room leaves unread. `otherMentions`: those that it reads, but that are not below the marker in its timeline.
+ * room leaves unread. `otherMentions`: those that it reads, but that are not among its unread messages.
  * `replies`: the unread replies that stay in the threads which they follow.
  */
 export function attentionIn(

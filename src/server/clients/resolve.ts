@@ -126,33 +126,35 @@ export function* resolveWithHistory(store: Store, sender: PersonKey, group: Grou
   const logged = chat.sessions.get(group.session)?.lastSeq ?? 0;
   const budget = { lookups: MAX_LOOKUPS };
   const found: Resolution[] = [];
+  const edited = new Map<string, Resolution['edited']>();
   for (const { post, max, ...resolution } of resolveTexts(chat, sender, group).filter(({ seq }) => seq > logged)) {
     const { index = 0, isEdit } = post;
     const room = chat.roomsByKey.get(chat.resolveRoom(sender, post.room) ?? '');
     // The first command is always resolved in full, so that resending makes progress.
     const isAffordable = budget.lookups > 0 || resolution.seq === found[0]?.seq;
     if (index === 0) found.push(resolution);
-    else if (!room || index > room.messages || !isAffordable)
-      found.push({ ...resolution, early: { room: post.room, index } });
-    else if (isEdit)
-      found.push({ ...resolution, edited: yield* unlessDamaged(beforeEdit(store, room.key, index, max)) });
-    else found.push({ ...resolution, thread: yield* unlessDamaged(threadOf(store, room.key, index, max, budget)) });
-    if (index > 0) budget.lookups -= 1;
+    else if (isEdit) {
+      // Edits of further messages are refused (message-checks.ts).
+      const key = `${index} ${room?.key}`;
+      if (room && !edited.has(key) && edited.size < MAX_LOOKUPS) edited.set(key, yield* unlessDamaged(beforeEdit(store, room.key, index)));
+      const before = edited.get(key);
+      found.push({ ...resolution, edited: before && { ...before, named: before.named.slice(0, max), reply: before.reply.slice(0, max) } });
+    } else if (room && index <= room.messages && isAffordable) {
+      budget.lookups -= 1;
+      found.push({ ...resolution, thread: yield* unlessDamaged(threadOf(store, room.key, index, max, budget)) });
+    } else found.push({ ...resolution, early: { room: post.room, index } });
   }
   return found;
 }
 
-function* beforeEdit({ chat, history }: Store, room: string, index: number, max: number): Work<Resolution['edited']> {
+function* beforeEdit({ chat, history }: Store, room: string, index: number): Work<Resolution['edited']> {
   const message = yield* editedMessage(history, room, index);
   if (!message) return undefined;
   const { root = message.target ?? 0, threadOnly = false, notified = {} } = storedDetails(message);
   // The text is parsed again because a message of 0.2.0 has recorded nothing.
   const { mentions, everyone, keyword } = resolveText(chat, room, message.texts.at(0));
-  const named = [...(notified.mention ?? []), ...mentions.flatMap(({ person }) => person || []), ...keyword].slice(
-    0,
-    max,
-  );
-  return { position: message.position, root, threadOnly, everyone, named, reply: notified.reply?.slice(0, max) ?? [] };
+  const named = [...(notified.mention ?? []), ...mentions.flatMap(({ person }) => person || []), ...keyword];
+  return { position: message.position, root, threadOnly, everyone, named, reply: notified.reply ?? [] };
 }
 
 function* threadOf(
