@@ -156,7 +156,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     config: 'types',
     gateway: 'all',
     client: ['session/', 'commands/'],
-    chat: ['attachments', 'commands', 'event-kinds', 'limits', 'people', 'queries'],
+    chat: ['attachments', 'commands', 'event-kinds', 'limits', 'notified', 'people', 'queries'],
     'config/keys': ['token'],
     'gateway/webhooks': 'all',
     'protocol/wire': ['client', 'frames', 'sidebar'],

@@ -136,9 +136,13 @@ export function* resolveWithHistory(store: Store, sender: PersonKey, group: Grou
     else if (isEdit) {
       // Edits of further messages are refused (message-checks.ts).
       const key = `${index} ${room?.key}`;
-      if (room && !edited.has(key) && edited.size < MAX_LOOKUPS) edited.set(key, yield* unlessDamaged(beforeEdit(store, room.key, index)));
+      if (room && !edited.has(key) && edited.size < MAX_LOOKUPS)
+        edited.set(key, yield* unlessDamaged(beforeEdit(store, room.key, index)));
       const before = edited.get(key);
-      found.push({ ...resolution, edited: before && { ...before, named: before.named.slice(0, max), reply: before.reply.slice(0, max) } });
+      found.push({
+        ...resolution,
+        edited: before && { ...before, named: before.named.slice(0, max), reply: before.reply.slice(0, max) },
+      });
     } else if (room && index <= room.messages && isAffordable) {
       budget.lookups -= 1;
       found.push({ ...resolution, thread: yield* unlessDamaged(threadOf(store, room.key, index, max, budget)) });
