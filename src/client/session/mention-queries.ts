@@ -1,7 +1,7 @@
 /** Queries about mentions: which mentioned people are absent, and which messages belong in the user's inbox. */
 
 import { findMentions } from '../../chat/mentions';
-import { fold, isConversation } from '../../chat/names';
+import { fold } from '../../chat/names';
 import type { QueryKind, RowOf } from '../../chat/queries';
 import { MAX_NAME_UNITS } from '../../config/client-limits';
 import type { EffectQueue } from './effects';
@@ -58,10 +58,10 @@ export class Mentions {
 
   /** Fetches the inbox, and emits it as an `inbox` event. */
   inbox(options: QueryOptions): void {
-    this.sidebar.fetch({ room: '' }, options, (rows) => {
+    this.sidebar.fetch({ room: '@' }, options, (rows) => {
       // Replies are listed with their threads.
       const conversations = rows
-        .filter(({ room, unread, replies, level }) => isConversation(room) && unread > replies && level !== 'muted')
+        .filter(({ unread, replies, level }) => unread > replies && level !== 'muted')
         .map(({ room, unread, replies }) => ({ room, unread: unread - replies }));
       this.completeInbox(conversations, { origin: options.origin });
     });

@@ -11,7 +11,7 @@ import type { Queries, QueryOptions } from './queries';
 
 export interface SidebarQuery {
   readonly type: 'sidebar';
-  /** The room whose row is wanted; '' for all. */
+  /** The room whose row is wanted; '' for all, '@' for all conversations. */
   readonly room: string;
   /** Whether to emit rows again when the server reports a change. Such queries are merged, so their answers have no ID. */
   readonly watch?: boolean;
@@ -113,7 +113,7 @@ export class Sidebar {
             };
             return { ...UNKNOWN, ...counts, room, topic, private: isPrivate, level: levelOf(room) };
           });
-          then(rows.filter(({ room }) => only === '' || room === only));
+          then(rows.filter(({ room }) => only === '' || room === only || (only === '@' && isConversation(room))));
         }),
       ),
     );

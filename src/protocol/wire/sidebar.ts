@@ -34,7 +34,10 @@ export const SidebarRow = record({
 });
 export type SidebarRow = Of<typeof SidebarRow>;
 
-/** Requests one room's row, or for '' a page of all rows. `from`: 0, or the last page's `next`. `watch` subscribes to changes. */
+/**
+ * Requests one room's row, or a page of rows: all for '', and the conversations for '@'. `from`: 0, or the last page's `next`.
+ * `watch` subscribes to changes.
+ */
 export const SidebarRequest = typed('sidebar', { id: count, room: text, from: count, watch: flag });
 export type SidebarRequest = Of<typeof SidebarRequest>;
 

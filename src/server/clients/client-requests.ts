@@ -150,8 +150,8 @@ export class ClientRequests {
     if (request.type === 'active') return this.pushes.onActive(client, request.on);
     const { session, person } = client;
     const start = (done: Done) => (this.isOpen(client, session) ? this.startQuery(client, request, done) : done(0));
-    // Uploads and searches may wait for the log or the index, so they get their own queues and do not block the session's reads.
-    const queue = request.type === 'chunk' || request.type === 'search' ? `${request.type} ${session}` : session;
+    // Uploads, searches and counting unread messages may take long, so they get their own queues and do not block the session's reads.
+    const queue = ['chunk', 'search', 'sidebar'].includes(request.type) ? `${request.type} ${session}` : session;
     const isQueued = this.context.queries.enqueue(queue, start, payerFor(this.context.chat, person));
     if (!isQueued) this.sendTooMany(client, id);
   }

@@ -48,10 +48,10 @@ export class SidebarPage {
     const { chat, options } = this.context;
     const { pageEvents, pageBytes } = options.limits.server;
     const joined = chat.people.get(this.person)?.rooms ?? new Map<string, number>();
-    const keys =
-      name === ''
-        ? [...joined.keys(), ...chat.conversations(this.person)]
-        : [chat.resolveRoom(this.person, name) ?? ''];
+    const isList = name === '' || name === '@';
+    const keys = isList
+      ? [...(name === '' ? joined.keys() : []), ...chat.conversations(this.person)]
+      : [chat.resolveRoom(this.person, name) ?? ''];
     // Pages are ordered by the position at which a membership began, because that does not change between two requests.
     const wanted = keys
       .map((key) => ({ key, start: joined.get(key) ?? (chat.roomsByKey.get(key)?.since ?? 0) + 1 }))

@@ -50,6 +50,7 @@ test('counting starts at the join, and says when it stops early', () => {
 test('pages miss no room when another one is left between them', () => {
   const { does, page } = team({ pageEvents: 2 });
   does(ALICE, direct('bob'), { type: 'join', room: 'dev' }, direct('cleo'));
+  expect(page('@')?.rows).toMatchObject([{ room: '@bob' }, { room: '@cleo' }]);
   const first = page();
   does(ALICE, { type: 'leave', room: 'lobby', text: '' });
   expect([first, page('', first?.next)]).toMatchObject([

@@ -6,7 +6,7 @@ import { type AnswerCommand, type PlainCommand, PUBLIC_COMMANDS } from '../../..
 import { MAX_ANSWERS } from '../../../chat/limits';
 import { ConsumerName } from '../../../chat/people';
 import { QUERIES } from '../../../chat/queries';
-import { type Action, invite, post } from '../../../client/commands/actions';
+import { type Action, invite } from '../../../client/commands/actions';
 import type { JsonForm } from '../../../client/commands/entry';
 import { JSON_FORMS } from '../../../client/commands/input';
 import { refusalOf } from '../../../client/session/posts';
@@ -180,15 +180,9 @@ async function claimOf({ session, isLostByClaim }: Caller, values: Values): Prom
 
 const CLAIM = { holds: flag, fence: count };
 
-const READ: JsonForm = {
-  type: 'read',
-  fields: { room: text, index: count },
-  action: (values) => post({ type: 'read', ...values } as PlainCommand),
-};
-
 const COMMANDS = [
   command(POST, { index: optional(count) }, indexOf),
-  ...[READ, formOf('retain'), formOf('invite')].map((form) => command(form)),
+  ...[formOf('retain'), formOf('invite')].map((form) => command(form)),
   ...PUBLIC_COMMANDS.map(({ type }) =>
     type === 'lock' || type === 'renew'
       ? command(formOf(type), CLAIM, claimOf)
