@@ -26,7 +26,7 @@ const UNUSED = {
 };
 /** Nor do they use these of its rules. In its lists, each name comes before its function. */
 const UNUSED_RULES =
-  /(\[\s*"(?:table|code|hr|reference|html_block|l?heading|linkify|replacements|smartquotes|strikethrough|image|autolink|html_inline|entity)",\s*)[\w$.]+/g;
+  /(\[\s*"(?:table|code|hr|reference|html_block|l?heading|linkify|replacements|smartquotes|image|autolink|html_inline|entity)",\s*)[\w$.]+/g;
 const withoutUnused = {
   name: 'without what is unused',
   setup: (build) => {

@@ -23,7 +23,7 @@ export function Inbox({ chat }: { chat: Chat }) {
   const lastQuery = useRef({ counts: '', time: 0 });
   // Query the inbox again whenever the number of unread mentions or replies has changed.
   useLayoutEffect(() => {
-    const counts = `${rooms.map(({ mentions, counted: row }) => [mentions, row?.mentions, row?.replies])}`;
+    const counts = `${rooms.map(({ mentions, counted: row }) => [mentions, row?.mentions, row?.otherMentions, row?.replies])}`;
     if (counts === lastQuery.current.counts || Math.abs(model.time - lastQuery.current.time) < QUERY_INTERVAL_MS)
       return;
     lastQuery.current = { counts, time: model.time };

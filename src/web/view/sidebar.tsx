@@ -134,7 +134,7 @@ class RoomItem extends Pure<ReturnType<typeof itemProps>> {
       <li>
         <button
           type="button"
-          class={`item${unread > 0 ? ' unread' : isMuted ? ' muted' : ''}`}
+          class={`item${unread + mentions > 0 ? ' unread' : isMuted ? ' muted' : ''}`}
           aria-current={isCurrent}
           onClick={() => goTo(chat, name)}
         >
