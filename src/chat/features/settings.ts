@@ -81,7 +81,7 @@ export class Settings implements Table<PersonalSettings> {
       snapshot.once('person with settings', key);
       if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has settings of a person who does not exist');
     },
-    bounds: (limits) => ({ 'settings.favourites': maxRoomKeyUnits(limits) }),
+    bounds: (limits) => ({ 'settings.favourites[]': maxRoomKeyUnits(limits) }),
   };
 
   /** The people whose settings changed in the last round. Not part of the replicated state. */

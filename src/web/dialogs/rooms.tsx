@@ -2,6 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import type { CommandOf } from '../../chat/commands';
+import { isJoined } from '../../client/model/room';
 import { findRoom } from '../../client/model/rooms';
 import { counted } from '../../lib/format';
 import type { Chat } from '../chat';
@@ -23,7 +24,10 @@ function join(chat: Chat, command: CommandOf<'join'>): Promise<Outcome> {
 export function Rooms() {
   const { chat } = useDialogContext();
   const [typed, setTyped] = useState('');
-  const isMember = (room: string) => Boolean(findRoom(chat.model, room)?.people.length);
+  const isMember = (name: string) => {
+    const room = findRoom(chat.model, name);
+    return room !== undefined && isJoined(room);
+  };
   const enter = async (room: string) => {
     const outcome = isMember(room) ? undefined : await join(chat, { type: 'join', room, create: false });
     if (outcome?.type !== 'error') goTo(chat, room);

@@ -7,7 +7,7 @@ import type { Chat } from '../chat';
 import { Filter } from './filter';
 import { PersonRow } from './members';
 import { Modal } from './modal';
-import { knownPeople } from './people';
+import { usePeople } from './people';
 import { goTo } from './sidebar';
 
 const MAX_SHOWN = 50;
@@ -16,8 +16,8 @@ export function NewConversation({ chat }: { chat: Chat }) {
   const [typed, setTyped] = useState('');
   const [chosen, setChosen] = useState<readonly string[]>([]);
   const name = typed.trim().replace(/^@/, '');
-  const found = knownPeople(chat.model).filter(({ nick }) => fold(nick).includes(fold(name)));
-  // Fall back to the typed name: people who share no room with the user are not listed, but can still be messaged.
+  const found = usePeople(chat, name).filter(({ nick }) => fold(nick).includes(fold(name)));
+  // Fall back to the typed name, because the servers may not have responded yet.
   const nicks = chosen.length > 0 || name === '' ? chosen : [found[0]?.nick ?? name];
   const toggle = (nick: string) =>
     setChosen(chosen.includes(nick) ? chosen.filter((one) => one !== nick) : [...chosen, nick]);
@@ -30,11 +30,7 @@ export function NewConversation({ chat }: { chat: Chat }) {
       <form onSubmit={onSubmit}>
         <Filter label="Find a person" value={typed} onInput={setTyped} focusOnMount />
         <div class="people">
-          {found.length === 0 && (
-            <p class="empty">
-              {name ? 'Nobody in your rooms has that username.' : 'Nobody else is in your rooms yet.'}
-            </p>
-          )}
+          {found.length === 0 && <p class="empty">{name ? 'Nobody has that username.' : 'Nobody else is here yet.'}</p>}
           {found.slice(0, MAX_SHOWN).map((person) => (
             <label key={person.nick} class="item">
               <PersonRow person={person} />
