@@ -51,6 +51,8 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   readonly thread?: ThreadModel | undefined;
   /** The current room, while its thread stands in for it (`inThread`). */
   readonly roomOfThread?: RoomModel | undefined;
+  /** Whether the view currently shows something else instead of the open thread. */
+  readonly isThreadCovered?: boolean;
   /** The message whose thread a command or a jump has asked for. `afterChange` opens it. */
   readonly wantedThread?: { readonly room: string; readonly index: number } | undefined;
   readonly search: Search | undefined;

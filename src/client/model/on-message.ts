@@ -102,9 +102,13 @@ function closeIdleConversation(model: ChatModel): ChatModel {
   );
 }
 
-function seesArrive({ thread, focused }: ChatModel, event: MessageEvent, { seesEnd }: RoomViewer): boolean {
+function seesArrive(
+  { thread, focused, isThreadCovered }: ChatModel,
+  event: MessageEvent,
+  { seesEnd }: RoomViewer,
+): boolean {
   const isInThread = thread && thread.root === rootOf(event) && thread.key === fold(event.room);
-  return (isInThread && focused && !thread.scrolled) || (seesEnd && !event.threadOnly);
+  return (isInThread && focused && !isThreadCovered && !thread.scrolled) || (seesEnd && !event.threadOnly);
 }
 
 /** The notification for a new message; undefined if none is due, for example because the user sees the message arrive. */

@@ -143,12 +143,6 @@ export function showRoom(model: ChatModel, name: string): ChatModel {
   return { ...left, current: room, previous: key };
 }
 
-export function showNeighbour(model: ChatModel, by: -1 | 1): ChatModel {
-  const rooms = roomsOf(model);
-  const next = rooms[(rooms.indexOf(model.current) + by + rooms.length) % Math.max(1, rooms.length)];
-  return next ? showRoom(model, next.key) : model;
-}
-
 /** Shows notices to the user. They go into the current room's timeline, unless the view displays notices separately. */
 export function notice(model: ChatModel, ...texts: readonly string[]): ChatModel {
   return texts.reduce((next, text) => withNotice(next, { type: 'notice', text, time: model.time }), model);
@@ -159,7 +153,7 @@ export function errorNotice(model: ChatModel, text: string): ChatModel {
   return withNotice(model, { type: 'notice', text, time: model.time, isError: true });
 }
 
-function withNotice(model: ChatModel, entry: NoticeEntry): ChatModel {
+export function withNotice(model: ChatModel, entry: NoticeEntry): ChatModel {
   if (model.notices) return { ...model, notices: [...model.notices, entry] };
   return changeCurrent(model, (room) => appendNotice(room, entry, entry.text));
 }

@@ -319,7 +319,8 @@ function markRead(model: ChatModel): Updated {
   const thread = model.thread as ThreadModel;
   // Until the first page arrives, it is not known where the view will be.
   if (thread.readThrough === undefined) return noEffects(model);
-  const seen = model.focused ? (loggedEntryBefore(thread.entries, viewEnd(thread))?.index ?? 0) : 0;
+  const seen =
+    model.focused && !model.isThreadCovered ? (loggedEntryBefore(thread.entries, viewEnd(thread))?.index ?? 0) : 0;
   const readThrough = Math.max(seen, thread.readThrough);
   const effects = Math.abs(model.time - thread.marked.time) < MARK_MS ? [] : markerOf({ ...thread, readThrough });
   if (effects.length > 0)

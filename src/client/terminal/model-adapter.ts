@@ -2,14 +2,15 @@
 
 import { noEffects, type Updated } from '../model/effects';
 import { scrollTo } from '../model/fetch-messages';
-import { findMessage, isHidden, type RoomEntry } from '../model/messages';
+import { findMessage, isHidden, messagesIn, type RoomEntry } from '../model/messages';
 import type { ChatModel } from '../model/model';
 import type { VisibleMessages } from '../model/read-markers';
 import { changeRoom, notice } from '../model/rooms';
 import { pick } from '../model/run-command';
+import { inThread } from '../model/thread';
 import type { MessageEvent } from '../session/events';
 import { addKill } from './input/editor';
-import { editorOf, type WindowEffect, type WindowState, type WindowUpdated } from './state';
+import { editorOf, focusOf, type WindowEffect, type WindowState, type WindowUpdated } from './state';
 import { paneOf } from './view/layout';
 import { firstVisible, lastVisible, scrollBy, scrolledOrEnd, scrolledTo } from './view/room-view';
 
@@ -27,16 +28,39 @@ export function withChat(before: WindowState, changed: ChatModel | Updated): Win
   return { model: state, effects };
 }
 
+/** Runs a handler that is written for the current room. If a thread is open, the handler works on that instead. */
+export function inFocus<Result extends WindowUpdated | undefined>(
+  state: WindowState,
+  handle: (state: WindowState) => Result,
+): Result {
+  let result!: Result;
+  const { model: chat } = inThread(state.chat, (focused) => {
+    result = handle({ ...state, chat: focused });
+    return noEffects(result?.model.chat ?? focused);
+  });
+  return result && { ...result, model: { ...result.model, chat } };
+}
+
+/** Once a thread's first page has arrived, puts the requested or first unread reply at the top of its pane. */
+export function revealReply(before: ChatModel, state: WindowState): WindowState {
+  const { thread } = state.chat;
+  if (thread?.readThrough === undefined || before.thread?.readThrough !== undefined) return state;
+  const after = thread.highlighted ? thread.highlighted - 1 : thread.divider;
+  const first = messagesIn(thread.entries).find(({ index }) => after !== undefined && index > after);
+  return first ? inFocus(state, (focused) => noEffects(reveal(focused, thread.key, first.index))).model : state;
+}
+
 export function withNotice(state: WindowState, text: string): WindowUpdated {
   return withChat(state, notice(state.chat, text));
 }
 
 /** Syncs the editor with the model: a changed draft becomes an undo step, and a closed room's draft can be pasted with Ctrl-Y. */
 function followDrafts(before: ChatModel, state: WindowState): WindowState {
-  const { current, orphanedDraft } = state.chat;
+  const { orphanedDraft } = state.chat;
+  const current = focusOf(state.chat);
   const isOrphaned = orphanedDraft && orphanedDraft !== before.orphanedDraft;
   const next = isOrphaned ? { ...state, kills: addKill(state.kills, orphanedDraft.text) } : state;
-  if (current.draft === before.current.draft) return next;
+  if (current.draft === focusOf(before).draft) return next;
   return { ...next, editors: new Map(state.editors).set(current.draftId, editorOf(state)) };
 }
 

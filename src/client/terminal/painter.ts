@@ -243,8 +243,9 @@ export class Painter {
       this.fillRow(y, 0, layout.rooms, view.rooms[row]);
       if (layout.rooms > 0) this.fillRow(y, left - 1, 1, bar);
       this.fillRow(y, left, layout.conversation, view.conversation[row]);
-      if (layout.people > 0) this.fillRow(y, right, 1, bar);
+      if (layout.people + layout.thread > 0) this.fillRow(y, right, 1, bar);
       this.fillRow(y, right + 1, layout.people, view.people[row]);
+      this.fillRow(y, right + 1, layout.thread, view.thread[row]);
     }
     const input = rows - view.input.length;
     this.fillRow(input - 1, 0, columns, view.status);

@@ -1,11 +1,15 @@
 /** The terminal window's state on top of the shared chat model: its size, the draft editors, and the open overlay. Pure. */
+
 import { setDraft } from '../model/drafts';
-import type { Effect, Updated } from '../model/effects';
+import { type Effect, noEffects, type Updated } from '../model/effects';
 import type { ChatModel } from '../model/model';
 import type { RoomModel } from '../model/room';
 import { roomsOf } from '../model/rooms';
+import { sectionOf } from '../model/settings';
+import { inThread } from '../model/thread';
 import type { ClusterEvent } from '../session/events';
 import { cursorIn, draftIn, type Editor, editorWith, followDraft, type KillRing } from './input/editor';
+import type { UnreadThreads } from './unread-threads';
 import type { Overlay } from './view/overlay';
 
 export interface Size {
@@ -19,10 +23,13 @@ export interface WindowState {
   /** Each room's editor, keyed by its `draftId`. It is created when the user first types in that room. */
   readonly editors: ReadonlyMap<number, Editor>;
   readonly kills: KillRing;
-  /** The pane that covers the messages (help, cluster status, inbox or search results), if one is open. */
+  /** The pane that covers the messages (help, cluster status, inbox, search results or switcher), if one is open. */
   readonly overlay: Overlay | undefined;
   /** The index of the search result that was last opened. */
   readonly foundAt: number;
+  /** The log positions of the inbox's messages that the user has opened. They stay unread until all before them is read. */
+  readonly opened: readonly number[];
+  readonly unreadThreads: UnreadThreads;
   /** A frozen copy of the room, shown in the copy view (F3). Drawing new messages would clear the user's text selection. */
   readonly bareRoom: RoomModel | undefined;
   /** The latest cluster status report, for the cluster pane (F2), and when it arrived. */
@@ -47,17 +54,34 @@ export type WindowEffect =
 
 export type WindowUpdated = Updated<WindowState, WindowEffect>;
 
+/** The timeline that has the keyboard: the open thread, or else the current room. */
+export function focusOf({ current, thread }: ChatModel): RoomModel {
+  return current.root ? current : (thread ?? current);
+}
+
+/** The open rooms in the order in which they are listed and numbered. */
+export function listedRooms(chat: ChatModel): readonly RoomModel[] {
+  return roomsOf(chat).toSorted((a, b) => sectionOf(chat, a) - sectionOf(chat, b));
+}
+
 /** Returns a room's line editor, synced with the chat model's draft and cursor, which Tab completion may have changed. */
-export function editorOf({ chat, editors }: WindowState, { draftId, draft, cursor } = chat.current): Editor {
+export function editorOf(
+  { chat, editors }: WindowState,
+  { draftId, draft, cursor }: RoomModel = focusOf(chat),
+): Editor {
   const editor = editors.get(draftId);
   return editor ? followDraft(editor, draft, cursor) : editorWith(draft, cursor);
 }
 
 /** Stores a room's editor and copies its draft to the chat model. Also drops the editors of closed rooms. */
-export function withEditor(state: WindowState, editor: Editor, room = state.chat.current): WindowState {
+export function withEditor(state: WindowState, editor: Editor, room = focusOf(state.chat)): WindowState {
   if (editor === editorOf(state, room)) return state;
-  const chat = setDraft(state.chat, draftIn(editor), cursorIn(editor), room);
+  const store = (model: ChatModel) => setDraft(model, draftIn(editor), cursorIn(editor), room);
+  const chat = room.root ? inThread(state.chat, (model) => noEffects(store(model))).model : store(state.chat);
   const open = new Set(roomsOf(chat).map(({ draftId }) => draftId));
-  const editors = new Map([...state.editors].filter(([id]) => open.has(id))).set(room.draftId, editor);
+  const editors = new Map([...state.editors].filter(([id]) => open.has(id) || id === chat.thread?.roomId)).set(
+    room.draftId,
+    editor,
+  );
   return { ...state, chat, editors };
 }

@@ -10,7 +10,8 @@ import { answeredBy, changeMessages } from '../model/message-changes';
 import type { ChatModel } from '../model/model';
 import { onEvent } from '../model/on-event';
 import { onPreferenceSet, type PreferenceResult } from '../model/preferences';
-import { findRoom, notice, viewerOf } from '../model/rooms';
+import { withNotice as addNotice, findRoom, notice, viewerOf } from '../model/rooms';
+import { closeThread, inThread } from '../model/thread';
 import { afterChange, type Opening, onFocus, onTick, opening } from '../model/update';
 import type { ClientEvent, RoomEvent } from '../session/events';
 import { clusterLines } from '../text/cluster';
@@ -19,10 +20,12 @@ import { EMPTY_KILL_RING } from './input/editor';
 import type { Key, Mouse } from './input/keys';
 import { type EditedDraft, onEditedDraft, onKey, onPaste } from './input/on-key';
 import { onMouse } from './input/on-mouse';
-import { visibleIn, withChat, withNotice } from './model-adapter';
-import type { Size, WindowState, WindowUpdated } from './state';
-import { paneOf } from './view/layout';
-import { endClusterQuery, onCluster, queryCluster } from './view/overlay';
+import { onLookup } from './input/switcher';
+import { revealReply, visibleIn, withChat, withNotice } from './model-adapter';
+import { focusOf, type Size, type WindowState, type WindowUpdated } from './state';
+import { NO_UNREAD_THREADS, onUnreadThreads, refreshUnreadThreads } from './unread-threads';
+import { layoutOf, paneOf } from './view/layout';
+import { endClusterQuery, onCluster, openInbox, queryCluster } from './view/overlay';
 import { noticeWidth } from './view/room-view';
 import { hasConnectionProblem } from './view/status';
 
@@ -52,6 +55,8 @@ export function openWindow(options: Opening, size: Size, time: number): WindowUp
     kills: EMPTY_KILL_RING,
     overlay: undefined,
     foundAt: 0,
+    opened: [],
+    unreadThreads: NO_UNREAD_THREADS,
     bareRoom: undefined,
     servers: undefined,
     roomNumber: undefined,
@@ -62,17 +67,42 @@ export function openWindow(options: Opening, size: Size, time: number): WindowUp
 
 export function update(before: WindowState, event: WindowEvent): WindowUpdated {
   const now = 'time' in event ? { ...before, chat: { ...before.chat, time: event.time } } : before;
-  return andThen(handle(now, event), (handled) => {
+  const updated = andThen(now.chat.thread ? handleWithThread(now, event) : handle(now, event), (handled) => {
     const isOver = handled.overlay?.type === 'found' && !handled.chat.search;
     const state = isOver ? { ...handled, overlay: undefined } : handled;
-    const covered = state.overlay !== undefined || state.bareRoom !== undefined;
-    const chat = covered === state.chat.covered ? state.chat : { ...state.chat, covered };
+    const chat = withCoverage(state);
     const cause = event.type === 'client' ? event.event : undefined;
     const after = afterChange(before.chat, chat, visibleIn(state), cause);
     const shown = withChat(state, after);
     if (!after.effects.some(({ type }) => type === 'reveal')) return shown;
     // The room has opened at its first unread message, so other messages are visible now.
     return andThen(shown, (next) => withChat(next, afterChange(after.model, next.chat, visibleIn(next), cause)));
+  });
+  return andThen(updated, refreshUnreadThreads);
+}
+
+/** Tells the model which timelines the user cannot see, so that their messages stay unread. */
+function withCoverage(state: WindowState): ChatModel {
+  const { chat } = state;
+  const isThreadCovered = state.overlay !== undefined || state.bareRoom !== undefined;
+  const covered =
+    isThreadCovered ||
+    chat.wantedThread !== undefined ||
+    (chat.thread?.key === chat.current.key && layoutOf(state).thread === 0);
+  return covered === chat.covered && isThreadCovered === chat.isThreadCovered
+    ? chat
+    : { ...chat, covered, isThreadCovered };
+}
+
+/** Handles an event while a thread is open. Notices go to the thread, because its room may be hidden. */
+function handleWithThread(before: WindowState, event: WindowEvent): WindowUpdated {
+  return andThen(handle({ ...before, chat: { ...before.chat, notices: [] } }, event), (state) => {
+    const { notices = [], ...chat } = state.chat;
+    const isOpen = chat.thread?.roomId === chat.current.draftId;
+    const shown = inThread(isOpen ? chat : closeThread(chat), (focused) =>
+      noEffects(notices.reduce(addNotice, focused)),
+    );
+    return noEffects(revealReply(before.chat, { ...state, chat: shown.model }));
   });
 }
 
@@ -85,7 +115,7 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
   const { chat } = state;
   switch (event.type) {
     case 'client':
-      return onClientEvent(state, event.event);
+      return onLookup(state, event.event) ?? onUnreadThreads(state, event.event) ?? onClientEvent(state, event.event);
     case 'key':
       return onKey(state, event.key);
     case 'mouse':
@@ -114,14 +144,15 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
     const shown = onCluster(state, event);
     return shown ? noEffects(shown) : withNotice(state, clusterLines(event, noticeWidth(paneOf(state))).join('\n'));
   }
-  const { model, effects } = onEvent(chat, event);
-  const hint = keyHint(chat, event);
+  // A list of messages, such as the pins, is printed in the room, which a thread may hide.
+  const { model, effects } = onEvent(event.type === 'answer' && event.messages ? closeThread(chat) : chat, event);
+  if (event.type === 'inbox') return noEffects(openInbox({ ...state, chat: model }));
+  const hint = keyHint(model, event);
   return withChat(windowAfter(state, event), { model: hint ? notice(model, hint) : model, effects });
 }
 
 /** Applies a session event to the parts of the window's state that are outside the chat model. */
 function windowAfter(state: WindowState, event: ClientEvent): WindowState {
-  if (event.type === 'inbox') return { ...state, overlay: { type: 'inbox', at: 0, top: 0 } };
   if (event.type === 'error') return endClusterQuery(state, event.id);
   const isDeletion = event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased');
   return isDeletion ? purgeDeleted(state, event) : state;
@@ -129,6 +160,8 @@ function windowAfter(state: WindowState, event: ClientEvent): WindowState {
 
 /** A notice that names the key with which the user can act on an event; undefined if there is no such key. */
 function keyHint(chat: ChatModel, event: ClientEvent): string | undefined {
+  if (event.type === 'answer' && event.what === 'absent' && chat.outsiders)
+    return `Alt-V invites ${chat.outsiders.nicks.join(', ')}`;
   if (event.type === 'invited' && (event.link ?? event.token))
     return `F3 lets you copy the ${event.token ? 'token' : 'link'}`;
   if (event.type !== 'message' || event.invitation === undefined) return undefined;
@@ -142,6 +175,7 @@ function purgeDeleted(state: WindowState, event: RoomEvent): WindowState {
   const room = findRoom(chat, event.room);
   const editors = new Map(state.editors);
   if (room && answeredBy(room, event)?.author === chat.person) editors.delete(room.draftId);
+  if (chat.thread && answeredBy(chat.thread, event)?.author === chat.person) editors.delete(chat.thread.draftId);
   const isFrozen = bareRoom && bareRoom.key === room?.key;
-  return { ...state, editors, bareRoom: isFrozen ? changeMessages(chat, event).current : bareRoom };
+  return { ...state, editors, bareRoom: isFrozen ? focusOf(changeMessages(chat, event)) : bareRoom };
 }

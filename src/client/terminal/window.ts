@@ -251,7 +251,7 @@ class ChatWindow {
           openInBrowser(effect.address, process.env, (text) => this.notice(text));
           break;
         case 'upload':
-          this.upload(effect.room, effect.path).catch(this.onFileError);
+          this.upload(effect).catch(this.onFileError);
           break;
         case 'save':
           this.save(effect.file, effect.path).catch(this.onFileError);
@@ -271,10 +271,14 @@ class ChatWindow {
     }
   }
 
-  private async upload(room: string, typed: string): Promise<void> {
-    const file = await fileAt(pathOf(typed));
+  private async upload({
+    type,
+    path,
+    ...destination
+  }: Extract<WindowEffect, { readonly type: 'upload' }>): Promise<void> {
+    const file = await fileAt(pathOf(path));
     this.uploads += 1;
-    this.client.transfers.upload({ ...file, room }, `upload ${this.uploads}`);
+    this.client.transfers.upload({ ...file, ...destination }, `upload ${this.uploads}`);
   }
 
   private async save({ id, name, bytes }: Attachment, typed: string): Promise<void> {

@@ -4,7 +4,7 @@ import { fold, isConversation } from '../../../chat/names';
 import { type Action, post as postCommand, say, sendQuery } from '../../commands/actions';
 import { isCommand } from '../../commands/input';
 import { MESSAGE_COMMANDS, messageCommand } from '../../commands/table';
-import { countsOf } from '../../model/attention';
+import { addOutsiders, countsOf } from '../../model/attention';
 import { cancelCompletion, complete } from '../../model/completion';
 import { keepOrphanedDraft } from '../../model/drafts';
 import { andThen, noEffects, type Updated } from '../../model/effects';
@@ -12,13 +12,17 @@ import { fetchNearestGap } from '../../model/fetch-messages';
 import { goToFirstUnread } from '../../model/goto';
 import { lastMessageOf, messagesIn } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
-import { changeRoom, findRoom, notice, roomsOf, showNeighbour, showRoom, viewerOf } from '../../model/rooms';
+import { jumpToLatest } from '../../model/read-markers';
+import type { RoomModel } from '../../model/room';
+import { changeRoom, findRoom, notice, roomsOf, showRoom, viewerOf } from '../../model/rooms';
 import { beginCommand, enter, pick, quit, run, tooLong } from '../../model/run-command';
+import { closeThread, openThread, setInRoom, toggleFollow } from '../../model/thread';
 import { markAllRead } from '../../model/unread';
 import { isInCodeBlock } from '../../text/code';
 import { isOfOthers } from '../../text/relevance';
-import { pickNext, scroll, withChat, withNotice } from '../model-adapter';
-import { editorOf, type WindowState, type WindowUpdated, withEditor } from '../state';
+import { inFocus, pickNext, scroll, withChat, withNotice } from '../model-adapter';
+import { editorOf, focusOf, listedRooms, type WindowState, type WindowUpdated, withEditor } from '../state';
+import { unreadThreadsIn } from '../unread-threads';
 import { inputWidth } from '../view/input-view';
 import { pageOf } from '../view/layout';
 import { onOverlayKey, openCluster, uncover } from '../view/overlay';
@@ -36,6 +40,7 @@ import {
   replaceDraft,
 } from './editor';
 import { chordOf, type Key } from './keys';
+import { openSwitcher, setTyped } from './switcher';
 
 /** A draft that the person edited in their own editor. */
 export interface EditedDraft {
@@ -54,7 +59,11 @@ export function onKey(state: WindowState, key: Key): WindowUpdated {
   if (!state.bareRoom) return dispatchKey(state, key);
   // In the copy view (F3), Up and Down scroll too, because many terminals send them for the mouse wheel.
   const rows = { pageup: pageOf(state), pagedown: -pageOf(state), up: 1, down: -1 }[name];
-  if (rows !== undefined) return andThen(scroll(state, rows), (next) => noEffects(showCopyView(next)));
+  if (rows !== undefined)
+    return andThen(
+      inFocus(state, (focused) => scroll(focused, rows)),
+      (next) => noEffects(showCopyView(next)),
+    );
   // Any other key leaves the copy view (F3) and then has its usual effect, so that the user sees the result.
   const back = { ...state, bareRoom: undefined };
   return name === 'f3' || name === 'escape' ? noEffects(back) : dispatchKey(back, key);
@@ -62,7 +71,7 @@ export function onKey(state: WindowState, key: Key): WindowUpdated {
 
 /** F3: shows only the room's messages, without panes, so that they can be selected with the mouse. */
 function showCopyView(state: WindowState): WindowState {
-  return { ...state, bareRoom: state.chat.current };
+  return { ...state, bareRoom: focusOf(state.chat) };
 }
 
 /** Passes a key to the first handler that uses it: an overlay, a prompt, completion, the window, or the draft's editor. */
@@ -71,15 +80,16 @@ function dispatchKey(before: WindowState, key: Key): WindowUpdated {
   const state = { ...before, quitWarned: false };
   const special =
     (state.overlay && onOverlayKey(state, state.overlay, key)) ??
-    onEditorKey(state, key) ??
-    onPromptKey(state, key) ??
+    inFocus(state, (focused) => onEditorKey(focused, key) ?? onPromptKey(focused, key)) ??
     onRoomNumberKey(state, key) ??
-    onCompletionKey(state, key);
+    inFocus(state, (focused) => onCompletionKey(focused, key));
   if (special) return special;
   // Any other key accepts the text that is shown: the candidate of a completion, or the match of a search.
   const editor = acceptMatch(editorOf(state));
   const accepted = withEditor({ ...state, chat: { ...state.chat, menu: undefined }, roomNumber: undefined }, editor);
-  const done = onWindowKey(withEditor(accepted, endAction(editor)), key);
+  const ready = withEditor(accepted, endAction(editor));
+  const done =
+    onThreadKey(ready, key) ?? onRoomKey(ready, key) ?? inFocus(ready, (focused) => onWindowKey(focused, key));
   if (done) return { ...done, model: uncover(state, done.model, key) };
   return noEffects(onDraftKey(accepted, key));
 }
@@ -129,9 +139,9 @@ function onRoomNumberKey(state: WindowState, key: Key): WindowUpdated | undefine
 }
 
 function showNumber(state: WindowState, digits: string): WindowUpdated {
-  const room = roomsOf(state.chat)[Number(digits) - 1];
+  const room = listedRooms(state.chat)[Number(digits) - 1];
   return room
-    ? withChat(state, showRoom(state.chat, room.key))
+    ? withChat(state, showRoom(closeThread(state.chat), room.key))
     : withNotice(state, `there is no room number ${Number(digits)}`);
 }
 
@@ -142,13 +152,63 @@ function onCompletionKey(state: WindowState, { name, ctrl, meta, shift }: Key): 
   return name === 'escape' && chat.menu ? withChat(state, cancelCompletion(chat)) : undefined;
 }
 
-/** Handles the window's own shortcuts. @returns undefined if the key should go to the draft's editor */
+/** Handles the shortcuts of an open thread. */
+function onThreadKey(state: WindowState, key: Key): WindowUpdated | undefined {
+  const { chat } = state;
+  if (!chat.thread) return undefined;
+  switch (chordOf(key)) {
+    case 'escape':
+      return isAlarmShown(chat) ? undefined : withChat(state, closeThread(chat));
+    case 'M-s':
+      return withChat(state, setInRoom(chat, !chat.thread.inRoom));
+    case 'M-i':
+      return withChat(state, toggleFollow(chat));
+    case 'M-end':
+      return inFocus(state, (focused) => scroll(focused, Number.NEGATIVE_INFINITY));
+    default:
+      return undefined;
+  }
+}
+
+/** Handles the shortcuts that move between or within rooms. */
+function onRoomKey(state: WindowState, key: Key): WindowUpdated | undefined {
+  const chat = closeThread(state.chat);
+  const chord = chordOf(key);
+  if (/^M-[1-9]$/.test(chord)) {
+    return withChat(state, showRoom(chat, (listedRooms(chat)[Number(chord.slice(2)) - 1] ?? chat.current).key));
+  }
+  switch (chord) {
+    case 'C-k':
+      return focusOf(state.chat).draft === '' ? openSwitcher(state) : undefined;
+    case 'M-k':
+      return openSwitcher(state);
+    case 'C-n':
+    case 'M-down':
+      return withChat(state, showRoom(chat, roomsAfterCurrent(chat)[0]?.key ?? ''));
+    case 'C-p':
+    case 'M-up':
+      return withChat(state, showRoom(chat, roomsAfterCurrent(chat).at(-2)?.key ?? ''));
+    case 'M-/':
+      return withChat(state, showRoom(chat, chat.previous));
+    case 'M-a':
+      return showNextUnread(state);
+    case 'M-g':
+      return withChat(state, acceptInvitation(chat));
+    case 'M-n':
+      return withChat(state, goToFirstUnread(chat));
+    case 'M-end':
+      return withChat(state, jumpToLatest(chat));
+    default:
+      return undefined;
+  }
+}
+
+/** Handles the window's other shortcuts. @returns undefined if the key should go to the draft's editor */
 function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
   const { chat } = state;
   const chord = chordOf(key);
-  if (/^M-[1-9]$/.test(chord)) {
-    return withChat(state, showRoom(chat, (roomsOf(chat)[Number(chord.slice(2)) - 1] ?? chat.current).key));
-  }
+  // In a draft, Alt-U makes a word upper case.
+  if (chord === 'M-u' && chat.current.draft !== '') return undefined;
   const forMessage = MESSAGE_COMMANDS.find((one) => chord === `M-${one.key}`);
   if (forMessage) return withChat(state, beginCommand(chat, forMessage));
   if ((key.shift || key.ctrl) && (key.name === 'up' || key.name === 'down'))
@@ -158,22 +218,8 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
       return editLastMessage(state);
     case 'M-home':
       return scroll(state, Number.POSITIVE_INFINITY);
-    case 'M-end':
-      return scroll(state, Number.NEGATIVE_INFINITY);
-    case 'C-n':
-    case 'M-down':
-      return withChat(state, showNeighbour(chat, 1));
-    case 'C-p':
-    case 'M-up':
-      return withChat(state, showNeighbour(chat, -1));
-    case 'M-/':
-      return withChat(state, showRoom(chat, chat.previous));
-    case 'M-a':
-      return withChat(state, showNextUnread(chat));
-    case 'M-g':
-      return withChat(state, acceptInvitation(chat));
-    case 'M-n':
-      return withChat(state, goToFirstUnread(chat));
+    case 'M-v':
+      return withChat(state, addOutsiders(chat));
     case 'M-t':
       return withChat(state, nextTimestamps(chat));
     case 'C-d':
@@ -222,14 +268,16 @@ function editLastMessage(state: WindowState): WindowUpdated | undefined {
   return withChat(state, beginCommand(pick(chat, undefined), messageCommand('Edit')));
 }
 
-/** Enter: submits the draft and adds it to the input history. With an empty draft, fetches messages missing from the view. */
+/** Enter: submits the draft and adds it to the input history. Without a draft, loads a gap or opens the selected thread. */
 function onEnter(state: WindowState): WindowUpdated {
   const editor = editorOf(state);
   // Ignore Enter while a paste awaits confirmation.
   if (editor.prompt) return noEffects(state);
-  const { draft, draftId } = state.chat.current;
+  const { draft, draftId, name, highlighted, root } = state.chat.current;
   if (isInCodeBlock(draft)) return noEffects(onDraftKey(state, { name: 'return', meta: true }));
   const entered = withEditor(state, enterLine(editor));
+  if (draft === '' && highlighted && !root)
+    return withChat(state, openThread(pick(state.chat, undefined), name, highlighted));
   if (draft.trim() === '') return withChat(entered, fetchNearestGap(entered.chat) ?? entered.chat);
   const done = enter(state.chat);
   const { current } = done.model;
@@ -237,16 +285,25 @@ function onEnter(state: WindowState): WindowUpdated {
   return withChat(isRefused ? state : entered, done);
 }
 
-/** Shows the next room with a mention, or else with unread messages. The current room is considered last. */
-function showNextUnread(chat: ChatModel): Updated {
-  const rooms = roomsOf(chat);
-  const at = rooms.indexOf(chat.current);
-  const all = [...rooms.slice(at + 1), ...rooms.slice(0, at + 1)];
-  const next = all.find((room) => countsOf(room).mentions > 0) ?? all.find((room) => countsOf(room).unread > 0);
-  if (!next) return noEffects(chat);
-  const shown = showRoom(chat, next.key);
-  // If that room is scrolled up, its unread messages are off screen, so jump to the first one.
-  return next.scrolled ? goToFirstUnread(shown) : noEffects(shown);
+/** All listed rooms, starting after the current one and ending with it. */
+function roomsAfterCurrent(chat: ChatModel): readonly RoomModel[] {
+  const rooms = listedRooms(chat);
+  const next = rooms.indexOf(chat.current) + 1;
+  return [...rooms.slice(next), ...rooms.slice(0, next)];
+}
+
+/** Alt-A: shows the next room with a mention, or else a followed thread with unread replies, or else a room with unread messages. */
+function showNextUnread(state: WindowState): WindowUpdated {
+  const rooms = roomsAfterCurrent(state.chat).filter((room) => countsOf(room).unread + countsOf(room).mentions > 0);
+  const mentioned = rooms.find(({ mentions }) => mentions > 0);
+  const [thread] = mentioned ? [] : rooms.flatMap(({ key }) => unreadThreadsIn(state, key));
+  if (thread) return withChat(state, openThread(state.chat, thread.room, thread.root));
+  const next = mentioned ?? rooms.find(({ unread }) => unread > 0);
+  if (!next)
+    return inFocus(state, (focused) => (focused.chat.thread ? scroll(focused, -pageOf(state)) : noEffects(focused)));
+  const shown = showRoom(closeThread(state.chat), next.key);
+  // The unread messages are off screen if the room is scrolled, or if it was shown already.
+  return withChat(state, next.scrolled || next === state.chat.current ? goToFirstUnread(shown) : shown);
 }
 
 /** Alt-G: joins the room of the selected invitation, or else of the latest invitation to a room that is not open yet. */
@@ -284,6 +341,7 @@ function onDraftKey(state: WindowState, key: Key): WindowState {
 export function onPaste(before: WindowState, text: string): WindowUpdated {
   const state = { ...before, quitWarned: false, bareRoom: undefined };
   const pasted = cleanText(text);
+  if (state.overlay?.type === 'switcher') return setTyped(state, state.overlay, state.overlay.typed + pasted);
   const editor = editorOf(state);
   if (draftUnits(editor) + pasted.length <= MAX_DRAFT_UNITS) return noEffects(withEditor(state, paste(editor, pasted)));
   return withNotice(state, `the paste is too long: ${pasted.length} characters, at most ${MAX_DRAFT_UNITS}`);
@@ -292,7 +350,7 @@ export function onPaste(before: WindowState, text: string): WindowUpdated {
 export function onEditedDraft(before: WindowState, { room: name, text, problem }: EditedDraft): WindowUpdated {
   const state = problem === '' ? before : { ...before, chat: notice(before.chat, problem) };
   if (text === undefined) return noEffects(state);
-  const room = findRoom(state.chat, name);
+  const room = state.chat.thread?.name === name ? state.chat.thread : findRoom(state.chat, name);
   // The room was closed while the editor was open.
   if (!room) return withChat(state, keepOrphanedDraft(state.chat, name, text));
   return noEffects(withEditor(state, replaceDraft(editorOf(state, room), text), room));

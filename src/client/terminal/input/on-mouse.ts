@@ -1,11 +1,13 @@
 /** Mouse handling: the wheel scrolls, and a click opens a room, an inbox item, a search result or a link. Pure. */
 
 import { noEffects } from '../../model/effects';
-import { roomsOf, showRoom } from '../../model/rooms';
+import { showRoom } from '../../model/rooms';
 import { follow } from '../../model/run-command';
-import { scroll, withChat, withNotice } from '../model-adapter';
-import type { WindowState, WindowUpdated } from '../state';
+import { closeThread } from '../../model/thread';
+import { inFocus, scroll, withChat, withNotice } from '../model-adapter';
+import { listedRooms, type WindowState, type WindowUpdated } from '../state';
 import { cellsOf } from '../view/cells';
+import { layoutOf } from '../view/layout';
 import { CODES } from '../view/links';
 import { openListed, scrollOverlay } from '../view/overlay';
 import { ASCII_GLYPHS } from '../view/style';
@@ -20,7 +22,10 @@ export function onMouse(state: WindowState, { type, row, column }: Mouse): Windo
     case 'wheel-up':
     case 'wheel-down': {
       const up = type === 'wheel-up' ? WHEEL_ROWS : -WHEEL_ROWS;
-      return overlay ? scrollOverlay(state, overlay, -up) : scroll(state, up);
+      if (overlay) return scrollOverlay(state, overlay, -up);
+      const { thread } = layoutOf(state);
+      const isBesideThread = thread > 0 && column < state.size.columns - thread;
+      return isBesideThread ? scroll(state, up) : inFocus(state, (focused) => scroll(focused, up));
     }
     case 'drag':
       return withNotice(state, 'to select text, hold Shift (on a Mac, Option) or press F3');
@@ -32,17 +37,21 @@ export function onMouse(state: WindowState, { type, row, column }: Mouse): Windo
 function onClick(state: WindowState, row: number, column: number): WindowUpdated {
   const { chat } = state;
   // Only positions matter here, so the view can be computed with ASCII glyphs, which are as wide as the Unicode ones.
-  const { layout, conversation } = view(state, ASCII_GLYPHS);
+  const { layout, conversation, thread } = view(state, ASCII_GLYPHS);
   const at = row - 1 - layout.banner;
   if (at < 0 || at >= layout.height) return noEffects(state);
   if (column < layout.rooms) {
-    const room = roomsOf(chat)[firstListedRoom(chat, layout.height) + at];
-    return withChat(state, room ? showRoom({ ...chat, menu: undefined }, room.key) : chat);
+    const room = listedRooms(chat)[firstListedRoom(chat, layout.height) + at];
+    return withChat(state, room ? showRoom({ ...closeThread(chat), menu: undefined }, room.key) : chat);
   }
   const { overlay } = state;
   if (overlay && 'at' in overlay)
     return (at > 0 && openListed(state, overlay, overlay.top + at - 1)) || noEffects(state);
-  const address = linkAt(conversation[at] ?? '', column - (layout.rooms > 0 ? layout.rooms + 1 : 0));
+  const inThread = column - (state.size.columns - layout.thread);
+  const address =
+    inThread >= 0
+      ? linkAt(thread[at] ?? '', inThread)
+      : linkAt(conversation[at] ?? '', column - (layout.rooms > 0 ? layout.rooms + 1 : 0));
   return address === '' ? noEffects(state) : withChat(state, follow(chat, address));
 }
 

@@ -1,8 +1,10 @@
 /** Renders the input area at the bottom of the window: the draft, and above it any open prompt. Pure. */
 
+import type { ThreadModel } from '../../model/thread';
 import { placeOf, printedRow, rowsOfText, type ScreenPosition } from '../input/draft';
 import {
   type Editor,
+  editorWith,
   type HistorySearch,
   MAX_PASTED_MESSAGES,
   type PastePrompt,
@@ -31,8 +33,8 @@ export function inputWidth({ columns }: Size): number {
 
 /** The rows of the input. The row with the cursor is always visible. */
 export function inputView(state: WindowState, glyphs: Glyphs): InputView {
-  const { size } = state;
-  const editor = editorOf(state);
+  const { size, overlay } = state;
+  const editor = overlay?.type === 'switcher' ? editorWith(overlay.typed, overlay.typed.length) : editorOf(state);
   const { before, after } = visibleDraft(editor);
   const text = [...before, ...after];
   const rows = rowsOfText(text, inputWidth(size));
@@ -60,10 +62,20 @@ function promptRows(state: WindowState, editor: Editor): readonly string[] {
 }
 
 /** The prompt's text in several lengths, longest first. The first one that fits is shown. */
-function promptTexts({ roomNumber }: WindowState, { prompt }: Editor): readonly string[] {
+function promptTexts({ roomNumber, overlay, chat }: WindowState, { prompt }: Editor): readonly string[] {
   if (roomNumber !== undefined) return roomNumberTexts(roomNumber);
-  if (!prompt) return [];
+  if (overlay?.type === 'switcher') return [' Type a few letters of a room, a person or an action', ' Go to'];
+  if (!prompt) return chat.thread ? threadTexts(chat.thread) : [];
   return prompt.type === 'paste' ? pasteTexts(prompt) : searchTexts(prompt);
+}
+
+function threadTexts({ inRoom, isFollowed }: ThreadModel): readonly string[] {
+  const [room, follow] = [inRoom, isFollowed].map((isOn) => (isOn ? '[x]' : '[ ]'));
+  return [
+    ` Reply | ${room} also send to the room: Alt-S | ${follow} follow: Alt-I | Esc closes`,
+    ` Reply | ${room} to room: Alt-S | ${follow} follow: Alt-I | Esc`,
+    ` Reply${inRoom ? ', also to room' : ''} | Esc closes`,
+  ];
 }
 
 function roomNumberTexts(digits: string): readonly string[] {

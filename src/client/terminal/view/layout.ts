@@ -12,6 +12,8 @@ export interface Layout {
   readonly rooms: number;
   readonly people: number;
   readonly conversation: number;
+  /** The open thread, if it fits beside the room. Otherwise it is shown in place of the room. */
+  readonly thread: number;
   /** Rows of the banner, between the title and the panes. */
   readonly banner: number;
   /** Rows of the panes. Below them are the status line and the input. */
@@ -20,6 +22,8 @@ export interface Layout {
 
 /** The minimum width of the message pane. To keep it, the list of people is hidden first, and then the list of rooms. */
 const MIN_CONVERSATION = 60;
+/** The minimum width of a room and of a thread that are side by side. */
+const MIN_BESIDE = 50;
 /** The width of a side list (rooms or people), in columns. */
 const LIST_WIDTH = 16;
 /** The width of the vertical line between two panes, in columns. */
@@ -27,7 +31,7 @@ const SEPARATOR = 1;
 /** One row for the title, one for the status line. */
 const FIXED_ROWS = 2;
 /** Placeholder styling for measuring messages. Their height in rows does not depend on colours or glyphs. */
-const UNSTYLED = { glyphs: ASCII_GLYPHS, theme: 'none', nicks: [] } as const;
+const UNSTYLED = { glyphs: ASCII_GLYPHS, theme: 'none', nicks: [], unreadThreads: [] } as const;
 
 /** @param inputRows how many rows the input has, if the caller knows it already */
 export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_GLYPHS).rows.length): Layout {
@@ -39,16 +43,20 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
   // Direct messages have no list of people.
   const hasPeople = current.key !== NO_ROOM && !isConversation(current.key);
   const rooms = lists >= 1 && panes !== 'off' ? LIST_WIDTH : 0;
-  const people = lists >= 2 && panes === 'on' && hasPeople ? LIST_WIDTH : 0;
+  const people = lists >= 2 && panes === 'on' && hasPeople && !state.chat.thread ? LIST_WIDTH : 0;
   const separators = (rooms > 0 ? SEPARATOR : 0) + (people > 0 ? SEPARATOR : 0);
-  const conversation = Math.max(4, columns - rooms - people - separators);
+  const rest = Math.max(4, columns - rooms - people - separators);
+  const half = Math.floor((rest - SEPARATOR) / 2);
+  const thread = state.chat.thread && !state.overlay && half >= MIN_BESIDE ? half : 0;
+  const conversation = thread > 0 ? rest - SEPARATOR - thread : rest;
   const banner = hasConnectionProblem(state.chat) && rows >= BANNER_FROM_ROWS ? 1 : 0;
   const height = Math.max(1, rows - FIXED_ROWS - banner - inputRows);
-  return { rooms, people, conversation, banner, height };
+  return { rooms, people, conversation, thread, banner, height };
 }
 
 /** The size and settings of the message pane. To draw it, the caller adds the real glyphs and colours. */
-export function paneOf(state: WindowState, { conversation: width, height }: Layout = layoutOf(state)): Pane {
+export function paneOf(state: WindowState, { conversation, thread, height }: Layout = layoutOf(state)): Pane {
+  const width = (state.chat.current.root && thread) || conversation;
   const { preferences, time: now, position, person } = state.chat;
   const { timestamps, joins } = preferences;
   return { ...viewerOf(state.chat), width, height, now, timestamps, joins, position, person, ...UNSTYLED };

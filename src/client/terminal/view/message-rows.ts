@@ -9,7 +9,7 @@ import { markLinks } from '../../text/links';
 import { type Block, blocksOf, type Span } from '../../text/markdown';
 import { cellsOf, graphemes, printable, wrap } from './cells';
 import { withLinks } from './links';
-import { CODE_STYLES, type Glyphs, SGR } from './style';
+import { ACCENT_STYLES, CODE_STYLES, type Glyphs, SGR } from './style';
 
 /** The layout parameters for rendering a message. */
 export interface Frame {
@@ -25,6 +25,8 @@ export interface Frame {
 /** During wrapping, a style change is encoded as one zero-width character, whose code is `PLAIN` plus the flags below. */
 const PLAIN = 0x80;
 const [BOLD, ITALIC, CODE, DIM, STRIKE] = [1, 2, 4, 8, 16];
+/** No flag is left for mentions, so they use a combination that Markdown cannot produce. */
+const MENTION = CODE | DIM;
 const STYLE_MARKS = /[\u0080-\u009f]/g;
 /** The rendered rows are cached for messages of at least this many UTF-16 units. */
 const MIN_CACHED_UNITS = 200;
@@ -47,6 +49,7 @@ export function messageRows(message: DisplayedMessage, frame: Frame): readonly s
 export function withStyles(row: string, theme: ThemeName, after: string): string {
   return row.replace(STYLE_MARKS, (mark) => {
     const flags = mark.charCodeAt(0) - PLAIN;
+    if (flags === MENTION) return SGR.reset + after + ACCENT_STYLES[theme];
     const styles = [SGR.bold, SGR.italic, CODE_STYLES[theme], SGR.dim, SGR.strike].filter((_, at) => flags & (1 << at));
     return SGR.reset + after + styles.join('');
   });
@@ -55,7 +58,10 @@ export function withStyles(row: string, theme: ThemeName, after: string): string
 function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
   const { head, margin, width, isUnfolded } = frame;
   const short = isUnfolded ? undefined : folded(message.text);
-  const lines = linesOf(blocksOf(message.deleted ? shownText(message) : (short?.start ?? message.text)), frame.glyphs);
+  const lines = linesOf(
+    blocksOf(message.deleted ? shownText(message) : (short?.start ?? message.text), message.mentions),
+    frame.glyphs,
+  );
   const last = lines.at(-1);
   if (message.edited && !message.deleted && !short) {
     if (last && !last.isCode) lines[lines.length - 1] = { ...last, text: `${last.text} ${styled('(edited)', DIM)}` };
@@ -128,13 +134,15 @@ function linesOf(blocks: readonly Block[], glyphs: Glyphs): TextLine[] {
 }
 
 /** Renders a span. A link's URL is printed after its label, because a terminal may have no other way to reveal it. */
-function spanText({ text, bold, italic, strike, code, href }: Span, at: number, all: readonly Span[]): string {
+function spanText({ text, bold, italic, strike, code, href, mention }: Span, at: number, all: readonly Span[]): string {
   const address =
     href !== undefined && href !== text && all[at + 1]?.href !== href ? ` (${markLinks(printable(href))})` : '';
   return (
     styled(
       markLinks(printable(text)),
-      (bold ? BOLD : 0) | (italic ? ITALIC : 0) | (strike ? STRIKE : 0) | (code ? CODE : 0),
+      mention !== undefined
+        ? MENTION
+        : (bold ? BOLD : 0) | (italic ? ITALIC : 0) | (strike ? STRIKE : 0) | (code ? CODE : 0),
     ) + address
   );
 }

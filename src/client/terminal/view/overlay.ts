@@ -1,18 +1,21 @@
-/** Rendering and key handling for the panes that cover the messages: help (F1), cluster (F2), inbox (F4) and search results. Pure. */
+/** Rendering and key handling for the panes that cover the messages: help, cluster, inbox, search results and switcher. Pure. */
 
 import { roomLabel } from '../../../chat/names';
+import { formatReplyCount } from '../../../chat/replies';
 import { counted, formatDuration } from '../../../lib/format';
-import { inboxItems, openItem } from '../../model/attention';
+import { type InboxItem, inboxItems, openItem } from '../../model/attention';
 import { noEffects, sendQuery } from '../../model/effects';
 import { shownNick } from '../../model/messages';
 import { continueSearch, foundItems, openFound } from '../../model/search';
+import { closeThread } from '../../model/thread';
 import type { ClusterEvent, StatusEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
-import { clockOf, dateOf, dateTimeOf, isSameDay } from '../../text/dates';
+import { clockOf, dateOf, isSameDay } from '../../text/dates';
 import { botMark, formatFound, foundParts, quotation } from '../../text/events';
-import type { Key } from '../input/keys';
+import { chordOf, type Key } from '../input/keys';
+import { onSwitcherKey, type Switcher, switcherChoices } from '../input/switcher';
 import { withChat } from '../model-adapter';
-import type { WindowState, WindowUpdated } from '../state';
+import { focusOf, type WindowState, type WindowUpdated } from '../state';
 import { cellsOf, padTo, printableLine, truncate, wrap } from './cells';
 import { helpRows } from './help';
 import { type Layout, layoutOf, pageOf } from './layout';
@@ -25,16 +28,20 @@ export type Overlay =
   /** `isRequested`: whether a cluster status query is in flight. */
   | { readonly type: 'cluster'; readonly top: number; readonly isRequested: boolean }
   /** The inbox or the search results. `at`: the index of the selected item. */
-  | { readonly type: 'inbox' | 'found'; readonly top: number; readonly at: number };
+  | { readonly type: 'inbox' | 'found'; readonly top: number; readonly at: number }
+  | Switcher;
 
 /** The indent for the continuation rows of a wrapped line. */
 const MARGIN = ' '.repeat(4);
 /** The width of the inbox's room name column, in terminal cells. */
 const NAME_CELLS = 16;
+/** The width of the switcher's labels, in terminal cells. */
+const LABEL_CELLS = 32;
 const KEY_HINTS = {
   help: 'Esc or F1 closes',
   cluster: 'Esc or F2 closes',
   inbox: 'Up and Down select, Enter opens, Esc closes',
+  switcher: 'Up and Down select, Enter opens, Esc closes',
   found: 'Enter jumps to the message, /search returns here',
 };
 
@@ -80,14 +87,23 @@ export function endClusterQuery(state: WindowState, id: string | undefined): Win
 }
 
 /** Handles the keys that close, scroll or select in an overlay. @returns undefined for all other keys */
-export function onOverlayKey(
+export function onOverlayKey(state: WindowState, overlay: Overlay, key: Key): WindowUpdated | undefined {
+  if (overlay.type !== 'switcher' || (key.ctrl && KEEPING_KEYS.has(key.name ?? '')))
+    return onNavigationKey(state, overlay, key);
+  const by = { 'C-n': 1, 'C-p': -1, tab: key.shift ? -1 : 1 }[chordOf(key)];
+  if (by) return scrollOverlay(state, overlay, by);
+  return onNavigationKey(state, overlay, key) ?? onSwitcherKey(state, overlay, key);
+}
+
+function onNavigationKey(
   state: WindowState,
   overlay: Overlay,
   { name = '', ctrl, meta }: Key,
 ): WindowUpdated | undefined {
   if (ctrl || meta) return undefined;
   if (CLOSING_KEYS.has(name)) return noEffects({ ...state, overlay: undefined });
-  const isEnter = (name === 'return' || name === 'enter') && state.chat.current.draft === '';
+  const isEnter =
+    (name === 'return' || name === 'enter') && (overlay.type === 'switcher' || focusOf(state.chat).draft === '');
   const opened = isEnter && 'at' in overlay && openListed(state, overlay, overlay.at);
   if (opened) return opened;
   const [page, all] = [pageOf(state), Number.POSITIVE_INFINITY];
@@ -95,12 +111,35 @@ export function onOverlayKey(
   return by === undefined ? undefined : scrollOverlay(state, overlay, by);
 }
 
-/** Closes the inbox or the search results, and jumps to the item at index `at`. @returns undefined if there is no such item */
-export function openListed(state: WindowState, { type }: Overlay, at: number): WindowUpdated | undefined {
-  const { chat } = state;
-  const [item, found] = [inboxItems(chat)[at], foundItems(chat)[at]];
-  const opened = type === 'inbox' ? item && openItem(chat, item) : found && openFound(chat, found);
-  return opened && withChat({ ...state, overlay: undefined, foundAt: type === 'found' ? at : state.foundAt }, opened);
+/** Closes a list, and opens its item at index `at`. @returns undefined if there is no such item */
+export function openListed(before: WindowState, overlay: Overlay, at: number): WindowUpdated | undefined {
+  const state = { ...before, overlay: undefined };
+  if (overlay.type === 'switcher') {
+    const choice = switcherChoices(state.chat, overlay)[at];
+    return choice && withChat(state, choice.act(state.chat));
+  }
+  const chat = closeThread(state.chat);
+  if (overlay.type === 'found') {
+    const found = foundItems(chat)[at];
+    return found && withChat({ ...state, foundAt: at }, openFound(chat, found));
+  }
+  const item = inboxItems(chat)[at];
+  const opened = item && 'position' in item ? [...state.opened, item.position] : state.opened;
+  return item && withChat({ ...state, opened }, openItem(chat, item));
+}
+
+/** Shows the inbox with its first new item selected, so that F4 and Enter visit one after the other. */
+export function openInbox(state: WindowState): WindowState {
+  const items = inboxItems(state.chat);
+  const opened = items.flatMap((item) =>
+    'position' in item && item.unread && !isNew(state, item) ? item.position : [],
+  );
+  const first = items.findIndex((item) => isNew(state, item));
+  return scrollOverlay({ ...state, opened }, { type: 'inbox', at: 0, top: 0 }, first).model;
+}
+
+function isNew({ opened }: WindowState, item: InboxItem): boolean {
+  return Boolean(item.unread) && !('position' in item && opened.includes(item.position));
 }
 
 /** Scrolls an overlay, or moves its selection if it is a list. @param by a number of rows; positive for down */
@@ -108,7 +147,13 @@ export function scrollOverlay(state: WindowState, overlay: Overlay, by: number):
   const layout = layoutOf(state);
   if ('at' in overlay) {
     const { chat } = state;
-    const last = (overlay.type === 'inbox' ? inboxItems(chat) : foundItems(chat)).length - 1;
+    const last =
+      (overlay.type === 'switcher'
+        ? switcherChoices(chat, overlay)
+        : overlay.type === 'inbox'
+          ? inboxItems(chat)
+          : foundItems(chat)
+      ).length - 1;
     const at = Math.max(0, Math.min(overlay.at + by, last));
     const top = Math.min(at, Math.max(overlay.top, at - layout.height + 3));
     const moved = { ...state, overlay: { ...overlay, at, top } };
@@ -146,6 +191,7 @@ function titleOf(overlay: Overlay, { chat: { time }, servers }: WindowState): st
   if (overlay.type === 'help') return overlay.admins ? 'Help for admins' : 'Help';
   if (overlay.type === 'inbox') return 'Inbox';
   if (overlay.type === 'found') return 'Search';
+  if (overlay.type === 'switcher') return 'Go to';
   const seconds = servers ? Math.round((time - servers.time) / 1000) : 0;
   return seconds < 3 ? 'Cluster' : `Cluster ${seconds} s ago`;
 }
@@ -154,20 +200,35 @@ function rowsOf(overlay: Overlay, state: WindowState, { conversation: width }: L
   if (overlay.type === 'help') return helpRows(overlay.admins, width);
   if (overlay.type === 'inbox') return inboxRows(state, overlay.at, width);
   if (overlay.type === 'found') return foundRows(state, overlay.at, width);
+  if (overlay.type === 'switcher') return switcherRows(state, overlay, width);
   return serverLines(state, width).flatMap((line) => wrap(line, width, MARGIN));
 }
 
-/** Renders the inbox with one row per item. Unread items are bold. */
-function inboxRows({ chat }: WindowState, chosen: number, width: number): readonly string[] {
-  const rows = inboxItems(chat).map((item, at) => {
-    const what =
-      'position' in item
-        ? `${dateTimeOf(item.time)}  ${quotation(item.index, item)}`
-        : counted(item.unread, 'unread message');
-    const row = `${at === chosen ? '>' : ' '} ${item.unread ? 'new' : '   '} ${padTo(printableLine(roomLabel(item.room)), NAME_CELLS)} ${printableLine(what)}`;
-    return `${item.unread ? SGR.bold : ''}${truncate(row, width)}${SGR.reset}`;
+function switcherRows({ chat }: WindowState, switcher: Switcher, width: number): readonly string[] {
+  return switcherChoices(chat, switcher).map(({ label, note }, at) => {
+    const name = printableLine(label);
+    const row = `${at === switcher.at ? '>' : ' '} ${padTo(name, Math.max(cellsOf(name), Math.min(LABEL_CELLS, width >> 1)))} ${note}`;
+    return `${at === switcher.at ? SGR.bold : ''}${truncate(row.trimEnd(), width)}${SGR.reset}`;
   });
-  return rows.length > 0 ? rows : [truncate(' no mentions or unread direct messages', width)];
+}
+
+/** Renders the inbox with one row per item. New items are bold. */
+function inboxRows(state: WindowState, chosen: number, width: number): readonly string[] {
+  const rows = inboxItems(state.chat).map((item, at) => {
+    const [style, mark] = isNew(state, item) ? [SGR.bold, 'new'] : ['', '   '];
+    const room = padTo(printableLine(roomLabel(item.room)), NAME_CELLS);
+    const row = `${at === chosen ? '>' : ' '} ${mark} ${room} ${printableLine(formatItem(item, state))}`;
+    return `${style}${truncate(row, width)}${SGR.reset}`;
+  });
+  return rows.length > 0 ? rows : [truncate(' no mentions, unread threads or unread direct messages', width)];
+}
+
+function formatItem(item: InboxItem, { chat }: WindowState): string {
+  if ('position' in item)
+    return `${(isSameDay(item.time, chat.time) ? clockOf : dateOf)(item.time)}  ${quotation(item.index, item)}`;
+  if ('root' in item)
+    return `${formatReplyCount(item.unread)} to ${quotation(item.root.index, item.root, chat.settings.ignored)}`;
+  return counted(item.unread, 'unread message');
 }
 
 /** Renders one row for each search result, with its matches highlighted, and the number of results below them. */

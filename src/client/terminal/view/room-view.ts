@@ -3,6 +3,7 @@
  * as many as the pane can show. Pure.
  */
 
+import { formatReplyCount } from '../../../chat/replies';
 import type { Preferences, ThemeName } from '../../../config/preferences';
 import { counted } from '../../../lib/format';
 import type { Echo } from '../../model/echoes';
@@ -13,6 +14,7 @@ import {
   gapBefore,
   isHidden,
   isLoggedEntry,
+  isThreadOnly,
   loggedEntryBefore,
   messagesBefore,
   type RoomEntry,
@@ -23,16 +25,16 @@ import { earlierMessages, type RoomModel, type Scrolled } from '../../model/room
 import { NO_ROOM } from '../../model/rooms';
 import { isFirstUnread } from '../../model/unread';
 import type { MessageEvent, OutageEvent } from '../../session/events';
-import { clockOf, formatDay, isSameDay } from '../../text/dates';
+import { clockOf, dateOf, formatDay, isSameDay } from '../../text/dates';
 import { botMark, eventText, outageText, quotation, shownText } from '../../text/events';
 import { markLinks } from '../../text/links';
-import { badgesFor, isMention, isOwn, type Viewer } from '../../text/relevance';
+import { badgesFor, isIgnored, isMention, isOwn, type Viewer } from '../../text/relevance';
 import { sanitize, sanitizeLine, sanitizeWithTabs } from '../../text/sanitize';
 import type { Size } from '../state';
 import { cellsOf, normalizeWidth, printable, printableLine, truncate, wrap } from './cells';
 import { withLinks } from './links';
 import { messageRows, withStyles } from './message-rows';
-import { colourOf, type Glyphs, SGR } from './style';
+import { ACCENT_STYLES, colourOf, type Glyphs, SGR } from './style';
 
 /** The size of the message pane, with all settings that affect how messages are rendered in it. */
 export interface Pane extends Viewer {
@@ -40,6 +42,7 @@ export interface Pane extends Viewer {
   readonly theme: ThemeName;
   /** The nicks of the room's members, each of whom gets a different colour. */
   readonly nicks: readonly string[];
+  readonly unreadThreads: readonly { readonly root: number; readonly unread: number }[];
   /** The ID of the user who views the pane. */
   readonly person: number;
   readonly width: number;
@@ -82,7 +85,8 @@ export function visibleRows(room: RoomModel, pane: Pane): readonly string[] {
     const hidden = index === end && scrolled ? scrolled.hidden : 0;
     rows.unshift(...all.slice(0, Math.max(1, all.length - hidden)).slice(-height));
   }
-  if (rows.length < wanted) rows.unshift(`${SGR.dim}${truncate(` -- ${formatAbove(room)}`, width)}${SGR.reset}`);
+  if (rows.length < wanted && !room.root)
+    rows.unshift(`${SGR.dim}${truncate(` -- ${formatAbove(room)}`, width)}${SGR.reset}`);
   const visible = rows.slice(Math.max(0, rows.length - wanted));
   if (!scrolled) return visible;
   const notices = noticeRows(scrolled, pane.glyphs, width, Math.max(1, wanted - 1));
@@ -141,9 +145,10 @@ function formatAbove(room: RoomModel): string {
 
 /** The last row of a scrolled pane: how many messages are below it, including unloaded ones, and how many are unread. */
 function belowRow(room: RoomModel, { below, notices }: Scrolled, width: number): string {
-  const { echoes, unread } = room;
-  const count = below + missingBelow(room) + echoes.length - notices.length;
-  // The count is 0 if all that is off screen is the rest of a partly visible message.
+  const { echoes, unread, entries } = room;
+  const drawn = [...entries.last(below)].filter((entry) => !isThreadOnly(entry)).length;
+  const count = room.root ? 0 : drawn + missingBelow(room) + echoes.length - notices.length;
+  // The count is 0 if all that is off screen is the rest of a partly visible message. A thread has none: it loads page by page.
   const amount = count > 0 ? `${counted(count, 'message')} below` : 'more below';
   const text = ` ${amount}${unread > 0 ? `, ${unread} new` : ''}: PgDn, Alt-End `;
   return `${SGR.reverse}${truncate(text, width)}${SGR.reset}`;
@@ -275,15 +280,22 @@ function separators(room: RoomModel, index: number, pane: Pane): readonly string
   const { entries } = room;
   const entry = entries.at(index) as RoomEntry;
   // The first entry gets a date heading only if it is not from today.
-  const before = index > 0 ? entries.at(index - 1)?.time : undefined;
+  const before = isThreadOnly(entry) ? entry.time : timeBefore(room, index);
   const rows: string[] = [];
   const add = (text: string, style = SGR.dim) => rows.push(`${style}${truncate(` -- ${text}`, width)}${SGR.reset}`);
-  if (!isSameDay(entry.time, before ?? now)) add(`${formatDay(entry.time)} --`);
+  if (before !== entry.time && !isSameDay(entry.time, before ?? now)) add(`${formatDay(entry.time)} --`);
   const gap = gapBefore(room, index);
   if (gap > 0 && isLoggedEntry(entry))
     add(formatGap(gap, room, messagesBefore(entry) <= room.deletedThrough), SGR.bold);
   if (isFirstUnread(room, index, pane)) add('new --', SGR.bold + SGR.red);
   return rows;
+}
+
+/** The time of the entry before this one, not counting replies that stay in their threads. */
+function timeBefore({ entries }: RoomModel, index: number): number | undefined {
+  let at = index - 1;
+  while (at >= 0 && isThreadOnly(entries.at(at))) at -= 1;
+  return at < 0 ? undefined : entries.at(at)?.time;
 }
 
 function formatGap(gap: number, { gapRequested }: RoomModel, isDeleted: boolean): string {
@@ -319,7 +331,13 @@ function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly stri
         isUnfolded: room.unfolded.includes(entry.index),
       });
       const hint = entry.invitation !== undefined && !isOwn(pane, entry) ? footerRows('Alt-G joins', pane) : [];
-      return [...quoteRows(room, entry, pane), ...post, ...hint, ...badgeRows(entry, pane, isHighlighted)];
+      return [
+        ...quoteRows(room, entry, pane),
+        ...post,
+        ...hint,
+        ...badgeRows(entry, pane, isHighlighted),
+        ...threadRows(room, entry, pane),
+      ];
     }
     case 'past':
       return postRows(entry, pane, { before, mark: glyphs.past });
@@ -328,9 +346,22 @@ function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly stri
   }
 }
 
+/** Renders the row below the first message of a thread: a summary in the room, and a separator in the thread itself. */
+function threadRows(room: RoomModel, { index, thread }: MessageEvent, pane: Pane): readonly string[] {
+  const row = (text: string, style = SGR.dim) => [style + truncate(printableLine(text), pane.width) + SGR.reset];
+  if (!thread) return room.root === index ? row(' -- no replies yet --') : [];
+  const count = formatReplyCount(thread.count);
+  if (room.root === index) return row(` -- ${count}${room.earlier === 'none' ? '' : ', not all loaded'} --`);
+  const unread = pane.unreadThreads.find(({ root }) => root === index)?.unread;
+  const when = (isSameDay(thread.lastTime, pane.now) ? clockOf : dateOf)(thread.lastTime);
+  const nicks = thread.nicks.filter((nick) => !isIgnored(pane.ignored, { nick })).join(', ');
+  const summary = [unread ? `${count}, ${unread} new` : count, when, nicks].filter(Boolean).join(' · ');
+  return row(marginOf(pane, pane.glyphs.thread) + summary, unread ? ACCENT_STYLES[pane.theme] : SGR.dim);
+}
+
 /** Renders a message's reactions and other badges, with the user's own in brackets. If selected, describes each in full. */
 function badgeRows(message: MessageEvent, pane: Pane, isSelected: boolean): readonly string[] {
-  const badges = badgesFor(message, pane.ignored, pane.person);
+  const badges = badgesFor(message, pane.ignored, pane.person).filter(({ opensThread }) => !opensThread);
   if (badges.length === 0) return [];
   if (isSelected) return footerRows(badges.map(({ title }) => title).join('; '), pane);
   return footerRows(badges.map((badge) => (badge.isOwn ? `[${badge.label}]` : badge.label)).join('  '), pane);

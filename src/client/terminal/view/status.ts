@@ -1,7 +1,7 @@
 /** Renders the banner and the status line, which report connection problems and missing messages. Pure. */
 
 import { counted } from '../../../lib/format';
-import { formatTyping } from '../../model/attention';
+import { countsOf, formatTyping } from '../../model/attention';
 import type { List } from '../../model/list';
 import { isLoggedEntry, messagesBefore, type RoomEntry } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
@@ -62,7 +62,7 @@ function troubleText(chat: ChatModel, posts: string): string {
  */
 export function statusRow({ chat, size, quitWarned }: WindowState, where: string, hasBanner: boolean): string {
   const { columns } = size;
-  const echoes = roomsOf(chat).flatMap((room) => room.echoes);
+  const echoes = [...roomsOf(chat), chat.thread].flatMap((room) => room?.echoes ?? []);
   const unconfirmed = echoes.filter(({ state }) => state !== 'committed').length;
   const posts = unconfirmed > 0 ? `${unconfirmed} not confirmed` : '';
   const after = posts === '' ? '' : ` | ${posts}`;
@@ -79,10 +79,27 @@ export function statusRow({ chat, size, quitWarned }: WindowState, where: string
     upload && truncate(printableLine(`sending ${formatUpload(upload)} (/cancel)`), Math.floor(0.6 * columns));
   const typing = sending ?? printableLine(formatTyping(chat));
   // End the row with text: some terminals drop trailing spaces, which would cut the row's background colour short.
-  const right = typing || HINT;
+  const right = typing || (hintsFor(chat).find((hint) => cellsOf(shown + hint) + 1 < columns) ?? HINT);
   const left = columns - cellsOf(right) - 1;
   if (typing === '' && cellsOf(shown) >= left) return row(SGR.reverse, shown);
   return row(SGR.reverse, `${padTo(shown, Math.max(0, left))} ${right}`);
+}
+
+/** The keys that are most useful at the moment, the best first. */
+function hintsFor(chat: ChatModel): readonly string[] {
+  const { highlighted, draft, unread, scrolled } = chat.current;
+  if (chat.covered || chat.thread) return [];
+  return [
+    highlighted !== undefined && draft === '' && 'Enter opens thread | Ctrl-K more',
+    unread > 0 && !scrolled && chat.focused && `${unread} unread: Alt-N shows, Alt-End clears`,
+    roomsOf(chat).some((room) => countsOf(room).mentions > 0) && `F4 inbox | ${HINT}`,
+  ].filter((hint) => hint !== false);
+}
+
+/** A room's unread messages and mentions, such as ` 12 !1`; '' if it has none. */
+export function formatCounts(room: RoomModel): string {
+  const { unread, mentions, isCapped } = countsOf(room);
+  return (unread > 0 ? ` ${unread}${isCapped ? '+' : ''}` : '') + (mentions > 0 ? ` !${mentions}` : '');
 }
 
 /** Says whether all rooms' messages are loaded without gaps, or how many are missing; '' while the client is not online. */

@@ -36,12 +36,15 @@ export const UNICODE_GLYPHS = {
   continued: '┊',
   /** The prefix of the quotation above a reply. */
   quoted: '┌',
+  /** The prefix of a thread's summary. */
+  thread: '└',
   /** The prefixes of a line of code, a block quotation, and a list item. */
   code: '│',
   quotation: '▎',
   bullet: '•',
   /** The suffix of a private room's name. */
   private: '◆',
+  favourite: '★',
   /** Marks the selected message, or the target of `/goto`. */
   highlighted: '▸',
   /** Marks a room with an unsent draft. */
@@ -69,10 +72,12 @@ export const ASCII_GLYPHS: Glyphs = {
   past: '?',
   continued: '|',
   quoted: '/',
+  thread: '\\',
   code: ':',
   quotation: '>',
   bullet: '-',
   private: '(p)',
+  favourite: '+',
   highlighted: '>',
   draft: '*',
   moreAbove: '^',
@@ -93,6 +98,14 @@ export const CODE_STYLES: Readonly<Record<ThemeName, string>> = {
   light: '\u001b[38;5;94m',
   '16': '\u001b[36m',
   none: '\u001b[4m',
+};
+
+/** The style of a mention, and of a thread's unread replies. */
+export const ACCENT_STYLES: Readonly<Record<ThemeName, string>> = {
+  dark: `${SGR.bold}\u001b[38;5;220m`,
+  light: `${SGR.bold}\u001b[38;5;26m`,
+  '16': `${SGR.bold}\u001b[33m`,
+  none: SGR.reverse,
 };
 
 /** The escape sequences for these colours of the terminal's 256-colour palette. */

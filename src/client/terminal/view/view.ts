@@ -3,19 +3,23 @@
 import { isConversation, roomLabel } from '../../../chat/names';
 import type { ThemeName } from '../../../config/preferences';
 import { countsOf } from '../../model/attention';
+import { messageAt } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
 import { nicksOf, type Person, type RoomModel } from '../../model/room';
 import { roomsOf } from '../../model/rooms';
-import { botMark } from '../../text/events';
+import { formatPauseEnd, isFavourite } from '../../model/settings';
+import { threadAsCurrent } from '../../model/thread';
+import { botMark, quotation } from '../../text/events';
 import type { ScreenPosition } from '../input/draft';
-import type { WindowState } from '../state';
+import { listedRooms, type WindowState } from '../state';
+import { unreadThreadsIn } from '../unread-threads';
 import { cellsOf, padTo, printableLine, truncate } from './cells';
 import { inputView } from './input-view';
 import { type Layout, layoutOf, paneOf } from './layout';
 import { menuRows } from './menu';
 import { overlayRows } from './overlay';
 import { copyViewLines, visibleRows } from './room-view';
-import { bannerRow, statusRow } from './status';
+import { bannerRow, formatCounts, statusRow } from './status';
 import { colourOf, type Glyphs, SGR } from './style';
 
 /** What is painted: the rows of each pane, none wider than the pane. */
@@ -26,6 +30,8 @@ export interface View {
   /** The row that describes a problem; empty if there is none, or if the window is too small. */
   readonly banner: readonly string[];
   readonly conversation: readonly string[];
+  /** The open thread, if it is beside the room. */
+  readonly thread: readonly string[];
   readonly people: readonly string[];
   readonly status: string;
   readonly input: readonly string[];
@@ -50,12 +56,17 @@ export function view(state: WindowState, glyphs: Glyphs): View {
   const { theme, mouse } = chat.preferences;
   const { rows: input, cursor } = inputView(state, glyphs);
   const layout = layoutOf(state, input.length);
+  const focused = conversationRows(state.overlay ? state : { ...state, chat: threadAsCurrent(chat) }, layout, glyphs);
+  const isSplit = layout.thread > 0;
   return {
     layout,
     banner: layout.banner > 0 ? [bannerRow(state)] : [],
     status: statusRow(state, locationText(chat, layout), layout.banner > 0),
-    conversation: conversationRows(state, layout, glyphs),
-    title: `${SGR.bold}${padTo(titleOf(chat, glyphs), size.columns)}${SGR.reset}`,
+    conversation: isSplit
+      ? conversationRows({ ...state, chat: { ...chat, menu: undefined } }, layout, glyphs)
+      : focused,
+    thread: isSplit ? focused : [],
+    title: `${SGR.bold}${padTo(titleRow(state, layout, glyphs), size.columns)}${SGR.reset}`,
     rooms: roomRows(chat, layout, glyphs),
     people: peopleRows(chat.current, layout, theme),
     input,
@@ -67,7 +78,18 @@ export function view(state: WindowState, glyphs: Glyphs): View {
   };
 }
 
-/** The title row: the room's name and topic. In a direct conversation, it shows whether the other person is away or offline. */
+/** The titles of the room and of its open thread. A thread's title quotes its first message, which may be off screen. */
+function titleRow({ chat, size }: WindowState, layout: Layout, glyphs: Glyphs): string {
+  const { thread, settings } = chat;
+  if (!thread) return titleOf(chat, glyphs);
+  const room =
+    layout.thread > 0
+      ? padTo(titleOf(chat, glyphs), size.columns - layout.thread - 1)
+      : ` ${printableLine(roomLabel(thread.name))} ·`;
+  return `${room} Thread · ${printableLine(quotation(thread.root, messageAt(thread, thread.root), settings.ignored))}`;
+}
+
+/** The room's name and topic. In a direct conversation, it shows whether the other person is away or offline. */
 function titleOf(chat: ChatModel, glyphs: Glyphs): string {
   const { name, topic, isPrivate, level } = chat.current;
   const everybody = isConversation(name) ? roomsOf(chat).flatMap(({ people }) => people) : [];
@@ -77,14 +99,20 @@ function titleOf(chat: ChatModel, glyphs: Glyphs): string {
   return ` ${[printableLine(roomLabel(name)) + (isPrivate ? ` ${glyphs.private}` : ''), ...remarks].join(' · ')}`;
 }
 
-/** The rows of the room, or of the overlay that covers it. The menu of a completion takes the last rows. */
+/** The rows of the room or thread, or of the overlay that covers it. The menu of a completion takes the last rows. */
 function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): readonly string[] {
   const { overlay, chat } = state;
   const { menu, preferences, current } = chat;
-  const pane = { ...paneOf(state, layout), glyphs, theme: preferences.theme, nicks: nicksOf(current, chat.nick) };
+  const pane = {
+    ...paneOf(state, layout),
+    glyphs,
+    theme: preferences.theme,
+    nicks: nicksOf(current, chat.nick),
+    unreadThreads: unreadThreadsIn(state, current.key),
+  };
   const rows = overlay ? overlayRows(overlay, state, layout) : visibleRows(current, pane);
   if (!menu) return rows;
-  const last = menuRows(menu, layout.conversation, layout.height, glyphs);
+  const last = menuRows(menu, pane.width, layout.height, glyphs);
   const above = layout.height - last.length;
   // If the menu leaves too little space, keep the latest messages visible.
   const kept = rows.slice(Math.max(0, rows.length - above));
@@ -101,31 +129,35 @@ function windowTitleOf(chat: ChatModel): string {
 /** The list of rooms: as many as fit, always including the one that is shown. */
 function roomRows(chat: ChatModel, { rooms: width, height }: Layout, glyphs: Glyphs): readonly string[] {
   const first = firstListedRoom(chat, height);
-  const visible = roomsOf(chat).slice(first, first + height);
-  return visible.map((room, index) => roomRow(room, first + index, room === chat.current, width, glyphs));
+  const visible = listedRooms(chat).slice(first, first + height);
+  return visible.map((room, index) => roomRow(chat, room, first + index, width, glyphs));
 }
 
 /** The index of the first visible room in the room list, which scrolls to keep the current room in view. */
 export function firstListedRoom(chat: ChatModel, height: number): number {
-  const rooms = roomsOf(chat);
+  const rooms = listedRooms(chat);
   const at = rooms.indexOf(chat.current);
   return Math.max(0, Math.min(at - height + 1, rooms.length - height));
 }
 
-function roomRow(room: RoomModel, index: number, isCurrent: boolean, width: number, glyphs: Glyphs): string {
+function roomRow(chat: ChatModel, room: RoomModel, index: number, width: number, glyphs: Glyphs): string {
   const { name, isPrivate } = room;
-  const { unread, mentions } = countsOf(room);
+  const isCurrent = room === chat.current;
   const draft = !isCurrent && room.draft !== '' ? ` ${glyphs.draft}` : '';
-  const count = draft + (unread > 0 ? ` ${unread}` : '') + (mentions > 0 ? ` !${mentions}` : '');
+  const count = draft + formatCounts(room);
   const lock = isPrivate ? ` ${glyphs.private}` : '';
   const named =
-    truncate(`${index + 1} ${printableLine(roomLabel(name))}`, Math.max(0, width - cellsOf(lock + count))) + lock;
+    truncate(
+      `${index + 1}${isFavourite(chat, room) ? glyphs.favourite : ' '}${printableLine(roomLabel(name))}`,
+      Math.max(0, width - cellsOf(lock + count)),
+    ) + lock;
   const label = padTo(named, Math.max(0, width - cellsOf(count))) + count;
   return `${isCurrent ? SGR.reverse : roomStyle(room)}${truncate(label, width)}${SGR.reset}`;
 }
 
-function roomStyle({ level, mentions, unread }: RoomModel): string {
-  if (level === 'muted') return SGR.dim;
+function roomStyle(room: RoomModel): string {
+  const { mentions, unread } = countsOf(room);
+  if (room.level === 'muted') return SGR.dim;
   if (mentions > 0) return SGR.bold + SGR.red;
   return unread > 0 ? SGR.bold : '';
 }
@@ -162,14 +194,15 @@ function isAbsent({ away, offline }: Person): boolean {
 function locationText(chat: ChatModel, layout: Layout): string {
   const { current, nick } = chat;
   const isAway = roomsOf(chat).some(({ people }) => people.some((person) => person.nick === nick && person.away));
-  const who = `${printableLine(nick)}${isAway ? ' (away)' : ''}`;
+  const pauseEnd = formatPauseEnd(chat);
+  const who = printableLine(`${nick}${isAway ? ' (away)' : ''}${pauseEnd && ` (paused until ${pauseEnd})`}`);
   return `${who} | ${printableLine(roomLabel(current.name))}${unlistedUnread(chat, layout)}`;
 }
 
 /** The numbers of the rooms that have unread messages and are not visible in the room list. Those with mentions come first. */
 function unlistedUnread(chat: ChatModel, { rooms: width, height }: Layout): string {
   const first = width > 0 ? firstListedRoom(chat, height) : chat.rooms.size;
-  const unlisted = roomsOf(chat).flatMap((room, at) => {
+  const unlisted = listedRooms(chat).flatMap((room, at) => {
     const { unread, mentions } = countsOf(room);
     const isListed = at >= first && at < first + height;
     return unread > 0 && room.key !== chat.current.key && !isListed ? [{ number: at + 1, mentions }] : [];

@@ -1,0 +1,116 @@
+/** The switcher (Ctrl-K): finds a room, a person or an action by a few letters of its name. Pure. */
+
+import { MAX_NAME_UNITS } from '../../../chat/limits';
+import { fold, isConversation, roomLabel } from '../../../chat/names';
+import { post } from '../../commands/actions';
+import { countsOf } from '../../model/attention';
+import { noEffects, sendQuery, type Updated } from '../../model/effects';
+import type { ChatModel } from '../../model/model';
+import type { RoomModel } from '../../model/room';
+import { findRoom, NO_ROOM, roomsOf } from '../../model/rooms';
+import { run } from '../../model/run-command';
+import { startSearch } from '../../model/search';
+import { closeThread } from '../../model/thread';
+import type { ClientEvent } from '../../session/events';
+import { fuzzyFilter } from '../../text/fuzzy';
+import type { WindowState, WindowUpdated } from '../state';
+import { graphemes } from '../view/cells';
+import { formatCounts } from '../view/status';
+import { type Choice, generalActions, messageActions } from './actions';
+import { chordOf, type Key, typedBy } from './keys';
+
+export interface Switcher {
+  readonly type: 'switcher';
+  readonly top: number;
+  /** The index of the selected choice. */
+  readonly at: number;
+  readonly typed: string;
+  /** Rooms, and people as `@nick`. Their order is fixed on opening, so that a new message cannot move the selection. */
+  readonly names: readonly string[];
+  /** The text that the server's directories were last searched for, and how many of the answers are outstanding. */
+  readonly lookup: { readonly text: string | undefined; readonly pending: number };
+}
+
+const QUERY_ID = 'switcher';
+const DIRECTORIES = ['directory', 'room-directory'] as const;
+
+/** Lists rooms with mentions first, then those with unread messages, the previous room, the others, and the current one. */
+export function openSwitcher(state: WindowState): WindowUpdated {
+  const { current, previous } = state.chat;
+  const rank = (room: RoomModel) => {
+    const { mentions, unread } = countsOf(room);
+    return room.key === current.key ? 4 : [mentions > 0, unread > 0, room.key === previous, true].indexOf(true);
+  };
+  const rooms = roomsOf(state.chat).toSorted((a, b) => rank(a) - rank(b));
+  const names = [...rooms.map(({ name }) => name), ...current.people.map(({ nick }) => `@${nick}`)];
+  return show(state, { type: 'switcher', top: 0, at: 0, typed: '', names, lookup: { text: undefined, pending: 0 } });
+}
+
+/** Stores the switcher, and looks up its text on the server, because one answer cannot list everybody in a large team. */
+function show(state: WindowState, switcher: Switcher): WindowUpdated {
+  const { typed, lookup } = switcher;
+  const text = typed.trim().replace(/^[#@]/, '');
+  if (lookup.pending > 0 || lookup.text === text || state.chat.connection.state !== 'online')
+    return noEffects({ ...state, overlay: switcher });
+  return {
+    model: { ...state, overlay: { ...switcher, lookup: { text, pending: DIRECTORIES.length } } },
+    effects: DIRECTORIES.map((what) => sendQuery({ type: 'query', what, name: text }, QUERY_ID)),
+  };
+}
+
+/** Adds the rooms or people that the server has found. @returns undefined unless the event ends a query of the switcher */
+export function onLookup(state: WindowState, event: ClientEvent): WindowUpdated | undefined {
+  if ((event.type !== 'answer' && event.type !== 'error') || event.id !== QUERY_ID) return undefined;
+  const { overlay } = state;
+  if (overlay?.type !== 'switcher') return noEffects(state);
+  const names = [...new Set([...overlay.names, ...namesIn(event)])];
+  return show(state, { ...overlay, names, lookup: { ...overlay.lookup, pending: overlay.lookup.pending - 1 } });
+}
+
+function namesIn(event: ClientEvent): readonly string[] {
+  if (event.type !== 'answer') return [];
+  if (event.what === 'room-directory') return event.rows.flatMap(({ name, archived }) => (archived ? [] : name));
+  return event.what === 'directory'
+    ? event.rows.flatMap(({ name, state }) => (state === 'active' ? `@${name}` : []))
+    : [];
+}
+
+/** Edits the switcher's text. No key reaches the draft, which is hidden meanwhile. */
+export function onSwitcherKey(state: WindowState, switcher: Switcher, key: Key): WindowUpdated {
+  const { typed } = switcher;
+  const chord = chordOf(key);
+  if (['C-k', 'M-k', 'C-g'].includes(chord)) return noEffects({ ...state, overlay: undefined });
+  if (['C-u', 'C-w'].includes(chord)) return setTyped(state, switcher, '');
+  if (['backspace', 'C-h'].includes(chord)) return setTyped(state, switcher, graphemes(typed).slice(0, -1).join(''));
+  return setTyped(state, switcher, typed + typedBy(key));
+}
+
+export function setTyped(state: WindowState, switcher: Switcher, typed: string): WindowUpdated {
+  return typed.length > MAX_NAME_UNITS ? noEffects(state) : show(state, { ...switcher, typed, at: 0, top: 0 });
+}
+
+/** The choices that match the typed text, best first. The last one searches the messages for it. */
+export function switcherChoices(chat: ChatModel, switcher: Switcher): readonly Choice[] {
+  const typed = switcher.typed.trim();
+  const names = [...new Set(switcher.names)].filter((name) => name !== NO_ROOM && name !== `@${chat.nick}`);
+  const places = names.filter((name) => typed !== '' || findRoom(chat, name)).map((name) => placeChoice(chat, name));
+  // Scattered letters do not match an action: a mistyped name must not run one.
+  const isNamed = ({ label }: Choice) => fold(` ${label}`).includes(fold(` ${typed}`));
+  const all = [...places, ...messageActions(chat).filter(isNamed), ...generalActions(chat).filter(isNamed)];
+  const found = fuzzyFilter(all, typed, ({ label }) => label);
+  const search: Choice = { label: `Search for "${typed}"`, note: '', act: (now) => startSearch(now, typed) };
+  return typed === '' ? found : [...found, search];
+}
+
+function placeChoice(chat: ChatModel, name: string): Choice {
+  const room = findRoom(chat, name);
+  const note = room ? formatCounts(room).trim() : isConversation(name) ? 'new direct message' : 'join';
+  return { label: roomLabel(name), note, act: (now) => goTo(closeThread(now), name) };
+}
+
+function goTo(chat: ChatModel, room: string): Updated {
+  return run(
+    chat,
+    findRoom(chat, room) || isConversation(room) ? { type: 'switch', room } : post({ type: 'join', room }),
+  );
+}
