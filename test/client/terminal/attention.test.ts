@@ -134,8 +134,8 @@ describe('attention', () => {
     });
     expect(rows(story).slice(1)).toEqual([
       '> new @carol           2 unread messages',
-      '  new #lobby           2026-11-23 09:10  bob: alice: a secret',
-      '  new #lobby           2026-11-23 09:10  bob: @here lunch',
+      '  new #lobby           09:10  bob: alice: a secret',
+      '  new #lobby           09:10  bob: @here lunch',
     ]);
     expect(rows(story.hear(roomEvent({ event: 'delete', target: 3, index: 3, position: 4 }))).join()).not.toContain(
       'secret',

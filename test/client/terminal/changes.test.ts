@@ -43,7 +43,7 @@ test('a reply shows what it answers, and the answered message says so', () => {
   expect(sent(story)).toMatchObject([{ type: 'say', text: 'an answer', target: 2 }]);
   story.hear(message({ index: 5, text: 'another answer', target: 2 }));
   expect(rows(story)).toEqual(
-    expect.arrayContaining(['                ┊ 1 reply', '                ┌ bob: a question']),
+    expect.arrayContaining(['                └ 1 reply · 09:10 · bob', '                ┌ bob: a question']),
   );
 });
 

@@ -31,7 +31,7 @@ test.each([
   [76, { rooms: 0, people: 0, conversation: 76 }],
   [20, { rooms: 0, people: 0, conversation: 20 }],
 ])('%i columns', (columns, widths) => {
-  expect(layoutOf(Story.online({ columns, rows: 24 }).state)).toEqual({ ...widths, banner: 0, height: 21 });
+  expect(layoutOf(Story.online({ columns, rows: 24 }).state)).toEqual({ ...widths, thread: 0, banner: 0, height: 21 });
 });
 
 test.each([

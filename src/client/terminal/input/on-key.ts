@@ -24,7 +24,8 @@ import { inFocus, pickNext, scroll, withChat, withNotice } from '../model-adapte
 import { editorOf, focusOf, listedRooms, type WindowState, type WindowUpdated, withEditor } from '../state';
 import { unreadThreadsIn } from '../unread-threads';
 import { inputWidth } from '../view/input-view';
-import { pageOf } from '../view/layout';
+import { pageOf, paneOf } from '../view/layout';
+import { isGapVisible } from '../view/room-view';
 import { onOverlayKey, openCluster, uncover } from '../view/overlay';
 import { isAlarmShown } from '../view/status';
 import { MAX_DRAFT_UNITS, textOf } from './draft';
@@ -276,7 +277,7 @@ function onEnter(state: WindowState): WindowUpdated {
   const { draft, draftId, name, highlighted, root } = state.chat.current;
   if (isInCodeBlock(draft)) return noEffects(onDraftKey(state, { name: 'return', meta: true }));
   const entered = withEditor(state, enterLine(editor));
-  if (draft === '' && highlighted && !root)
+  if (draft === '' && highlighted && !root && !isGapVisible(state.chat.current, paneOf(state)))
     return withChat(state, openThread(pick(state.chat, undefined), name, highlighted));
   if (draft.trim() === '') return withChat(entered, fetchNearestGap(entered.chat) ?? entered.chat);
   const done = enter(state.chat);

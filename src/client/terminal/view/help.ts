@@ -34,7 +34,7 @@ const COMMON_TASKS: Sections = {
     ['Ctrl-K', 'find a room, a person or an action'],
     ['Ctrl-N Ctrl-P', 'go to the next or previous room'],
     ['/rooms', 'list all rooms'],
-    ['/create ROOM', 'create a room'],
+    ['/join ROOM', 'join a room'],
     ['/quit', 'quit'],
   ],
 };

@@ -257,6 +257,15 @@ export function lastVisible(room: RoomModel, { below, hidden }: Scrolled, pane: 
   return loggedEntryBefore(room.entries, isCut ? at : at + 1)?.index ?? 0;
 }
 
+export function isGapVisible(room: RoomModel, pane: Pane): boolean {
+  let left = pane.height + (room.scrolled?.hidden ?? 0);
+  for (let at = viewEnd(room) - 1; at >= 0 && left > 0; at -= 1) {
+    if (gapBefore(room, at) > 0) return true;
+    left -= heightOf(room, at, pane);
+  }
+  return false;
+}
+
 function heightOf(room: RoomModel, index: number, pane: Pane): number {
   return rowsOf(room, index, pane).length;
 }
