@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Browser, Page } from 'playwright-core';
 import { launchBrowser } from '../bench/lib/browser';
 import { freePorts } from '../bench/lib/ports';
+import { busyDay } from '../test/e2e/busy-day';
 import { Cluster } from '../test/e2e/cluster';
 import type { JsonClient } from '../test/e2e/json-client';
 
@@ -15,6 +16,7 @@ const SIZES = {
   web: { viewport: { width: 1440, height: 900 } },
   phone: { viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true, deviceScaleFactor: 2 },
 };
+type Size = (typeof SIZES)[keyof typeof SIZES];
 const MINUTE_MS = 60_000;
 /** Until the log has the time of a clock that was set. */
 const CLOCK_MS = 2000;
@@ -41,6 +43,7 @@ const AFTER_PICTURE: readonly Step[] = [
   ['priya', '/react +1'],
   17,
   ['priya', '/reply #5 Staging has run without it for an hour. No alarms.'],
+  ['tomas', '/reply #5 That frees 2 GB on each host.'],
   ['tomas', 'Lunch at the noodle place?', 'lobby'],
   ['lena', 'Count me in', 'lobby'],
   ['lena', 'New icons are up for review', 'design'],
@@ -64,6 +67,7 @@ const CHART = `<svg viewBox="0 0 440 170" width="440" style="display: block; bac
 export async function shootWebApp(folder: string): Promise<void> {
   const [cluster, browser] = await Promise.all([Cluster.create({ servers: 1 }), launchBrowser()]);
   try {
+    await shootInbox(browser, folder);
     const visit = await livedIn(cluster, browser);
     for (const [name, size] of Object.entries(SIZES)) {
       const page = await visit(size);
@@ -80,6 +84,35 @@ export async function shootWebApp(folder: string): Promise<void> {
     await browser.close();
     await cluster.stop();
   }
+}
+
+/** Maya returns after a day. */
+async function shootInbox(browser: Browser, folder: string): Promise<void> {
+  const cluster = await Cluster.create({ servers: 1 });
+  try {
+    cluster.startAll();
+    const port = await freePorts(1);
+    await Promise.all([cluster.untilServing(), cluster.startGateway('--web-port', String(port))]);
+    const page = await openLaunch(browser, port, (await busyDay(cluster)).maya, SIZES.web);
+    await page.getByRole('button', { name: 'Inbox' }).dispatchEvent('click');
+    for (const part of ['.card', '.new']) await page.locator(part).first().waitFor();
+    writeFileSync(path.join(folder, 'web-inbox.webp'), await pictureOf(page));
+    await page.close();
+  } finally {
+    await cluster.stop();
+  }
+}
+
+/** Opens #launch on a new device of Maya. */
+async function openLaunch(browser: Browser, port: number, maya: JsonClient, size: Size): Promise<Page> {
+  const { hash } = new URL(String((await maya.command('/devices add')).link));
+  // There it is the late morning.
+  const hours = ((new Date().getUTCHours() + 1) % 24) - 12;
+  const page = await browser.newPage({ ...size, timezoneId: `Etc/GMT${hours < 0 ? '' : '+'}${hours}` });
+  await page.goto(`http://127.0.0.1:${port}/${hash}&room=launch`);
+  for (const name of ['Join', 'Not now']) await page.getByRole('button', { name, exact: true }).dispatchEvent('click');
+  await page.locator('.message').first().waitFor();
+  return page;
 }
 
 /** Playwright has no WebP, which takes a third of the bytes. */
@@ -119,22 +152,14 @@ export async function livedIn(cluster: Cluster, browser: Browser) {
       await (typeof step === 'number' ? sleep(CLOCK_MS) : team.get(step[0])?.command(step[1], step[2] ?? 'launch'));
     }
   };
-  const visit = async (size: (typeof SIZES)[keyof typeof SIZES]) => {
-    const { hash } = new URL(String((await maya.command('/devices add')).link));
-    // There it is the late morning.
-    const hours = ((new Date().getUTCHours() + 1) % 24) - 12;
-    const page = await browser.newPage({ ...size, timezoneId: `Etc/GMT${hours < 0 ? '' : '+'}${hours}` });
-    await page.goto(`http://127.0.0.1:${port}/${hash}&room=launch`);
-    await page.getByRole('button', { name: 'Join', exact: true }).dispatchEvent('click');
-    await page.locator('.message').first().waitFor();
-    return page;
-  };
+  const visit = (size: Size) => openLaunch(browser, port, maya, size);
   await talk(BEFORE_PICTURE);
   const chart = await browser.newPage({ deviceScaleFactor: 2 });
   await chart.setContent(CHART);
   const page = await visit(SIZES.web);
   const buffer = await chart.locator('svg').screenshot();
   await page.setInputFiles('[type=file]', { name: 'search.png', mimeType: 'image/png', buffer });
+  await page.click('[type=submit]');
   await page.locator('.picture').waitFor();
   await Promise.all([page.close(), chart.close()]);
   await talk([...AFTER_PICTURE, 0]);

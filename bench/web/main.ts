@@ -16,6 +16,8 @@ import { firstLoadBytes, WEB_APP } from './first-load';
 
 const SLOWER = 6;
 const STARTS = 5;
+const MANY_ROOMS = 256;
+const UNREAD_PER_ROOM = 20;
 const HISTORY_MESSAGES = 20_000;
 const MESSAGES_A_MINUTE = 5000;
 /** Clicks on "Join" at once. Notes when the input and the messages are first there, and how long keys wait. */
@@ -73,6 +75,8 @@ async function run(): Promise<void> {
       const [program, ...args] = synod(['invite', `reader${++readers}`, '--url', `http://127.0.0.1:${port}`, ...flags]);
       return execFileSync(program, args, { encoding: 'utf8', stdio: 'pipe' }).trim();
     };
+    await measureRooms(browser, link, writer);
+    if (process.argv.includes('--rooms')) return;
     for (const slower of [1, SLOWER]) await measureStart(browser, link, slower);
     await measureHistory(browser, link);
     await measureFlood(browser, link, post);
@@ -120,6 +124,51 @@ async function measureStart(browser: Browser, link: () => string, slower: number
         0.5,
       )} ms`;
     print(`${visit} visit, CPU slowed ${slower} times: one can write ${after('input')}, and read ${after('messages')}`);
+  }
+}
+
+/** Compares the start for a person in few and in many rooms. The two take turns, so that a busy machine slows both. */
+async function measureRooms(browser: Browser, link: () => string, writer: ReturnType<BenchCluster['client']>) {
+  const rooms = Array.from({ length: MANY_ROOMS - 1 }, (_, at) => `room${at}`);
+  const written = async () => {
+    while (writer.state.unconfirmed > 0) await sleep(100);
+  };
+  for (const room of rooms) writer.post({ type: 'join', room, create: true });
+  await written();
+  const readers = [];
+  for (const count of [3, MANY_ROOMS]) {
+    const { page } = await open(browser, link, 1, { width: 1440, height: 900 });
+    await page.evaluate(`for (const room of ${JSON.stringify(rooms.slice(0, count - 1))}) {
+      const input = Object.assign(document.querySelector('textarea'), { value: '/join ' + room });
+      input.dispatchEvent(new Event('input'));
+      input.form.requestSubmit();
+    }`);
+    await page
+      .locator('nav li')
+      .nth(count - 1)
+      .waitFor();
+    await page.click('nav li:has-text("lobby")');
+    readers.push({ count, page, url: page.url(), times: [] as number[] });
+    await page.goto('about:blank');
+  }
+  for (const room of rooms)
+    for (let at = 0; at < UNREAD_PER_ROOM; at += 1) writer.post({ type: 'say', room, kind: 'message', text: 'news' });
+  await written();
+  for (let start = 0; start < 2 * STARTS; start += 1) {
+    for (const { count, page, url, times } of readers) {
+      await page.goto(url, { waitUntil: 'commit' });
+      await untilMessages(page);
+      times.push(await page.evaluate('seen.messages'));
+      await page
+        .locator('nav li .count')
+        .nth(count - 2)
+        .waitFor();
+      await page.goto('about:blank');
+    }
+  }
+  for (const { count, page, times } of readers) {
+    print(`in ${count} rooms: one can read after ${rounded(times, 0.5)} ms (${times.map(Math.round).join(', ')})`);
+    await page.close();
   }
 }
 

@@ -28,13 +28,14 @@ export interface OfflineCopy {
 
 export function offlineCopyOf(model: ChatModel): OfflineCopy {
   const joined = roomsOf(model).filter((room) => isJoined(room) || isConversation(room.name));
+  const loaded = joined.filter(({ entries }) => entries.length > 0).length;
   const rooms = joined.map(({ name, topic, isPrivate, level, entries }) => {
     return {
       name,
       topic,
       isPrivate,
       level,
-      entries: lastMessages(entries, MAX_UNITS / joined.length, model.settings.ignored),
+      entries: lastMessages(entries, MAX_UNITS / loaded, model.settings.ignored),
     };
   });
   return { nick: model.nick, rooms };
@@ -44,7 +45,7 @@ function lastMessages(entries: List<RoomEntry>, units: number, ignored: Ignored)
   const last: RoomEntry[] = [];
   for (let [at, left] = [entries.length - 1, units]; at >= 0 && last.length < MAX_MESSAGES; at -= 1) {
     const entry = entries.at(at);
-    if (entry?.type !== 'message' || entry.deleted || isIgnored(ignored, entry)) continue;
+    if (entry?.type !== 'message' || entry.deleted || entry.threadOnly || isIgnored(ignored, entry)) continue;
     left -= MESSAGE_UNITS + entry.text.length;
     if (left < 0) break;
     last.unshift(asPast(entry));

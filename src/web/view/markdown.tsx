@@ -13,9 +13,6 @@ const MAX_HIGHLIGHTED = 5000;
 /** Matches a link label that looks like an address. Such a label could mislead, so the link's real URL is shown after it. */
 const LIKE_ADDRESS = /\S[.@。]\S|:\/\//;
 
-/** Matches `@nick`, but not the `@` inside an email address. */
-const MENTION = /(?<![\p{L}\p{N}/_.-])(@[\p{L}\p{N}][\p{L}\p{N}\p{M}_-]*)/u;
-
 export function Blocks({ blocks }: { blocks: readonly Block[] }): ComponentChildren {
   return blocks.map((block, at) => {
     const style = block.isSpaced ? 'spaced' : undefined;
@@ -59,13 +56,18 @@ function Code({ text, language }: { text: string; language: string }) {
   );
 }
 
-function spanOf({ text, bold, italic, strike, code, href }: Span, at: number, all: readonly Span[]): ComponentChildren {
+function spanOf(
+  { text, bold, italic, strike, code, href, mention }: Span,
+  at: number,
+  all: readonly Span[],
+): ComponentChildren {
   // Show the real URL if the label has mixed formatting: its parts could spell a fake address that no single part matches.
   const isInParts = all[at - 1]?.href === href || all[at + 1]?.href === href;
   const isMasked = href !== undefined && text !== href && (isInParts || LIKE_ADDRESS.test(text));
   let drawn = code ? sanitizeWithTabs(text) : withLinks(text);
   if (href !== undefined && !isMasked) drawn = linkTo(href, sanitizeWithTabs(text));
   if (code) drawn = <code>{drawn}</code>;
+  if (mention !== undefined) drawn = <span class="mention">{drawn}</span>;
   if (italic) drawn = <em>{drawn}</em>;
   if (strike) drawn = <s>{drawn}</s>;
   if (bold) drawn = <strong>{drawn}</strong>;
@@ -73,20 +75,7 @@ function spanOf({ text, bold, italic, strike, code, href }: Span, at: number, al
 }
 
 export function withLinks(text: string): ComponentChildren {
-  return splitAtLinks(text).map((part, at) => (at % 2 === 0 ? withMentions(part) : linkTo(part)));
-}
-
-function withMentions(text: string): ComponentChildren {
-  if (!text.includes('@')) return text;
-  return text.split(MENTION).map((part, at) =>
-    at % 2 === 0 ? (
-      part
-    ) : (
-      <span key={at} class="mention">
-        {part}
-      </span>
-    ),
-  );
+  return splitAtLinks(text).map((part, at) => (at % 2 === 0 ? part : linkTo(part)));
 }
 
 function linkTo(address: string, label?: string) {

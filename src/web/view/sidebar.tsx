@@ -134,7 +134,7 @@ class RoomItem extends Pure<ReturnType<typeof itemProps>> {
       <li>
         <button
           type="button"
-          class={`item${unread > 0 ? ' unread' : isMuted ? ' muted' : ''}`}
+          class={`item${unread + mentions > 0 ? ' unread' : isMuted ? ' muted' : ''}`}
           aria-current={isCurrent}
           onClick={() => goTo(chat, name)}
         >
@@ -148,12 +148,14 @@ class RoomItem extends Pure<ReturnType<typeof itemProps>> {
   }
 }
 
+/** A red badge counts the mentions and direct messages. Without any, a grey one counts the unread messages. */
 export function Count({ unread, mentions }: Pick<RoomModel, 'unread' | 'mentions'>) {
-  if (unread === 0) return null;
+  const count = mentions || unread;
+  if (count === 0) return null;
   return (
     <b class={mentions > 0 ? 'count notifying' : 'count'}>
-      {unread > 99 ? '99+' : unread}
-      <span class="sr-only"> unread</span>
+      {count > 99 ? '99+' : count}
+      <span class="sr-only"> unread{mentions > 0 && ' for you'}</span>
     </b>
   );
 }
