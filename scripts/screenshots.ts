@@ -13,14 +13,18 @@ import { shootWebApp } from './web-pictures';
 
 const FOLDER = path.join(__dirname, '..', 'docs', 'screens');
 const TYPING_MS = 300;
-const SIZE = { columns: 100, rows: 24 };
+/** Long enough for a read marker to reach the servers, and for the counts to follow. */
+const READ_MS = 1500;
+const ESCAPE = '\u001b';
+const SIZE = { columns: 120, rows: 24 };
 
 /** Who enters what, in this order, and what Alice sees then. */
 const TALK = [
   ['bob', 'morning. who took server 3 down last night?', /bob: morning/],
   ['alice', 'nobody did: `kill -9`, on **porpose**', /\d:\d\d +alice: nobody/],
   ['alice', 's/porpose/purpose/', /purpose \(edited/],
-  ['carol', '/reply #1 and nobody here noticed', /carol: and nobody/],
+  ['carol', '/reply #2 and nobody here noticed', /1 reply/],
+  ['bob', '/reply #2 how long did the failover take?', /2 replies/],
   ['bob', '/react heart', /❤/],
   ['carol', 'the password for staging is tulip-4711', /tulip/],
   ['carol', '/delete', /\(deleted/],
@@ -68,6 +72,14 @@ async function shoot(cluster: Cluster, windows: ReadonlyMap<string, ChatWindow>)
   windows.get('carol')?.write('go');
   await alice.until(/carol is typing/);
   save('conversation', alice);
+  alice.say('/thread #2');
+  await alice.until(/how long did/);
+  alice.say('the window says so when it happens. @bob try it');
+  await alice.until(/3 replies --/);
+  await sleep(READ_MS);
+  save('thread', alice);
+  alice.write(ESCAPE);
+  await sleep(TYPING_MS);
   const served = await alice.server();
   await cluster.signal(`server ${served}`, 'SIGKILL');
   await alice.until(/reconnected after/);

@@ -89,9 +89,15 @@ export function onInbox(model: ChatModel, { conversations, messages: found, thre
 
 /** The rows of the inbox: unread direct conversations and threads, then mentions from newest to oldest. */
 export function inboxItems({ inbox }: ChatModel): readonly InboxItem[] {
-  return inbox
-    ? [...inbox.conversations, ...inbox.threads, ...inbox.messages.filter(({ deleted }) => !deleted).toReversed()]
-    : [];
+  if (!inbox) return [];
+  // The replies of a thread share one row, so that a long thread does not bury the mentions.
+  const listed = new Set(inbox.threads.map(({ room, root }) => `${root.index} ${room}`));
+  const messages = inbox.messages.toReversed().filter(({ deleted, notifies, threadOnly, room, root, target }) => {
+    if (deleted || notifies !== 'reply' || !threadOnly) return !deleted;
+    const thread = `${root ?? target} ${room}`;
+    return !listed.has(thread) && listed.add(thread);
+  });
+  return [...inbox.conversations, ...inbox.threads, ...messages];
 }
 
 /** Closes the inbox, and jumps to the conversation or message that the user selected in it. */

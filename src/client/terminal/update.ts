@@ -24,7 +24,7 @@ import { onLookup } from './input/switcher';
 import { revealReply, visibleIn, withChat, withNotice } from './model-adapter';
 import { focusOf, type Size, type WindowState, type WindowUpdated } from './state';
 import { NO_UNREAD_THREADS, onUnreadThreads, refreshUnreadThreads } from './unread-threads';
-import { layoutOf, paneOf } from './view/layout';
+import { paneOf } from './view/layout';
 import { endClusterQuery, onCluster, openInbox, queryCluster } from './view/overlay';
 import { noticeWidth } from './view/room-view';
 import { hasConnectionProblem } from './view/status';
@@ -81,14 +81,11 @@ export function update(before: WindowState, event: WindowEvent): WindowUpdated {
   return andThen(updated, refreshUnreadThreads);
 }
 
-/** Tells the model which timelines the user cannot see, so that their messages stay unread. */
+/** Tells the model which timelines the user is not reading, so that they stay unread. That includes a room beside its thread. */
 function withCoverage(state: WindowState): ChatModel {
   const { chat } = state;
   const isThreadCovered = state.overlay !== undefined || state.bareRoom !== undefined;
-  const covered =
-    isThreadCovered ||
-    chat.wantedThread !== undefined ||
-    (chat.thread?.key === chat.current.key && layoutOf(state).thread === 0);
+  const covered = isThreadCovered || chat.wantedThread !== undefined || chat.thread?.key === chat.current.key;
   return covered === chat.covered && isThreadCovered === chat.isThreadCovered
     ? chat
     : { ...chat, covered, isThreadCovered };
@@ -108,6 +105,8 @@ function handleWithThread(before: WindowState, event: WindowEvent): WindowUpdate
 
 /** Whether time alone can change the screen. An idle window gets no ticks, so that it is not redrawn every second. */
 export function needsTick({ chat, overlay }: WindowState): boolean {
+  // The read markers of a thread are rate-limited, so the last one may be waiting.
+  if (chat.thread && (chat.thread.readThrough ?? 0) > chat.thread.marked.index) return true;
   return hasConnectionProblem(chat) || overlay?.type === 'cluster' || formatTyping(chat) !== '';
 }
 

@@ -281,7 +281,9 @@ describe('/goto', () => {
     for (let page = 0; page < 3; page += 1) story.press('pagedown');
     expect(rows(story)).toContain(' -- 8640 messages not loaded: Enter loads them');
     story.effects();
-    expect(story.press('escape', 'return').effects()).toMatchObject([{ query: { before: 9000, limit: 500 }, id: 'gap lobby' }]);
+    expect(story.press('escape', 'return').effects()).toMatchObject([
+      { query: { before: 9000, limit: 500 }, id: 'gap lobby' },
+    ]);
   });
 
   test('asks the server which message is at a position or a time', () => {

@@ -40,7 +40,7 @@ test('94 × 24', async () => {
       { length: 12 },
       () => '                │                                                            │',
     ),
-    ' alice | #lobby | up to date | 1 not confirmed'.padEnd(87).concat('F1 help'),
+    ' alice | #lobby | up to date | 1 not confirmed'.padEnd(76).concat('F4 inbox | F1 help'),
     '> draft 漢',
   ]);
   expect(shown.screen.terminal.buffer.active).toMatchObject({ cursorX: 10, cursorY: 23, type: 'alternate' });
@@ -172,7 +172,7 @@ test('120 × 40', async () => {
     `                │09:10          alice: two${' '.repeat(61)}│`,
   ]);
   expect(lines.slice(38)).toEqual([
-    ' alice | #lobby | up to date | 1 not confirmed'.padEnd(113).concat('F1 help'),
+    ' alice | #lobby | up to date | 1 not confirmed'.padEnd(102).concat('F4 inbox | F1 help'),
     '> draft 漢',
   ]);
 });

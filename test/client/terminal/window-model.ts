@@ -148,7 +148,8 @@ export class Story {
       const [, ctrl, meta, bare] = /^(C-)?(M-)?(.+)$/.exec(name) ?? [];
       this.happen({
         type: 'key',
-        key: { name: bare ?? '', ctrl: !!ctrl, meta: !!meta, sequence: '\u001b' },
+        // Node's key decoder sets `meta` for a lone Escape.
+        key: { name: bare ?? '', ctrl: !!ctrl, meta: !!meta || bare === 'escape', sequence: '\u001b' },
         time: TIME,
       });
     }

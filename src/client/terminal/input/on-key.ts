@@ -25,8 +25,8 @@ import { editorOf, focusOf, listedRooms, type WindowState, type WindowUpdated, w
 import { unreadThreadsIn } from '../unread-threads';
 import { inputWidth } from '../view/input-view';
 import { pageOf, paneOf } from '../view/layout';
-import { isGapVisible } from '../view/room-view';
 import { onOverlayKey, openCluster, uncover } from '../view/overlay';
+import { isGapVisible } from '../view/room-view';
 import { isAlarmShown } from '../view/status';
 import { MAX_DRAFT_UNITS, textOf } from './draft';
 import {
@@ -299,7 +299,7 @@ function showNextUnread(state: WindowState): WindowUpdated {
   const mentioned = rooms.find(({ mentions }) => mentions > 0);
   const [thread] = mentioned ? [] : rooms.flatMap(({ key }) => unreadThreadsIn(state, key));
   if (thread) return withChat(state, openThread(state.chat, thread.room, thread.root));
-  const next = mentioned ?? rooms.find(({ unread }) => unread > 0);
+  const next = mentioned ?? rooms.find(({ unread, counted }) => unread > 0 || counted?.otherMentions);
   if (!next)
     return inFocus(state, (focused) => (focused.chat.thread ? scroll(focused, -pageOf(state)) : noEffects(focused)));
   const shown = showRoom(closeThread(state.chat), next.key);

@@ -26,6 +26,9 @@ const MIN_CONVERSATION = 60;
 const MIN_BESIDE = 50;
 /** The width of a side list (rooms or people), in columns. */
 const LIST_WIDTH = 16;
+/** From this many columns on, the list of rooms is wider. */
+const WIDE_WINDOW = 130;
+const WIDE_ROOM_LIST = 24;
 /** The width of the vertical line between two panes, in columns. */
 const SEPARATOR = 1;
 /** One row for the title, one for the status line. */
@@ -42,7 +45,7 @@ export function layoutOf(state: WindowState, inputRows = inputView(state, ASCII_
   const lists = state.overlay ? 0 : Math.floor((columns - MIN_CONVERSATION) / (LIST_WIDTH + SEPARATOR));
   // Direct messages have no list of people.
   const hasPeople = current.key !== NO_ROOM && !isConversation(current.key);
-  const rooms = lists >= 1 && panes !== 'off' ? LIST_WIDTH : 0;
+  const rooms = lists >= 1 && panes !== 'off' ? (columns >= WIDE_WINDOW ? WIDE_ROOM_LIST : LIST_WIDTH) : 0;
   const people = lists >= 2 && panes === 'on' && hasPeople && !state.chat.thread ? LIST_WIDTH : 0;
   const separators = (rooms > 0 ? SEPARATOR : 0) + (people > 0 ? SEPARATOR : 0);
   const rest = Math.max(4, columns - rooms - people - separators);

@@ -3,6 +3,7 @@
 import { roomLabel } from '../../../chat/names';
 import { formatReplyCount } from '../../../chat/replies';
 import { counted, formatDuration } from '../../../lib/format';
+import { isCommand } from '../../commands/input';
 import { type InboxItem, inboxItems, openItem } from '../../model/attention';
 import { noEffects, sendQuery } from '../../model/effects';
 import { shownNick } from '../../model/messages';
@@ -95,17 +96,13 @@ export function onOverlayKey(state: WindowState, overlay: Overlay, key: Key): Wi
   return onNavigationKey(state, overlay, key) ?? onSwitcherKey(state, overlay, key);
 }
 
-function onNavigationKey(
-  state: WindowState,
-  overlay: Overlay,
-  { name = '', ctrl, meta }: Key,
-): WindowUpdated | undefined {
-  if (ctrl || meta) return undefined;
+function onNavigationKey(state: WindowState, overlay: Overlay, key: Key): WindowUpdated | undefined {
+  const name = chordOf(key);
   if (CLOSING_KEYS.has(name)) return noEffects({ ...state, overlay: undefined });
-  const isEnter =
-    (name === 'return' || name === 'enter') && (overlay.type === 'switcher' || focusOf(state.chat).draft === '');
-  const opened = isEnter && 'at' in overlay && openListed(state, overlay, overlay.at);
-  if (opened) return opened;
+  // In a list, Enter runs a typed command, but must not send a half-written message.
+  const isEnter = name === 'return' && (overlay.type === 'switcher' || !isCommand(focusOf(state.chat).draft));
+  if (isEnter && 'at' in overlay)
+    return openListed(state, overlay, overlay.at) ?? noEffects({ ...state, overlay: undefined });
   const [page, all] = [pageOf(state), Number.POSITIVE_INFINITY];
   const by = { up: -1, down: 1, pageup: -page, pagedown: page, home: -all, end: all }[name];
   return by === undefined ? undefined : scrollOverlay(state, overlay, by);

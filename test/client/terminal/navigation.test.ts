@@ -1,0 +1,144 @@
+/** Getting around by keys alone: the thread pane, the switcher and the inbox. */
+import type { ClientEvent, MessageEvent } from '../../../src/client/session/events';
+import { needsTick } from '../../../src/client/terminal/update';
+import { cellsOf } from '../../../src/client/terminal/view/cells';
+import { CODES } from '../../../src/client/terminal/view/links';
+import { ACCENT_STYLES, UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
+import { fuzzyFilter } from '../../../src/client/text/fuzzy';
+import { personRow } from '../rows';
+import { message, Story, sidebar, TIME } from './window-model';
+
+const ROOT = message({ index: 2, text: 'which day?' });
+const reply = (index: number, fields: Partial<MessageEvent> = {}) =>
+  message({ index, target: 2, threadOnly: true, text: `reply ${index}`, ...fields });
+const shown = (story: Story) => view(story.state, UNICODE_GLYPHS);
+const bare = (row: string) => row.replace(new RegExp(CODES, 'g'), '');
+const text = (story: Story, pane: 'conversation' | 'thread' | 'input' = 'conversation') =>
+  shown(story)[pane].map(bare).join('\n');
+const posted = (story: Story) => story.effects().flatMap((effect) => (effect.type === 'post' ? effect.command : []));
+
+/** Answers the queries about a followed thread, whose replies from 3 to `last` are unread. */
+function serve(story: Story, last = 3): Story {
+  const messages = [ROOT, ...Array.from({ length: last - 2 }, (_, at) => reply(at + 3))];
+  const rows = [{ room: 'lobby', root: 2, read: 2, unread: last - 2, muted: false }];
+  const answers = story.effects().flatMap((effect): ClientEvent[] => {
+    if (effect.type !== 'query') return [];
+    const { query, id } = effect;
+    if (query.type === 'thread')
+      return [{ type: 'thread', id, room: 'lobby', root: 2, messages, more: false, moreAfter: false }];
+    return query.type === 'query' && query.what === 'threads'
+      ? [{ type: 'answer', what: 'threads', name: '', rows, id }]
+      : [];
+  });
+  return answers.length > 0 ? serve(story.hear(...answers), last) : story;
+}
+
+const inThread = (columns = 80, last = 3) =>
+  serve(Story.online({ columns, rows: 24 }).hear(ROOT).press('C-up', 'return'), last);
+
+describe('a thread', () => {
+  test('is live, beside its room in a wide window and in its place otherwise', () => {
+    const story = inThread(120).hear(reply(4), message({ index: 5, text: 'lunch' }));
+    expect(text(story, 'thread')).toMatch(/which day.*reply 3.*reply 4$/s);
+    expect(text(story)).toMatch(/└ .*lunch$/s);
+    expect(text(story)).not.toContain('reply 4');
+    for (const columns of [20, 60, 117]) {
+      expect(text(story.resize(columns, 24))).toMatch(/4$/);
+      const { conversation, input, title } = shown(story);
+      for (const row of [...conversation, ...input, title]) expect(cellsOf(bare(row))).toBeLessThanOrEqual(columns);
+    }
+  });
+
+  test('takes what is typed as a reply, and after Alt-S sends one reply to the room too', () => {
+    const [first, second] = posted(inThread().press('M-s').enter('Friday').enter('or Monday'));
+    expect(first).toMatchObject({ type: 'say', target: 2, inRoom: true });
+    expect(second).toEqual({ type: 'say', room: 'lobby', kind: 'message', text: 'or Monday', target: 2 });
+  });
+
+  test('has its own draft', () => {
+    const story = inThread().type('half').press('escape').type('other');
+    expect(text(story, 'input')).toBe('> other');
+    expect(text(serve(story.press('M-o')), 'input')).toMatch(/> half$/);
+  });
+
+  test('opens at the first unread reply, and is read as far as it is visible', () => {
+    const story = inThread(80, 60);
+    expect(text(story)).toMatch(/^ -- new --\n.*reply 3\n[\s\S]*reply 20\n more below/);
+    expect(story.chat.thread?.readThrough).toBe(20);
+  });
+
+  test('leaves unread what is hidden, and Esc uncovers one layer at a time', () => {
+    const story = inThread()
+      .hear(message({ index: 3 }))
+      .press('f1')
+      .hear(reply(4));
+    expect(story.chat).toMatchObject({ current: { unread: 1 }, thread: { readThrough: 3 } });
+    expect(story.press('escape').chat).toMatchObject({ current: { unread: 1 }, thread: { readThrough: 4 } });
+    expect(story.press('escape').chat).toMatchObject({ current: { unread: 0 }, thread: undefined });
+  });
+
+  test('sends a read marker that was held back, even if nothing else happens', () => {
+    const story = inThread().hear(reply(4));
+    expect(needsTick(story.state)).toBe(true);
+    story.happen({ type: 'tick', time: TIME + 1000, nextTryMs: undefined });
+    expect(posted(story)).toMatchObject([{ type: 'read-thread', index: 4 }]);
+    expect(needsTick(story.state)).toBe(false);
+  });
+
+  test('shows the notices that its hidden room would get', () => {
+    expect(text(inThread().happen({ type: 'notice', text: 'no such file', time: TIME }))).toContain('no such file');
+  });
+
+  test('with unread replies is marked in the room, and Alt-A opens it', () => {
+    const story = serve(Story.online().hear(ROOT, reply(3), sidebar({ read: 3, unread: 1, replies: 1 })));
+    expect(text(story)).toContain('└ 1 reply, 1 new · 09:10 · bob');
+    expect(story.press('M-a').chat.thread?.root).toBe(2);
+  });
+});
+
+describe('the switcher', () => {
+  test('ranks whole names, prefixes, words and initials, parts, and scattered letters', () => {
+    const ranked = ['#dev', '@Dévi', '#web-dev', '#do-e-vent', '#udev', '#delivery'];
+    const names = ['#ved', '#delivery', '#udev', '#web-dev', '#do-e-vent', '@Dévi', '#dev'];
+    expect(fuzzyFilter(names, 'dev', String)).toEqual(ranked);
+  });
+
+  test('finds somebody whom only the server knows, and leaves the draft alone', () => {
+    const story = Story.online().type('draft').press('M-k').type('dmt');
+    const rows = [{ ...personRow('dmitri'), admin: false, state: 'active' } as const];
+    story.hear({ type: 'answer', what: 'directory', name: '', rows, id: 'switcher' });
+    expect(story.effects()).toHaveLength(2);
+    story.hear({ type: 'answer', what: 'room-directory', name: '', rows: [], id: 'switcher' });
+    expect(story.effects()[0]).toMatchObject({ query: { what: 'directory', name: 'dmt' } });
+    expect(story.press('return').current).toBe('@dmitri');
+    expect(story.press('C-k', 'return').chat.current).toMatchObject({ name: 'lobby', draft: 'draft' });
+  });
+
+  test('runs an action by its words, but not by scattered letters', () => {
+    expect(posted(Story.online().press('C-k').enter('pause'))).toEqual([{ type: 'pause', minutes: 60 }]);
+    expect(posted(Story.online().press('C-k').enter('pse'))).toEqual([]);
+  });
+});
+
+test('the inbox has one row for a thread, moves on to the next new item, and never sends the draft', () => {
+  const mentions = [3, 4].map((index) => message({ index, text: `@alice ${index}` }));
+  const replies = [5, 6].map((index) => reply(index, { notifies: 'reply' }));
+  const messages = [...mentions, ...replies].map((one) => ({ ...one, unread: true as const }));
+  const inbox = { type: 'inbox', conversations: [], messages, threads: [] } as const;
+  const story = Story.online()
+    .happen({ type: 'focus', focused: false })
+    .hear(ROOT, ...mentions)
+    .type('draft');
+  expect(text(story.hear({ ...inbox, threads: [{ room: 'lobby', root: ROOT, unread: 2 }] }))).not.toContain('reply ');
+  expect(text(story.hear(inbox)).match(/reply \d/g)).toEqual(['reply 6']);
+  expect(posted(story.press('return').hear(inbox))).not.toContainEqual(expect.objectContaining({ type: 'say' }));
+  expect(text(story)).toMatch(/^> new .*@alice 4$/m);
+});
+
+test('only what notifies somebody is drawn as a mention', () => {
+  const story = Story.online().hear(
+    message({ index: 2, text: '@carol @nobody', mentions: [{ person: 3, from: 0, to: 6 }] }),
+  );
+  expect(shown(story).conversation.at(-1)).toContain(`${ACCENT_STYLES.dark}@carol\u001b[0m @nobody`);
+});
