@@ -46,7 +46,8 @@ export function fromQuery(fields: Fields, query: string): Readonly<Record<string
   for (const [name, value] of new URLSearchParams(query)) {
     if (given.has(name)) throw new SchemaError('a parameter is given twice in the query string; give each only once');
     const { type } = Object.hasOwn(fields, name) ? jsonSchemaOf(fields[name] as Fields[string]) : { type: '' };
-    given.set(name, type === 'integer' && /^\d+$/.test(value) ? Number(value) : value);
+    if (type === 'boolean' && /^(true|false)$/.test(value)) given.set(name, value === 'true');
+    else given.set(name, type === 'integer' && /^\d+$/.test(value) ? Number(value) : value);
   }
   return valuesOf(fields, Object.fromEntries(given));
 }
