@@ -7,7 +7,16 @@ import { showFirstUnread } from './goto';
 import { messageAt, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
 import { isJoined, type RoomModel, type Scrolled } from './room';
-import { changeCurrent, changeRooms, errorNotice, isLooking, isUpToDate, roomsOf, viewerOf } from './rooms';
+import {
+  changeCurrent,
+  changeRooms,
+  errorNotice,
+  isLooking,
+  isUpToDate,
+  roomAsCurrent,
+  roomsOf,
+  viewerOf,
+} from './rooms';
 import { firstUnreadAfter, lastIndexOf, loadedThrough, markAllRead, markReadTo, readOn } from './unread';
 
 export interface ReadMarkers {
@@ -56,7 +65,8 @@ export function jumpToLatest(model: ChatModel): Updated {
 }
 
 /** Marks a message of the current room as unread, with all later ones. They stay unread until the user returns to the room. */
-export function markUnread(model: ChatModel, index: number): Updated {
+export function markUnread(before: ChatModel, index: number): Updated {
+  const model = roomAsCurrent(before);
   const message = messageAt(model.current, index);
   if (!message || message.threadOnly)
     return noEffects(errorNotice(model, 'only a message that is shown in the room can be marked unread'));
@@ -75,7 +85,8 @@ export function markUnread(model: ChatModel, index: number): Updated {
 }
 
 /** Marks all rooms, conversations and threads as read, up to the last message that this client knows of. */
-export function markEverythingRead(model: ChatModel): Updated {
+export function markEverythingRead(before: ChatModel): Updated {
+  const model = roomAsCurrent(before);
   const threads = roomsOf(model)
     .filter((room) => hasMarker(room) && (room.counted?.replies || room.counted?.replyMentions))
     .map((room) => post({ type: 'read-thread', room: room.name, root: 0, index: lastIndexOf(room) }));

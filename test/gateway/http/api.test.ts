@@ -503,7 +503,9 @@ describe('the API', () => {
       const client = raw(`POST /api/upload?room=${room}&name=cut HTTP/1.1\r\n${headers}\r\n\r\n`);
       await until('it may begin', () => client.received.includes('100 Continue'));
       client.socket.end('half');
-      expect((await request(`upload?room=${room}&name=whole&inRoom=false`, { method: 'POST', body: 'abc' })).status).toBe(200);
+      expect(
+        (await request(`upload?room=${room}&name=whole&inRoom=false`, { method: 'POST', body: 'abc' })).status,
+      ).toBe(200);
       expect(await texts()).toEqual(['whole']);
     }));
 
