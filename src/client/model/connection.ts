@@ -5,7 +5,7 @@ import type { DiscontinuityEvent, StatusEvent } from '../session/events';
 import { noEffects, sendQuery, type Updated } from './effects';
 import type { ChatModel } from './model';
 import { isJoined } from './room';
-import { changeCurrent, changeRooms } from './rooms';
+import { changeRoom, changeRooms } from './rooms';
 import { querySidebar } from './sidebar';
 
 export interface Connection {
@@ -60,10 +60,10 @@ export function onStatus(model: ChatModel, connection: StatusEvent): Updated {
   return { model: changeRooms(next, (room) => (room.hasPeople ? { ...room, hasPeople: false } : room)), effects };
 }
 
-/** Fetches the members of the room that is shown, unless they are known. */
-export function fetchPeople(model: ChatModel): Updated {
-  const { name, hasPeople } = model.current;
-  if (hasPeople || !isJoined(model.current) || isConversation(name)) return noEffects(model);
+/** Fetches the members of a room, unless they are known. */
+export function fetchPeople(model: ChatModel, room = model.current): Updated {
+  const { name, hasPeople } = room;
+  if (hasPeople || !isJoined(room) || isConversation(name)) return noEffects(model);
   const effects = [sendQuery({ type: 'query', what: 'names', name })];
-  return { model: changeCurrent(model, (room) => ({ ...room, hasPeople: true })), effects };
+  return { model: changeRoom(model, name, () => ({ ...room, hasPeople: true })), effects };
 }

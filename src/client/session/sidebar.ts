@@ -11,7 +11,7 @@ import type { Queries, QueryOptions } from './queries';
 
 export interface SidebarQuery {
   readonly type: 'sidebar';
-  /** The room whose row is wanted; '' for all. */
+  /** The room whose row is wanted; '' for all, '@' for all conversations. */
   readonly room: string;
   /** Whether to emit rows again when the server reports a change. Such queries are merged, so their answers have no ID. */
   readonly watch?: boolean;
@@ -113,7 +113,7 @@ export class Sidebar {
             };
             return { ...UNKNOWN, ...counts, room, topic, private: isPrivate, level: levelOf(room) };
           });
-          then(rows.filter(({ room }) => only === '' || room === only));
+          then(rows.filter(({ room }) => only === '' || room === only || (only === '@' && isConversation(room))));
         }),
       ),
     );
@@ -121,4 +121,13 @@ export class Sidebar {
 }
 
 /** The fields of a row that a server of 0.2.0 cannot supply. */
-const UNKNOWN = { conversation: 0, closed: false, latest: 0, floor: 0, capped: false, replies: 0, replyMentions: 0 };
+const UNKNOWN = {
+  conversation: 0,
+  closed: false,
+  latest: 0,
+  floor: 0,
+  capped: false,
+  replies: 0,
+  replyMentions: 0,
+  otherMentions: 0,
+};

@@ -1,9 +1,11 @@
-/** Lookups among the people whom the web app has loaded: the members of the user's rooms. */
+/** Lookups among the people whom the web app has loaded: the members of the rooms that were shown. */
 
 import { fold } from '../../chat/names';
 import type { ChatModel } from '../../client/model/model';
 import type { Person } from '../../client/model/room';
 import { roomsOf } from '../../client/model/rooms';
+import type { Chat } from '../chat';
+import { rowsOf, useAnswer } from '../dialogs/queries';
 
 const byNick = new WeakMap<readonly Person[], ReadonlyMap<string, Person>>();
 
@@ -21,9 +23,15 @@ export function findPerson(model: ChatModel, nick: string): Person | undefined {
   return undefined;
 }
 
-/** All members of the user's rooms except the user, with those who are online first. */
-export function knownPeople(model: ChatModel): readonly Person[] {
-  const all = new Map(roomsOf(model).flatMap(({ people }) => [...indexOf(people)]));
+/** The loaded people, and those whom the servers find for the typed text, except the user. Those who are online come first. */
+export function usePeople(chat: Chat, typed: string): readonly Person[] {
+  const { model } = chat;
+  const query = { type: 'query', what: 'directory', name: typed.trim().replace(/^@/, '') } as const;
+  const { rows = [] } = rowsOf<'directory'>(useAnswer({ chat, actionsDone: 0 }, query));
+  const found = rows
+    .filter(({ state, bot }) => state === 'active' && !bot)
+    .map(({ name, online, away, bot }) => ({ nick: name, offline: !online, away: away !== '', moderator: false, bot }));
+  const all = new Map([...roomsOf(model).flatMap(({ people }) => [...indexOf(people)]), ...indexOf(found)]);
   all.delete(fold(model.nick));
   return [...all.values()].sort(onlineFirst);
 }

@@ -5,6 +5,8 @@ import { useLayoutEffect, useState } from 'preact/hooks';
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import { countsOf } from '../../client/model/attention';
 import { QUERY_ALL_ROOMS } from '../../client/model/completion';
+import { markEverythingRead } from '../../client/model/read-markers';
+import type { Person } from '../../client/model/room';
 import { findRoom, NO_ROOM } from '../../client/model/rooms';
 import { startSearch } from '../../client/model/search';
 import { fuzzyFilter } from '../../client/text/fuzzy';
@@ -15,7 +17,7 @@ import { Icon } from './icon';
 import type { Choice } from './menu';
 import { Modal } from './modal';
 import { showPanel } from './panel';
-import { knownPeople, presenceOf } from './people';
+import { presenceOf, usePeople } from './people';
 import { RoomName } from './room-name';
 import { Count, goTo, listedRooms, settingsOf } from './sidebar';
 
@@ -30,7 +32,7 @@ interface Target {
 
 export function Switcher({ chat }: { chat: Chat }) {
   const [{ typed, selected }, setState] = useState({ typed: '', selected: 0 });
-  const targets = matchingTargets(chat, typed.trim());
+  const targets = matchingTargets(chat, typed.trim(), usePeople(chat, typed));
   useLayoutEffect(() => chat.execute(QUERY_ALL_ROOMS), []);
 
   const choose = (target: Target | undefined) => {
@@ -82,9 +84,9 @@ export function Switcher({ chat }: { chat: Chat }) {
 }
 
 /** The entries that match the typed text, best match first. */
-function matchingTargets(chat: Chat, typed: string): readonly Target[] {
+function matchingTargets(chat: Chat, typed: string, people: readonly Person[]): readonly Target[] {
   const part = fold(typed);
-  const best = fuzzyFilter(allTargets(chat), typed, ({ name }) => name).slice(0, MAX_SHOWN);
+  const best = fuzzyFilter(allTargets(chat, people), typed, ({ name }) => name).slice(0, MAX_SHOWN);
   if (typed === '') return best;
   const search = () => {
     chat.act((model) => startSearch(model, typed));
@@ -107,14 +109,14 @@ function roomTarget(chat: Chat, room: ComponentProps<typeof RoomName>, note?: Co
 }
 
 /** All entries. Open rooms come first, in this order: those with unread messages, the previous one, the rest, the current one. */
-function allTargets(chat: Chat): readonly Target[] {
+function allTargets(chat: Chat, known: readonly Person[]): readonly Target[] {
   const { model, navigation } = chat;
   const rank = ({ key, unread, level }: typeof model.current) =>
     key === model.current.key ? 3 : unread > 0 && level !== 'muted' ? 0 : key === model.previous ? 1 : 2;
   const open = listedRooms(model)
     .toSorted((a, b) => rank(a) - rank(b))
     .map((room) => roomTarget(chat, { name: room.name, isPrivate: room.isPrivate }, <Count {...countsOf(room)} />));
-  const people = knownPeople(model)
+  const people = known
     .filter(({ nick }) => !findRoom(model, `@${nick}`))
     .map((person) => roomTarget(chat, { name: `@${person.nick}`, presence: presenceOf(person) }));
   const others = model.allRooms
@@ -123,6 +125,7 @@ function allTargets(chat: Chat): readonly Target[] {
   const { name } = model.current;
   const choices: readonly Choice[] = [
     { icon: 'inbox', label: 'Inbox', act: () => showPanel(chat, 'inbox') },
+    { icon: 'check', label: 'Mark all read', act: () => chat.act(markEverythingRead) },
     dialogChoice(chat, 'rooms'),
     dialogChoice(chat, 'new-room'),
     { icon: 'plus', label: 'New direct message', act: () => navigation.open({ type: 'new-conversation' }) },
