@@ -69,7 +69,7 @@ const DEFAULT_CONNECT_TIMEOUT_S = 10;
 const DEFAULT_HISTORY = { window: 100, plain: 20, json: 0 };
 const NICK_ADVICE =
   '; choose another with --nick. If it is your account, run /devices add on your other device to add this one';
-const HELP = 'F1 or /help: commands and keys; Ctrl-K: go to';
+const HELP = 'F1 or /help lists keys; Ctrl-K finds rooms';
 
 /**
  * @param demoGreeting the first lines to show in `synod demo`. If given, drafts and unsent messages are not saved

@@ -106,15 +106,16 @@ export function afterChange(
   visible: VisibleMessages,
   cause?: ClientEvent,
 ): Updated {
-  const { current, connection } = changed;
+  // Opening a thread may show another room, so it comes first.
+  const threaded = updateThread(before, changed);
+  const { current, connection } = threaded.model;
   const mayLackMessages =
     connection.state === 'online' && (current.name !== before.current.name || before.connection.state !== 'online');
-  const fetched = mayLackMessages ? andThen(fetchFirstMessages(changed), fetchPeople) : noEffects(changed);
+  const fetched = mayLackMessages ? andThen(andThen(threaded, fetchFirstMessages), fetchPeople) : threaded;
   // Mark nothing as read while a newly joined room's recent history is still arriving, one message at a time.
   const isJoinHistory = cause?.type === 'message' && cause.earlier === true;
   const filled = isJoinHistory ? fetched : andThen(fetched, fetchPastReplies);
-  const threaded = andThen(filled, (model) => updateThread(before, model));
-  const quoted = andThen(threaded, (model) => fetchQuoted(before, model));
+  const quoted = andThen(filled, (model) => fetchQuoted(before, model));
   const typing = andThen(quoted, (model) => (cause ? noEffects(model) : tellTyping(before, model)));
   const read = isJoinHistory ? typing : andThen(typing, (model) => markVisibleRead(before, model, visible));
   return andThen(

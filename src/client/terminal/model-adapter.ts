@@ -7,7 +7,7 @@ import type { ChatModel } from '../model/model';
 import type { VisibleMessages } from '../model/read-markers';
 import { changeRoom, notice } from '../model/rooms';
 import { pick } from '../model/run-command';
-import { inThread } from '../model/thread';
+import { closeThread, inThread } from '../model/thread';
 import type { MessageEvent } from '../session/events';
 import { addKill } from './input/editor';
 import { editorOf, focusOf, type WindowEffect, type WindowState, type WindowUpdated } from './state';
@@ -48,6 +48,14 @@ export function revealReply(before: ChatModel, state: WindowState): WindowState 
   const after = thread.highlighted ? thread.highlighted - 1 : thread.divider;
   const first = messagesIn(thread.entries).find(({ index }) => after !== undefined && index > after);
   return first ? inFocus(state, (focused) => noEffects(reveal(focused, thread.key, first.index))).model : state;
+}
+
+/** Closes the thread. If its first message is at the top of the room, scrolls so that a new summary does not push it out. */
+export function leaveThread(before: WindowState): WindowState {
+  const state = { ...before, chat: closeThread(before.chat) };
+  const room = state.chat.current;
+  const top = room.scrolled && firstVisible(room, room.scrolled, paneOf(state));
+  return top && top === before.chat.thread?.root ? reveal(state, room.key, top) : state;
 }
 
 export function withNotice(state: WindowState, text: string): WindowUpdated {

@@ -7,7 +7,7 @@ import { ACCENT_STYLES, UNICODE_GLYPHS } from '../../../src/client/terminal/view
 import { view } from '../../../src/client/terminal/view/view';
 import { fuzzyFilter } from '../../../src/client/text/fuzzy';
 import { personRow } from '../rows';
-import { message, Story, sidebar, TIME } from './window-model';
+import { message, OWN, Story, sidebar, TIME } from './window-model';
 
 const ROOT = message({ index: 2, text: 'which day?' });
 const reply = (index: number, fields: Partial<MessageEvent> = {}) =>
@@ -84,6 +84,27 @@ describe('a thread', () => {
     story.happen({ type: 'tick', time: TIME + 1000, nextTryMs: undefined });
     expect(posted(story)).toMatchObject([{ type: 'read-thread', index: 4 }]);
     expect(needsTick(story.state)).toBe(false);
+  });
+
+  test('that is opened from the inbox loads the members and messages of its room', () => {
+    const story = Story.online().hear({
+      type: 'welcome',
+      session: OWN,
+      server: 2,
+      person: 1,
+      nick: 'alice',
+      position: 0,
+      rooms: ['lobby', 'dev'],
+    });
+    const threads = [{ room: 'dev', root: ROOT, unread: 1 }];
+    story
+      .hear(sidebar({ room: 'dev', read: 2 }), { type: 'inbox', conversations: [], messages: [], threads })
+      .effects();
+    expect(story.press('return').effects()).toMatchObject([
+      { query: { what: 'threads' } },
+      { query: { type: 'history' } },
+      { query: { what: 'names' } },
+    ]);
   });
 
   test('shows the notices that its hidden room would get', () => {

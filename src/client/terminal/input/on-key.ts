@@ -20,7 +20,7 @@ import { closeThread, openThread, setInRoom, toggleFollow } from '../../model/th
 import { markAllRead } from '../../model/unread';
 import { isInCodeBlock } from '../../text/code';
 import { isOfOthers } from '../../text/relevance';
-import { inFocus, pickNext, scroll, withChat, withNotice } from '../model-adapter';
+import { inFocus, leaveThread, pickNext, scroll, withChat, withNotice } from '../model-adapter';
 import { editorOf, focusOf, listedRooms, type WindowState, type WindowUpdated, withEditor } from '../state';
 import { unreadThreadsIn } from '../unread-threads';
 import { inputWidth } from '../view/input-view';
@@ -159,7 +159,7 @@ function onThreadKey(state: WindowState, key: Key): WindowUpdated | undefined {
   if (!chat.thread) return undefined;
   switch (chordOf(key)) {
     case 'escape':
-      return isAlarmShown(chat) ? undefined : withChat(state, closeThread(chat));
+      return isAlarmShown(chat) ? undefined : noEffects(leaveThread(state));
     case 'M-s':
       return withChat(state, setInRoom(chat, !chat.thread.inRoom));
     case 'M-i':

@@ -335,7 +335,8 @@ function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly stri
       const post = postRows(entry, pane, {
         before,
         mark: isHighlighted ? glyphs.highlighted : ' ',
-        nickStyle: isMention(entry, pane) ? SGR.reverse : '',
+        // In a followed thread every reply notifies, so only mentions stand out there.
+        nickStyle: isMention(entry, pane) && !(room.root && entry.notifies === 'reply') ? SGR.reverse : '',
         rowStyle: isHighlighted ? SGR.bold : entry.deleted ? SGR.dim : '',
         isUnfolded: room.unfolded.includes(entry.index),
       });
