@@ -23,6 +23,8 @@ const UNUSED = {
   'linkify-it': 'export class LinkifyIt {}',
   mdurl: 'export const [parse, format, encode, decode] = [];',
   'punycode.js': 'export default {};',
+  // Browsers have these Unicode categories built in.
+  'uc.micro': String.raw`export const [P, S] = [/\p{P}/u, /\p{S}/u];`,
 };
 /** Nor do they use these of its rules. In its lists, each name comes before its function. */
 const UNUSED_RULES =
@@ -39,20 +41,22 @@ const withoutUnused = {
   },
 };
 
-/** The web app needs the fields and words of the features. Only servers carry out commands and answer queries, so that code is left out. */
+/** The web app needs the fields and words of the features. Only servers carry out commands, answer queries and keep tables, so that code is left out. */
 const withoutRules = {
   name: 'without the rules of the chat',
   setup: (build) =>
     build.onLoad({ filter: /src\/chat\/features\/[\w-]+\.ts$/ }, ({ path: file }) => {
       let contents = readFileSync(file, 'utf8');
       const rules = rulesIn(ts.createSourceFile(file, contents, ts.ScriptTarget.Latest));
-      for (const { pos, end } of rules.reverse()) contents = `${contents.slice(0, pos)}undefined${contents.slice(end)}`;
+      for (const rule of rules.reverse())
+ contents = contents.slice(0, rule.pos) + (Array.isArray(rule) ? '' : 'undefined') + contents.slice(rule.end);
       return { contents, loader: 'ts' };
     }),
 };
 
-/** The `apply` of each command and the `answer` of each query, in the order of the text. */
+/** The `apply` of each command, the `answer` of each query and the list of members of each table, in the order of the text. */
 function rulesIn(node) {
+  if (ts.isClassDeclaration(node) && node.members.some(({ name }) => name?.text === 'format')) return [node.members];
   const name = ts.isCallExpression(node) && node.expression.text;
   if (name === 'command' || name === 'adminCommand') return [node.arguments[2]];
   if (name === 'query') return [node.arguments[1].properties.find(({ name }) => name.text === 'answer').initializer];
@@ -60,6 +64,23 @@ function rulesIn(node) {
   node.forEachChild((child) => void found.push(...rulesIn(child)));
   return found;
 }
+
+/**
+ * Makes each lazily loaded module import the entry point. Then all code of the first load is shared by the same modules, so
+ * esbuild puts it into one file, which compresses better than several.
+ */
+const oneFirstPart = {
+  name: 'one part for the first load',
+  setup: (build) => {
+    build.onResolve({ filter: /^\./ }, ({ kind, path: name, resolveDir }) =>
+      kind === 'dynamic-import' ? { path: path.relative(page, path.join(resolveDir, name)), namespace: 'lazy' } : undefined,
+    );
+    build.onLoad({ filter: /./, namespace: 'lazy' }, ({ path: name }) => ({
+      contents: `import './main'; export * from './${name}';`,
+      resolveDir: page,
+    }));
+  },
+};
 
 const COMMON = { bundle: true, metafile: true, minify: true, charset: 'utf8', target: 'es2022' };
 
@@ -73,7 +94,7 @@ async function buildWebApp(outdir) {
     format: 'esm',
     splitting: true,
     loader: { '.html': 'copy', '.svg': 'copy', '.png': 'copy', '.json': 'copy' },
-    plugins: [withoutNode, withoutUnused, withoutRules],
+    plugins: [withoutNode, withoutUnused, withoutRules, oneFirstPart],
     // With this hint, Chromium compiles everything on another thread while it loads.
     banner: { js: '//# allFunctionsCalledOnLoad' },
     outdir,

@@ -3,7 +3,7 @@
 import type { ClientEvent } from '../client/session/events';
 import type { FileToSend } from '../client/session/transfers';
 import type { Chat } from './chat';
-import { type PreparedFile, prepare } from './files';
+import type { PreparedFile } from './files';
 
 export interface AttachedFile {
   /** The ID of its upload. */
@@ -51,7 +51,7 @@ export class Attachments {
       this.files = [...this.files, attached];
       this.queue = this.queue.then(async () => {
         try {
-          attached.prepared = await prepare(file);
+          attached.prepared = await (await import('./files')).prepare(file);
         } catch (error) {
           toasts.add(`Could not attach ${file.name}: ${(error as Error).message}`, true);
           attached.onFailure?.();
