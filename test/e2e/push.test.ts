@@ -100,12 +100,12 @@ testWith(
     // The service hands the push on, and the gateway dies before it hears so. So does the leader.
     respond = () => {};
     ann.post('1', 'bob: are you there?');
-    const [first, second] = ['ann in #lobby: bob: are you there?', 'ann in #lobby: and now, bob?'];
+    const [first, second] = ['ann in #lobby: bob: are you there?', 'ann in #lobby: and now, @bob?'];
     await has('notified', [first]);
     respond = (answer) => answer.writeHead(201).end();
     await Promise.all([cluster.signal('first gateway', 'SIGKILL'), cluster.signal(`server ${leader}`, 'SIGKILL')]);
     ann.post('2', 'not for him');
-    ann.post('3', 'and now, bob?');
+    ann.post('3', 'and now, @bob?');
     await has('notified', [first, second]);
     await comesSilently(first);
     expect(await worker.evaluate(ON_SCREEN)).toHaveLength(2);
@@ -118,7 +118,7 @@ testWith(
     const [, time] = /time=(\S+)/.exec(onPhone[0] ?? '') ?? [];
     irc.send(`MARKREAD #lobby timestamp=${time}`);
     await comesSilently(second);
-    await has(ON_SCREEN, ['and now, bob?']);
+    await has(ON_SCREEN, ['and now, @bob?']);
     await until('the IRC client is told', () =>
       onPhone.some((line) => line.endsWith(` MARKREAD #lobby timestamp=${time}`)),
     );
@@ -131,7 +131,7 @@ testWith(
     expect(place).toBe(`synod://lobby/${ann.transcript().at(-1)?.position}`);
     page = await context.newPage();
     await page.goto(`${origin}/#${place}`);
-    await page.getByText('and now, bob?').first().waitFor();
+    await page.getByText('and now, @bob?').first().waitFor();
     await has(ON_SCREEN, []);
 
     // A message that has left the screen does not come back with a late copy of its push.
