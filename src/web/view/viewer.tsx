@@ -9,9 +9,9 @@ import { isIgnored } from '../../client/text/relevance';
 import { formatBytes } from '../../lib/format';
 import type { Chat } from '../chat';
 import { Avatar, Nick } from './avatar';
+import { dayOf } from './day';
 import { isPicture } from './files';
 import { Icon, IconButton } from './icon';
-import { dayOf } from './message';
 import { Modal } from './modal';
 
 const SWIPE_PX = 60;
