@@ -111,7 +111,7 @@ testWith(
     expect(await worker.evaluate(ON_SCREEN)).toHaveLength(2);
     expect(cluster.logs.get('second gateway')).toContain('sends the pushes');
     await until('the IRC client has the message', () =>
-      onPhone.some((line) => / PRIVMSG #lobby :and now, bob\?$/.test(line)),
+      onPhone.some((line) => / PRIVMSG #lobby :and now, @bob\?$/.test(line)),
     );
 
     // He reads the first one elsewhere.

@@ -249,13 +249,13 @@ describe('a person', () => {
     input.write('/ignore bob\nalice says alice\n');
     while (said(model).length === 0) await new Promise(setImmediate);
     for (const [at, nick] of ['bob', 'zoe'].entries())
-      await run('alice: hi\nAlice, ho\n', { nick, signer: person(2 + at) }, model);
+      await run('alice: hi\n@Alice, ho\n', { nick, signer: person(2 + at) }, model);
     input.end();
     const { status, out } = await running;
     expect(status).toBe(0);
     expect(out).toContain('-- ignored: bob\n');
     expect(out).not.toMatch(/<bob>|bob has/);
-    expect(out).toContain('<zoe> Alice, ho\n');
+    expect(out).toContain('<zoe> @Alice, ho\n');
     expect(notifications).toBe(1);
   });
 });

@@ -39,7 +39,7 @@ describe('an arriving message finds its room once, and puts it back once', () =>
   test.each([
     ['in the room that is shown', message({ room: 'Lobby', index: 2 }), ['read']],
     ['in another room', message({ room: 'Dev', index: 2 }), []],
-    ['with a mention', message({ room: 'Dev', index: 2, text: 'hi alice' }), []],
+    ['with a mention', message({ room: 'Dev', index: 2, text: 'hi @alice' }), []],
     ['after a gap', message({ room: 'Dev', index: 9 }), ['query']],
     ['in a conversation', message({ room: '@Bob', index: 2 }), []],
     ['that says who joined', roomEvent({ room: 'Dev', index: 1, position: 2, nick: 'carol' }), []],

@@ -20,6 +20,7 @@ import type { ClientRequest, ServerMessage } from '../../../src/protocol/wire/cl
 import type { ClientFrame, ToClientFrame } from '../../../src/protocol/wire/frames';
 import { hashOfCode, NONCE_BYTES, sessionOf } from '../../../src/protocol/wire/proof';
 import { viewOf } from '../../../src/server/clients/delivery';
+import { resolveTexts } from '../../../src/server/clients/resolve';
 import { lastMessages } from '../../../src/store/history/reading';
 import { wasIn } from '../../chat/queries';
 
@@ -225,7 +226,8 @@ export class ModelCluster {
     } else if (request.type === 'submit') {
       const group = decodeGroup(request.group);
       if ('bad' in group) throw new Error(group.bad);
-      this.log.push(group);
+      const resolved = resolveTexts(this.chat, entry.person, group);
+      this.log.push(resolved.length > 0 ? { type: 'resolved', group, messages: [], erasedAt: 0, resolved } : group);
     } else if (entry.person === '') {
       return; // The client will ask again.
     } else if (request.type === 'read') {

@@ -205,7 +205,7 @@ describe('/ignore', () => {
     const story = Story.online().hear(roomEvent({ room: 'dev', nick: 'alice', session: OWN, index: 0, position: 2 }));
     story
       .press('M-2')
-      .hear(message({ index: 2, position: 5, text: 'alice!' }), message({ index: 3, position: 6, nick: 'zoe' }));
+      .hear(message({ index: 2, position: 5, text: '@alice!' }), message({ index: 3, position: 6, nick: 'zoe' }));
     const prefer = (nicks: readonly string[]) => story.hear(ignoring(...nicks)).rooms[0];
     expect(prefer(['bob'])).toMatchObject({ unread: 1, mentions: 0 });
     expect(prefer([])).toMatchObject({ unread: 2, mentions: 1 });
@@ -260,18 +260,18 @@ describe('a notification', () => {
     const hear = (fields: Parameters<typeof message>[0], time: number) =>
       story.happen({ type: 'client', event: message(fields), time });
     hear({ room: 'dev', text: 'nobody', index: 1 }, TIME + NOTIFY_PAUSE_MS);
-    hear({ room: 'dev', text: 'alice', session: OWN, index: 2 }, TIME + 2 * NOTIFY_PAUSE_MS);
-    hear({ room: 'dev', text: 'alice', earlier: true, index: 3 }, TIME + 3 * NOTIFY_PAUSE_MS);
+    hear({ room: 'dev', text: '@alice', session: OWN, index: 2 }, TIME + 2 * NOTIFY_PAUSE_MS);
+    hear({ room: 'dev', text: '@alice', earlier: true, index: 3 }, TIME + 3 * NOTIFY_PAUSE_MS);
     expect(notifications(story)).toEqual([]);
-    hear({ room: 'dev', text: 'Alice?', index: 4 }, TIME + 4 * NOTIFY_PAUSE_MS);
+    hear({ room: 'dev', text: '@Alice?', index: 4 }, TIME + 4 * NOTIFY_PAUSE_MS);
     hear({ room: '@bob', text: 'psst\u001b]0;x\u0007\n!', index: 1 }, TIME + 5 * NOTIFY_PAUSE_MS);
-    expect(notifications(story)).toEqual(['desktop synod #dev: bob: Alice?', 'desktop synod: bob: psst ⏎ !']);
+    expect(notifications(story)).toEqual(['desktop synod #dev: bob: @Alice?', 'desktop synod: bob: psst ⏎ !']);
   });
 
   test("still comes after the machine's clock was set back", () => {
     const story = Story.online().happen({ type: 'focus', focused: false });
     const hear = (index: number, time: number) =>
-      story.happen({ type: 'client', event: message({ text: 'alice?', index }), time });
+      story.happen({ type: 'client', event: message({ text: '@alice?', index }), time });
     hear(2, TIME + 24 * 3600 * 1000);
     expect(notifications(story)).toHaveLength(1);
     hear(3, TIME);
@@ -293,14 +293,14 @@ describe("the title of the terminal's window", () => {
   test('shows the room, and in how many rooms there are mentions', () => {
     const story = Story.online();
     expect(title(story)).toBe('#lobby - synod');
-    story.hear(message({ room: '@bob', index: 1 }), message({ room: 'dev', text: 'alice', index: 1 }));
+    story.hear(message({ room: '@bob', index: 1 }), message({ room: 'dev', text: '@alice', index: 1 }));
     expect(title(story)).toBe('(2) #lobby - synod');
     expect(title(story.press('M-2'))).toBe('(1) @bob - synod');
   });
 
   test('counts mentions in this room while the terminal has no focus', () => {
     const story = Story.online().happen({ type: 'focus', focused: false });
-    expect(title(story.hear(message({ text: 'alice!', index: 2 })))).toBe('(1) #lobby - synod');
+    expect(title(story.hear(message({ text: '@alice!', index: 2 })))).toBe('(1) #lobby - synod');
     expect(title(story.happen({ type: 'focus', focused: true }))).toBe('#lobby - synod');
   });
 

@@ -202,7 +202,7 @@ describe('a message of somebody else', () => {
     expect(room(Story.online().hear(message({ index: 2 })))).toMatchObject({ unread: 0 });
   });
 
-  test.each(['alice: hi', 'hi Alice!', '@alice', 'is it alice?'])('mentions the person: %s', (text) => {
+  test.each(['alice: hi', 'hi @Alice!', '@alice', 'is it @alice?'])('mentions the person: %s', (text) => {
     expect(elsewhere({ text }).mentions).toBe(1);
   });
 
@@ -211,7 +211,7 @@ describe('a message of somebody else', () => {
   });
 
   test('is not unread if it is from before the join, nor are own messages', () => {
-    expect(elsewhere({ earlier: true, text: 'alice' })).toMatchObject({ unread: 0, mentions: 0 });
+    expect(elsewhere({ earlier: true, text: '@alice' })).toMatchObject({ unread: 0, mentions: 0 });
     expect(elsewhere({ session: OWN })).toMatchObject({ unread: 0 });
   });
 

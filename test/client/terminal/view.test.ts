@@ -170,7 +170,7 @@ describe('the status line', () => {
   test('has the numbers of unlisted rooms with unread messages, those with mentions first', () => {
     const story = Story.online({ columns: 40, rows: 12 });
     for (const name of ['dev', 'ops']) story.hear(roomEvent({ room: name, nick: 'alice', session: OWN, index: 0 }));
-    story.press('M-1').hear(message({ room: 'dev', index: 1 }), message({ room: 'ops', index: 1, text: 'alice?' }));
+    story.press('M-1').hear(message({ room: 'dev', index: 1 }), message({ room: 'ops', index: 1, text: '@alice?' }));
     expect(bare(shownOf(story.state).status)).toMatch(/^ alice \| #lobby \[3!,2\] \| /);
     expect(bare(shownOf(story.press('M-2').state).status)).toMatch(/^ alice \| #dev \[3!\] \| /);
     expect(bare(shownOf(story.resize(80, 24).state).status)).toMatch(/^ alice \| #dev \| /);
@@ -354,14 +354,14 @@ describe('a line of the log', () => {
 
   test('has its nick in reverse when it mentions the person, but not in a conversation of two', () => {
     const story = Story.online().hear(
-      message({ index: 2, text: 'a word to alice' }),
+      message({ index: 2, text: 'a word to @alice' }),
       message({ index: 3, text: 'a word to nobody' }),
       message({ index: 4, text: 'alice is me', nick: 'alice', session: OWN }),
     );
-    expect(rowWith(story, 'a word to alice')).toContain(`${REVERSE}bob`);
+    expect(rowWith(story, 'a word to @alice')).toContain(`${REVERSE}bob`);
     expect(rowWith(story, 'a word to nobody')).not.toContain(REVERSE);
     expect(rowWith(story, 'alice is me')).not.toContain(REVERSE);
-    story.hear(message({ room: '@bob', text: 'psst, alice' })).press('M-2');
+    story.hear(message({ room: '@bob', text: 'psst, @alice' })).press('M-2');
     expect(rowWith(story, 'psst')).not.toContain(REVERSE);
   });
 });
