@@ -31,6 +31,17 @@ test('a flood of mentions and threads displaces only itself', () => {
   expect(restored(state).fullDigest()).toBe(state.fullDigest());
 });
 
+test('a long thread displaces no mention', () => {
+  const world = World.withTwo(FIRST_LIMITS);
+  world.open(EVE, 'eve');
+  world.join(EVE, 'lobby');
+  for (let at = 0; at < 300; at += 1) post(world, ALICE, '@bob');
+  post(world, BOB, 'well', 1);
+  for (let at = 0; at < 300; at += 1) post(world, EVE, 'no', 1);
+  const { mentions, replyMentions, replies } = attentionIn(world.state, keyFor(BOB), 'lobby');
+  expect([mentions - replyMentions, replies]).toEqual([300, 300]);
+});
+
 test('a quiet thread leaves the state, unless it has unread replies', () => {
   const world = World.withTwo(FIRST_LIMITS);
   for (const target of [undefined, undefined, 1, 2]) post(world, ALICE, '@bob', target);

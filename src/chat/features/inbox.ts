@@ -170,17 +170,19 @@ export class Inbox implements Table<StoredItem> {
   }
 }
 
-/** Chooses `count` messages: those of bots first, then those of whoever sent the most, with their mentions last. */
+/**
+ * Chooses `count` messages: first plain replies, which their threads still count, then those of bots, then the rest. Of each kind,
+ * whoever sent the most loses first.
+ */
 function leastImportant(oldestFirst: readonly Item[], count: number): readonly Item[] {
   const items = oldestFirst.toSorted((a, b) => Number(a.hasMentions) - Number(b.hasMentions));
-  const choose = (isOfBot: boolean, wanted: number) =>
-    evictFairly(
-      items.filter((item) => item.isOfBot === isOfBot),
-      wanted,
-      ({ author }) => author,
-    );
-  const ofBots = choose(true, count);
-  return [...ofBots, ...choose(false, count - ofBots.length)];
+  const rankOf = ({ threadOnly, hasMentions, isOfBot }: Item) => (threadOnly && !hasMentions ? 0 : isOfBot ? 1 : 2);
+  const chosen: Item[] = [];
+  for (const rank of [0, 1, 2]) {
+    const candidates = items.filter((item) => rankOf(item) === rank);
+    chosen.push(...evictFairly(candidates, count - chosen.length, ({ author }) => author));
+  }
+  return chosen;
 }
 
 /** Whether a person has read a message. Reading a room does not read the replies that stay in a thread which they follow. */

@@ -95,7 +95,14 @@ export class ModelCluster {
         number: 0,
       };
     });
-    this.chat.apply(0, { time: 0, monotonicTime: 0, entries: [{ type: 'log-id', id: 'f'.repeat(16) }] });
+    this.chat.apply(0, {
+      time: 0,
+      monotonicTime: 0,
+      entries: [
+        { type: 'log-id', id: 'f'.repeat(16) },
+        { type: 'version', version: 18 },
+      ],
+    });
   }
 
   /** A client sends a frame. */

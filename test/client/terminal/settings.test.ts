@@ -295,7 +295,7 @@ describe("the title of the terminal's window", () => {
     expect(title(story)).toBe('#lobby - synod');
     story.hear(message({ room: '@bob', index: 1 }), message({ room: 'dev', text: '@alice', index: 1 }));
     expect(title(story)).toBe('(2) #lobby - synod');
-    expect(title(story.press('M-2'))).toBe('(1) @bob - synod');
+    expect(title(story.press('M-3'))).toBe('(1) @bob - synod');
   });
 
   test('counts mentions in this room while the terminal has no focus', () => {
