@@ -185,6 +185,9 @@ export class Chat {
     const isAbsence = cause?.type === 'answer' && cause.what === 'absent';
     // A banner names the mentioned people who are not in the room.
     if (notices.length === 0 || (isAbsence && this.model.outsiders?.nicks.length === cause.rows.length)) return;
+    // Buttons and switches show a changed setting themselves.
+    if (cause?.type === 'answer' && cause.what === 'own-settings' && cause.isNews && !this.drafts.hasTypedCommand)
+      return;
     const lines = notices.flatMap((one) => one.text.replace(/^error: /, '').split('\n'));
     const isError = notices.some((one) => one.isError);
     const isList = lines.length > 1 && !isError && !isAbsence;

@@ -81,7 +81,7 @@ export class Settings implements Table<PersonalSettings> {
       snapshot.once('person with settings', key);
       if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has settings of a person who does not exist');
     },
-    bounds: (limits) => ({ 'settings.favourites': maxRoomKeyUnits(limits) }),
+    bounds: (limits) => ({ 'settings.favourites[]': maxRoomKeyUnits(limits) }),
   };
 
   /** The people whose settings changed in the last round. Not part of the replicated state. */
@@ -173,6 +173,8 @@ const favourite = command('favourite', { room: text, on }, (request, { room: nam
     .of(person.key)
     .favourites.filter((key) => key !== room.key);
   if (on && others.length >= MAX_FAVOURITES) return full(MAX_FAVOURITES, 'favourites');
+  // Another device may not list an old conversation yet.
+  if (on && isConversation(room.key)) request.application.onAttentionChanged(person.key, room.key);
   return save(request, { favourites: on ? [...others, room.key] : others });
 });
 
