@@ -49,7 +49,7 @@ const withoutRules = {
       let contents = readFileSync(file, 'utf8');
       const rules = rulesIn(ts.createSourceFile(file, contents, ts.ScriptTarget.Latest));
       for (const rule of rules.reverse())
- contents = contents.slice(0, rule.pos) + (Array.isArray(rule) ? '' : 'undefined') + contents.slice(rule.end);
+        contents = contents.slice(0, rule.pos) + (Array.isArray(rule) ? '' : 'undefined') + contents.slice(rule.end);
       return { contents, loader: 'ts' };
     }),
 };
@@ -73,7 +73,9 @@ const oneFirstPart = {
   name: 'one part for the first load',
   setup: (build) => {
     build.onResolve({ filter: /^\./ }, ({ kind, path: name, resolveDir }) =>
-      kind === 'dynamic-import' ? { path: path.relative(page, path.join(resolveDir, name)), namespace: 'lazy' } : undefined,
+      kind === 'dynamic-import'
+        ? { path: path.relative(page, path.join(resolveDir, name)), namespace: 'lazy' }
+        : undefined,
     );
     build.onLoad({ filter: /./, namespace: 'lazy' }, ({ path: name }) => ({
       contents: `import './main'; export * from './${name}';`,

@@ -148,8 +148,11 @@ export function formatTyping({ typists, current, time }: ChatModel): string {
 /** Reports "typing" (throttled) while the user writes a message, and "stopped" once the draft is empty or a slash command. */
 export function tellTyping(before: ChatModel, model: ChatModel): Updated {
   const { typed, time, connection } = model;
-  const { name: room, draft, draftId } = model.current;
-  if (draft === before.current.draft || draftId !== before.current.draftId || room === NO_ROOM) return noEffects(model);
+  const isInThread = model.thread && before.thread && model.thread.draft !== before.thread.draft;
+  const [was, { name: room, draft, draftId }] = isInThread
+    ? [before.thread, model.thread]
+    : [before.current, model.current];
+  if (draft === was.draft || draftId !== was.draftId || room === NO_ROOM) return noEffects(model);
   const on = /^(?!\/)\s*\S|^\/(reply|me) /.test(draft);
   const sinceMs = typed?.room === room ? Math.abs(time - typed.time) : Number.POSITIVE_INFINITY;
   // Do not report "stopped typing" after the user has posted: the message itself clears the indicator for the others.

@@ -156,6 +156,8 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     // Setting `scrollTop` interrupts a swipe. Skip small corrections, or a slow swipe would keep snapping back to the bottom.
     if (Math.abs(element.scrollTop - top) >= (found || scrolled ? 1 : END_PX)) element.scrollTop = top;
     this.placedTop = element.scrollTop;
+    // A resize before the next render must keep the revealed row in place.
+    if (found) this.anchor = [found, found.offsetTop - element.scrollTop];
     if (found) this.report();
     else if (this.room.unread > 0 && this.measure()) this.props.chat.act(noEffects);
   }
@@ -307,7 +309,13 @@ function daysOf(chat: Chat, pane: Pane, drawn: readonly number[]): VNode[] {
     }
     const message = entry.type === 'message' && entry;
     const isMarked = message && (message.index === room.highlighted || message.index === about);
-    const style = isMarked ? ' highlighted' : message && isMention(message, viewer) ? ' mentioned' : '';
+    // Every reply notifies a thread's followers, so marking those would colour the whole thread.
+    const isOrdinaryReply = message && pane === 'thread' && message.notifies === 'reply';
+    const style = isMarked
+      ? ' highlighted'
+      : message && !isOrdinaryReply && isMention(message, viewer)
+        ? ' mentioned'
+        : '';
     const isNew = isFirstUnread(room, at, viewer);
     rows.push(
       <div key={keyOf(entry)} class={`row${style}`}>

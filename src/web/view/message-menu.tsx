@@ -140,7 +140,8 @@ function commandChoices(chat: Chat, message: MessageEvent): readonly Choice[] {
     // The room's read marker does not cover the replies that stay in a thread.
     const isInRoom = answeredBy(chat.model.current, { target: message.index }) && !message.threadOnly;
     if (!menuLabel || (name === 'unread' && !isInRoom)) return [];
-    const act = () => chat.run(parseInput(start?.(message) ?? `/${name} #${message.index}`, chat.model.current.name, 'window'));
+    const act = () =>
+      chat.run(parseInput(start?.(message) ?? `/${name} #${message.index}`, chat.model.current.name, 'window'));
     return [{ icon: isIconName(name) ? name : 'next', label: menuLabel(message), act }];
   });
 }

@@ -1,7 +1,9 @@
 /** The sidebar: the user's rooms and direct conversations, and buttons for the inbox, the switcher and the settings. */
 
+import { useEffect, useState } from 'preact/hooks';
 import { isConversation } from '../../chat/names';
 import { countsOf } from '../../client/model/attention';
+import { firstLoggedEntry } from '../../client/model/messages';
 import type { ChatModel } from '../../client/model/model';
 import type { RoomModel } from '../../client/model/room';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
@@ -17,6 +19,10 @@ import { showPanel } from './panel';
 import { findPerson, presenceOf } from './people';
 import { Pure } from './pure';
 import { RoomName } from './room-name';
+
+/** Drawing hundreds of rooms would delay the first messages, so until then only this many are drawn. */
+const ROOMS_AT_FIRST = 25;
+const MAX_START_MS = 2000;
 
 const SETTINGS = ['profile', 'notifications', 'devices', 'invite', 'people', 'bots', 'locks', 'help'] as const;
 
@@ -39,8 +45,9 @@ export function goTo(chat: Chat, room: string): void {
 export function Sidebar({ chat }: { chat: Chat }) {
   const { model, navigation } = chat;
   const all = listedRooms(model);
+  const drawn = useHasStarted(model) ? all : all.slice(0, ROOMS_AT_FIRST);
   const [favourites = [], rooms = [], conversations = []] = [0, 1, 2].map((section) =>
-    all.filter((room) => sectionOf(model, room) === section),
+    drawn.filter((room) => sectionOf(model, room) === section),
   );
   const itemOf = (room: RoomModel) => <RoomItem key={room.name} {...itemProps(chat, room)} />;
   const waiting = all.reduce((sum, room) => sum + countsOf(room).mentions, 0);
@@ -116,6 +123,17 @@ export function Sidebar({ chat }: { chat: Chat }) {
       </div>
     </nav>
   );
+}
+
+/** Whether the first messages have been painted, or have been awaited for long enough. */
+function useHasStarted({ current }: ChatModel): boolean {
+  const hasMessages = firstLoggedEntry(current.entries) !== undefined;
+  const [hasStarted, setStarted] = useState(hasMessages);
+  useEffect(() => {
+    const timer = setTimeout(() => setStarted(true), hasMessages ? 0 : MAX_START_MS);
+    return () => clearTimeout(timer);
+  }, [hasMessages]);
+  return hasStarted;
 }
 
 /** The values that a sidebar entry shows, so that other changes to its room cause no re-render. */
