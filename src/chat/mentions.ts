@@ -36,7 +36,7 @@ const WHOLE_ROOM = /^(?:channel|all|everyone|room|here)$/i;
 
 /** Where no space ends a nick, each beginning of the word is looked up. These bound its length, and the lookups for one text. */
 const MAX_PREFIX_UNITS = 32;
-const MAX_PREFIXES = 2048;
+const MAX_PREFIXES = 512;
 /** Keywords are matched in this many UTF-16 units at the start of a text. */
 export const KEYWORD_UNITS = 8192;
 
@@ -107,14 +107,26 @@ export class KeywordIndex<Owner> {
   }
 
   ownersIn(text: string): readonly Owner[] {
-    const prose = comparable(proseOf(text.slice(0, KEYWORD_UNITS)));
+    const start = comparable(text.slice(0, KEYWORD_UNITS));
+    // Blanking out code and links is the slow part, and most texts have no keyword anywhere.
+    return this.match(start).length === 0 ? [] : this.match(proseOf(start));
+  }
+
+  private match(prose: string): readonly Owner[] {
     const found = new Set<ReadonlySet<Owner>>();
     for (let from = 0; from < prose.length; from += 1) {
-      const lengths = this.lengths.get(prose.charAt(from));
-      if (!lengths || matchesAt(IS_INSIDE, prose, from)) continue;
+      const lengths =
+        !(isAsciiLetter(prose, from) && isAsciiLetter(prose, from - 1)) && this.lengths.get(prose.charAt(from));
+      if (!lengths) continue;
       for (const length of lengths.keys()) {
         const owners = from + length <= prose.length && this.byKeyword.get(prose.slice(from, from + length));
-        if (owners && !matchesAt(CONTINUES, prose, from + length)) found.add(owners);
+        if (
+          owners &&
+          !found.has(owners) &&
+          !matchesAt(IS_INSIDE, prose, from) &&
+          !matchesAt(CONTINUES, prose, from + length)
+        )
+          found.add(owners);
       }
     }
     return [...new Set([...found].flatMap((owners) => [...owners]))];
@@ -130,6 +142,10 @@ export class KeywordIndex<Owner> {
       (change > 0 ? addTo : removeFrom)(this.byKeyword, keyword, owner);
     }
   }
+}
+
+function isAsciiLetter(lowerCase: string, at: number): boolean {
+  return at >= 0 && lowerCase.charCodeAt(at) >= 0x61 && lowerCase.charCodeAt(at) <= 0x7a;
 }
 
 /** Normalizes a text for comparison. NFC is needed because some keyboards write an accented letter as two characters. */
