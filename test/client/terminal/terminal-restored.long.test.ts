@@ -177,7 +177,7 @@ test('after another process stopped and continued it, the window is drawn again 
 test('after the terminal was tiny and large again, every cell is as before', async () => {
   const [shell] = await started();
   shell.write('/me says 漢字 and é to nobody in particular, at some length, so that it takes more than one row\r');
-  await shell.until(/one row \(said\)/, true);
+  await shell.until(/one\n.*row \(said\)/, true);
   shell.write('a draft');
   await shell.until(/^> a draft$/m, true);
   const { text, cells } = shell;
