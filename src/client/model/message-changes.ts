@@ -13,6 +13,7 @@ import { List } from './list';
 import {
   appendNotice,
   findMessage,
+  firstLoggedEntry,
   isLoggedEntry,
   isThreadOnly,
   type Listing,
@@ -82,9 +83,11 @@ export function dropExpired(before: ChatModel, event: SidebarEvent): ChatModel {
     const floor = rows.find((row) => fold(row.room) === room.key)?.floor;
     if (!floor) return listed;
     const quoted = new Map([...room.quoted].filter(([index]) => index > floor));
+    const oldest = firstLoggedEntry(room.entries);
+    const earlier = oldest && !room.root && messagesBefore(oldest) <= floor ? 'none' : room.earlier;
     const highlighted = (room.highlighted ?? 0) > floor ? room.highlighted : undefined;
     return withoutEntries(
-      { ...listed, quoted, highlighted },
+      { ...listed, quoted, highlighted, earlier },
       (entry) => isLoggedEntry(entry) && messagesBefore(entry) < floor,
     );
   };
