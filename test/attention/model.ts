@@ -1,0 +1,90 @@
+/** What one person, the reader, must see of a room or direct conversation: counts, inbox and pushes. It imports no product code. */
+
+export const READER = 0;
+
+/** What a text means to the reader. `decoy` has their nick where it is no mention. */
+export type Content = 'plain' | 'decoy' | 'mention' | 'keyword' | 'channel';
+
+export interface Message {
+  readonly index: number;
+  readonly author: number;
+  /** The first message of its thread; undefined if it is no reply. */
+  readonly root: Message | undefined;
+  readonly threadOnly: boolean;
+  /** Whether the reader followed the thread when this reply was posted. */
+  readonly wasFollowed: boolean;
+  content: Content;
+  isDeleted?: boolean;
+  /** Whether an edit has made it notify the reader, who has not read the room since. */
+  isLate?: boolean;
+}
+
+const notifies = ({ content, wasFollowed }: Message) => wasFollowed || (content !== 'plain' && content !== 'decoy');
+
+export class ModelRoom {
+  readonly messages: Message[] = [];
+  readonly threads = new Map<Message | undefined, { on: boolean; read: number }>();
+  marker = 0;
+  level: 'all' | 'mentions' | 'muted';
+
+  constructor(readonly isDirect: boolean, private readonly ignored: ReadonlySet<number>) {
+    this.level = isDirect ? 'all' : 'mentions';
+  }
+
+  /** @returns whether the reader gets a push */
+  post(author: number, content: Content, parent?: Message, inRoom = false): boolean {
+    const [index, root] = [this.messages.length + 1, parent?.root ?? parent];
+    const isAddressed = author === READER || content === 'mention' || (parent !== root && parent?.author === READER);
+    const isImplied = !this.threads.has(root) && (this.isDirect || root?.author === READER);
+    if (root && (isAddressed || isImplied)) this.follow(root, true, index - 1);
+    const wasFollowed = this.threads.get(root)?.on === true;
+    const message = { index, author, content, root, threadOnly: !!root && !inRoom, wasFollowed };
+    this.messages.push(message);
+    return this.counts(message) && (notifies(message) || (this.level === 'all' && !message.threadOnly));
+  }
+
+  /** @returns whether the reader gets a push */
+  edit(message: Message, content: Content): boolean {
+    const before = notifies(message);
+    message.content = content;
+    if (before || !notifies(message) || message.author === READER) return false;
+    message.isLate = true;
+    if (message.root && content === 'mention') this.follow(message.root, true, message.index - 1);
+    return this.counts(message);
+  }
+
+  follow(root: Message, on: boolean, read = this.messages.length): void {
+    if (!on || !this.threads.get(root)?.on) this.threads.set(root, { on, read });
+  }
+
+  read(index = this.messages.length): void {
+    this.marker = Math.max(this.marker, index);
+    for (const message of this.messages.slice(0, index)) message.isLate = false;
+  }
+
+  readThread(root: Message | undefined, index = this.messages.length): void {
+    const thread = this.threads.get(root);
+    if (thread) thread.read = Math.max(thread.read, index);
+  }
+
+  /** The counts of the sidebar, the indexes of the unread messages in the inbox, and the unread replies by root. */
+  expected() {
+    const all = this.messages.filter((message) => this.counts(message));
+    const replies = all.filter((one) => one.threadOnly && this.threads.get(one.root)?.on && this.isUnread(one));
+    const unread = replies.length + all.filter((one) => !one.threadOnly && one.index > this.marker).length;
+    const inbox = all.filter((one) => notifies(one) && this.isUnread(one) && (one.threadOnly || !this.isDirect));
+    const threads: Record<number, number> = {};
+    for (const index of replies.map(({ root }) => root?.index ?? 0)) threads[index] = (threads[index] ?? 0) + 1;
+    return { unread, mentions: this.isDirect ? unread : inbox.length, inbox: inbox.map(({ index }) => index), threads };
+  }
+
+  private counts({ author, isDeleted }: Message): boolean {
+    return this.level !== 'muted' && author !== READER && !isDeleted && !this.ignored.has(author);
+  }
+
+  private isUnread({ index, root, threadOnly, isLate }: Message): boolean {
+    const thread = threadOnly ? this.threads.get(root) : undefined;
+    if (thread && (thread.on || index <= thread.read)) return index > thread.read;
+    return isLate === true || index > this.marker;
+  }
+}
