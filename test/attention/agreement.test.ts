@@ -4,8 +4,9 @@ import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import { noEffects } from '../../src/client/model/effects';
 import { flushReadMarkers, jumpToLatest, markEverythingRead } from '../../src/client/model/read-markers';
-import { findRoom, showRoom } from '../../src/client/model/rooms';
-import { openThread } from '../../src/client/model/thread';
+import { scrollToEnd } from '../../src/client/model/messages';
+import { changeCurrent, findRoom, showRoom } from '../../src/client/model/rooms';
+import { inThread, openThread } from '../../src/client/model/thread';
 import type { ChatSession } from '../../src/client/session/chat-session';
 import { subscribing } from '../chat/subscribing';
 import { planOf } from '../sim/plan';
@@ -80,6 +81,8 @@ class Scenario {
     const [model, room, device] = [pick(this.rooms, place), this.nameOf(place), pick(this.devices, Number(on))];
     const exists = !model.isDirect || model.messages.length > 0;
     if (type === 'post') return this.post(step);
+    // Levels and ignored people are looked at when a push is sent, so let the sender get past the earlier messages.
+    if (type === 'level' || type === 'ignore') await this.senderCaughtUp();
     if (type === 'rename' && !model.isDirect) {
       this.roomNames[place] = `r${this.steps}x`;
       await this.send(PARTNER, { type: 'rename-room', room, name: this.nameOf(place) });
@@ -161,6 +164,7 @@ class Scenario {
       device.act((chat) => openThread(chat, room, root.index));
       model.readThread(root, model.messages.findLast((one) => one.root === root)?.index ?? 0);
       await this.wait(500);
+      device.act((chat) => inThread(chat, (inside) => noEffects(changeCurrent(inside, scrollToEnd))));
     }
     device.act((chat) => flushReadMarkers(showRoom(chat, IDLE_ROOM)));
     await this.compare();
@@ -195,6 +199,10 @@ class Scenario {
       return { unread, mentions, threads, inbox: inbox.messages.filter((one) => isHere(one) && one.unread).map(({ index }) => index) };
     });
     expect({ server, windows: shown(), pushes: this.pushed() }).toEqual({ server: expected, windows: counts, pushes: this.pushes });
+  }
+
+  private async senderCaughtUp(): Promise<void> {
+    await this.wait(1500);
   }
 
   private pushed(): readonly number[] {
