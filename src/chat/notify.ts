@@ -82,13 +82,16 @@ export function notify(application: Application, sender: Person, resolution: Res
     }
   }
 
-  const named = [...mention, ...here, ...keyword, ...(everyone === 'channel' ? [WHOLE_ROOM] : [])];
-  const to = [...new Set([...named, ...reply])];
+  // `@channel` is stored once per room. It lists each member in a conversation, and in an edit, which is news only to some.
+  const listsMembers = everyone === 'channel' && (edited || isConversation(room));
+  const members = listsMembers ? others(edited?.everyone === everyone ? held : numbersOf(listeners)) : [];
+  const named = [...mention, ...here, ...keyword, ...members];
+  const to = [...new Set([...named, ...reply, ...(everyone === 'channel' ? [WHOLE_ROOM] : [])])];
   // A direct message is listed in the inbox with its conversation, unless it stays in a thread.
   if (threadOnly || !isConversation(room)) {
     const facts = { author, isOfBot: isBot(sender), hasMentions: mentions.length > 0, root, threadOnly };
     const wasLate = (person: number) => earlier?.late?.has(person);
-    const late = edited ? to.filter((person) => isNew(person) || wasLate(person)) : [];
+    const late = edited ? others(to).filter((person) => isNew(person) || wasLate(person)) : [];
     state.table(Inbox).set({ room, index, position, ...facts, to, late });
   }
 

@@ -82,7 +82,7 @@ class Scenario {
     const exists = !model.isDirect || model.messages.length > 0;
     if (type === 'post') return this.post(step);
     // Levels and ignored people are looked at when a push is sent, so let the sender get past the earlier messages.
-    if (type === 'level' || type === 'ignore') await this.senderCaughtUp();
+    if (type === 'level' || type === 'ignore') await this.wait(1500);
     if (type === 'rename' && !model.isDirect) {
       this.roomNames[place] = `r${this.steps}x`;
       await this.send(PARTNER, { type: 'rename-room', room, name: this.nameOf(place) });
@@ -96,7 +96,8 @@ class Scenario {
       if (!this.ignored.delete(by)) this.ignored.add(by);
       await this.send(READER, { type, nick: pick(this.nicks, by), on: this.ignored.has(by) });
     } else if (type === 'view-room') await this.view(device, place);
-    else if (type === 'read-all') {
+    // A window does not know of replies by ignored people, so it is open whether "Mark all read" reads them.
+ else if (type === 'read-all' && this.ignored.size === 0) {
       await this.compare();
       const listed = this.rooms.filter((_, at) => findRoom(device.model, this.nameOf(at)));
       device.act(markEverythingRead);
@@ -201,9 +202,6 @@ class Scenario {
     expect({ server, windows: shown(), pushes: this.pushed() }).toEqual({ server: expected, windows: counts, pushes: this.pushes });
   }
 
-  private async senderCaughtUp(): Promise<void> {
-    await this.wait(1500);
-  }
 
   private pushed(): readonly number[] {
     // A push that only closes a notification has no text.
@@ -241,3 +239,16 @@ async function check(steps: readonly Step[]): Promise<void> {
 
 test('counts, inbox and pushes are those of the model, also after a failover and on a fresh device', () =>
   fc.assert(fc.asyncProperty(fc.array(fc.noShrink(step), { maxLength: 50, size: 'max' }), check), { numRuns: 6 }));
+
+const FAULTS: Record<string, readonly Partial<Step>[]> = {
+  'an edit that adds @channel does not notify twice': [{ content: 'mention' }, { type: 'edit', content: 'channel' }],
+  'an edit that adds @channel reaches those who had read the message': [{}, { type: 'read' }, { type: 'edit', content: 'channel' }],
+  '"Mark unread" never marks earlier messages as read': [{}, {}, { type: 'mark-unread', choice: 1 }],
+  '@channel reaches an unfollowed thread of a direct conversation': [
+    { place: 2 }, { place: 2, type: 'follow' }, { place: 2, type: 'reply', content: 'channel' },
+  ],
+};
+
+test.each(Object.entries(FAULTS))('%s', (_, steps) =>
+  check(steps.map((one) => ({ type: 'post', by: PARTNER, place: 0, content: 'plain', choice: 0, on: false, compares: true, ...one }))),
+);

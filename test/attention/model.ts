@@ -75,7 +75,7 @@ export class ModelRoom {
     const inbox = all.filter((one) => notifies(one) && this.isUnread(one) && (one.threadOnly || !this.isDirect));
     const threads: Record<number, number> = {};
     for (const index of replies.map(({ root }) => root?.index ?? 0)) threads[index] = (threads[index] ?? 0) + 1;
-    return { unread, mentions: this.isDirect ? unread : inbox.length, inbox: inbox.map(({ index }) => index), threads };
+    return { unread, mentions: inbox.length + (this.isDirect ? unread - replies.length : 0), inbox: inbox.map(({ index }) => index), threads };
   }
 
   private counts({ author, isDeleted }: Message): boolean {

@@ -174,9 +174,9 @@ const read = command(
 /** Moves a read marker back, so that this message and all later ones are unread. */
 const markUnread = command('mark-unread', { room: text, index: countFrom(1) }, (request, sent): Result => {
   const [markers, { key }] = [request.state.table(ReadMarkers), request.person];
-  return changeMarker(request, sent, ({ room, index }) =>
-    markers.set(key, { room, index: Math.min(index - 1, markers.indexOf(key, room) ?? index) }),
-  );
+  return changeMarker(request, sent, ({ room, index }) => {
+    if (index <= (markers.indexOf(key, room) ?? 0)) markers.set(key, { room, index: index - 1 });
+  });
 });
 
 /** Marks a conversation as read up to `index`, and removes it from the sender's sidebar until it has a later message. */

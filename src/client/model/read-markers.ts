@@ -87,8 +87,8 @@ export function markUnread(before: ChatModel, index: number): Updated {
     highlighted: undefined,
   }));
   // The command only moves a marker back, so the servers must first know how far the user had read.
-  const catchUp = read > model.current.sentMarker ? [post({ type: 'read', room: name, index: read })] : [];
-  return { model: next, effects: [...catchUp, post({ type: 'mark-unread', room: name, index: read + 1 })] };
+  const catchUp = post({ type: 'read', room: name, index: readThrough });
+  return { model: next, effects: [catchUp, post({ type: 'mark-unread', room: name, index: read + 1 })] };
 }
 
 /** Marks all rooms, conversations and threads as read, up to the last message that this client knows of. */

@@ -97,7 +97,7 @@ export class SidebarPage {
     const found = yield* this.findUnread(key, read, messages);
     const unread = found.unread + replies;
     const byKind = isConversation(key)
-      ? { mentions: unread, replyMentions: replies, otherMentions: 0, latest: yield* this.latestIn(room) }
+      ? { mentions: unread + otherMentions, replyMentions: replies, otherMentions, latest: yield* this.latestIn(room) }
       : { mentions, replyMentions, otherMentions, latest: 0 };
     this.counted.set(key, { messages, read, ...found, unread, replies, ...byKind });
   }

@@ -2,7 +2,6 @@
 
 import { isPostedMessage } from '../../chat/event-kinds';
 import type { ChatEvent } from '../../chat/events';
-import { WHOLE_ROOM } from '../../chat/features/inbox';
 import { MAX_NOTIFICATIONS, MAX_NOTIFIED, Pushes, type Subscription } from '../../chat/features/push';
 import { Settings } from '../../chat/features/settings';
 import { findMentions } from '../../chat/mentions';
@@ -97,10 +96,7 @@ function audienceOf(chat: ChatState, room: Room): Audience {
 
 function notifiedBy(chat: ChatState, event: ChatEvent, room: Room, audience: Audience): readonly Listener[] {
   const { notified, everyone, threadOnly } = storedDetails(event);
-  const listenersIn = (people: readonly number[]) =>
-    people.includes(WHOLE_ROOM)
-      ? [...audience.byNumber.values()]
-      : people.flatMap((one) => audience.byNumber.get(one) ?? []);
+  const listenersIn = (people: readonly number[]) => people.flatMap((one) => audience.byNumber.get(one) ?? []);
   if (event.kind === 'edit') return listenersIn(notified?.added ?? []);
   // While servers of 0.2.0 take part, messages record nothing.
   const people = chat.isLegacy
@@ -108,7 +104,7 @@ function notifiedBy(chat: ChatState, event: ChatEvent, room: Room, audience: Aud
     : [...reasonsOf(notified).keys()];
   // A subscription keeps only `MAX_NOTIFICATIONS` notifications, so skip a message that later ones in the room would evict at once.
   const ofAll = !threadOnly && room.messages - event.index < MAX_NOTIFICATIONS ? audience.ofAllMessages : [];
-  return [...new Set([...ofAll, ...listenersIn(everyone === 'channel' ? [WHOLE_ROOM] : people)])];
+  return [...new Set([...ofAll, ...(everyone === 'channel' ? audience.byNumber.values() : listenersIn(people))])];
 }
 
 function newNotifications(
