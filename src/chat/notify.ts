@@ -40,7 +40,9 @@ export function notify(application: Application, sender: Person, resolution: Res
   const { room, author, target = 0 } = run;
   const { edited, thread, everyone } = resolution;
   if (edited ? run.kind !== 'edit' : !isPostedMessage(run)) return;
-  const details = storedDetails(run);
+  const sent = storedDetails(run);
+  // A reply that notifies the whole room is shown there, or reading the room would dismiss it unseen.
+  const details = everyone && sent.threadOnly ? { ...sent, threadOnly: false } : sent;
   const index = edited ? target : run.index;
   const { position = run.position, threadOnly = details.threadOnly === true } = edited ?? {};
   const root = edited?.root ?? (target && (thread?.root ?? target));
@@ -62,18 +64,19 @@ export function notify(application: Application, sender: Person, resolution: Res
   const before = new Set([...held, ...(edited?.named ?? []), ...(edited?.reply ?? [])]);
   const isNew = (person: number) => !before.has(person) && edited?.everyone !== 'channel';
 
+  const addressed = [...mention, ...keyword].filter(isNew);
   let reply = others(edited?.reply ?? []);
-  if (root > 0 && (!edited || mention.some(isNew))) {
+  if (root > 0 && (!edited || addressed.length > 0)) {
     const threads = state.table(Threads);
     const open = threads.open(room, root);
     const follow = (person: number) => {
       const by = isBot(sender) ? 0 : author;
-      if (!open.readers.get(person)?.on) threads.setReader(open, { person, on: true, read: index - 1, by });
+      if (!open.readers.get(person)?.on) threads.setReader(open, { person, on: true, read: edited ? run.index : index - 1, by });
     };
     // Those who have unfollowed the thread follow it again only if the reply addresses them.
     const implied = isConversation(room) ? numbersOf(listeners) : (thread?.writers ?? []);
     for (const person of others(implied)) if (!open.readers.has(person)) follow(person);
-    for (const person of others([...mention.filter(isNew), target === root ? 0 : (thread?.answered ?? 0)]))
+    for (const person of others([...addressed, target === root ? 0 : (thread?.answered ?? 0)]))
       follow(person);
     if (!edited) {
       follow(author);
@@ -82,9 +85,8 @@ export function notify(application: Application, sender: Person, resolution: Res
     }
   }
 
-  // `@channel` is stored once per room. It lists each member in a conversation, and in an edit, which is news only to some.
-  const listsMembers = everyone === 'channel' && (edited || isConversation(room));
-  const members = listsMembers ? others(edited?.everyone === everyone ? held : numbersOf(listeners)) : [];
+  // An edit that adds `@channel` lists each member, because some have read the message, or were already notified of it.
+  const members = edited && everyone === 'channel' ? others(edited.everyone === everyone ? held : numbersOf(listeners)) : [];
   const named = [...mention, ...here, ...keyword, ...members];
   const to = [...new Set([...named, ...reply, ...(everyone === 'channel' ? [WHOLE_ROOM] : [])])];
   // A direct message is listed in the inbox with its conversation, unless it stays in a thread.

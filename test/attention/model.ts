@@ -19,7 +19,8 @@ export interface Message {
   isLate?: boolean;
 }
 
-const notifies = ({ content, wasFollowed }: Message) => wasFollowed || (content !== 'plain' && content !== 'decoy');
+const isPersonal = (content: Content) => content === 'mention' || content === 'keyword';
+const notifies = ({ content, wasFollowed }: Message) => wasFollowed || isPersonal(content) || content === 'channel';
 
 export class ModelRoom {
   readonly messages: Message[] = [];
@@ -34,11 +35,11 @@ export class ModelRoom {
   /** @returns whether the reader gets a push */
   post(author: number, content: Content, parent?: Message, inRoom = false): boolean {
     const [index, root] = [this.messages.length + 1, parent?.root ?? parent];
-    const isAddressed = author === READER || content === 'mention' || (parent !== root && parent?.author === READER);
+    const isAddressed = author === READER || isPersonal(content) || (parent !== root && parent?.author === READER);
     const isImplied = !this.threads.has(root) && (this.isDirect || root?.author === READER);
     if (root && (isAddressed || isImplied)) this.follow(root, true, index - 1);
     const wasFollowed = this.threads.get(root)?.on === true;
-    const message = { index, author, content, root, threadOnly: !!root && !inRoom, wasFollowed };
+    const message = { index, author, content, root, threadOnly: !!root && !inRoom && content !== 'channel', wasFollowed };
     this.messages.push(message);
     return this.counts(message) && (notifies(message) || (this.level === 'all' && !message.threadOnly));
   }
@@ -49,7 +50,7 @@ export class ModelRoom {
     message.content = content;
     if (before || !notifies(message) || message.author === READER) return false;
     message.isLate = true;
-    if (message.root && content === 'mention') this.follow(message.root, true, message.index - 1);
+    if (message.root && isPersonal(content)) this.follow(message.root, true);
     return this.counts(message);
   }
 
@@ -72,7 +73,7 @@ export class ModelRoom {
     const all = this.messages.filter((message) => this.counts(message));
     const replies = all.filter((one) => one.threadOnly && this.threads.get(one.root)?.on && this.isUnread(one));
     const unread = replies.length + all.filter((one) => !one.threadOnly && one.index > this.marker).length;
-    const inbox = all.filter((one) => notifies(one) && this.isUnread(one) && (one.threadOnly || !this.isDirect));
+    const inbox = all.filter((one) => notifies(one) && (one.isLate || this.isUnread(one)) && (one.threadOnly || !this.isDirect));
     const threads: Record<number, number> = {};
     for (const index of replies.map(({ root }) => root?.index ?? 0)) threads[index] = (threads[index] ?? 0) + 1;
     return { unread, mentions: inbox.length + (this.isDirect ? unread - replies.length : 0), inbox: inbox.map(({ index }) => index), threads };
@@ -82,9 +83,9 @@ export class ModelRoom {
     return this.level !== 'muted' && author !== READER && !isDeleted && !this.ignored.has(author);
   }
 
-  private isUnread({ index, root, threadOnly, isLate }: Message): boolean {
+  private isUnread({ index, root, threadOnly }: Message): boolean {
     const thread = threadOnly ? this.threads.get(root) : undefined;
     if (thread && (thread.on || index <= thread.read)) return index > thread.read;
-    return isLate === true || index > this.marker;
+    return index > this.marker;
   }
 }

@@ -192,9 +192,10 @@ export function hasRead(
   { room, index }: Pick<Item, 'room' | 'index'>,
 ): boolean {
   const item = state.table(Inbox).get(room, index);
+  if (item?.late?.has(number)) return false;
   const reader = item && state.table(Threads).get(room, item.root)?.readers.get(number);
   if (reader && item.threadOnly && (reader.on || index <= reader.read)) return index <= reader.read;
-  return !item?.late?.has(number) && index <= (state.table(ReadMarkers).indexOf(key, room) ?? 0);
+  return index <= (state.table(ReadMarkers).indexOf(key, room) ?? 0);
 }
 
 /**
@@ -217,11 +218,11 @@ export function attentionIn(
     .of(person, room)
     .filter((item) => !hasRead(state, person, item));
   const marker = state.table(ReadMarkers).indexOf(key, room) ?? 0;
+  const ofRoom = unread.filter(({ threadOnly, root, late }) => !threadOnly || !followed.has(root) || late?.has(person.number));
   return {
     mentions: unread.length,
-    replyMentions: unread.filter(({ threadOnly, root }) => threadOnly && followed.has(root)).length,
-    otherMentions: unread.filter(({ threadOnly, root, index }) => (threadOnly ? !followed.has(root) : index <= marker))
-      .length,
+    replyMentions: unread.length - ofRoom.length,
+    otherMentions: ofRoom.filter(({ threadOnly, index }) => threadOnly || index <= marker).length,
     replies: threads.reduce((sum, thread) => sum + unreadReplies(thread, person.number, ignored), 0),
   };
 }
