@@ -64,9 +64,9 @@ export function notify(application: Application, sender: Person, resolution: Res
   const before = new Set([...held, ...(edited?.named ?? []), ...(edited?.reply ?? [])]);
   const isNew = (person: number) => !before.has(person) && edited?.everyone !== 'channel';
 
-  const addressed = [...mention, ...keyword].filter(isNew);
+  const newlyNamed = [...mention, ...keyword].filter(isNew);
   let reply = others(edited?.reply ?? []);
-  if (root > 0 && (!edited || addressed.length > 0)) {
+  if (root > 0 && (!edited || newlyNamed.length > 0)) {
     const threads = state.table(Threads);
     const open = threads.open(room, root);
     const follow = (person: number) => {
@@ -76,7 +76,7 @@ export function notify(application: Application, sender: Person, resolution: Res
     // Those who have unfollowed the thread follow it again only if the reply addresses them.
     const implied = isConversation(room) ? numbersOf(listeners) : (thread?.writers ?? []);
     for (const person of others(implied)) if (!open.readers.has(person)) follow(person);
-    for (const person of others([...addressed, target === root ? 0 : (thread?.answered ?? 0)]))
+    for (const person of others([...newlyNamed, target === root ? 0 : (thread?.answered ?? 0)]))
       follow(person);
     if (!edited) {
       follow(author);
@@ -94,7 +94,9 @@ export function notify(application: Application, sender: Person, resolution: Res
     const facts = { author, isOfBot: isBot(sender), hasMentions: mentions.length > 0, root, threadOnly };
     const wasLate = (person: number) => earlier?.late?.has(person);
     const late = edited ? others(to).filter((person) => isNew(person) || wasLate(person)) : [];
-    state.table(Inbox).set({ room, index, position, ...facts, to, late });
+    const answered = new Set(earlier?.addressed ?? [thread?.answered]);
+    const addressed = threadOnly ? others([...named, ...reply.filter((person) => answered.has(person))]) : [];
+    state.table(Inbox).set({ room, index, position, ...facts, to, late, addressed });
   }
 
   const lists = { mention, everyone: here, reply, keyword, added: edited ? [...new Set(named)].filter(isNew) : [] };
@@ -143,6 +145,7 @@ export function applyLegacyMentions(
       threadOnly: false,
       to: people.map(({ number }) => number),
       late: [],
+      addressed: [],
     });
     for (const { key } of people) application.onAttentionChanged(key, room);
   }

@@ -14,6 +14,8 @@ export interface Message {
   /** Whether the reader followed the thread when this reply was posted. */
   readonly wasFollowed: boolean;
   content: Content;
+  /** Whether it has named or answered the reader. A reply that stays in its thread needs that for the red badge. */
+  isForReader: boolean;
   isDeleted?: boolean;
   /** Whether an edit has made it notify the reader, who has not read the room since. */
   isLate?: boolean;
@@ -39,7 +41,8 @@ export class ModelRoom {
     const isImplied = !this.threads.has(root) && (this.isDirect || root?.author === READER);
     if (root && (isAddressed || isImplied)) this.follow(root, true, index - 1);
     const wasFollowed = this.threads.get(root)?.on === true;
-    const message = { index, author, content, root, threadOnly: !!root && !inRoom && content !== 'channel', wasFollowed };
+    const isForReader = isPersonal(content) || parent?.author === READER;
+    const message = { isForReader, index, author, content, root, threadOnly: !!root && !inRoom && content !== 'channel', wasFollowed };
     this.messages.push(message);
     return this.counts(message) && (notifies(message) || (this.level === 'all' && !message.threadOnly));
   }
@@ -48,6 +51,7 @@ export class ModelRoom {
   edit(message: Message, content: Content): boolean {
     const before = notifies(message);
     message.content = content;
+    message.isForReader ||= isPersonal(content) || content === 'channel';
     if (before || !notifies(message) || message.author === READER) return false;
     message.isLate = true;
     if (message.root && isPersonal(content)) this.follow(message.root, true);
@@ -76,7 +80,8 @@ export class ModelRoom {
     const inbox = all.filter((one) => notifies(one) && (one.isLate || this.isUnread(one)) && (one.threadOnly || !this.isDirect));
     const threads: Record<number, number> = {};
     for (const index of replies.map(({ root }) => root?.index ?? 0)) threads[index] = (threads[index] ?? 0) + 1;
-    return { unread, mentions: inbox.length + (this.isDirect ? unread - replies.length : 0), inbox: inbox.map(({ index }) => index), threads };
+    const red = inbox.filter((one) => (this.isDirect ? !replies.includes(one) : one.isForReader || !one.threadOnly));
+    return { unread, mentions: red.length + (this.isDirect ? unread : 0), inbox: inbox.map(({ index }) => index), threads };
   }
 
   private counts({ author, isDeleted }: Message): boolean {

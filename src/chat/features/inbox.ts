@@ -43,6 +43,8 @@ const StoredItem = record({
   to: listOf(count),
   /** Those of them whom an edit has added. Their marker may be past the message, so it is unread until they read the room again. */
   late: listOf(count),
+  /** For a reply that stays in its thread: those whom it names or answers. The other recipients only follow the thread. */
+  addressed: listOf(count),
 });
 type StoredItem = Of<typeof StoredItem>;
 type Item = Omit<StoredItem, 'to' | 'late'> & { readonly to: Set<number>; readonly late: Set<number> | undefined };
@@ -57,6 +59,7 @@ export class Inbox implements Table<StoredItem> {
       'inbox.room': maxRoomKeyUnits(limits),
       'inbox.to': limits.people,
       'inbox.late': limits.people,
+      'inbox.addressed': limits.people,
     }),
   };
 
@@ -198,11 +201,7 @@ export function hasRead(
   return index <= (state.table(ReadMarkers).indexOf(key, room) ?? 0);
 }
 
-/**
- * What awaits a person in a room. `mentions`: the unread messages that notify them. `replyMentions`: those of them that reading the
- * room leaves unread. `otherMentions`: those that it reads, but that are not among its unread messages.
- * `replies`: the unread replies that stay in the threads which they follow.
- */
+/** The counts of a person's `SidebarRow` (protocol/wire/sidebar.ts) that come from the inbox and the followed threads. */
 export function attentionIn(
   state: ChatState,
   key: PersonKey,
@@ -216,7 +215,7 @@ export function attentionIn(
   const unread = state
     .table(Inbox)
     .of(person, room)
-    .filter((item) => !hasRead(state, person, item));
+    .filter((item) => !hasRead(state, person, item) && (!item.threadOnly || item.addressed.includes(person.number)));
   const marker = state.table(ReadMarkers).indexOf(key, room) ?? 0;
   const ofRoom = unread.filter(({ threadOnly, root, late }) => !threadOnly || !followed.has(root) || late?.has(person.number));
   return {

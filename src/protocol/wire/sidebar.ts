@@ -25,11 +25,11 @@ export const SidebarRow = record({
   unread: count,
   /** Whether counting stopped early, so that more messages may be unread. */
   capped: flag,
-  /** Unread messages that notify the person, including `replyMentions`. In a conversation, all unread messages. */
+  /** The room's unread messages that notify the person, plus `replyMentions` and `otherMentions`. In a conversation, all count. */
   mentions: count,
   /** Unread replies that are shown only in threads which the person follows. Reading the room leaves them unread. */
   replies: count,
-  /** Unread messages that notify the person and are shown only in threads. */
+  /** The `replies` that name the person or answer one of their messages. */
   replyMentions: count,
   /** The `mentions` that an edit has added to read messages, or that are in threads which the person does not follow. */
   otherMentions: count,
