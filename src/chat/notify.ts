@@ -71,13 +71,13 @@ export function notify(application: Application, sender: Person, resolution: Res
     const open = threads.open(room, root);
     const follow = (person: number) => {
       const by = isBot(sender) ? 0 : author;
-      if (!open.readers.get(person)?.on) threads.setReader(open, { person, on: true, read: edited ? run.index : index - 1, by });
+      if (!open.readers.get(person)?.on)
+        threads.setReader(open, { person, on: true, read: edited ? run.index : index - 1, by });
     };
     // Those who have unfollowed the thread follow it again only if the reply addresses them.
     const implied = isConversation(room) ? numbersOf(listeners) : (thread?.writers ?? []);
     for (const person of others(implied)) if (!open.readers.has(person)) follow(person);
-    for (const person of others([...newlyNamed, target === root ? 0 : (thread?.answered ?? 0)]))
-      follow(person);
+    for (const person of others([...newlyNamed, target === root ? 0 : (thread?.answered ?? 0)])) follow(person);
     if (!edited) {
       follow(author);
       if (threadOnly) threads.setReplies(open, [...open.replies, { index, author }]);
@@ -86,7 +86,8 @@ export function notify(application: Application, sender: Person, resolution: Res
   }
 
   // An edit that adds `@channel` lists each member, because some have read the message, or were already notified of it.
-  const members = edited && everyone === 'channel' ? others(edited.everyone === everyone ? held : numbersOf(listeners)) : [];
+  const members =
+    edited && everyone === 'channel' ? others(edited.everyone === everyone ? held : numbersOf(listeners)) : [];
   const named = [...mention, ...here, ...keyword, ...members];
   const to = [...new Set([...named, ...reply, ...(everyone === 'channel' ? [WHOLE_ROOM] : [])])];
   // A direct message is listed in the inbox with its conversation, unless it stays in a thread.

@@ -3,8 +3,8 @@ import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import { noEffects } from '../../src/client/model/effects';
-import { flushReadMarkers, jumpToLatest, markEverythingRead } from '../../src/client/model/read-markers';
 import { scrollToEnd } from '../../src/client/model/messages';
+import { flushReadMarkers, jumpToLatest, markEverythingRead } from '../../src/client/model/read-markers';
 import { changeCurrent, findRoom, showRoom } from '../../src/client/model/rooms';
 import { inThread, openThread } from '../../src/client/model/thread';
 import type { ChatSession } from '../../src/client/session/chat-session';
@@ -28,12 +28,29 @@ const TEXTS: Record<Content, readonly string[]> = {
 };
 
 const WEIGHTS = {
-  post: 8, reply: 10, edit: 4, delete: 2, rename: 1, nick: 1, level: 2, ignore: 1, follow: 2, read: 1, 'read-thread': 1, 'mark-unread': 1,
-  'view-room': 1, 'view-thread': 1, 'read-all': 1, failover: 1, 'fresh-device': 1,
+  post: 8,
+  reply: 10,
+  edit: 4,
+  delete: 2,
+  rename: 1,
+  nick: 1,
+  level: 2,
+  ignore: 1,
+  follow: 2,
+  read: 1,
+  'read-thread': 1,
+  'mark-unread': 1,
+  'view-room': 1,
+  'view-thread': 1,
+  'read-all': 1,
+  failover: 1,
+  'fresh-device': 1,
 };
 
 const step = fc.record({
-  type: fc.constantFrom(...Object.entries(WEIGHTS).flatMap(([type, weight]) => Array<keyof typeof WEIGHTS>(weight).fill(type as never))),
+  type: fc.constantFrom(
+    ...Object.entries(WEIGHTS).flatMap(([type, weight]) => Array<keyof typeof WEIGHTS>(weight).fill(type as never)),
+  ),
   by: fc.constantFrom(PARTNER, 2, READER),
   place: fc.constantFrom(0, 0, 0, 1, 2, 2),
   content: fc.constantFrom(...(Object.keys(TEXTS) as Content[])),
@@ -60,7 +77,8 @@ class Scenario {
 
   async start(): Promise<void> {
     this.run.startGateway(0);
-    for (const by of [PARTNER, 2, READER]) for (const room of this.roomNames) await this.send(by, { type: 'join', room });
+    for (const by of [PARTNER, 2, READER])
+      for (const room of this.roomNames) await this.send(by, { type: 'join', room });
     while ((await this.run.settled(pick(this.sessions, READER).query('push')))?.length === 0);
     await this.send(READER, subscribing('phone', { form: 'web' }));
     await this.send(READER, { type: 'keyword', text: 'deploy', on: true });
@@ -97,7 +115,7 @@ class Scenario {
       await this.send(READER, { type, nick: pick(this.nicks, by), on: this.ignored.has(by) });
     } else if (type === 'view-room') await this.view(device, place);
     // A window does not know of replies by ignored people, so it is open whether "Mark all read" reads them.
- else if (type === 'read-all' && this.ignored.size === 0) {
+    else if (type === 'read-all' && this.ignored.size === 0) {
       await this.compare();
       const listed = this.rooms.filter((_, at) => findRoom(device.model, this.nameOf(at)));
       device.act(markEverythingRead);
@@ -148,8 +166,15 @@ class Scenario {
     const by = model.isDirect && step.by !== READER ? PARTNER : step.by;
     const [room, inRoom] = [this.nameOf(place, by), choice % 5 === 4];
     if (model.post(by, content, parent, inRoom)) this.pushes.push(this.steps);
-    const fields = { text: this.textOf(step), kind: 'message' as const, ...(parent && { target: parent.index, inRoom }) };
-    return this.send(by, model.isDirect ? { type: 'direct', nick: room.slice(1), ...fields } : { type: 'say', room, ...fields });
+    const fields = {
+      text: this.textOf(step),
+      kind: 'message' as const,
+      ...(parent && { target: parent.index, inRoom }),
+    };
+    return this.send(
+      by,
+      model.isDirect ? { type: 'direct', nick: room.slice(1), ...fields } : { type: 'say', room, ...fields },
+    );
   }
 
   /** The reader goes to the end of a room in a window, perhaps opens a thread there, and leaves again. */
@@ -197,11 +222,19 @@ class Scenario {
       const isHere = ({ room }: { room: string }) => room === this.nameOf(at);
       const { unread = 0, mentions = 0 } = sidebar.rows.find((row) => isHere(row) && row.level !== 'muted') ?? {};
       const threads = Object.fromEntries(inbox.threads.filter(isHere).map((one) => [one.root.index, one.unread]));
-      return { unread, mentions, threads, inbox: inbox.messages.filter((one) => isHere(one) && one.unread).map(({ index }) => index) };
+      return {
+        unread,
+        mentions,
+        threads,
+        inbox: inbox.messages.filter((one) => isHere(one) && one.unread).map(({ index }) => index),
+      };
     });
-    expect({ server, windows: shown(), pushes: this.pushed() }).toEqual({ server: expected, windows: counts, pushes: this.pushes });
+    expect({ server, windows: shown(), pushes: this.pushed() }).toEqual({
+      server: expected,
+      windows: counts,
+      pushes: this.pushes,
+    });
   }
-
 
   private pushed(): readonly number[] {
     // A push that only closes a notification has no text.
@@ -242,13 +275,30 @@ test('counts, inbox and pushes are those of the model, also after a failover and
 
 const FAULTS: Record<string, readonly Partial<Step>[]> = {
   'an edit that adds @channel does not notify twice': [{ content: 'mention' }, { type: 'edit', content: 'channel' }],
-  'an edit that adds @channel reaches those who had read the message': [{}, { type: 'read' }, { type: 'edit', content: 'channel' }],
+  'an edit that adds @channel reaches those who had read the message': [
+    {},
+    { type: 'read' },
+    { type: 'edit', content: 'channel' },
+  ],
   '"Mark unread" never marks earlier messages as read': [{}, {}, { type: 'mark-unread', choice: 1 }],
   '@channel reaches an unfollowed thread of a direct conversation': [
-    { place: 2 }, { place: 2, type: 'follow' }, { place: 2, type: 'reply', content: 'channel' },
+    { place: 2 },
+    { place: 2, type: 'follow' },
+    { place: 2, type: 'reply', content: 'channel' },
   ],
 };
 
 test.each(Object.entries(FAULTS))('%s', (_, steps) =>
-  check(steps.map((one) => ({ type: 'post', by: PARTNER, place: 0, content: 'plain', choice: 0, on: false, compares: true, ...one }))),
+  check(
+    steps.map((one) => ({
+      type: 'post',
+      by: PARTNER,
+      place: 0,
+      content: 'plain',
+      choice: 0,
+      on: false,
+      compares: true,
+      ...one,
+    })),
+  ),
 );

@@ -1,4 +1,6 @@
 /** One of the reader's open windows, on the simulator's cluster. */
+
+import { stripVTControlCharacters } from 'node:util';
 import { countsOf } from '../../src/client/model/attention';
 import { andThen, type Effect, passToSession, type Updated } from '../../src/client/model/effects';
 import type { ChatModel } from '../../src/client/model/model';
@@ -11,7 +13,6 @@ import type { WindowState, WindowUpdated } from '../../src/client/terminal/state
 import { openWindow, update } from '../../src/client/terminal/update';
 import { UNICODE_GLYPHS } from '../../src/client/terminal/view/style';
 import { view } from '../../src/client/terminal/view/view';
-import { stripVTControlCharacters } from 'node:util';
 import { Host } from '../sim/process';
 import type { PushRun } from '../sim/push-run';
 
@@ -23,10 +24,17 @@ export class Device {
   readonly client: Client;
   private state: WindowState;
 
-  constructor(run: PushRun, key: number, readonly kind: 'terminal' | 'web') {
+  constructor(
+    run: PushRun,
+    key: number,
+    readonly kind: 'terminal' | 'web',
+  ) {
     const opened = openWindow({ nick: '', room: IDLE_ROOM, greeting: [] }, { columns: 160, rows: 60 }, 0);
     this.state = opened.model;
-    this.client = run.client(run.cluster.process(new Host(kind)), key, { history: 3, onEvent: (event) => this.onEvent(event) });
+    this.client = run.client(run.cluster.process(new Host(kind)), key, {
+      history: 3,
+      onEvent: (event) => this.onEvent(event),
+    });
     this.perform(opened);
   }
 

@@ -30,7 +30,10 @@ export class ModelRoom {
   marker = 0;
   level: 'all' | 'mentions' | 'muted';
 
-  constructor(readonly isDirect: boolean, private readonly ignored: ReadonlySet<number>) {
+  constructor(
+    readonly isDirect: boolean,
+    private readonly ignored: ReadonlySet<number>,
+  ) {
     this.level = isDirect ? 'all' : 'mentions';
   }
 
@@ -42,7 +45,15 @@ export class ModelRoom {
     if (root && (isAddressed || isImplied)) this.follow(root, true, index - 1);
     const wasFollowed = this.threads.get(root)?.on === true;
     const isForReader = isPersonal(content) || parent?.author === READER;
-    const message = { isForReader, index, author, content, root, threadOnly: !!root && !inRoom && content !== 'channel', wasFollowed };
+    const message = {
+      isForReader,
+      index,
+      author,
+      content,
+      root,
+      threadOnly: !!root && !inRoom && content !== 'channel',
+      wasFollowed,
+    };
     this.messages.push(message);
     return this.counts(message) && (notifies(message) || (this.level === 'all' && !message.threadOnly));
   }
@@ -77,11 +88,18 @@ export class ModelRoom {
     const all = this.messages.filter((message) => this.counts(message));
     const replies = all.filter((one) => one.threadOnly && this.threads.get(one.root)?.on && this.isUnread(one));
     const unread = replies.length + all.filter((one) => !one.threadOnly && one.index > this.marker).length;
-    const inbox = all.filter((one) => notifies(one) && (one.isLate || this.isUnread(one)) && (one.threadOnly || !this.isDirect));
+    const inbox = all.filter(
+      (one) => notifies(one) && (one.isLate || this.isUnread(one)) && (one.threadOnly || !this.isDirect),
+    );
     const threads: Record<number, number> = {};
     for (const index of replies.map(({ root }) => root?.index ?? 0)) threads[index] = (threads[index] ?? 0) + 1;
     const red = inbox.filter((one) => (this.isDirect ? !replies.includes(one) : one.isForReader || !one.threadOnly));
-    return { unread, mentions: red.length + (this.isDirect ? unread : 0), inbox: inbox.map(({ index }) => index), threads };
+    return {
+      unread,
+      mentions: red.length + (this.isDirect ? unread : 0),
+      inbox: inbox.map(({ index }) => index),
+      threads,
+    };
   }
 
   private counts({ author, isDeleted }: Message): boolean {

@@ -33,11 +33,7 @@ export class PushRun {
     this.cluster.start();
   }
 
-  client(
-    machine: VirtualProcess,
-    number: number,
-    more: Partial<ConnectOptions> & Pick<ConnectOptions, 'onEvent'>,
-  ) {
+  client(machine: VirtualProcess, number: number, more: Partial<ConnectOptions> & Pick<ConnectOptions, 'onEvent'>) {
     const { config } = this.cluster;
     const where = { endpoints: config.balancers.map(({ clients }) => clients), cluster: config.cluster };
     const who = { nick: machine.host.name, signer: person(number), device: 'test', history: 0 };
@@ -89,4 +85,3 @@ export class PushRun {
     return result;
   }
 }
-

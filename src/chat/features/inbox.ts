@@ -217,7 +217,9 @@ export function attentionIn(
     .of(person, room)
     .filter((item) => !hasRead(state, person, item) && (!item.threadOnly || item.addressed.includes(person.number)));
   const marker = state.table(ReadMarkers).indexOf(key, room) ?? 0;
-  const ofRoom = unread.filter(({ threadOnly, root, late }) => !threadOnly || !followed.has(root) || late?.has(person.number));
+  const ofRoom = unread.filter(
+    ({ threadOnly, root, late }) => !threadOnly || !followed.has(root) || late?.has(person.number),
+  );
   return {
     mentions: unread.length,
     replyMentions: unread.length - ofRoom.length,
