@@ -56,6 +56,7 @@ const NOT_IN_DIALOGS: Readonly<Record<string, string>> = {
     COMMANDS.flatMap(({ name, onMessage }) => (onMessage ? [[name, 'it is in the menu of a message']] : [])),
   ),
   ...{ upload: TALKING, save: TALKING, inbox: TALKING, search: TALKING, retry: TALKING, cancel: TALKING },
+  also: 'it is a checkbox below the input of a thread',
   unpin: 'it is in the menu of a message',
   pins: 'it is in the header of a room',
   goto: 'links, results of a search and the inbox lead to messages',
@@ -74,7 +75,7 @@ const PUSHES = 'they follow from the switch for notifications';
 /** Commands of the log that no dialog sends. */
 const NOT_SENT: Readonly<Record<string, string>> = {
   ...{ messages: TALKING, direct: TALKING, react: TALKING, edit: TALKING, delete: TALKING, read: TALKING },
-  ...{ pin: TALKING, unpin: TALKING },
+  ...{ pin: TALKING, unpin: TALKING, follow: TALKING, 'read-thread': TALKING },
   ...{ upload: TALKING, share: TALKING, 'cancel-upload': TALKING },
   ...{ once: PROGRAMS, advance: PROGRAMS, renew: PROGRAMS, 'add-consumer': PROGRAMS, 'remove-consumer': PROGRAMS },
   ...{ subscribe: PUSHES, unsubscribe: PUSHES, 'send-pushes': PUSHES, 'add-notification': PUSHES, pushed: PUSHES },

@@ -12,7 +12,7 @@ type FileContent = Pick<FileToSend, 'bytes' | 'read'>;
 const LATIN1 = new TextDecoder('latin1');
 const PHOTO = /^(?:ÿØÿ|.PNG|RIFF....WEBP|II\*\0|MM\0\*|....ftyp(?:hei|hev|m[is]f1|avi)|....JXL )/s;
 /** A photo is held in memory while it is cleaned, so a larger one is refused. */
-const MAX_PHOTO_BYTES = 256 * 2 ** 20;
+const MAX_PHOTO_BYTES = 256 * 1024 * 1024;
 /** An Exif block starts with a TIFF header, which gives its byte order. */
 const TIFF_HEADER = /II\*\0|MM\0\*/g;
 const GPS_DIRECTORY_TAG = 0x8825;
