@@ -4,7 +4,6 @@
  */
 
 import { Component, createRef, type VNode } from 'preact';
-import { formatReplyCount } from '../../chat/replies';
 import { andThen, noEffects, type Updated } from '../../client/model/effects';
 import { fetchGap, scrollTo } from '../../client/model/fetch-messages';
 import { answeredBy } from '../../client/model/message-changes';
@@ -16,7 +15,7 @@ import { changeCurrent, NO_ROOM, viewerOf } from '../../client/model/rooms';
 import { fetchReplies } from '../../client/model/thread';
 import { isFirstUnread } from '../../client/model/unread';
 import { dateOf, isSameDay } from '../../client/text/dates';
-import { isMention } from '../../client/text/relevance';
+import { badgesFor, isMention } from '../../client/text/relevance';
 import type { Chat } from '../chat';
 import type { Pane } from '../drafts';
 import { dayOf } from './day';
@@ -332,7 +331,7 @@ function daysOf(chat: Chat, pane: Pane, drawn: readonly number[]): VNode[] {
         />
         {message && message.index === room.root && (
           <p class="rule">
-            {message.thread?.count ? formatReplyCount(message.thread.count) : 'No replies yet'}
+            {badgesFor(message, []).find(({ opensThread }) => opensThread)?.label ?? 'No replies yet'}
             <MoreReplies chat={chat} side="earlier" />
           </p>
         )}
