@@ -4,7 +4,7 @@
  */
 
 import { addCount, addTo } from '../lib/multimap';
-import { count, flag, listOf, type Of, record, text } from '../lib/schema';
+import { converted, count, flag, listOf, type Of, record, text, textTo } from '../lib/schema';
 import { keyOfFile } from './attachments';
 import { EDIT_BYTES, MAX_UNERASED, STRETCH_EVENTS } from './limits';
 import { utf8Length } from './text';
@@ -26,6 +26,13 @@ type DeletedFile = Of<typeof DeletedFile>;
 /** The `index` that stands for a room's topic in `ReplacedText`. */
 export const TOPIC = 0;
 
+/** Details that list thousands of people are longer than a string that can be decoded, so they are stored in pieces. */
+const LongDetails = converted(
+  listOf(textTo(16_384)),
+  (pieces) => pieces.join(''),
+  (json: string) => json.match(/.{1,16384}/g) ?? [],
+);
+
 /** An edited message or a replaced topic, whose earlier texts must still be erased from disk. */
 export const ReplacedText = record({
   room: text,
@@ -37,7 +44,7 @@ export const ReplacedText = record({
   /** The author, text and details of the latest edit. Empty for a topic. */
   by: count,
   text,
-  details: text,
+  details: LongDetails,
 });
 export type ReplacedText = Of<typeof ReplacedText>;
 

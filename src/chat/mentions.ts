@@ -6,7 +6,9 @@ import { MAX_MENTIONS, type Mention, type Resolution } from './notified';
 /** Matches an unterminated code block. Its opening fence must be at the start or the end of a line. */
 const OPEN = /(?<=^|\n)```[\s\S]*$|```[\w+#.-]{0,16}(?:\n[\s\S]*)?$/;
 /** Matches a code block or inline code. */
-const CODE = new RegExp(`(${/````[\s\S]*?(?:````|$)|```[\s\S]*?```/.source}|${OPEN.source}|${/`[^`\n]+`/.source})`);
+const CODE = new RegExp(
+  `(${/````[\s\S]*?(?:````|$)|```[\s\S]*?```/.source}|${OPEN.source}|${/``[^`\n].*?``|`[^`\n]+`/.source})`,
+);
 
 /** Splits a text into alternating prose and code. The parts at odd indexes are code. */
 export function splitAtCode(text: string): readonly string[] {
@@ -14,18 +16,22 @@ export function splitAtCode(text: string): readonly string[] {
 }
 
 /** A line of a quotation. `>= 5` and `>_<` are none. */
-const QUOTATION = /^[ \t]*(?:[-+*] +|\d+[.)] +)?>(?![=_<.:]).*/gm;
-/** A URL, from the first characters that show it to be one. */
-const URL_TAIL = /(?::\/\/|\bwww\.|\bmailto:|(?<=\w)\.[a-z]{2,8}\/)[\p{L}\p{N}\p{M}!#-;=?-~]*/giu;
+const QUOTATION = /^[ \t]*(?:[-+*] +|\d+[.)] +){0,8}>(?![=_<.:]).*/gm;
+/** A URL, from the first characters that show it to be one. In a Markdown link it ends at `)`, and without a scheme where ASCII ends. */
+const URL_TAIL =
+  /\]\([a-z]+:[^\s()]*\)|(?::\/\/|\bwww\.|\bmailto:)[\p{L}\p{N}\p{M}!#-;=?-~]*|(?<=\w)\.[a-z]{2,8}\/[!#-;=?-~]*/giu;
 
 /** A letter of a script in which no space follows a name. */
 const UNSPACED =
   /[\p{scx=Hani}\p{scx=Hira}\p{scx=Kana}\p{sc=Hang}\p{sc=Thai}\p{sc=Laoo}\p{sc=Khmr}\p{sc=Mymr}\p{sc=Tibt}]/u;
-const LETTER = String.raw`(?!${UNSPACED.source})[\p{L}\p{N}\p{M}]`;
+/** Hebrew and Arabic write "and" and "to" directly before a name. */
+const AFTER_PREFIX = /(?<=[\p{sc=Hebr}\p{sc=Arab}]-?)@/u;
+/** A part of a word in a script with spaces. The two marks that end emoji, such as the warning sign, are none. */
+const LETTER = String.raw`(?!${UNSPACED.source}|\ufe0f|\u20e3)[\p{L}\p{N}\p{M}]`;
 /** These sticky patterns match where a word, an address or a path continues, so that no name can end or begin there. */
 const CONTINUES = new RegExp(String.raw`\p{M}|(?<!${UNSPACED.source})(?:[-.@]|_{0,2})${LETTER}|[/\\]${LETTER}`, 'uy');
 const IS_INSIDE = new RegExp(
-  String.raw`(?<=${LETTER}(?:[-+]|_{0,2}))(?!${UNSPACED.source})|(?<=${LETTER}[.@])${LETTER}|(?<=[/\\=])`,
+  String.raw`(?<=${LETTER}(?:[-+]|_{0,2}))(?!${UNSPACED.source}|${AFTER_PREFIX.source})|(?<=${LETTER}[.@])${LETTER}|(?<=[/\\=])`,
   'uy',
 );
 

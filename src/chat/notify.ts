@@ -167,6 +167,8 @@ export function reasonFor(event: Recorded, person: Person | undefined): Reason |
 }
 
 /** The details of a stored event for one reader, who learns only whether it notifies themselves. */
-export function detailsFor(event: Recorded, reader: Person | undefined): string {
-  return JSON.stringify({ ...parse(event).shared, notifies: reasonFor(event, reader) });
+export function detailsFor(event: Recorded, reader: Person | undefined): string | undefined {
+  const json = JSON.stringify({ ...parse(event).shared, notifies: reasonFor(event, reader) });
+  // Empty details would reveal that the text has somebody's keyword.
+  return json === '{}' ? undefined : json;
 }

@@ -1,10 +1,14 @@
 /** The bounds of inboxes and followed threads. */
 import type { Command } from '../../src/chat/commands';
+import { ReplacedText } from '../../src/chat/erasure';
 import { attentionIn, Inbox, MAX_INBOX } from '../../src/chat/features/inbox';
 import { MAX_THREADS_OF_ONE, QUIET_MS, Threads } from '../../src/chat/features/threads';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import { COMMAND_BYTES } from '../../src/chat/work-budget';
-import { resolveTexts } from '../../src/server/clients/resolve';
+import { fromRow, toRow } from '../../src/lib/schema';
+import { encodeEntry } from '../../src/protocol/wire/batch';
+import { pack, unpack } from '../../src/protocol/wire/msgpack';
+import { entriesOf, resolveTexts } from '../../src/server/clients/resolve';
 import { keyFor } from '../people';
 import { ALICE, BOB, id, restored, say, World } from './world';
 
@@ -60,4 +64,40 @@ test('@channel in a room of 2,000 costs less than one command may', () => {
   const { work } = post(world, ALICE, '@channel');
   expect([work.total < COMMAND_BYTES, work.fanOut.size]).toEqual([true, 0]);
   expect(attentionIn(world.state, keyFor(id(0x1000 + 1999)), 'lobby').mentions).toBe(1);
+});
+
+test('a snapshot can store an edit that notifies thousands of people', () => {
+  const details = JSON.stringify({ notified: { added: Array(5000).fill(1_800_000_000_000) } });
+  const edit = { room: 'lobby', index: 1, position: 1, latest: 2, by: 1, text: '@here', details };
+  const read = unpack(pack(toRow(ReplacedText, edit)), (row) => fromRow(ReplacedText, row, 'edit'), {
+    bytes: 1e6,
+    values: 100,
+  });
+  expect(read).toEqual(edit);
+});
+
+test('splitting a group does not repeat a long room name for each message', () => {
+  const world = World.withTwo(FIRST_LIMITS);
+  const group = world.group(ALICE, ...Array(128).fill(say('x'.repeat(60_000), '@bob '.repeat(40))));
+  const entries = entriesOf({
+    group,
+    messages: [],
+    erasedAt: 0,
+    resolved: resolveTexts(world.state, keyFor(ALICE), group),
+  });
+  expect(entries.map((entry) => encodeEntry(entry).length < 80_000)).toEqual([true, true]);
+});
+
+test('a deletion does not look at every reply of other threads', () => {
+  const threads = World.withTwo(FIRST_LIMITS).state.table(Threads);
+  const look = jest.fn((at: number) => 2 + 2 * at);
+  const replies = Array.from({ length: 1000 }, (_, at) => ({
+    author: 1,
+    get index() {
+      return look(at);
+    },
+  }));
+  threads.restore([{ room: 'lobby', root: 1, time: 0, readers: [], replies }]);
+  threads.onMessageDeleted('lobby', 501);
+  expect(look.mock.calls.length).toBeLessThan(20);
 });

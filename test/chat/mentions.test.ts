@@ -2,6 +2,7 @@
 import { findMentions, KeywordIndex, mayMention } from '../../src/chat/mentions';
 import { fold } from '../../src/chat/names';
 import { blocksOf } from '../../src/client/text/markdown';
+import { plainMessage } from '../../src/gateway/webhooks/slack-message';
 
 const NICKS = ['bob', 'will', 'john.doe', 'am\u00e9lie', 'नमस', '田中', '田中太郎', 'a_b_'];
 const find = (text: string) => findMentions(text, (nick) => NICKS.indexOf(fold(nick)) + 1 || undefined);
@@ -24,6 +25,13 @@ test.each([
     '`😀` @bob',
     'https://a.org/x、@bobさん',
     '@bob--look',
+    '⚠️@bob',
+    '1️⃣@bob',
+    'و@bob',
+    'ל-@bob',
+    '``a`` @bob `b`',
+    '[x](https://a.org)を@bobさん',
+    'Node.js/Reactは@bobさん',
   ].map((text) => [text, '@bob']),
   ['＠BOB', '＠BOB'],
   ['will: ask @john.doe.', 'will @john.doe'],
@@ -61,6 +69,9 @@ test.each([
   'bob:8080',
   '> @bob',
   '- > @all',
+  '- - > @bob',
+  '``a ` @bob``',
+  '[x](https://a.org/?(y)@bob)',
   '> `x` @bob',
   '`@bob`',
   '```\n@channel',
@@ -99,3 +110,8 @@ test('only recorded mentions are drawn as such', () => {
     },
   ]);
 });
+
+test.each(['down<!channel>', '<!everyone|everyone>down', '<https://a.org|graph><!channel>', ':warning:<!channel>'])(
+  'the Slack payload %j notifies the whole room',
+  (text) => expect(find(plainMessage({ text }, { nameOf: () => undefined } as never)).everyone).toBe('channel'),
+);

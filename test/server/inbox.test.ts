@@ -1,7 +1,9 @@
 /** Whom a message notifies: what a server delivers, and what it lists in inboxes and followed threads. */
 import type { Command } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
+import { KeywordIndex } from '../../src/chat/mentions';
 import { encodeEntry } from '../../src/protocol/wire/batch';
+import { hashOfCode } from '../../src/protocol/wire/proof';
 import { ServerHarness, say } from './harness';
 
 const [ANN, BOB, EVE] = [1, 2, 3];
@@ -124,5 +126,42 @@ test('what was unread under 0.2.0 stays unread, and its threads notify their wri
   server.propose(encodeEntry({ type: 'version', version: 18 }));
   server.pass(100);
   expect([story.unread(BOB), story.does(BOB, reply(1)).unread(EVE)]).toEqual([[2, 305], [306]]);
-  expect(story.does(BOB, reply(4)).details(BOB).at(-1).root).toBe(1);
+  // Message 3 is a reply with replies of its own, so it opens as a thread. What is written there must appear there.
+  story.does(BOB, reply(3), reply(4));
+  server.request(BOB, { type: 'thread', id: 1, room, index: 4, before: 0, after: 0, limit: 10 });
+  const shown = server.toldTo(BOB, 'thread')[0]?.runs.filter(({ kind }) => kind === 'message');
+  expect(shown?.map(({ index }) => index)).toEqual([3, 4, 307, 308]);
+});
+
+const withKeyword = () => new Story().does(BOB, { type: 'keyword', text: 'outage', on: true });
+
+test("a message with somebody's keyword looks like any other to its sender", () => {
+  const { server } = withKeyword().does(ANN, say('outage')).does(ANN, say('other'));
+  const runs = server.toldTo(ANN, 'deliver').flatMap((one) => one.runs);
+  expect(runs.slice(-2).map(({ details }) => details)).toEqual([undefined, undefined]);
+});
+
+test('a keyword notifies in the post of a webhook, which names no room', () => {
+  const story = withKeyword().does(ANN, {
+    type: 'add-webhook',
+    nick: 'ci',
+    room,
+    renew: false,
+    code: hashOfCode('token'),
+  });
+  story.server.assign(4);
+  story.server.open(4, 4, '', { code: 'token' });
+  story.server.submit(4, 4, 1, [say('outage', '')]);
+  expect(story.unread(BOB)).toEqual([1]);
+});
+
+test('nobody can have long texts parsed without paying for them', () => {
+  const long = say('@a'.repeat(30_000));
+  const story = withKeyword().does(ANN, long);
+  const parse = jest.spyOn(KeywordIndex.prototype, 'ownersIn');
+  for (const repeatedOrAhead of [2, 99]) story.server.submit(ANN, ANN, repeatedOrAhead, [long]);
+  story.does(EVE, edit('not mine'));
+  const parsed = parse.mock.calls.join().length;
+  parse.mockRestore();
+  expect(parsed).toBeLessThan(1000);
 });

@@ -2,9 +2,9 @@
 import { isUtf8 } from 'node:buffer';
 import { closeSync, openSync, readdirSync, readSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { lowest } from '../../lib/binary-search';
 import { makeFolder } from '../../lib/directories';
 import { errorCode } from '../../lib/files';
-import { lowest } from '../../store/history/segment';
 import { badInput } from '../export/records';
 import { inFolder } from '../folder';
 

@@ -12,7 +12,6 @@ import {
   MAX_EDIT_BYTES,
   MAX_EDIT_BYTES_OF_ONE,
   MAX_EDITED_STRETCHES,
-  MAX_STRING_BYTES,
   MAX_UNERASED,
   MAX_UNERASED_OF_ONE,
 } from '../limits';
@@ -40,7 +39,7 @@ class ReplacedTexts implements Table<ReplacedText> {
     bounds: (limits) => ({
       'replaced.room': maxRoomKeyUnits(limits),
       'replaced.text': limits.textBytes,
-      'replaced.details': MAX_STRING_BYTES,
+      'replaced.details': limits.people,
     }),
   };
 

@@ -1,5 +1,6 @@
 /** Who follows a thread, and how far they have read it. A thread is a root message and its replies (ADR 51). */
 
+import { lowest } from '../../lib/binary-search';
 import { addTo, removeFrom } from '../../lib/multimap';
 import { count, flag, listOf, type Of, record, text, withDefault } from '../../lib/schema';
 import { evictFairly } from '../fair-share';
@@ -136,9 +137,11 @@ export class Threads implements Table<StoredThread> {
   }
 
   onMessageDeleted(room: string, index: number): void {
-    for (const thread of this.byRoom.get(room)?.values() ?? [])
-      if (thread.root < index && index <= (thread.replies.at(-1)?.index ?? 0))
-        thread.replies = thread.replies.filter((reply) => reply.index !== index);
+    for (const thread of this.byRoom.get(room)?.values() ?? []) {
+      const { replies } = thread;
+      const at = lowest(replies.length, (one) => (replies[one]?.index ?? 0) >= index);
+      if (replies[at]?.index === index) thread.replies = replies.toSpliced(at, 1);
+    }
   }
 
   onFloorMoved(room: string, floor: Mark): void {
@@ -193,8 +196,8 @@ function isQuiet({ time, replies }: Thread, monotonicTime: number): boolean {
 export function unreadReplies({ readers, replies }: Thread, person: number, ignored: readonly number[] = []): number {
   const reader = readers.get(person);
   if (!reader?.on) return 0;
-  return replies.filter(({ index, author }) => index > reader.read && author !== person && !ignored.includes(author))
-    .length;
+  const skipped = new Set(ignored).add(person);
+  return replies.filter(({ index, author }) => index > reader.read && !skipped.has(author)).length;
 }
 
 /** Follows or unfollows the thread that has the message `index` as its root or as a reply. Earlier replies count as read. */

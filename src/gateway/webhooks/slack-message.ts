@@ -37,6 +37,9 @@ const EMOJI_OR_NOT = /```.*?```|`[^`\n]*`|<[^<>|\s]*[|>]|https?:\/\/[^\s>]*|((?:
 const BOLD_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_~])\*([^\s*](?:[^*\n]*[^\s*])?)\*(?![\w*])/gs;
 /** Captures Slack's `~strikethrough~`, which has two tildes in Markdown. */
 const STRUCK_OR_CODE = /```.*?```|`[^`\n]*`|(?<![^\s(_*])~([^\s~/](?:[^~\n]*[^\s~])?)~(?![\w~/])/gs;
+/** Matches between `<!channel>` and a word or link that touches it. Without a space there, `@channel` would be no mention. */
+const BESIDE_BROADCAST =
+  /(?<=[\p{L}\p{N}>])(?=<!(?:channel|everyone|here))|(?<=<!(?:channel|everyone|here)[|@a-z]{0,10}>)(?=[\p{L}\p{N}<])/gu;
 const STYLES = { code: '`', strike: '~~', italic: '_', bold: '**' } as const;
 /** The fields in which any type of block may have text, in display order. */
 const TEXT_KEYS = [
@@ -98,6 +101,7 @@ class MessageReader {
       text
         .replace(BOLD_OR_CODE, (whole, bold) => (bold ? `*${whole}*` : whole))
         .replace(STRUCK_OR_CODE, (whole, struck) => (struck ? `~${whole}~` : whole))
+        .replace(BESIDE_BROADCAST, ' ')
         .replace(REFERENCE, (_, sign: string, to: string, label = '') => this.reference(sign, to, label)),
     );
   }

@@ -5,7 +5,7 @@
  * Mentions and threads are resolved in the same step (resolve.ts). Later groups of the same session queue behind the lookup, to preserve their order.
  */
 
-import { type Group, messagesNeededBy } from '../../chat/commands';
+import { countOfAll, type Group, messagesNeededBy } from '../../chat/commands';
 import type { ChatEvent, CheckedMessage } from '../../chat/events';
 import { MESSAGE_KINDS } from '../../chat/features/messages';
 import type { PersonKey } from '../../chat/ids';
@@ -50,11 +50,15 @@ export class MessageChecks {
   private next(client: AssignedClient, waiting: Submitted[]): void {
     for (let first = waiting[0]; first; first = waiting[0]) {
       const { group, bytes } = first;
-      const { chat } = this.context;
-      if (messagesNeededBy(group).length > 0 || refersToMessages(chat, group))
+      const { chat, pending } = this.context;
+      const { session, firstSeq } = group;
+      const [logged, count] = [chat.sessions.get(session)?.lastSeq ?? 0, countOfAll(group.commands)];
+      // The rate limit does not count a group that will be dropped, so its texts must not be parsed either.
+      const isNew = firstSeq + count - 1 > logged && pending.accepts(session, logged, firstSeq, count, bytes.length);
+      if (isNew && (messagesNeededBy(group).length > 0 || refersToMessages(chat, group)))
         return this.check(client, group, waiting);
       waiting.shift();
-      const resolved = resolveTexts(chat, client.person, group);
+      const resolved = isNew ? resolveTexts(chat, client.person, group) : [];
       if (resolved.length === 0) this.onChecked(client, group, bytes);
       else this.propose(client, { group, messages: [], erasedAt: 0, resolved });
     }

@@ -76,6 +76,21 @@ export class Pending {
    * the client has to send first
    */
   add(session: SessionId, logged: number, firstSeq: number, count: number, bytes: Uint8Array): boolean {
+    if (!this.accepts(session, logged, firstSeq, count, bytes.length)) return false;
+    const lastSeq = firstSeq + count - 1;
+    const waiting = this.sessions.get(session) ?? newSession(this.rateLimiter.payerOf(session));
+    const slowed = this.rateLimiter.isWaiting(session);
+    waiting.groups.push({ firstSeq, lastSeq, bytes, paid: false, admitted: false, slowed });
+    waiting.commands += count;
+    waiting.bytes += bytes.length;
+    this.count(waiting, bytes.length, slowed);
+    this.sessions.set(session, waiting);
+    this.schedule(session, waiting);
+    return true;
+  }
+
+  /** Whether `add` would queue a group of this size. */
+  accepts(session: SessionId, logged: number, firstSeq: number, count: number, bytes: number): boolean {
     const lastSeq = firstSeq + count - 1;
     const waiting = this.sessions.get(session) ?? newSession(this.rateLimiter.payerOf(session));
     const newest = waiting.groups[waiting.groups.length - 1];
@@ -87,15 +102,8 @@ export class Pending {
     const slowed = this.rateLimiter.isWaiting(session);
     const [sessionLimit, totalLimit] = slowed ? [slowedBytes, slowedBytesOfAll] : [pendingBytes, pendingBytesOfAll];
     const ofAll = slowed ? this.slowedOfAll : this.bytesOfAll;
-    if (waiting.bytes + bytes.length > sessionLimit || ofAll + bytes.length > totalLimit) return false;
-    if (waiting.payer && !this.fits(waiting.payer, bytes.length)) return false;
-    waiting.groups.push({ firstSeq, lastSeq, bytes, paid: false, admitted: false, slowed });
-    waiting.commands += count;
-    waiting.bytes += bytes.length;
-    this.count(waiting, bytes.length, slowed);
-    this.sessions.set(session, waiting);
-    this.schedule(session, waiting);
-    return true;
+    if (waiting.bytes + bytes > sessionLimit || ofAll + bytes > totalLimit) return false;
+    return !waiting.payer || this.fits(waiting.payer, bytes);
   }
 
   /** Proposes as much as the replica has room for. */

@@ -6,13 +6,12 @@
 import {
   carriedBy,
   countOf,
+  countOfAll,
   type Entry,
   type Group,
   type GroupCommand,
   type PlainCommand,
-  unbatched,
 } from '../../chat/commands';
-import type { EventRun } from '../../chat/events';
 import { Settings } from '../../chat/features/settings';
 import { Threads } from '../../chat/features/threads';
 import type { PersonKey } from '../../chat/ids';
@@ -31,8 +30,8 @@ type Store = Pick<ServerContext, 'chat' | 'history'>;
 
 /** The maximum number of lookups for one group. The client has to resend further replies. */
 const MAX_LOOKUPS = 128;
-/** Replies of 0.2.0 do not record their root, so it is found by walking up at most this many parents. */
-const MAX_DEPTH = 256;
+/** How much of an edited message's earlier text is parsed again. A tiny command causes that work, so it must be small. */
+const REPARSED_UNITS = 512;
 
 /** A command that has a text or names a thread. `index`: the message that it answers, edits or follows. */
 interface Post {
@@ -97,8 +96,11 @@ export function resolveTexts(
 ): readonly (Resolution & { post: Post; max: number })[] {
   if (chat.isLegacy) return [];
   const { owners } = chat.table(Settings).keywords;
+  // A webhook posts in its own room, whatever room the command names.
+  const [ownRoom] = (chat.isWebhook(sender) && chat.people.get(sender)?.rooms.keys()) || [];
+  const keyOf = (name: string) => ownRoom ?? chat.resolveRoom(sender, name) ?? '';
   const hasKeywords = (name: string) => {
-    const room = owners.size > 0 && chat.roomsByKey.get(chat.resolveRoom(sender, name) ?? '');
+    const room = owners.size > 0 && chat.roomsByKey.get(keyOf(name));
     return room ? listenersOf(room).some((key) => owners.has(key)) : false;
   };
   const found = [];
@@ -110,7 +112,7 @@ export function resolveTexts(
       for (const [offset, post] of postsOf(one, hasKeywords).entries()) {
         // A text that is too long will be refused, so it is not worth parsing.
         const text = post.text.length > chat.limits.textBytes ? '' : post.text;
-        const { mentions, everyone, keyword } = resolveText(chat, chat.resolveRoom(sender, post.room) ?? '', text);
+        const { mentions, everyone, keyword } = resolveText(chat, keyOf(post.room), text);
         if (post.index || mentions.length + keyword.length > 0)
           found.push({ seq: seq + offset, part, mentions, everyone, keyword: keyword.slice(0, max), post, max });
       }
@@ -124,14 +126,14 @@ export function resolveTexts(
 export function* resolveWithHistory(store: Store, sender: PersonKey, group: Group): Work<readonly Resolution[]> {
   const { chat } = store;
   const logged = chat.sessions.get(group.session)?.lastSeq ?? 0;
-  const budget = { lookups: MAX_LOOKUPS };
+  let lookups = MAX_LOOKUPS;
   const found: Resolution[] = [];
   const edited = new Map<string, Resolution['edited']>();
   for (const { post, max, ...resolution } of resolveTexts(chat, sender, group).filter(({ seq }) => seq > logged)) {
     const { index = 0, isEdit } = post;
     const room = chat.roomsByKey.get(chat.resolveRoom(sender, post.room) ?? '');
     // The first command is always resolved in full, so that resending makes progress.
-    const isAffordable = budget.lookups > 0 || resolution.seq === found[0]?.seq;
+    const isAffordable = lookups > 0 || resolution.seq === found[0]?.seq;
     if (index === 0) found.push(resolution);
     else if (isEdit) {
       // Edits of further messages are refused (message-checks.ts).
@@ -144,8 +146,8 @@ export function* resolveWithHistory(store: Store, sender: PersonKey, group: Grou
         edited: before && { ...before, named: before.named.slice(0, max), reply: before.reply.slice(0, max) },
       });
     } else if (room && index <= room.messages && isAffordable) {
-      budget.lookups -= 1;
-      found.push({ ...resolution, thread: yield* unlessDamaged(threadOf(store, room.key, index, max, budget)) });
+      lookups -= 1;
+      found.push({ ...resolution, thread: yield* unlessDamaged(threadOf(store, room.key, index, max)) });
     } else found.push({ ...resolution, early: { room: post.room, index } });
   }
   return found;
@@ -154,35 +156,32 @@ export function* resolveWithHistory(store: Store, sender: PersonKey, group: Grou
 function* beforeEdit({ chat, history }: Store, room: string, index: number): Work<Resolution['edited']> {
   const message = yield* editedMessage(history, room, index);
   if (!message) return undefined;
-  const { root = message.target ?? 0, threadOnly = false, notified = {} } = storedDetails(message);
+  const { root = message.target ?? 0, threadOnly = false, notified = {}, ...stored } = storedDetails(message);
   // The text is parsed again because a message of 0.2.0 has recorded nothing.
-  const { mentions, everyone, keyword } = resolveText(chat, room, message.texts.at(0));
-  const named = [...(notified.mention ?? []), ...mentions.flatMap(({ person }) => person || []), ...keyword];
+  const { mentions, keyword, ...parsed } = resolveText(chat, room, message.texts.at(0).slice(0, REPARSED_UNITS));
+  const everyone = stored.everyone ?? parsed.everyone;
+  const named = [
+    notified.mention ?? [],
+    notified.keyword ?? [],
+    mentions.flatMap(({ person }) => person || []),
+    keyword,
+  ].flat();
   return { position: message.position, root, threadOnly, everyone, named, reply: notified.reply ?? [] };
 }
 
-function* threadOf(
-  { chat, history }: Store,
-  room: string,
-  index: number,
-  max: number,
-  budget: { lookups: number },
-): Work<Resolution['thread']> {
-  const threads = chat.table(Threads);
-  const writers: number[] = [];
-  let root = index;
-  while (writers.length < MAX_DEPTH) {
-    const message: EventRun | undefined = yield* messageAt(history, room, root);
-    writers.push(message?.author ?? 0);
-    if (!message?.target) break;
-    root = storedDetails(message).root ?? message.target;
-    if (writers.length > 1) budget.lookups -= 1;
+function* threadOf({ chat, history }: Store, room: string, index: number, max: number): Work<Resolution['thread']> {
+  function* repliersTo(one: number): Work<readonly number[]> {
+    const { later } = yield* readPageWithLater(history, { room, before: one + 1, limit: 1, floor: 0 });
+    return later.filter(({ kind }) => kind === 'reply').map(({ author }) => author);
   }
-  if (!threads.get(room, root)) {
-    const { later } = yield* readPageWithLater(history, { room, before: root + 1, limit: 1, floor: 0 });
-    for (const { kind, author } of later) if (kind === 'reply') writers.push(author);
-  }
-  return { root, answered: writers[0] ?? 0, writers: [...new Set(writers)].slice(0, max) };
+  const parent = yield* messageAt(history, room, index);
+  // A reply of 0.2.0 may have replies of its own, and is then the root of those, as in `readThread`.
+  const isRoot = !parent?.target || (yield* repliersTo(index)).length > 0;
+  const root = isRoot ? index : (storedDetails(parent).root ?? parent.target);
+  const answered = parent?.author ?? 0;
+  const first = isRoot ? parent : yield* messageAt(history, room, root);
+  const repliers = chat.table(Threads).get(room, root) ? [] : yield* repliersTo(root);
+  return { root, answered, writers: [...new Set([answered, first?.author ?? 0, ...repliers])].slice(0, max) };
 }
 
 /** The log entries for a group. It is split between commands if its resolutions would make one entry too large. */
@@ -190,15 +189,23 @@ export function entriesOf(whole: ResolvedGroup): readonly Extract<Entry, { reado
   const { group, resolved } = whole;
   if (resolved.length === 0) return [{ ...whole, type: 'checked' }];
   const values = resolved.reduce((sum, one) => sum + toRow(Resolution, one).flat(2).length, 0);
-  const commands = values > MAX_RESOLVED ? unbatched(group.commands) : [];
-  if (commands.length < 2) return [{ ...whole, type: 'resolved' }];
-  const half = commands.length >> 1;
-  const firstSeq = group.firstSeq + half;
-  return [
-    { group: { ...group, commands: commands.slice(0, half) }, resolved: resolved.filter(({ seq }) => seq < firstSeq) },
-    {
-      group: { ...group, firstSeq, commands: commands.slice(half) },
-      resolved: resolved.filter(({ seq }) => seq >= firstSeq),
-    },
-  ].flatMap((part) => entriesOf({ ...whole, ...part }));
+  const count = countOfAll(group.commands);
+  if (values <= MAX_RESOLVED || count < 2) return [{ ...whole, type: 'resolved' }];
+  const middle = group.firstSeq + (count >> 1);
+  return [sliceOf(whole, group.firstSeq, middle), sliceOf(whole, middle, group.firstSeq + count)].flatMap(entriesOf);
+}
+
+/** The part with the sequence numbers in [from, to). Messages stay batched, because each command repeats its room's name. */
+function sliceOf({ group, resolved, ...rest }: ResolvedGroup, from: number, to: number): ResolvedGroup {
+  let seq = group.firstSeq;
+  const commands = group.commands.flatMap((one): GroupCommand[] => {
+    const [start, end] = [Math.max(from - seq, 0), Math.min(to - seq, countOf(one))];
+    seq += countOf(one);
+    return start >= end ? [] : [one.type === 'messages' ? { ...one, texts: one.texts.slice(start, end) } : one];
+  });
+  return {
+    ...rest,
+    group: { ...group, firstSeq: from, commands },
+    resolved: resolved.filter(({ seq }) => from <= seq && seq < to),
+  };
 }

@@ -1,13 +1,15 @@
 /** Rewrites segments without deleted data (ADR 37). The result depends only on the log, so all servers get identical files. */
+
 import { isOfFile, keyOfFile } from '../../chat/attachments';
 import { type Erasure, type MovedFloor, TOPIC } from '../../chat/erasure';
 import type { EventRun } from '../../chat/events';
 import { isSuperseded, scrub } from '../../chat/scrub';
+import { lowest } from '../../lib/binary-search';
 import { unlessDamaged, type Work } from '../journal/file-tasks';
 import { type Block, blocksOfRuns, runsOf } from './block';
 import { readBlocks } from './damage';
 import type { History } from './history';
-import { hashOf, inOrder, keepSegment, lowest, Segment, type SegmentInfo } from './segment';
+import { hashOf, inOrder, keepSegment, Segment, type SegmentInfo } from './segment';
 import { INDEXED_MESSAGES, indexKey, roomOfIndex } from './target-index';
 
 /** Edits do not enlarge a segment of this size, because it must fit in memory. Otherwise one member could inflate it without end. */

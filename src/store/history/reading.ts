@@ -3,11 +3,12 @@
 import { keyOfFile } from '../../chat/attachments';
 import { ALL_MESSAGE_KINDS } from '../../chat/event-kinds';
 import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, sliceRun } from '../../chat/events';
+import { lowest } from '../../lib/binary-search';
 import { unlessDamaged, type Work } from '../journal/file-tasks';
 import { isDamagedFile } from '../journal/storage';
 import { type Block, runsOf } from './block';
 import type { History } from './history';
-import { hashOf, lowest, type RoomPart } from './segment';
+import { hashOf, type RoomPart } from './segment';
 import { INDEXED_MESSAGES, indexKey, MAX_INDEXED, TargetIndex, withEdits } from './target-index';
 
 /** Caps the non-message events (such as joins and leaves) in a page, per message requested. There can be very many. */

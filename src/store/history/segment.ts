@@ -16,6 +16,7 @@
 import { Digest } from '../../chat/digest';
 import { ALL_MESSAGE_KINDS, replyIn, SEARCHED } from '../../chat/event-kinds';
 import { type EventRun, lastPositionOf, sliceRun } from '../../chat/events';
+import { lowest } from '../../lib/binary-search';
 import { count, type Of, record, text } from '../../lib/schema';
 import { call, type Work } from '../journal/file-tasks';
 import { CHUNK_EXTRA_BYTES } from '../journal/storage';
@@ -60,17 +61,6 @@ export interface RoomPart {
 
 export function hashOf(room: string): number {
   return new Digest().text(room).firstWord >>> (32 - HASH_BITS);
-}
-
-/** Binary search: the lowest number below `end` for which the monotonic predicate holds, or `end` if there is none. */
-export function lowest(end: number, isTrue: (number: number) => boolean): number {
-  let [low, high] = [0, end];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (isTrue(middle)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }
 
 // ---- Reading -------------------------------------------------------------------------------------------------------
