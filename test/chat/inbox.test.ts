@@ -85,7 +85,7 @@ test('splitting a group does not repeat a long room name for each message', () =
     erasedAt: 0,
     resolved: resolveTexts(world.state, keyFor(ALICE), group),
   });
-  expect(entries.map((entry) => encodeEntry(entry).length < 80_000)).toEqual([true, true]);
+  expect(entries.map((entry) => encodeEntry(entry).length < 80_000)).toEqual([true, true, true, true]);
 });
 
 test('a deletion does not look at every reply of other threads', () => {
