@@ -155,7 +155,7 @@ export class Inbox implements Table<StoredItem> {
     const read = new Set(items.filter((item) => person && hasRead(this.state, person, item)));
     const old = [...read].slice(0, -MAX_READ);
     const excess = items.length - old.length + TRIM_STEP - (person ? MAX_INBOX : MAX_OF_ROOM);
-    const evicted = leastImportant(
+    const evicted = chooseToEvict(
       items.filter((item) => !read.has(item)),
       excess,
     );
@@ -177,7 +177,7 @@ export class Inbox implements Table<StoredItem> {
  * Chooses `count` messages: first plain replies, which their threads still count, then those of bots, then the rest. Of each kind,
  * whoever sent the most loses first.
  */
-function leastImportant(oldestFirst: readonly Item[], count: number): readonly Item[] {
+function chooseToEvict(oldestFirst: readonly Item[], count: number): readonly Item[] {
   const items = oldestFirst.toSorted((a, b) => Number(a.hasMentions) - Number(b.hasMentions));
   const rankOf = ({ threadOnly, hasMentions, isOfBot }: Item) => (threadOnly && !hasMentions ? 0 : isOfBot ? 1 : 2);
   const chosen: Item[] = [];
@@ -242,7 +242,7 @@ const notifications = query('notifications', {
     const read = new Set(items.filter((item) => hasRead(state, person, item)));
     const unread = items.filter((item) => !read.has(item));
     // The `@channel` messages of many rooms can be more than an inbox holds. The rest is listed once these are read.
-    const hidden = new Set([...[...read].slice(0, -MAX_READ), ...leastImportant(unread, unread.length - MAX_INBOX)]);
+    const hidden = new Set([...[...read].slice(0, -MAX_READ), ...chooseToEvict(unread, unread.length - MAX_INBOX)]);
     return items
       .filter((item) => !hidden.has(item))
       .map((item) => ({ room: state.nameFor(key, item.room), index: item.index, unread: !read.has(item) }));

@@ -143,7 +143,10 @@ describe('a room with 300 unread messages', () => {
       .enter('/latest')
       .hear(sidebar({ read: 400 }));
     if (where === 'here')
-      expect(posted(story.enter('/unread #398'))).toEqual([{ type: 'mark-unread', room: 'lobby', index: 398 }]);
+      expect(posted(story.enter('/unread #398'))).toEqual([
+        { type: 'read', room: 'lobby', index: 400 },
+        { type: 'mark-unread', room: 'lobby', index: 398 },
+      ]);
     story.hear(sidebar({ read: 397, messages: 400 }), message({ index: 401 }));
     expect([story.rooms[0]?.unread, story.press('M-2', 'M-1').rooms[0]?.unread]).toEqual([4, 0]);
   });

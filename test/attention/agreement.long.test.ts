@@ -271,7 +271,7 @@ async function check(steps: readonly Step[]): Promise<void> {
 }
 
 test('counts, inbox and pushes are those of the model, also after a failover and on a fresh device', () =>
-  fc.assert(fc.asyncProperty(fc.array(fc.noShrink(step), { maxLength: 50, size: 'max' }), check), { numRuns: 6 }));
+  fc.assert(fc.asyncProperty(fc.array(fc.noShrink(step), { maxLength: 50, size: 'max' }), check), { numRuns: 10 }));
 
 const FAULTS: Record<string, readonly Partial<Step>[]> = {
   'an edit that adds @channel does not notify twice': [{ content: 'mention' }, { type: 'edit', content: 'channel' }],
