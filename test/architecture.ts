@@ -29,7 +29,6 @@ const WHAT_IS_SAID: readonly string[] = [
   'erasure',
   'scrub',
   'replies',
-  'features/threads',
   'refusals',
   'cluster',
   'notification-levels',

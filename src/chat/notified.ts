@@ -44,7 +44,7 @@ export const Resolution = record({
 export type Resolution = Of<typeof Resolution>;
 
 /** The people whom a message notifies, by reason. `everyone` lists those reached by `@here`; `@channel` needs no list. */
-export type Notified = { readonly [Why in Reason]?: readonly number[] } & {
+type Notified = { readonly [Why in Reason]?: readonly number[] } & {
   /** For an edit: the people whom the earlier text did not notify, and 0 if `@channel` is new. */
   readonly added?: readonly number[];
 };

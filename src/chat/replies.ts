@@ -2,6 +2,7 @@
 
 import {
   converted,
+  count,
   countFrom,
   type Fields,
   flag,
@@ -9,14 +10,12 @@ import {
   optional,
   type Schema,
   type Typed,
+  text,
   typed,
   type ValuesOf,
 } from '../lib/schema';
 import type { Request } from './application';
 import type { CommandDescription, Result } from './feature';
-
-/** The protocol version from which a reply can stay in its thread. */
-export const THREADS_VERSION = 18;
 
 export interface ReplyFields {
   /** The index of the message replied to, even a deleted one. */
@@ -71,6 +70,11 @@ export function staysInThread(command: object): boolean {
  */
 export const REPLY_DETAILS = { root: optional(countFrom(1)), threadOnly: optional(flag) };
 
+/** The index of the first message of a reply's thread; undefined if the message is no reply. */
+export function rootOf(message: Pick<ReplyFields, 'target'> & { readonly root?: number }): number | undefined {
+  return message.root ?? message.target;
+}
+
 /** The detail `threadOnly` of a new message. */
 export function threadOnlyOf({ isLegacy }: { readonly isLegacy: boolean }, sent: ReplyFields): boolean | undefined {
   return isLegacy || sent.target === undefined ? undefined : !sent.inRoom;
@@ -83,15 +87,16 @@ export function replyDetailsIn(details = '{}'): { readonly root?: number; readon
 }
 
 /** What the first message of a thread shows about its replies. Deleted replies do not count. */
-export interface ThreadSummary {
+export const THREAD_SUMMARY = {
   /** The number of replies. `MAX_COUNTED_REPLIES` stands for that many or more. */
-  readonly count: number;
+  count,
   /** The people who replied last, the latest first. */
-  readonly nicks: readonly string[];
+  nicks: listOf(text),
   /** The time and the index of the last reply. */
-  readonly lastTime: number;
-  readonly lastIndex: number;
-}
+  lastTime: count,
+  lastIndex: count,
+};
+export type ThreadSummary = ValuesOf<typeof THREAD_SUMMARY>;
 
 /** Counting stops here, so that one endless thread cannot make its room slow to read. */
 export const MAX_COUNTED_REPLIES = 10_000;

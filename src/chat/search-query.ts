@@ -12,7 +12,7 @@ export const QUERY_FIELDS = {
   text: textTo(MAX_QUERY_UNITS),
   /** The room to search; '' for all rooms that the person may read. */
   room: text,
-  /** Whether to search only the rooms that the person has joined. */
+  /** Whether to search only the rooms that the person has joined. Clients of 0.2.0 set it to find mentions. */
   onlyJoined: flag,
   /** The nick of the author; '' for anybody. */
   from: text,

@@ -2,11 +2,12 @@
 
 import type { Command } from '../chat/commands';
 import { DEFAULT_ROOM, isConversation, roomLabel } from '../chat/names';
+import { rootOf } from '../chat/replies';
 import { type Action, JOIN_FIRST, post } from '../client/commands/actions';
 import { draftsOf } from '../client/model/drafts';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';
 import { goToPlace } from '../client/model/goto';
-import { changeList, isExpired } from '../client/model/message-changes';
+import { changeList, isExpired, newlyExpiredRows } from '../client/model/message-changes';
 import type { NoticeEntry } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
 import { onEvent } from '../client/model/on-event';
@@ -364,17 +365,14 @@ export class Chat {
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
     if (event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased')) this.forgetCopies(event);
     if (event.type === 'room-event' && event.event === 'edit') this.clearAnnouncements();
-    if (
-      event.type === 'sidebar' &&
-      event.rows.some(({ room, floor }) => floor > (findRoom(before, room)?.counted?.floor ?? 0))
-    ) {
+    if (event.type === 'sidebar' && newlyExpiredRows(before, event).length > 0) {
       this.navigation.closeAll((layer) => 'message' in layer && isExpired(layer.message, event));
       this.clearAnnouncements();
     }
     if (isAccessRevoked(event)) withPush((push) => push.closeNotifications());
     if (event.type === 'message' && !event.earlier && !event.deleted && isOfOthers(viewerOf(before), event)) {
       const announcement = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
-      const isShown = !event.threadOnly || (event.root ?? event.target) === before.thread?.root;
+      const isShown = !event.threadOnly || rootOf(event) === before.thread?.root;
       if (event.room === before.current.name && isShown) this.announce(announcement);
       else if (notifies(event, findRoom(this.model, event.room)?.level ?? 'muted'))
         this.announce(`in ${roomLabel(event.room)}, ${announcement}`);

@@ -8,7 +8,7 @@ import { setDraft } from '../client/model/drafts';
 import { noEffects } from '../client/model/effects';
 import { messageAt } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
-import { enter, questionBefore, replyFieldsOf, tooLong } from '../client/model/run-command';
+import { channelConfirmation, enter, replyFieldsOf, tooLong } from '../client/model/run-command';
 import { setInRoom } from '../client/model/thread';
 import type { ClientEvent, MessageEvent } from '../client/session/events';
 import { withEmoji } from '../client/text/emoji';
@@ -138,7 +138,7 @@ export class Drafts {
   private maySend(action: Action, text: string): boolean {
     const { model, toasts } = this.chat;
     const problem = tooLong(action, model.maxTextBytes);
-    const obstacle = problem || (text === this.askedAbout ? '' : questionBefore(model, action));
+    const obstacle = problem || (text === this.askedAbout ? '' : channelConfirmation(model, action));
     this.askedAbout = obstacle && text;
     if (obstacle) toasts.add(this.chat.formatNotice(obstacle), problem !== '');
     return obstacle === '';

@@ -35,7 +35,7 @@ type Step = Layer | Left;
 /** How many steps Back can undo. Each needs a history entry, and browsers keep only 50. */
 const MAX_STEPS = 40;
 
-export function isPanel(layer: Layer): layer is Panel {
+function isPanel(layer: Layer): layer is Panel {
   return PANELS.some((type) => type === layer.type);
 }
 

@@ -339,7 +339,6 @@ export class Member {
       case 'why':
       case 'cluster':
       case 'place':
-      case 'markers':
       case 'sidebar':
       case 'invited':
       case 'upload':

@@ -1,6 +1,6 @@
 /** Replies to, edits of and deletions of a posted message (ADR 37). */
 
-import { count, flag, listOf, optional, text } from '../../lib/schema';
+import { count, flag, optional, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
 import { bytesOfEdit, ReplacedText, stretchOf } from '../erasure';
@@ -20,7 +20,7 @@ import { AUDIT_ROOM, isConversation } from '../names';
 import { MENTION_DETAILS } from '../notified';
 import { checkedMessage, notInRoom, refuseInRoom, requireStrictModerator, roomOrConversation } from '../preconditions';
 import type { Refusal } from '../refusals';
-import { formatReplyCount, REPLY_DETAILS, type ThreadSummary, withReply } from '../replies';
+import { formatReplyCount, REPLY_DETAILS, THREAD_SUMMARY, type ThreadSummary, withReply } from '../replies';
 import { maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
@@ -196,7 +196,7 @@ export const messageChanges = feature({
     // The summary of a thread, which a server adds to a page of the history. It replaces what the `reply` events before it added up
     // to, because a page has only the latest of those. Never stored.
     event('thread', {
-      details: { count, nicks: listOf(text), lastTime: count, lastIndex: count },
+      details: THREAD_SUMMARY,
       format: ({ target, count }) => `message ${target} has ${formatReplyCount(count)}`,
       onTarget: (_: Summarized, { count, nicks, lastTime, lastIndex }): Summarized => ({
         thread: { count, nicks, lastTime, lastIndex },

@@ -51,7 +51,10 @@ const levels = query('levels', {
     ),
 });
 
-/** Lists the sender's rooms, and their conversations with unread messages, except muted ones. `read`: the last index read. */
+/**
+ * Lists the sender's rooms, and their conversations with unread messages, except muted ones. `read`: the last index read.
+ * Kept for 0.2.0: `messages - read` includes deleted and own messages, which the `sidebar` request leaves out.
+ */
 const unread = query('unread', {
   row: { name: text, messages: count, read: count },
   answer: ({ state, person }) => {

@@ -43,7 +43,7 @@ const TIME_OF_DAY = /^([01]\d|2[0-3]):[0-5]\d$/;
 const TimeZone = textTo(64);
 
 /** The fields that the table and the query have in common. */
-const NOTIFYING = {
+const COMMON_FIELDS = {
   keywords: listOf(textTo(MAX_KEYWORD_UNITS), MAX_KEYWORDS),
   /** When the pause of notifications ends, in milliseconds since the epoch; 0 for no pause. */
   pausedUntil: count,
@@ -59,7 +59,7 @@ const PersonalSettings = record({
   favourites: listOf(text, MAX_FAVOURITES),
   /** The numbers of people, so that a new nick does not get around it. */
   ignored: listOf(count, MAX_IGNORED),
-  ...NOTIFYING,
+  ...COMMON_FIELDS,
 });
 export type PersonalSettings = Of<typeof PersonalSettings>;
 
@@ -230,7 +230,7 @@ const quietHours = command(
 
 // ---- The query ----------------------------------------------------------------------------------------------------
 
-const ROW = { favourites: listOf(text), ignored: listOf(record({ person: count, nick: text })), ...NOTIFYING };
+const ROW = { favourites: listOf(text), ignored: listOf(record({ person: count, nick: text })), ...COMMON_FIELDS };
 /** A person's settings as their clients get them, with the current names of rooms and people. */
 export type OwnSettings = ValuesOf<typeof ROW>;
 

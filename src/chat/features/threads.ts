@@ -27,14 +27,6 @@ const DAY_MS = 24 * 3600 * 1000;
 export const QUIET_MS = 90 * DAY_MS;
 export const UNREAD_QUIET_MS = 365 * DAY_MS;
 
-/** The index of the root of the thread that a message replies in; undefined if it is no reply. */
-export function rootOf(message: {
-  readonly root?: number | undefined;
-  readonly target?: number | undefined;
-}): number | undefined {
-  return message.root ?? message.target;
-}
-
 /** A person's state in a thread. `on`: whether they follow it. `by`: who made them follow it, or 0 for any bot. */
 const Reader = record({ person: count, on: flag, read: count, by: count });
 type Reader = Of<typeof Reader>;

@@ -128,7 +128,6 @@ function linesOf(
     case 'cancelled':
     case 'restored':
     case 'place': // The line-based client never requests these events.
-    case 'markers':
     case 'sidebar':
     case 'typing':
     case 'upload':

@@ -40,7 +40,7 @@ export interface Message extends Logged, MessageMarks {
   readonly isNotice: boolean;
   /** Whether a bot or a webhook posted the message. Check this before replying, or two bots may answer each other for ever. */
   readonly isFromBot: boolean;
-  /** Whether the text contains your nick outside of code, or `@here`. */
+  /** Whether the message mentions you: by `@nick`, a leading `nick:`, `@channel` or `@here`. */
   readonly mentionsYou: boolean;
   /** The attached file, if any. Pass it to `Chat.download`. */
   readonly file?: Attachment | undefined;

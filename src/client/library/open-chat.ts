@@ -223,9 +223,8 @@ class OpenChat implements Chat {
   async query<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[]> {
     checkTexts({ name });
     if (!isQueryKind(what)) throw badOption('what', 'the name of a query');
-    const answer: ClientEvent = await this.request(() => this.session.sendQuery({ type: 'query', what, name }));
-    const { rows, markers } = answer as { readonly rows?: unknown; readonly markers?: unknown };
-    return (rows ?? markers) as readonly RowOf<What>[];
+    const { rows } = await this.request(() => this.session.sendQuery({ type: 'query', what, name }));
+    return rows as readonly RowOf<What>[];
   }
 
   typing(room: string): void {

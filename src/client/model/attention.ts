@@ -6,7 +6,7 @@ import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { linkTo } from '../commands/history-location';
 import type { AnswerEvent, InboxEvent, TypingEvent } from '../session/events';
 import { isIgnored } from '../text/relevance';
-import { type Effect, noEffects, type Updated } from './effects';
+import { noEffects, sendCommand, type Updated } from './effects';
 import { goToPlace } from './goto';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
@@ -118,9 +118,7 @@ export function onAbsent(model: ChatModel, { rows }: AnswerEvent<'absent'>): Cha
 /** Invites the people whom the user's last message named to its room. */
 export function addOutsiders(model: ChatModel): Updated {
   const { room = '', nicks = [] } = model.outsiders ?? {};
-  const effects = nicks.map(
-    (nick): Effect => ({ type: 'post', command: { type: 'invite-to-room', room, nick }, id: '' }),
-  );
+  const effects = nicks.map((nick) => sendCommand({ type: 'invite-to-room', room, nick }));
   return { model: { ...model, outsiders: undefined }, effects };
 }
 

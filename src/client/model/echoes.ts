@@ -37,16 +37,8 @@ export function roomOfPost(command: PostCommand): string {
 
 export function addEcho(room: RoomModel, id: string, nick: string, command: PostCommand, state: EchoState): RoomModel {
   const { text, kind, target, inRoom } = command;
-  const echo = {
-    id,
-    nick,
-    text,
-    ...marksOf(kind),
-    ...(target && { target }),
-    ...(inRoom && { inRoom }),
-    state,
-    position: 0,
-  };
+  const reply = { ...(target && { target }), ...(inRoom && { inRoom }) };
+  const echo = { id, nick, text, ...marksOf(kind), ...reply, state, position: 0 };
   return { ...room, echoes: [...room.echoes, echo] };
 }
 

@@ -74,6 +74,11 @@ export function joinId(room: string): string {
   return `join ${room}`;
 }
 
+/** The effect that sends a command. @param id echoed in the acknowledgement or error */
+export function sendCommand(command: Command, id = ''): Effect {
+  return { type: 'post', command, id };
+}
+
 /** The effect that sends a query. @param id echoed in the answer or error */
 export function sendQuery(query: Query, id = ''): Extract<Effect, { readonly type: 'query' }> {
   return { type: 'query', query, id };

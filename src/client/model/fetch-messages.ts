@@ -65,7 +65,7 @@ export function fetchUnreadAhead({ current: was }: ChatModel, model: ChatModel):
 }
 
 /** Fetches older messages while too few entries remain to fill the screen, because most are replies that stay in their threads. */
-export function fetchPastReplies(model: ChatModel): Updated {
+export function fetchToFillScreen(model: ChatModel): Updated {
   const room = model.current;
   // A failed query resets `earlier`. Repeating it here would loop.
   if (room.isSparse && room.earlier === 'unrequested') return noEffects(model);

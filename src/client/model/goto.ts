@@ -112,14 +112,10 @@ function goToPlaceIn(model: ChatModel, room: string, place: Exclude<HistoryLocat
   const target = isTime ? { time: place.time, position: 0 } : { time: 0, position: place.position };
   const effect = sendQuery({ type: 'place', room, ...target }, id);
   if (findRoom(model, room)) return { model: going, effects: [effect] };
-  if (isConversation(room))
-    return {
-      model: showRoom(
-        changeRoom(going, room, (opened) => ({ ...opened, opensAtUnread: false })),
-        room,
-      ),
-      effects: [effect],
-    };
+  if (isConversation(room)) {
+    const opened = changeRoom(going, room, (same) => ({ ...same, opensAtUnread: false }));
+    return { model: showRoom(opened, room), effects: [effect] };
+  }
   // Only members may query a room, so join it first.
   const joining = { ...going, joinedFrom: model.current.key };
   return { model: joining, effects: [joinRoom(room, false), effect] };

@@ -1,8 +1,7 @@
 /** Applies edits and deletions to every loaded copy of a message, and fetches the messages that replies quote. Pure. */
 
-import { rootOf } from '../../chat/features/threads';
 import { fold } from '../../chat/names';
-import { MAX_COUNTED_REPLIES, withReply } from '../../chat/replies';
+import { MAX_COUNTED_REPLIES, rootOf, withReply } from '../../chat/replies';
 import { pushTo } from '../../lib/multimap';
 import type { HistoryEvent, MessageEvent, RoomEvent, SidebarEvent } from '../session/events';
 import { afterLater, changesText } from '../session/rooms';
@@ -72,9 +71,14 @@ export function isExpired(entry: LoggedEntry, { rows }: Pick<SidebarEvent, 'rows
   return rows.some(({ room, floor }) => messagesBefore(entry) < floor && fold(room) === fold(entry.room));
 }
 
+/** The rows of the rooms in which retention has deleted more messages than the model knows. */
+export function newlyExpiredRows(model: ChatModel, { rows }: SidebarEvent): SidebarEvent['rows'] {
+  return rows.filter(({ room, floor }) => floor > (findRoom(model, room)?.counted?.floor ?? 0));
+}
+
 /** Removes every loaded copy of the messages that retention has deleted. */
 export function dropExpired(before: ChatModel, event: SidebarEvent): ChatModel {
-  const rows = event.rows.filter(({ room, floor }) => floor > (findRoom(before, room)?.counted?.floor ?? 0));
+  const rows = newlyExpiredRows(before, event);
   if (rows.length === 0) return before;
   const isKept = (message: MessageEvent) => !isExpired(message, { rows });
   const kept = (messages: readonly MessageEvent[]) => (messages.every(isKept) ? messages : messages.filter(isKept));

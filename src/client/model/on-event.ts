@@ -106,7 +106,6 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
     case 'invited':
       return noEffects(notice(model, ...invitationLines(event)));
     case 'thread':
-    case 'markers':
     case 'erased':
     case 'ended':
       return noEffects(model);

@@ -1,8 +1,7 @@
 /** Decides what the user has read, opens a room at its first unread message, and sends read markers to the servers. Pure. */
 
-import type { Command } from '../../chat/commands';
 import { isConversation } from '../../chat/names';
-import { type Effect, noEffects, type Updated } from './effects';
+import { type Effect, noEffects, sendCommand, type Updated } from './effects';
 import { showFirstUnread } from './goto';
 import { messageAt, scrollToEnd } from './messages';
 import type { ChatModel } from './model';
@@ -17,7 +16,7 @@ import {
   roomsOf,
   viewerOf,
 } from './rooms';
-import { firstUnreadAfter, lastIndexOf, loadedThrough, markAllRead, markReadTo, readOn } from './unread';
+import { advanceRead, firstUnreadAfter, lastIndexOf, loadedThrough, markAllRead, markReadTo } from './unread';
 
 export interface ReadMarkers {
   /** The rooms whose read position moved during the current update. `sendReadMarkers` empties this list. */
@@ -53,7 +52,7 @@ export function markVisibleRead(before: ChatModel, model: ChatModel, visible: Vi
   const [top, bottom] = visible(model, scrolled ?? AT_END) ?? [Number.POSITIVE_INFINITY, 0];
   const seen = top <= firstUnread ? loadedThrough(room, firstUnread - 1, ({ index }) => index <= bottom) : 0;
   const placed = opensAtUnread ? changeCurrent(model, (same) => ({ ...same, opensAtUnread: false })) : model;
-  if (seen >= firstUnread) return noEffects(changeCurrent(placed, (same) => readOn(same, seen, viewer)));
+  if (seen >= firstUnread) return noEffects(changeCurrent(placed, (same) => advanceRead(same, seen, viewer)));
   if (!opensAtUnread || scrolled) return noEffects(placed);
   // The page that is being fetched may have the first unread message.
   const waits = !messageAt(room, firstUnread) && (room.earlier === 'requested' || !isUpToDate(model));
@@ -68,7 +67,8 @@ function hasScrolledToEnd({ current: was, posts }: ChatModel, model: ChatModel):
 
 /** Scrolls to the end of the current room, and marks it as read. */
 export function jumpToLatest(model: ChatModel): Updated {
-  return noEffects(changeCurrent(model, (room) => scrollToEnd(hasMarker(room) ? markAllRead(room) : room)));
+  const toEnd = (room: RoomModel) => scrollToEnd(hasMarker(room) ? markAllRead(room) : room);
+  return noEffects(changeCurrent(roomAsCurrent(model), toEnd));
 }
 
 /** Marks a message of the current room as unread, with all later ones. They stay unread until the user returns to the room. */
@@ -87,8 +87,8 @@ export function markUnread(before: ChatModel, index: number): Updated {
     highlighted: undefined,
   }));
   // The command only moves a marker back, so the servers must first know how far the user had read.
-  const catchUp = read > model.current.sentMarker ? [post({ type: 'read', room: name, index: read })] : [];
-  return { model: next, effects: [...catchUp, post({ type: 'mark-unread', room: name, index: read + 1 })] };
+  const catchUp = read > model.current.sentMarker ? [sendCommand({ type: 'read', room: name, index: read })] : [];
+  return { model: next, effects: [...catchUp, sendCommand({ type: 'mark-unread', room: name, index: read + 1 })] };
 }
 
 /** Marks all rooms, conversations and threads as read, up to the last message that this client knows of. */
@@ -96,7 +96,7 @@ export function markEverythingRead(before: ChatModel): Updated {
   const model = roomAsCurrent(before);
   const threads = roomsOf(model)
     .filter((room) => hasMarker(room) && (room.counted?.replies || room.counted?.replyMentions))
-    .map((room) => post({ type: 'read-thread', room: room.name, root: 0, index: lastIndexOf(room) }));
+    .map((room) => sendCommand({ type: 'read-thread', room: room.name, root: 0, index: lastIndexOf(room) }));
   const read = changeRooms(model, (room) => (hasMarker(room) ? { ...markAllRead(room), divider: undefined } : room));
   const flushed = flushReadMarkers(read);
   return {
@@ -112,7 +112,7 @@ export function sendReadMarkers(model: ChatModel): Updated {
   const effects = [
     ...new Set(model.newlyRead.flatMap(({ key }) => (key === current.key ? current : (rooms.get(key) ?? [])))),
   ]
-    .filter(isAhead)
+    .filter(hasUnsentMarker)
     .map(({ name, readThrough = 0 }): Effect => ({ type: 'read', room: name, index: readThrough }));
   return { model: { ...model, newlyRead: [] }, effects };
 }
@@ -121,27 +121,25 @@ export function sendReadMarkers(model: ChatModel): Updated {
 export function flushReadMarkers(model: ChatModel): Updated {
   if (model.connection.state !== 'online' || model.quitting) return noEffects(model);
   const effects = roomsOf(model)
-    .filter(isAhead)
-    .map(({ name, readThrough = 0 }) => post({ type: 'read', room: name, index: readThrough }));
-  const next = changeRooms(model, (room) => (isAhead(room) ? { ...room, sentMarker: room.readThrough ?? 0 } : room));
+    .filter(hasUnsentMarker)
+    .map(({ name, readThrough = 0 }) => sendCommand({ type: 'read', room: name, index: readThrough }));
+  const next = changeRooms(model, (room) =>
+    hasUnsentMarker(room) ? { ...room, sentMarker: room.readThrough ?? 0 } : room,
+  );
   return { model: next, effects };
 }
 
 /** Mentions that are not among the unread messages need a `read` command even if the marker does not move. */
 function readOtherMentions(room: RoomModel): readonly Effect[] {
-  return room.counted?.otherMentions ? [post({ type: 'read', room: room.name, index: lastIndexOf(room) })] : [];
+  return room.counted?.otherMentions ? [sendCommand({ type: 'read', room: room.name, index: lastIndexOf(room) })] : [];
 }
 
 function hasMarker(room: RoomModel): boolean {
   return isJoined(room) && !room.awaitsMarker;
 }
 
-function isAhead(room: RoomModel): boolean {
+function hasUnsentMarker(room: RoomModel): boolean {
   // The marker of a room that was just joined is unknown until its row arrives.
   const isKnown = room.counted !== undefined || isConversation(room.name);
   return isKnown && hasMarker(room) && (room.readThrough ?? 0) > room.sentMarker;
-}
-
-function post(command: Command): Effect {
-  return { type: 'post', command, id: '' };
 }

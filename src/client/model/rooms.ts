@@ -23,12 +23,7 @@ export function roomToOpen({ current, drafts, draftIds, levels }: ChatModel, nam
   const room = newRoom(name, draftIds);
   if (room.key === current.key) return current;
   const draft = sanitizeWithTabs(drafts.find((each) => fold(each.name) === room.key)?.text ?? '');
-  return {
-    ...room,
-    draft,
-    cursor: draft.length,
-    level: levels.get(room.key) ?? room.level,
-  };
+  return { ...room, draft, cursor: draft.length, level: levels.get(room.key) ?? room.level };
 }
 
 /** Stores an updated room in the model, and opens it if necessary. All updates of a room go through this function. */

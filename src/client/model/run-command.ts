@@ -23,7 +23,7 @@ import { copiedOf } from '../text/markdown';
 import { isIgnored } from '../text/relevance';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
-import { andThen, type Effect, joinRoom, noEffects, sendQuery, type Updated } from './effects';
+import { andThen, type Effect, joinRoom, noEffects, sendCommand, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
 import { List } from './list';
 import {
@@ -104,7 +104,7 @@ export function enter(model: ChatModel): Updated {
   const problem = tooLong(action, model.maxTextBytes);
   if (problem !== '') return noEffects(errorNotice(model, problem));
   const question =
-    model.confirmation?.typed === draft && model.confirmation.room === name ? '' : questionBefore(model, action);
+    model.confirmation?.typed === draft && model.confirmation.room === name ? '' : channelConfirmation(model, action);
   if (question !== '')
     return noEffects(
       notice({ ...model, confirmation: { typed: draft, room: name, id: '', isWarned: true } }, question),
@@ -124,7 +124,7 @@ export function enter(model: ChatModel): Updated {
 }
 
 /** The question to ask before a message notifies everybody in a large room; '' for any other action. */
-export function questionBefore(model: ChatModel, action: Action): string {
+export function channelConfirmation(model: ChatModel, action: Action): string {
   if (action.type !== 'command' || (action.command.type !== 'say' && action.command.type !== 'edit')) return '';
   const { room, text } = action.command;
   const people = findRoom(model, room)?.people.length ?? 0;
@@ -209,7 +209,7 @@ function nextPostId({ posts }: ChatModel): string {
 function postAboutMessage(model: ChatModel, command: Extract<Command, { readonly index: number }>): Updated {
   const index = command.index || targetMessageIndex(model.current);
   if (!index) return noEffects(errorNotice(model, NO_MESSAGE));
-  if (command.type === 'mark-unread') return markUnread(roomAsCurrent(pick(model, undefined)), index);
+  if (command.type === 'mark-unread') return markUnread(pick(model, undefined), index);
   const text = command.type === 'edit' && { text: withEmoji(command.text) };
   // Deselect the selected message, unless the user clicked a reaction: a click does not act on the selection.
   const isClick = command.type === 'react' && command.index > 0;
@@ -253,13 +253,13 @@ function post(model: ChatModel, requested: Command): Updated {
       : requested;
   const id = nextPostId(model);
   let next: ChatModel = { ...model, posts: model.posts + 1 };
-  if (!isPost(command)) return { model: next, effects: [{ type: 'post', command, id }] };
+  if (!isPost(command)) return { model: next, effects: [sendCommand(command, id)] };
   const name = roomOfPost(command);
   if (!isConversation(name) && !findRoom(model, name)) return noEffects(errorNotice(model, notIn(name)));
   const reply = fold(name) === model.current.key ? replyFieldsOf(model.current) : {};
   const message = { ...reply, ...command, text: withEmoji(command.text) };
   if (reply.inRoom) next = changeCurrent(next, (thread) => ({ ...thread, inRoom: false }));
-  const effects: Effect[] = [{ type: 'post', command: message, id }];
+  const effects: Effect[] = [sendCommand(message, id)];
   // The user may post in the default room before the servers have said whether they are a member, so join the room first.
   if (fold(name) === fold(model.defaultRoom ?? '')) {
     effects.unshift(joinRoom(name));
@@ -314,7 +314,7 @@ function closeConversation(model: ChatModel, name: string): Updated {
     return noEffects(notice(model, text));
   }
   const command = { type: 'close-conversation', room: name, index: room ? lastIndexOf(room) : 0 } as const;
-  return { model: leaveRoom(model, name), effects: command.index > 0 ? [{ type: 'post', command, id: '' }] : [] };
+  return { model: leaveRoom(model, name), effects: command.index > 0 ? [sendCommand(command)] : [] };
 }
 
 function switchTo(model: ChatModel, name: string): ChatModel {
@@ -398,9 +398,9 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
     case 'clear':
       return noEffects(changeCurrent(roomAsCurrent(model), clear));
     case 'latest':
-      return jumpToLatest(roomAsCurrent(model));
+      return jumpToLatest(model);
     case 'read-all':
-      return markEverythingRead(roomAsCurrent(model));
+      return markEverythingRead(model);
     case 'goto':
       return goToPlace(model, command.place);
     case 'found':

@@ -9,7 +9,7 @@ import { clockOf, dateTimeOf, isSameDay, localTimeZone } from '../text/dates';
 import { settingsLines } from '../text/events';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
-import { changeRooms, notice, viewerOf } from './rooms';
+import { changeRooms, notice, roomsOf, viewerOf } from './rooms';
 import { recountUnread } from './unread';
 
 export function onSettings(model: ChatModel, event: AnswerEvent<'own-settings'>): ChatModel {
@@ -28,6 +28,11 @@ export function isFavourite({ settings }: ChatModel, { key }: Pick<RoomModel, 'k
 /** Where a room is listed: 0 among the favourites, 1 among the other rooms, 2 among the direct messages. */
 export function sectionOf(model: ChatModel, room: RoomModel): number {
   return isFavourite(model, room) ? 0 : isConversation(room.name) ? 2 : 1;
+}
+
+/** The open rooms in the order in which the views list them. */
+export function roomsBySection(model: ChatModel): readonly RoomModel[] {
+  return roomsOf(model).toSorted((a, b) => sectionOf(model, a) - sectionOf(model, b));
 }
 
 /** Until when notifications are paused, such as `07:00`; '' if they are not. */

@@ -2,13 +2,14 @@
  * The open thread. It has the shape of a room, so the code that draws, scrolls and edits a room works on it too (`inThread`). Its
  * timeline is the root, followed by consecutive replies. Pure.
  */
-import { rootOf } from '../../chat/features/threads';
+
 import { fold, isConversation } from '../../chat/names';
+import { rootOf } from '../../chat/replies';
 import type { AnswerEvent, ClientEvent, ErrorEvent, MessageEvent, ThreadEvent } from '../session/events';
 import { isInSameRoom } from '../text/recent-messages';
 import { threadDraftName } from './drafts';
 import { withoutEchoOf } from './echoes';
-import { andThen, type Effect, noEffects, sendQuery, type Updated } from './effects';
+import { andThen, type Effect, noEffects, sendCommand, sendQuery, type Updated } from './effects';
 import { List } from './list';
 import { changeTarget } from './message-changes';
 import {
@@ -48,11 +49,11 @@ type Purpose = 'open' | 'follow' | 'first' | 'last' | 'earlier' | 'later' | 'rea
 
 const THREAD = 'thread ';
 /** The next page is fetched when at most this many loaded replies remain beyond the bottom of the view, in that direction. */
-const RESERVE = 60;
+const PREFETCH_REPLIES = 60;
 /** How many replies are shown below the one at which a thread opens. */
 const REPLIES_BELOW = 3;
 /** The minimum interval between read markers, so that a busy thread does not cause a command for each reply and reader. */
-const MARK_MS = 1000;
+const MARKER_INTERVAL_MS = 1000;
 
 /** Shows a room, and opens the thread of one of its messages: at that reply, or for a root at the first unread reply. */
 export function openThread(before: ChatModel, name: string, index: number): Updated {
@@ -103,15 +104,9 @@ export function closeThread(before: ChatModel): ChatModel {
 
 /** The model with the open thread in place of its room. */
 export function threadAsCurrent(model: ChatModel): ChatModel {
-  const { thread } = model;
-  return thread
-    ? {
-        ...model,
-        roomOfThread: model.roomOfThread ?? model.current,
-        current: thread,
-        rooms: new Map(model.rooms).set(thread.key, thread),
-      }
-    : model;
+  const { thread, roomOfThread = model.current } = model;
+  if (!thread) return model;
+  return { ...model, roomOfThread, current: thread, rooms: new Map(model.rooms).set(thread.key, thread) };
 }
 
 /** Applies to the open thread a change that is written for the current room. Posts become replies. */
@@ -138,7 +133,7 @@ export function toggleFollow(model: ChatModel): Updated {
   const { thread } = model;
   if (!thread) return noEffects(model);
   const command = { type: 'follow', room: thread.name, index: thread.root, on: !thread.isFollowed } as const;
-  const effects: Effect[] = [{ type: 'post', command, id: 'follow' }, queryFollowed(thread, 'follow')];
+  const effects = [sendCommand(command, 'follow'), queryFollowed(thread, 'follow')];
   return { model: changeThread(model, { isFollowed: command.on }), effects };
 }
 
@@ -311,8 +306,9 @@ function updateOpen(model: ChatModel, thread: ThreadModel): Updated {
   const isSame = thread.name === name && thread.people === people;
   const read = markRead(isSame ? model : changeThread(model, { key, name, people }));
   if (thread.hasFailed) return read;
-  const later = (thread.scrolled?.below ?? 0) <= RESERVE ? andThen(read, (next) => fetchReplies(next, 'later')) : read;
-  return viewEnd(thread) <= RESERVE ? andThen(later, (next) => fetchReplies(next, 'earlier')) : later;
+  const later =
+    (thread.scrolled?.below ?? 0) <= PREFETCH_REPLIES ? andThen(read, (next) => fetchReplies(next, 'later')) : read;
+  return viewEnd(thread) <= PREFETCH_REPLIES ? andThen(later, (next) => fetchReplies(next, 'earlier')) : later;
 }
 
 function markRead(model: ChatModel): Updated {
@@ -322,7 +318,8 @@ function markRead(model: ChatModel): Updated {
   const seen =
     model.focused && !model.isThreadCovered ? (loggedEntryBefore(thread.entries, viewEnd(thread))?.index ?? 0) : 0;
   const readThrough = Math.max(seen, thread.readThrough);
-  const effects = Math.abs(model.time - thread.marked.time) < MARK_MS ? [] : markerOf({ ...thread, readThrough });
+  const effects =
+    Math.abs(model.time - thread.marked.time) < MARKER_INTERVAL_MS ? [] : markerOf({ ...thread, readThrough });
   if (effects.length > 0)
     return { model: changeThread(model, { readThrough, marked: { index: readThrough, time: model.time } }), effects };
   return noEffects(readThrough > thread.readThrough ? changeThread(model, { readThrough }) : model);
@@ -332,5 +329,5 @@ function markRead(model: ChatModel): Updated {
 function markerOf(thread: ThreadModel): readonly Effect[] {
   const { name: room, root, readThrough: index = 0, marked } = thread;
   if (index <= marked.index) return [];
-  return [{ type: 'post', command: { type: 'read-thread', room, root, index }, id: idOf(thread, 'read') }];
+  return [sendCommand({ type: 'read-thread', room, root, index }, idOf(thread, 'read'))];
 }

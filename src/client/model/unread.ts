@@ -31,7 +31,7 @@ export function markReadTo(room: RoomModel, index: number, viewer: Viewer): Room
 }
 
 /** Moves the read position forward. Where possible it only subtracts, because thousands of unread messages may be loaded. */
-export function readOn(room: RoomModel, index: number, viewer: Viewer): RoomModel {
+export function advanceRead(room: RoomModel, index: number, viewer: Viewer): RoomModel {
   const { readThrough = 0, counted } = room;
   const { missing, unread, mentions } = countLoaded(room, readThrough, index, viewer);
   if (missing > 0 || readThrough < (counted?.messages ?? 0)) return markReadTo(room, index, viewer);
@@ -54,12 +54,8 @@ export function afterNewMessage(room: RoomModel, event: MessageEvent, viewer: Vi
   const unread = room.unread + missing + Number(isNew);
   if (isSeen && room.unread === 0) return { readThrough: index };
   const mentions = room.mentions + Number(isNew && concerns(event));
-  const first = room.unread === 0 &&
-    unread > 0 && {
-      divider: readThrough,
-      opensAtUnread: room.opensAtUnread || !earlier,
-    };
-  return { unread, mentions, readThrough, ...first };
+  if (room.unread > 0 || unread === 0) return { unread, mentions, readThrough };
+  return { unread, mentions, readThrough, divider: readThrough, opensAtUnread: room.opensAtUnread || !earlier };
 }
 
 /** Recomputes the unread counts, after messages were inserted or changed, or the list of ignored people has changed. */

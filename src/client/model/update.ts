@@ -14,7 +14,7 @@ import { NO_COMPLETION } from './completion';
 import { fetchPeople, firstConnection } from './connection';
 import type { Drafts } from './drafts';
 import { andThen, joinRoom, noEffects, type Updated } from './effects';
-import { fetchFirstMessages, fetchPastReplies, fetchUnreadAhead } from './fetch-messages';
+import { fetchFirstMessages, fetchToFillScreen, fetchUnreadAhead } from './fetch-messages';
 import { goToPlace } from './goto';
 import { fetchQuoted } from './message-changes';
 import type { ChatModel } from './model';
@@ -114,7 +114,7 @@ export function afterChange(
   const fetched = mayLackMessages ? andThen(andThen(threaded, fetchFirstMessages), fetchPeople) : threaded;
   // Mark nothing as read while a newly joined room's recent history is still arriving, one message at a time.
   const isJoinHistory = cause?.type === 'message' && cause.earlier === true;
-  const filled = isJoinHistory ? fetched : andThen(fetched, fetchPastReplies);
+  const filled = isJoinHistory ? fetched : andThen(fetched, fetchToFillScreen);
   const quoted = andThen(filled, (model) => fetchQuoted(before, model));
   const typing = andThen(quoted, (model) => (cause ? noEffects(model) : tellTyping(before, model)));
   const read = isJoinHistory ? typing : andThen(typing, (model) => markVisibleRead(before, model, visible));

@@ -113,8 +113,7 @@ export class ChatSession {
     const answer = await this.requests.withId((id) =>
       this.client.sendQuery({ type: 'query', what, name }, { id, line: 0 }),
     );
-    const rows = answer.type === 'answer' ? answer.rows : answer.type === 'markers' ? answer.markers : undefined;
-    return rows as readonly RowOf<What>[] | undefined;
+    return answer.type === 'answer' ? (answer.rows as readonly RowOf<What>[]) : undefined;
   }
 
   sendQuery<Sent extends Query>(query: Sent): Promise<AnswerTo<Sent> | ErrorEvent> {

@@ -284,7 +284,7 @@ export interface ThreadEvent extends Reply {
   readonly moreAfter: boolean;
 }
 
-/** The user's inbox: unread direct conversations and recent mentions, excluding muted rooms. */
+/** The user's inbox: unread direct conversations and threads, and the messages that notified them, excluding muted rooms. */
 export interface InboxEvent extends Reply {
   readonly type: 'inbox';
   /** Direct conversations with unread messages. */
@@ -380,13 +380,6 @@ export interface PlaceEvent extends Reply {
   readonly position?: number;
 }
 
-/** How far the person has read each room, in any of their clients. */
-export interface MarkersEvent extends Reply {
-  readonly type: 'markers';
-  /** The index of the last message read in each room, in the order in which the rooms were last read. */
-  readonly markers: readonly { readonly room: string; readonly index: number }[];
-}
-
 /** The user's rooms in the order of joining, then their conversations, the latest first; or the one row that was requested. */
 export interface SidebarEvent extends Reply {
   readonly type: 'sidebar';
@@ -439,7 +432,6 @@ export type ClientEvent =
   | ClusterEvent
   | DiscontinuityEvent
   | PlaceEvent
-  | MarkersEvent
   | SidebarEvent
   | InvitedEvent
   | EndedEvent;

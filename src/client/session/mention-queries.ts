@@ -10,10 +10,12 @@ import type { Queries, QueryOptions } from './queries';
 import { eventOf, withLater } from './rooms';
 import type { Sidebar } from './sidebar';
 
+/** The kinds of event after which the sender is warned of absent people. */
 export const MAY_MENTION: ReadonlySet<string> = new Set(['message', 'action', 'edit']);
 
 /** Min interval between two warnings that the same mentioned person is absent from a room, in milliseconds. */
 const WARNING_INTERVAL_MS = 5 * 60_000;
+/** Max pairs of room and nick whose last check is remembered. */
 const MAX_REMEMBERED = 1024;
 /** With this many queries pending, nobody is checked for absence, so that bulk posts cannot fill the session's queue. */
 const BUSY_QUERIES = 32;

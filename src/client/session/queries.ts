@@ -180,14 +180,14 @@ export class Queries {
     });
   }
 
-  /** Fetches one message, with its edits and reactions applied. @param index 0 for the room's last message */
+  /** Fetches one message, with its edits and reactions applied. */
   private fetchMessage(room: string, index: number, options: QueryOptions, then: (found?: MessageEvent) => void): void {
-    const before = index && Math.min(index + 1, Number.MAX_SAFE_INTEGER);
+    const before = index + 1;
     this.sendQuery({ type: 'history', room, before, limit: 1 }, options, ({ runs, later }) => {
       const events = eventsOf(runs).map(eventOf);
       const message = events.findLast((event) => event?.type === 'message');
       // The message may have expired from the room's history; the server then returns a different one or none.
-      then(message && (index === 0 || message.index === index) ? withLater(message, eventsOf(later)) : undefined);
+      then(message?.index === index ? withLater(message, eventsOf(later)) : undefined);
     });
   }
 
@@ -210,13 +210,8 @@ export class Queries {
   onAnswer(answer: QueryReply): void {
     if (answer.id === 0 && answer.type === 'answer' && (answer.what === 'levels' || answer.what === 'own-settings')) {
       this.hasSettings ||= answer.what === 'own-settings';
-      return this.out.emit({
-        type: 'answer',
-        what: answer.what,
-        name: '',
-        rows: answer.rows,
-        isNews: true,
-      } as AnswerEvent);
+      const { what, rows } = answer;
+      return this.out.emit({ type: 'answer', what, name: '', rows, isNews: true } as AnswerEvent);
     }
     const entry = this.forget(answer.id);
     if (!entry) return;
@@ -333,7 +328,6 @@ export class Queries {
         return { type: 'thread', room: name, root, messages, more, moreAfter };
       }
       case 'answer': {
-        if (answer.what === 'markers') return { type: 'markers', markers: answer.rows };
         return { type: 'answer', what: answer.what, name, rows: answer.rows } as AnswerEvent;
       }
       case 'why': {

@@ -6,8 +6,8 @@
 import type { Command } from '../../chat/commands';
 import { ALL_MESSAGE_KINDS, amended, decodeDetails, type EventKind, isPostedMessage } from '../../chat/event-kinds';
 import type { MessageKind } from '../../chat/features/messages';
-import { rootOf } from '../../chat/features/threads';
 import { fold, isConversation } from '../../chat/names';
+import { rootOf } from '../../chat/replies';
 import { MAX_DELAYED_EVENTS, MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { RoomState, WireEvent } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';
@@ -108,8 +108,10 @@ export class Rooms {
 
   /** Tracks `join` and `leave` commands when they are posted. */
   onCommand(command: Command): void {
-    if (command.type === 'join') this.presentNames.delete(keyOf(command.room));
-    if (command.type === 'join') this.requested.add(keyOf(command.room));
+    if (command.type === 'join') {
+      this.presentNames.delete(keyOf(command.room));
+      this.requested.add(keyOf(command.room));
+    }
     if (command.type === 'leave') this.requested.delete(keyOf(command.room));
   }
 

@@ -4,7 +4,7 @@ import { eventsOf } from '../../chat/events';
 import { ANYTHING, type ParsedQuery, parseQuery } from '../../chat/search-query';
 import { MAX_MATCHES, placesOf, type Range, termsOf } from '../../chat/search-words';
 import type { EffectQueue } from './effects';
-import { type FoundEvent, type FoundMessage, idOf } from './events';
+import { type FoundMessage, idOf } from './events';
 import type { Queries, QueryOptions, ReplyTo } from './queries';
 import { eventOf } from './rooms';
 
@@ -21,22 +21,12 @@ export interface SearchQuery {
 
 /** Runs a search and emits a `found` event, or an error. */
 export function search(queries: Queries, out: EffectQueue, request: SearchQuery, options: QueryOptions): void {
-  const { text, room, before, limit, filters } = request;
+  const { text, room, limit, filters } = request;
   const query = parseQuery(text, { ...ANYTHING, room, ...filters });
   if (typeof query === 'string') return out.emitError('bad-text', query, options.origin);
-  findMessages(queries, { ...query, before, limit }, options, (found) =>
-    out.emit({ type: 'found', room: query.room, text, ...found, ...idOf(options.origin) }),
-  );
-}
-
-function findMessages(
-  queries: Queries,
-  query: ParsedQuery & { readonly before: number; readonly limit: number },
-  options: QueryOptions,
-  then: (found: Pick<FoundEvent, 'messages' | 'before' | 'indexed'>) => void,
-): void {
   const terms = termsOf(query.text);
   const messages: FoundMessage[] = [];
+  const found = { type: 'found', room: query.room, text } as const;
   let indexed = 100;
   const onAnswer = (answer: ReplyTo<'search'>) => {
     for (const message of eventsOf(answer.runs).map(eventOf)) {
@@ -45,17 +35,17 @@ function findMessages(
     }
     const { before } = answer;
     indexed = Math.min(indexed, answer.indexed);
-    if (before > 0 && messages.length < query.limit) queryBefore(before);
-    else then({ messages, before, ...(indexed < 100 && { indexed }) });
+    if (before > 0 && messages.length < limit) queryBefore(before);
+    else out.emit({ ...found, messages, before, ...(indexed < 100 && { indexed }), ...idOf(options.origin) });
   };
   // Only the first page waits for the user's earlier commands (up to sequence number `after`), as they may be renumbered later.
   const queryBefore = (before: number, after = 0) =>
     queries.sendQuery(
-      { type: 'search', ...query, before, limit: query.limit - messages.length },
+      { type: 'search', ...query, before, limit: limit - messages.length },
       { ...options, after },
       onAnswer,
     );
-  queryBefore(query.before, options.after);
+  queryBefore(request.before, options.after);
 }
 
 /** Sorts ranges and merges those that overlap. */

@@ -52,13 +52,14 @@ export class Sidebar {
       else if (options.onError) options.onError(code, message);
       else this.out.emitError(code, message, options.origin);
     };
-    const fetchFrom = (from: number) =>
-      this.queries.sendQuery({ type: 'sidebar', room, from, watch }, { ...options, onError }, ({ rows, next }) => {
-        all.push(...rows);
-        if (next > from) fetchFrom(next);
+    // Only the first page waits for earlier commands, because they may be renumbered meanwhile.
+    const fetchFrom = (from: number, after = 0) =>
+      this.queries.sendQuery({ type: 'sidebar', room, from, watch }, { ...options, after, onError }, (page) => {
+        all.push(...page.rows);
+        if (page.next > from) fetchFrom(page.next);
         else then(all.sort((a, b) => isDirect(a) - isDirect(b) || b.latest - a.latest));
       });
-    fetchFrom(0);
+    fetchFrom(0, options.after);
   }
 
   /** Fetches a room's row, or all for '', and subscribes to changes. @param after as in `QueryOptions` */
@@ -104,13 +105,8 @@ export class Sidebar {
           const rows = [...states, ...muted].map(({ name: room, messages, read }) => {
             const { topic = '', private: isPrivate = false } = rooms.find(({ name }) => name === room) ?? {};
             const unread = messages - read;
-            const counts = {
-              messages,
-              read,
-              firstUnread: read + 1,
-              unread,
-              mentions: isConversation(room) ? unread : 0,
-            };
+            const mentions = isConversation(room) ? unread : 0;
+            const counts = { messages, read, firstUnread: read + 1, unread, mentions };
             return { ...UNKNOWN, ...counts, room, topic, private: isPrivate, level: levelOf(room) };
           });
           then(rows.filter(({ room }) => only === '' || room === only || (only === '@' && isConversation(room))));

@@ -4,13 +4,15 @@
  *
  *   upload ─▶ query the progress ─▶ chunks, a few at a time ─▶ share
  */
+
 import { idOfSecret } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
+import type { ReplyFields } from '../../chat/replies';
 import { hexOf } from '../../lib/format';
 import { type AckEvent, type ClientEvent, type ErrorEvent, SESSION_ENDED, type UploadEvent } from './events';
 import type { QueryReply, QuietQuery } from './queries';
 
-export interface FileToSend {
+export interface FileToSend extends ReplyFields {
   /** The destination: a room, or people such as `@bob`. '' only stores the file; a `share` command can post it within an hour. */
   readonly room: string;
   /** If set, the file is only stored, and no message is posted yet. The permission to send it to `room` is still checked. */
@@ -21,10 +23,6 @@ export interface FileToSend {
   read(offset: number, length: number): Promise<Uint8Array>;
   /** The text of the message that carries the file. */
   readonly text?: string | undefined;
-  /** The index of the message that this one replies to. */
-  readonly target?: number | undefined;
-  /** Whether the reply is shown in the room as well as in its thread. */
-  readonly inRoom?: boolean | undefined;
   /** For an image: its size in pixels, and a thumbnail. */
   readonly width?: number | undefined;
   readonly height?: number | undefined;

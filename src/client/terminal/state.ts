@@ -5,7 +5,6 @@ import { type Effect, noEffects, type Updated } from '../model/effects';
 import type { ChatModel } from '../model/model';
 import type { RoomModel } from '../model/room';
 import { roomsOf } from '../model/rooms';
-import { sectionOf } from '../model/settings';
 import { inThread } from '../model/thread';
 import type { ClusterEvent } from '../session/events';
 import { cursorIn, draftIn, type Editor, editorWith, followDraft, type KillRing } from './input/editor';
@@ -57,11 +56,6 @@ export type WindowUpdated = Updated<WindowState, WindowEffect>;
 /** The timeline that has the keyboard: the open thread, or else the current room. */
 export function focusOf({ current, thread }: ChatModel): RoomModel {
   return current.root ? current : (thread ?? current);
-}
-
-/** The open rooms in the order in which they are listed and numbered. */
-export function listedRooms(chat: ChatModel): readonly RoomModel[] {
-  return roomsOf(chat).toSorted((a, b) => sectionOf(chat, a) - sectionOf(chat, b));
 }
 
 /** Returns a room's line editor, synced with the chat model's draft and cursor, which Tab completion may have changed. */

@@ -36,6 +36,11 @@ export function dateTimeOf(time: number): string {
   return `${dateOf(time)} ${clockOf(time)}`;
 }
 
+/** The time of day if `time` is today, and otherwise its date. */
+export function clockOrDateOf(time: number, now: number): string {
+  return isSameDay(time, now) ? clockOf(time) : dateOf(time);
+}
+
 /** The name of this device's time zone, such as `Europe/Paris`. */
 export function localTimeZone(): string {
   return new Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC';

@@ -239,14 +239,14 @@ export function settingsLines(answer: AnswerEvent<'own-settings'>, before: OwnSe
   return answerLines(answer).filter((line) => !known.includes(line));
 }
 
-/** Formats the inbox: unread direct conversations, then mentions. */
+/** Formats the inbox: unread direct conversations and threads, then the messages that notified the user. */
 export function inboxLines({ conversations, messages, threads }: InboxEvent, ignored: Ignored): readonly string[] {
   const waiting = conversations.filter(({ room }) => !isIgnored(ignored, { nick: room.slice(1) }));
   const rows = [
     ...waiting.map(({ room, unread }) => `${sanitizeLine(room)}: ${counted(unread, 'unread message')}`),
     ...threads.map(
       ({ root, unread }) =>
-        `${whereOf(root)} ${sanitizeLine(quotation(root.index, root))}: ${unread} unread in the thread`,
+        `${whereOf(root)} ${sanitizeLine(quotation(root.index, root, ignored))}: ${unread} unread in the thread`,
     ),
     ...withoutIgnored(ignored, messages).map(
       (message) =>

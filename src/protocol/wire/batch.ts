@@ -23,7 +23,7 @@ export interface DecodedBatch extends Batch {
   readonly passedOver: number;
 }
 
-/** Encodes an entry. A client encodes its group of commands once, and servers forward these bytes unchanged. */
+/** Encodes an entry. A client encodes its group of commands once, and servers forward those of plain posts unchanged. */
 export function encodeEntry(entry: Entry): Buffer {
   return pack(toRow(Entry, entry)[0] as readonly unknown[]);
 }

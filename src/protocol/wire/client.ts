@@ -100,7 +100,7 @@ export const ClientRequest = union(
     resume: flag,
     visit: optional(Visit),
   }),
-  /** Submits commands. `group` is an encoded list of this session's commands (batch.ts), and goes into the log unchanged. */
+  /** Submits commands. `group` is an encoded list of this session's commands (batch.ts), and is logged with what the server looks up for it. */
   typed('submit', { group: bytes }),
   /** Requests the person's events after a position. Also subscribes to the presence of the comma-separated `watched` nicks. */
   typed('read', { after: count, watched: optional(text) }),

@@ -29,7 +29,7 @@ export const SidebarRow = record({
   mentions: count,
   /** Unread replies that are shown only in threads which the person follows. Reading the room leaves them unread. */
   replies: count,
-  /** Unread messages that notify the person and are shown only in threads. */
+  /** The `mentions` that are shown only in threads which the person follows. */
   replyMentions: count,
   /** The `mentions` that an edit has added to read messages, or that are in threads which the person does not follow. */
   otherMentions: count,

@@ -33,15 +33,14 @@ export interface Delivery {
 /** The deliveries of an applied round to the live clients assigned to this server. */
 export function deliveriesOf(applied: Applied, chat: ChatState, clients: AssignedClients): readonly Delivery[] {
   const shared = sharedDeliveries(applied, chat, clients);
-  if (applied.runs.some(hasNotified)) return personalized(shared, chat);
-  return shared.map(({ clients, runs }) => ({
+  return (applied.runs.some(hasNotified) ? splitByReason(shared, chat) : shared).map(({ clients, runs }) => ({
     clients,
     runs: runs.map((run) => viewOf(run, clients[0]?.person ?? '', chat)),
   }));
 }
 
 /** Splits deliveries, so that the clients of each are notified by the same events for the same reasons. */
-function personalized(deliveries: readonly Delivery[], chat: ChatState): readonly Delivery[] {
+function splitByReason(deliveries: readonly Delivery[], chat: ChatState): readonly Delivery[] {
   return deliveries.flatMap(({ clients, runs: all }) =>
     inParts(all).flatMap((runs) => {
       const notifying = runs.filter(hasNotified);
@@ -50,14 +49,12 @@ function personalized(deliveries: readonly Delivery[], chat: ChatState): readonl
         const person = chat.people.get(client.person);
         pushTo(alike, notifying.map((run) => reasonFor(run, person)).join(), client);
       }
-      return Array.from(alike.values(), (same) => ({
-        clients: same,
-        runs: runs.map((run) => viewOf(run, same[0]?.person ?? '', chat)),
-      }));
+      return Array.from(alike.values(), (same) => ({ clients: same, runs }));
     }),
   );
 }
 
+/** Cuts a list of runs into parts of about `PART_BYTES`. */
 function inParts(runs: readonly EventRun[]): readonly EventRun[][] {
   const parts: EventRun[][] = [];
   let bytes = Number.POSITIVE_INFINITY;

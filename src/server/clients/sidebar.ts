@@ -1,4 +1,5 @@
 /** Answers the `sidebar` request by counting unread messages in the history, and tells clients when to repeat it (ADR 53). */
+
 import { isPostedMessage } from '../../chat/event-kinds';
 import type { Applied, EventRun } from '../../chat/events';
 import { attentionIn } from '../../chat/features/inbox';
@@ -7,7 +8,9 @@ import { Settings } from '../../chat/features/settings';
 import type { PersonKey } from '../../chat/ids';
 import { isConversation, numberedName } from '../../chat/names';
 import { levelOf } from '../../chat/notification-levels';
+import { isReachable } from '../../chat/notify';
 import type { Person } from '../../chat/people';
+import { replyDetailsIn } from '../../chat/replies';
 import { conversationNumber, type Room } from '../../chat/rooms';
 import { withoutErased } from '../../chat/scrub';
 import type { ChatState } from '../../chat/state';
@@ -84,8 +87,7 @@ export class SidebarPage {
   private ownRoom(key: string): Room | undefined {
     const { chat } = this.context;
     const person = chat.people.get(this.person);
-    const isOwn = person && (isConversation(key) || person.rooms.has(key)) && mayRead(chat, this.person, key);
-    return isOwn ? chat.roomsByKey.get(key) : undefined;
+    return isReachable(chat, person, key) ? chat.roomsByKey.get(key) : undefined;
   }
 
   private *count(room: Room): Work<void> {
@@ -148,8 +150,8 @@ export class SidebarPage {
   /** Whether these events are unread if they follow the marker. `countsAsUnread` in client/model must agree. */
   private counts(run: EventRun): boolean {
     const { chat } = this.context;
-    const { kind, author, target, details = '{}' } = run;
-    if (!isPostedMessage(run) || kind === 'deleted' || (target && JSON.parse(details).threadOnly)) return false;
+    const { kind, author, target, details } = run;
+    if (!isPostedMessage(run) || kind === 'deleted' || (target && replyDetailsIn(details).threadOnly)) return false;
     return author !== chat.people.get(this.person)?.number && !chat.table(Settings).ignores(this.person, author);
   }
 }

@@ -95,6 +95,14 @@ function audienceOf(chat: ChatState, room: Room): Audience {
   return { everybody, ofAllMessages: everybody.filter(({ level }) => level === 'all'), byNumber };
 }
 
+/** Finds the numbers of the people whom a text mentions. While servers of 0.2.0 take part, messages do not record them. */
+function legacyRecipients(chat: ChatState, text: string, { everybody }: Audience): readonly number[] {
+  const { mentions, everyone } = findMentions(text, (nick) => chat.personNamed(nick)?.number);
+  if (everyone === 'channel') return [WHOLE_ROOM];
+  const here = everyone ? everybody.filter(({ person }) => chat.isOnline(person.key)) : [];
+  return [...mentions.flatMap(({ person }) => person || []), ...here.map(({ person }) => person.number)];
+}
+
 function notifiedBy(chat: ChatState, event: ChatEvent, room: Room, audience: Audience): readonly Listener[] {
   const { notified, everyone, threadOnly } = storedDetails(event);
   const listenersIn = (people: readonly number[]) =>
@@ -102,10 +110,7 @@ function notifiedBy(chat: ChatState, event: ChatEvent, room: Room, audience: Aud
       ? [...audience.byNumber.values()]
       : people.flatMap((one) => audience.byNumber.get(one) ?? []);
   if (event.kind === 'edit') return listenersIn(notified?.added ?? []);
-  // While servers of 0.2.0 take part, messages record nothing.
-  const people = chat.isLegacy
-    ? findMentions(event.text, (nick) => chat.personNamed(nick)?.number).mentions.map(({ person }) => person)
-    : [...reasonsOf(notified).keys()];
+  const people = chat.isLegacy ? legacyRecipients(chat, event.text, audience) : [...reasonsOf(notified).keys()];
   // A subscription keeps only `MAX_NOTIFICATIONS` notifications, so skip a message that later ones in the room would evict at once.
   const ofAll = !threadOnly && room.messages - event.index < MAX_NOTIFICATIONS ? audience.ofAllMessages : [];
   return [...new Set([...ofAll, ...listenersIn(everyone === 'channel' ? [WHOLE_ROOM] : people)])];

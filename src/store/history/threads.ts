@@ -123,7 +123,7 @@ function* readSince({ history, room }: RoomView, indexes: readonly number[], sin
 /** A message, followed by the later events that refer to it. Empty if the room no longer has the message. */
 type Annotated = readonly EventRun[];
 
-export interface ThreadPage {
+interface ThreadPage {
   readonly root: number;
   readonly first: Annotated;
   /** In the direction of paging: oldest first for a query with `after`, and otherwise newest first. */

@@ -366,7 +366,7 @@ function entriesToDraw(
 /** Whether there are unloaded messages just before row `at` that the server can still supply. */
 function isGapBefore(room: RoomModel, at: number): boolean {
   const entry = room.entries.at(at);
-  return !room.root && isLoggedEntry(entry) && gapBefore(room, at) > 0 && messagesBefore(entry) > room.deletedThrough;
+  return isLoggedEntry(entry) && gapBefore(room, at) > 0 && messagesBefore(entry) > room.deletedThrough;
 }
 
 function fetchNearGap(model: ChatModel): Updated {

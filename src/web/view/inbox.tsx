@@ -2,6 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { rootOf } from '../../chat/replies';
 import { sendQuery } from '../../client/commands/actions';
 import { countsOf } from '../../client/model/attention';
 import { markEverythingRead } from '../../client/model/read-markers';
@@ -76,8 +77,8 @@ export function Inbox({ chat }: { chat: Chat }) {
 
 /** Whether a thread's card stands for a message, so that a busy thread does not fill the inbox. A mention has its own card. */
 function standsFor({ room, root }: InboxEvent['threads'][number], message: MessageEvent): boolean {
-  const isQuietReply = message.threadOnly === true && message.notifies === 'reply';
-  return isQuietReply && message.room === room && (message.root ?? message.target) === root.index;
+  const isPlainReply = message.threadOnly === true && message.notifies === 'reply';
+  return isPlainReply && message.room === room && rootOf(message) === root.index;
 }
 
 function Section({ title, children }: { title: string; children: VNode[] }) {

@@ -4,8 +4,8 @@ import { isConversation } from '../../chat/names';
 import { countsOf } from '../../client/model/attention';
 import type { ChatModel } from '../../client/model/model';
 import type { RoomModel } from '../../client/model/room';
-import { NO_ROOM, roomsOf } from '../../client/model/rooms';
-import { formatPauseEnd, sectionOf } from '../../client/model/settings';
+import { NO_ROOM } from '../../client/model/rooms';
+import { formatPauseEnd, roomsBySection, sectionOf } from '../../client/model/settings';
 import type { Chat } from '../chat';
 import { DialogButton, dialogChoice } from '../dialogs/catalog';
 import { CONTROL } from '../screen';
@@ -24,11 +24,9 @@ export function settingsOf(chat: Chat) {
   return SETTINGS.map((name) => dialogChoice(chat, name));
 }
 
-/** The sidebar's entries in order: favourites, rooms, then direct conversations. */
+/** The sidebar's entries in order. */
 export function listedRooms(model: ChatModel): readonly RoomModel[] {
-  return roomsOf(model)
-    .filter(({ name }) => name !== NO_ROOM)
-    .sort((a, b) => sectionOf(model, a) - sectionOf(model, b));
+  return roomsBySection(model).filter(({ name }) => name !== NO_ROOM);
 }
 
 export function goTo(chat: Chat, room: string): void {

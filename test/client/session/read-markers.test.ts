@@ -160,8 +160,10 @@ test('the markers that the servers know come as an event', () => {
     {
       type: 'event',
       event: {
-        type: 'markers',
-        markers: [
+        type: 'answer',
+        what: 'markers',
+        name: '',
+        rows: [
           { room: 'lobby', index: 4 },
           { room: '@bob', index: 1 },
         ],

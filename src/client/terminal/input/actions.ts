@@ -33,23 +33,23 @@ export function generalActions(chat: ChatModel): readonly Choice[] {
   const { name: room, level } = chat.current;
   const isListedFirst = isFavourite(chat, chat.current);
   return [
-    running('Inbox', sendQuery({ type: 'inbox' }), 'F4'),
+    choiceToRun('Inbox', sendQuery({ type: 'inbox' }), 'F4'),
     { label: 'Jump to first unread', note: 'Alt-N', act: (now) => goToFirstUnread(closeThread(now)) },
     { label: 'Jump to latest', note: 'Alt-End', act: (now) => jumpToLatest(closeThread(now)) },
     { label: 'Mark all read', note: '', act: markEverythingRead },
-    running(
+    choiceToRun(
       isListedFirst ? 'Remove from favourites' : 'Add to favourites',
       post({ type: 'favourite', room, on: !isListedFirst }),
     ),
     level === 'muted'
-      ? running('Unmute this room', post({ type: 'level', room, level: usualLevel(room) }))
-      : running('Mute this room', post({ type: 'level', room, level: 'muted' })),
+      ? choiceToRun('Unmute this room', post({ type: 'level', room, level: usualLevel(room) }))
+      : choiceToRun('Mute this room', post({ type: 'level', room, level: 'muted' })),
     chat.time < chat.settings.pausedUntil
-      ? running('Resume notifications', post({ type: 'pause', minutes: 0 }))
-      : running('Pause notifications for an hour', post({ type: 'pause', minutes: 60 })),
+      ? choiceToRun('Resume notifications', post({ type: 'pause', minutes: 0 }))
+      : choiceToRun('Pause notifications for an hour', post({ type: 'pause', minutes: 60 })),
   ];
 }
 
-function running(label: string, action: Action, note = ''): Choice {
+function choiceToRun(label: string, action: Action, note = ''): Choice {
   return { label, note, act: (chat) => run(chat, action) };
 }

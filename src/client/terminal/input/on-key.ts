@@ -16,12 +16,13 @@ import { jumpToLatest } from '../../model/read-markers';
 import type { RoomModel } from '../../model/room';
 import { changeRoom, findRoom, notice, roomsOf, showRoom, viewerOf } from '../../model/rooms';
 import { beginCommand, enter, pick, quit, run, tooLong } from '../../model/run-command';
+import { roomsBySection } from '../../model/settings';
 import { closeThread, openThread, setInRoom, toggleFollow } from '../../model/thread';
 import { markAllRead } from '../../model/unread';
 import { isInCodeBlock } from '../../text/code';
 import { isOfOthers } from '../../text/relevance';
 import { inFocus, leaveThread, pickNext, scroll, withChat, withNotice } from '../model-adapter';
-import { editorOf, focusOf, listedRooms, type WindowState, type WindowUpdated, withEditor } from '../state';
+import { editorOf, focusOf, type WindowState, type WindowUpdated, withEditor } from '../state';
 import { unreadThreadsIn } from '../unread-threads';
 import { inputWidth } from '../view/input-view';
 import { pageOf, paneOf } from '../view/layout';
@@ -140,7 +141,7 @@ function onRoomNumberKey(state: WindowState, key: Key): WindowUpdated | undefine
 }
 
 function showNumber(state: WindowState, digits: string): WindowUpdated {
-  const room = listedRooms(state.chat)[Number(digits) - 1];
+  const room = roomsBySection(state.chat)[Number(digits) - 1];
   return room
     ? withChat(state, showRoom(closeThread(state.chat), room.key))
     : withNotice(state, `there is no room number ${Number(digits)}`);
@@ -176,7 +177,7 @@ function onRoomKey(state: WindowState, key: Key): WindowUpdated | undefined {
   const chat = closeThread(state.chat);
   const chord = chordOf(key);
   if (/^M-[1-9]$/.test(chord)) {
-    return withChat(state, showRoom(chat, (listedRooms(chat)[Number(chord.slice(2)) - 1] ?? chat.current).key));
+    return withChat(state, showRoom(chat, (roomsBySection(chat)[Number(chord.slice(2)) - 1] ?? chat.current).key));
   }
   switch (chord) {
     case 'C-k':
@@ -288,7 +289,7 @@ function onEnter(state: WindowState): WindowUpdated {
 
 /** All listed rooms, starting after the current one and ending with it. */
 function roomsAfterCurrent(chat: ChatModel): readonly RoomModel[] {
-  const rooms = listedRooms(chat);
+  const rooms = roomsBySection(chat);
   const next = rooms.indexOf(chat.current) + 1;
   return [...rooms.slice(next), ...rooms.slice(0, next)];
 }

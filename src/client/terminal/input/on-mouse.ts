@@ -3,9 +3,10 @@
 import { noEffects } from '../../model/effects';
 import { showRoom } from '../../model/rooms';
 import { follow } from '../../model/run-command';
+import { roomsBySection } from '../../model/settings';
 import { closeThread } from '../../model/thread';
 import { inFocus, scroll, withChat, withNotice } from '../model-adapter';
-import { listedRooms, type WindowState, type WindowUpdated } from '../state';
+import type { WindowState, WindowUpdated } from '../state';
 import { cellsOf } from '../view/cells';
 import { layoutOf } from '../view/layout';
 import { CODES } from '../view/links';
@@ -41,7 +42,7 @@ function onClick(state: WindowState, row: number, column: number): WindowUpdated
   const at = row - 1 - layout.banner;
   if (at < 0 || at >= layout.height) return noEffects(state);
   if (column < layout.rooms) {
-    const room = listedRooms(chat)[firstListedRoom(chat, layout.height) + at];
+    const room = roomsBySection(chat)[firstListedRoom(chat, layout.height) + at];
     return withChat(state, room ? showRoom({ ...closeThread(chat), menu: undefined }, room.key) : chat);
   }
   const { overlay } = state;

@@ -137,14 +137,8 @@ function linesOf(blocks: readonly Block[], glyphs: Glyphs): TextLine[] {
 function spanText({ text, bold, italic, strike, code, href, mention }: Span, at: number, all: readonly Span[]): string {
   const address =
     href !== undefined && href !== text && all[at + 1]?.href !== href ? ` (${markLinks(printable(href))})` : '';
-  return (
-    styled(
-      markLinks(printable(text)),
-      mention !== undefined
-        ? MENTION
-        : (bold ? BOLD : 0) | (italic ? ITALIC : 0) | (strike ? STRIKE : 0) | (code ? CODE : 0),
-    ) + address
-  );
+  const flags = (bold ? BOLD : 0) | (italic ? ITALIC : 0) | (strike ? STRIKE : 0) | (code ? CODE : 0);
+  return styled(markLinks(printable(text)), mention === undefined ? flags : MENTION) + address;
 }
 
 function styled(text: string, flags: number): string {

@@ -11,7 +11,7 @@ import { continueSearch, foundItems, openFound } from '../../model/search';
 import { closeThread } from '../../model/thread';
 import type { ClusterEvent, StatusEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
-import { clockOf, dateOf, isSameDay } from '../../text/dates';
+import { clockOf, clockOrDateOf, dateOf, isSameDay } from '../../text/dates';
 import { botMark, formatFound, foundParts, quotation } from '../../text/events';
 import { chordOf, type Key } from '../input/keys';
 import { onSwitcherKey, type Switcher, switcherChoices } from '../input/switcher';
@@ -144,13 +144,8 @@ export function scrollOverlay(state: WindowState, overlay: Overlay, by: number):
   const layout = layoutOf(state);
   if ('at' in overlay) {
     const { chat } = state;
-    const last =
-      (overlay.type === 'switcher'
-        ? switcherChoices(chat, overlay)
-        : overlay.type === 'inbox'
-          ? inboxItems(chat)
-          : foundItems(chat)
-      ).length - 1;
+    const itemsOf = overlay.type === 'inbox' ? inboxItems : foundItems;
+    const last = (overlay.type === 'switcher' ? switcherChoices(chat, overlay) : itemsOf(chat)).length - 1;
     const at = Math.max(0, Math.min(overlay.at + by, last));
     const top = Math.min(at, Math.max(overlay.top, at - layout.height + 3));
     const moved = { ...state, overlay: { ...overlay, at, top } };
@@ -221,8 +216,7 @@ function inboxRows(state: WindowState, chosen: number, width: number): readonly 
 }
 
 function formatItem(item: InboxItem, { chat }: WindowState): string {
-  if ('position' in item)
-    return `${(isSameDay(item.time, chat.time) ? clockOf : dateOf)(item.time)}  ${quotation(item.index, item)}`;
+  if ('position' in item) return `${clockOrDateOf(item.time, chat.time)}  ${quotation(item.index, item)}`;
   if ('root' in item)
     return `${formatReplyCount(item.unread)} to ${quotation(item.root.index, item.root, chat.settings.ignored)}`;
   return counted(item.unread, 'unread message');

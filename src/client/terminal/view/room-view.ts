@@ -25,7 +25,7 @@ import { earlierMessages, type RoomModel, type Scrolled } from '../../model/room
 import { NO_ROOM } from '../../model/rooms';
 import { isFirstUnread } from '../../model/unread';
 import type { MessageEvent, OutageEvent } from '../../session/events';
-import { clockOf, dateOf, formatDay, isSameDay } from '../../text/dates';
+import { clockOf, clockOrDateOf, formatDay, isSameDay } from '../../text/dates';
 import { botMark, eventText, outageText, quotation, shownText } from '../../text/events';
 import { markLinks } from '../../text/links';
 import { badgesFor, isIgnored, isMention, isOwn, type Viewer } from '../../text/relevance';
@@ -363,7 +363,7 @@ function threadRows(room: RoomModel, { index, thread }: MessageEvent, pane: Pane
   const count = formatReplyCount(thread.count);
   if (room.root === index) return row(` -- ${count}${room.earlier === 'none' ? '' : ', not all loaded'} --`);
   const unread = pane.unreadThreads.find(({ root }) => root === index)?.unread;
-  const when = (isSameDay(thread.lastTime, pane.now) ? clockOf : dateOf)(thread.lastTime);
+  const when = clockOrDateOf(thread.lastTime, pane.now);
   const nicks = thread.nicks.filter((nick) => !isIgnored(pane.ignored, { nick })).join(', ');
   const summary = [unread ? `${count}, ${unread} new` : count, when, nicks].filter(Boolean).join(' · ');
   return row(marginOf(pane, pane.glyphs.thread) + summary, unread ? ACCENT_STYLES[pane.theme] : SGR.dim);

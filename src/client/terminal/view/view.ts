@@ -7,11 +7,11 @@ import { messageAt } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
 import { nicksOf, type Person, type RoomModel } from '../../model/room';
 import { roomsOf } from '../../model/rooms';
-import { formatPauseEnd, isFavourite } from '../../model/settings';
+import { formatPauseEnd, isFavourite, roomsBySection } from '../../model/settings';
 import { threadAsCurrent } from '../../model/thread';
 import { botMark, quotation } from '../../text/events';
 import type { ScreenPosition } from '../input/draft';
-import { listedRooms, type WindowState } from '../state';
+import type { WindowState } from '../state';
 import { unreadThreadsIn } from '../unread-threads';
 import { cellsOf, padTo, printableLine, truncate } from './cells';
 import { inputView } from './input-view';
@@ -129,13 +129,13 @@ function windowTitleOf(chat: ChatModel): string {
 /** The list of rooms: as many as fit, always including the one that is shown. */
 function roomRows(chat: ChatModel, { rooms: width, height }: Layout, glyphs: Glyphs): readonly string[] {
   const first = firstListedRoom(chat, height);
-  const visible = listedRooms(chat).slice(first, first + height);
+  const visible = roomsBySection(chat).slice(first, first + height);
   return visible.map((room, index) => roomRow(chat, room, first + index, width, glyphs));
 }
 
 /** The index of the first visible room in the room list, which scrolls to keep the current room in view. */
 export function firstListedRoom(chat: ChatModel, height: number): number {
-  const rooms = listedRooms(chat);
+  const rooms = roomsBySection(chat);
   const at = rooms.indexOf(chat.current);
   return Math.max(0, Math.min(at - height + 1, rooms.length - height));
 }
@@ -202,7 +202,7 @@ function locationText(chat: ChatModel, layout: Layout): string {
 /** The numbers of the rooms that have unread messages and are not visible in the room list. Those with mentions come first. */
 function unlistedUnread(chat: ChatModel, { rooms: width, height }: Layout): string {
   const first = width > 0 ? firstListedRoom(chat, height) : chat.rooms.size;
-  const unlisted = listedRooms(chat).flatMap((room, at) => {
+  const unlisted = roomsBySection(chat).flatMap((room, at) => {
     const { unread, mentions } = countsOf(room);
     const isListed = at >= first && at < first + height;
     return unread > 0 && room.key !== chat.current.key && !isListed ? [{ number: at + 1, mentions }] : [];

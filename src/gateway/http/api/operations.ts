@@ -92,6 +92,10 @@ const POST: JsonForm = { ...formOf('post'), fields: { ...formOf('post').fields, 
 const SUMMARIES: Readonly<Record<string, string>> = {
   post: 'post a message in a room, or to @nick; with target, reply in the thread of that message, and with inRoom in the room too',
   read: 'mark a room as read up to a message',
+  'mark-unread': 'mark a message and all later ones as unread',
+  'close-conversation': 'mark a conversation as read up to a message, and hide it until it has a later one',
+  follow: 'follow the thread of a message; on: false unfollows it',
+  'read-thread': 'mark a thread as read up to a reply; root 0 stands for all your threads in the room',
   join: 'join a room; a missing one is created, unless create is false',
   leave: 'leave a room',
   topic: 'set the topic of a room; an empty text removes it',
@@ -309,7 +313,7 @@ const SESSION_QUERIES = [
     ROOM,
   ),
   queryOperation('search', 'messages with these words, in one room or in all'),
-  queryOperation('inbox', 'mentions of you, and unread conversations'),
+  queryOperation('inbox', 'messages that notified you, and unread conversations and threads'),
   queryOperation('sidebar', 'your rooms and conversations with their unread counts, or one of them'),
   queryOperation('place', 'the first message at or after a time', ROOM),
   queryOperation('why', 'the round and ballot in which the servers agreed on a message', ROOM),
@@ -328,9 +332,7 @@ const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row, messageList 
     result: objectOf({ rows: listOf(record(row)), ...(messageList && { messages: MESSAGES }) }),
     async run(caller, values) {
       const name = String(values[subject] ?? values.name ?? '');
-      const answer = orThrow(await caller.session.sendQuery({ type: 'query', what, name }));
-      // Read markers arrive in a separate event type, which has `markers` instead of `rows`.
-      const { rows = (answer as { markers?: unknown }).markers, messages } = answer;
+      const { rows, messages } = orThrow(await caller.session.sendQuery({ type: 'query', what, name }));
       return { rows, messages };
     },
   };

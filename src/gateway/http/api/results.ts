@@ -6,9 +6,9 @@
 import { Attachment } from '../../../chat/attachments';
 import { KINDS } from '../../../chat/event-kinds';
 import { MENTION_DETAILS } from '../../../chat/notified';
+import { THREAD_SUMMARY } from '../../../chat/replies';
 import type * as events from '../../../client/session/events';
-import type { Fields } from '../../../lib/schema';
-import { count, flag, listOf, oneOf, optional, record, text } from '../../../lib/schema';
+import { count, type Fields, flag, listOf, oneOf, optional, record, text } from '../../../lib/schema';
 import { ServerSummary } from '../../../protocol/wire/client';
 import { SidebarRow } from '../../../protocol/wire/sidebar';
 import { arrayOf, fieldsOf, type JsonSchema, objectOf, type Properties, ref } from './json-schema';
@@ -51,7 +51,7 @@ const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['messages'][num
   file: optional(record({ ...fieldsOf(Attachment), url: optional(text) })),
   root: optional(count),
   threadOnly: optional(flag),
-  thread: optional(record({ count, nicks: listOf(text), lastTime: count, lastIndex: count })),
+  thread: optional(record(THREAD_SUMMARY)),
   replies: optional(listOf(count)),
   reactions: optional(listOf(record({ emoji: text, by: listOf(record({ nick: text, author: optional(count) })) }))),
   ...MENTION_DETAILS,

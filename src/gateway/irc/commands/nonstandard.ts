@@ -68,7 +68,8 @@ async function devices(connection: Connection, { params }: Call): Promise<void> 
 
 async function inbox(connection: Connection): Promise<void> {
   const answer = await connection.session.sendQuery({ type: 'inbox' });
-  connection.notice(...(answer.type === 'inbox' ? inboxLines(answer, []) : [answer.message]));
+  const { ignored } = connection.session.settings;
+  connection.notice(...(answer.type === 'inbox' ? inboxLines(answer, ignored) : [answer.message]));
 }
 
 async function level(connection: Connection, { params: [target, word], reply }: Call): Promise<void> {
