@@ -1,5 +1,6 @@
 /** Who gets a push, when, and when it goes away: what a server tells the sender. */
 
+import { BUDGETS_VERSION } from '../../src/chat/limits';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command, CommandOf } from '../../src/chat/commands';
 import { ACTIVE_MS } from '../../src/chat/features/push';
@@ -13,13 +14,14 @@ const [ANN, BOB, GATEWAY] = [1, 2, 9];
 
 /** Ann and Bob are in the lobby, and Bob has subscribed. */
 class Story {
-  readonly server = new ServerHarness({ answerBytesAtOnce: 1e9 }, undefined, {
-    ...OPEN_TO_ALL,
-    gatewayKey: personKey(GATEWAY),
-  });
+  readonly server: ServerHarness;
   private readonly sent = new Map([ANN, BOB].map((who) => [who, 1]));
 
-  constructor(subscription: Partial<CommandOf<'subscribe'>> | 'none' = {}) {
+  constructor(subscription: Partial<CommandOf<'subscribe'>> | 'none' = {}, version?: number) {
+this.server = new ServerHarness({ answerBytesAtOnce: 1e9 }, undefined, {
+    ...OPEN_TO_ALL,
+    gatewayKey: personKey(GATEWAY),
+  }, undefined, version);
     const { server } = this;
     server.enter(ANN, ANN, 'ann');
     server.enter(BOB, BOB, 'bob');
@@ -106,8 +108,8 @@ describe('a message is pushed', () => {
     expect(story.does(ANN, reply).pushes()).toEqual(['lobby: yes']);
   });
 
-  test('for @here only while the person is online', () => {
-    const story = new Story().does(ANN, say('@here one'));
+  test.each([BUDGETS_VERSION - 1, BUDGETS_VERSION])('for @here only while online (protocol %i)', (version) => {
+const story = new Story({}, version).does(ANN, say('@here one'));
     expect(story.pushes()).toEqual(['lobby: @here one']);
     expect(story.does(BOB, { type: 'close' }).does(ANN, say('@here two')).pushes()).toEqual([]);
   });

@@ -43,6 +43,8 @@ const StoredItem = record({
   to: listOf(count),
   /** Those of them whom an edit has added. Their marker may be past the message, so it is unread until they read the room again. */
   late: listOf(count),
+  /** For a reply that stays in its thread: those whom it names or answers. The other recipients only follow the thread. */
+  addressed: listOf(count),
 });
 type StoredItem = Of<typeof StoredItem>;
 type Item = Omit<StoredItem, 'to' | 'late'> & { readonly to: Set<number>; readonly late: Set<number> | undefined };
@@ -57,6 +59,7 @@ export class Inbox implements Table<StoredItem> {
       'inbox.room': maxRoomKeyUnits(limits),
       'inbox.to': limits.people,
       'inbox.late': limits.people,
+      'inbox.addressed': limits.people,
     }),
   };
 
@@ -192,16 +195,13 @@ export function hasRead(
   { room, index }: Pick<Item, 'room' | 'index'>,
 ): boolean {
   const item = state.table(Inbox).get(room, index);
+  if (item?.late?.has(number)) return false;
   const reader = item && state.table(Threads).get(room, item.root)?.readers.get(number);
   if (reader && item.threadOnly && (reader.on || index <= reader.read)) return index <= reader.read;
-  return !item?.late?.has(number) && index <= (state.table(ReadMarkers).indexOf(key, room) ?? 0);
+  return index <= (state.table(ReadMarkers).indexOf(key, room) ?? 0);
 }
 
-/**
- * What awaits a person in a room. `mentions`: the unread messages that notify them. `replyMentions`: those of them that reading the
- * room leaves unread. `otherMentions`: those that it reads, but that are not among its unread messages.
- * `replies`: the unread replies that stay in the threads which they follow.
- */
+/** The counts of a person's `SidebarRow` (protocol/wire/sidebar.ts) that come from the inbox and the followed threads. */
 export function attentionIn(
   state: ChatState,
   key: PersonKey,
@@ -215,13 +215,15 @@ export function attentionIn(
   const unread = state
     .table(Inbox)
     .of(person, room)
-    .filter((item) => !hasRead(state, person, item));
+    .filter((item) => !hasRead(state, person, item) && (!item.threadOnly || item.addressed.includes(person.number)));
   const marker = state.table(ReadMarkers).indexOf(key, room) ?? 0;
+  const ofRoom = unread.filter(
+    ({ threadOnly, root, late }) => !threadOnly || !followed.has(root) || late?.has(person.number),
+  );
   return {
     mentions: unread.length,
-    replyMentions: unread.filter(({ threadOnly, root }) => threadOnly && followed.has(root)).length,
-    otherMentions: unread.filter(({ threadOnly, root, index }) => (threadOnly ? !followed.has(root) : index <= marker))
-      .length,
+    replyMentions: unread.length - ofRoom.length,
+    otherMentions: ofRoom.filter(({ threadOnly, index }) => threadOnly || index <= marker).length,
     replies: threads.reduce((sum, thread) => sum + unreadReplies(thread, person.number, ignored), 0),
   };
 }

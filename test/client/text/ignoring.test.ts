@@ -1,3 +1,5 @@
+import { type MessageEvent } from '../../../src/client/session/events';
+import { inboxLines } from '../../../src/client/text/events';
 import { isIgnored } from '../../../src/client/text/relevance';
 
 const ignored = ['Troll', 'Ωμέγα', 'Strauß'].map((nick, at) => ({ nick, person: at + 1 }));
@@ -10,4 +12,10 @@ test('a person is ignored under any nick, and whoever had their nick before is n
 test('without a number the nick counts, in upper or lower case', () => {
   const nicks = ['TROLL', 'ΩΜΈΓΑ', 'strauss', 'trol', 'alice', ''];
   expect(nicks.filter((nick) => isIgnored(ignored, { nick }))).toEqual(nicks.slice(0, 3));
+});
+
+test('the inbox does not quote an ignored person who began a thread', () => {
+const root = { type: 'message', room: 'lobby', index: 7, nick: 'Troll', author: 1, text: 'rude', time: 0 } as MessageEvent;
+const threads = [{ room: 'lobby', root, unread: 2 }];
+expect(inboxLines({ type: 'inbox', conversations: [], messages: [], threads }, ignored).join()).toContain('message 7: 2 unread');
 });
