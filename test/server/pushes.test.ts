@@ -1,9 +1,9 @@
 /** Who gets a push, when, and when it goes away: what a server tells the sender. */
 
-import { BUDGETS_VERSION } from '../../src/chat/limits';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command, CommandOf } from '../../src/chat/commands';
 import { ACTIVE_MS } from '../../src/chat/features/push';
+import { BUDGETS_VERSION } from '../../src/chat/limits';
 import type { PushesAnswer } from '../../src/protocol/wire/pushes';
 import { PushRequests } from '../../src/server/push/push-requests';
 import { endpointOf, subscribing, VAPID } from '../chat/subscribing';
@@ -18,10 +18,16 @@ class Story {
   private readonly sent = new Map([ANN, BOB].map((who) => [who, 1]));
 
   constructor(subscription: Partial<CommandOf<'subscribe'>> | 'none' = {}, version?: number) {
-this.server = new ServerHarness({ answerBytesAtOnce: 1e9 }, undefined, {
-    ...OPEN_TO_ALL,
-    gatewayKey: personKey(GATEWAY),
-  }, undefined, version);
+    this.server = new ServerHarness(
+      { answerBytesAtOnce: 1e9 },
+      undefined,
+      {
+        ...OPEN_TO_ALL,
+        gatewayKey: personKey(GATEWAY),
+      },
+      undefined,
+      version,
+    );
     const { server } = this;
     server.enter(ANN, ANN, 'ann');
     server.enter(BOB, BOB, 'bob');
@@ -109,7 +115,7 @@ describe('a message is pushed', () => {
   });
 
   test.each([BUDGETS_VERSION - 1, BUDGETS_VERSION])('for @here only while online (protocol %i)', (version) => {
-const story = new Story({}, version).does(ANN, say('@here one'));
+    const story = new Story({}, version).does(ANN, say('@here one'));
     expect(story.pushes()).toEqual(['lobby: @here one']);
     expect(story.does(BOB, { type: 'close' }).does(ANN, say('@here two')).pushes()).toEqual([]);
   });

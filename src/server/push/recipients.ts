@@ -98,7 +98,7 @@ function audienceOf(chat: ChatState, room: Room): Audience {
 function legacyRecipients(chat: ChatState, text: string, { everybody }: Audience): readonly number[] {
   const { mentions, everyone } = findMentions(text, (nick) => chat.personNamed(nick)?.number);
   const reached = everyone ? everybody.filter(({ person }) => everyone === 'channel' || chat.isOnline(person.key)) : [];
-return [...mentions.map(({ person }) => person), ...reached.map(({ person }) => person.number)];
+  return [...mentions.map(({ person }) => person), ...reached.map(({ person }) => person.number)];
 }
 
 function notifiedBy(chat: ChatState, event: ChatEvent, room: Room, audience: Audience): readonly Listener[] {

@@ -1,4 +1,4 @@
-import { type MessageEvent } from '../../../src/client/session/events';
+import type { MessageEvent } from '../../../src/client/session/events';
 import { inboxLines } from '../../../src/client/text/events';
 import { isIgnored } from '../../../src/client/text/relevance';
 
@@ -15,7 +15,17 @@ test('without a number the nick counts, in upper or lower case', () => {
 });
 
 test('the inbox does not quote an ignored person who began a thread', () => {
-const root = { type: 'message', room: 'lobby', index: 7, nick: 'Troll', author: 1, text: 'rude', time: 0 } as MessageEvent;
-const threads = [{ room: 'lobby', root, unread: 2 }];
-expect(inboxLines({ type: 'inbox', conversations: [], messages: [], threads }, ignored).join()).toContain('message 7: 2 unread');
+  const root = {
+    type: 'message',
+    room: 'lobby',
+    index: 7,
+    nick: 'Troll',
+    author: 1,
+    text: 'rude',
+    time: 0,
+  } as MessageEvent;
+  const threads = [{ room: 'lobby', root, unread: 2 }];
+  expect(inboxLines({ type: 'inbox', conversations: [], messages: [], threads }, ignored).join()).toContain(
+    'message 7: 2 unread',
+  );
 });
