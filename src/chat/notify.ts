@@ -33,7 +33,10 @@ export function withParent({ state, runs }: Application, sender: PersonKey, reso
   return { ...resolution, early: undefined, thread: { root, answered: parent.author, writers: [parent.author] } };
 }
 
-/** Completes the event that was just added, which is the single message or the edit that `resolution` describes. */
+/**
+ * Notifies people of the message or edit that was just added, which `resolution` describes. It finds whom the text names, updates
+ * the thread's followers, fills the inboxes, and records the result in the event.
+ */
 export function notify(application: Application, sender: Person, resolution: Resolution): void {
   const { state, runs, work } = application;
   const run = runs.at(-1) as EventRun;
@@ -45,13 +48,14 @@ export function notify(application: Application, sender: Person, resolution: Res
   const details = everyone && sent.threadOnly ? { ...sent, threadOnly: false } : sent;
   const index = edited ? target : run.index;
   const { position = run.position, threadOnly = details.threadOnly === true } = edited ?? {};
+  // The root is 0 if the message is no reply.
   const root = edited?.root ?? (target && (thread?.root ?? target));
   const canReach = (person: number) => isReachable(state, state.personNumbered(person), room);
   const others = (people: Iterable<number>) => [...new Set(people)].filter((one) => one !== author && canReach(one));
   const listeners = listenersOf(state.roomsByKey.get(room) as Room);
   const numbersOf = (keys: readonly string[]) => keys.map((key) => state.people.get(key)?.number ?? 0);
   const earlier = state.table(Inbox).get(room, index);
-  const held = new Set(earlier?.to);
+  const inInboxOf = new Set(earlier?.to);
 
   const mentions = resolution.mentions.filter(({ person }) => person === WHOLE_ROOM || canReach(person));
   const mention = others(mentions.map(({ person }) => person));
@@ -60,9 +64,9 @@ export function notify(application: Application, sender: Person, resolution: Res
   const here =
     everyone !== 'here'
       ? []
-      : others(edited?.everyone ? held : numbersOf(listeners.filter((key) => state.isOnline(key))));
-  const before = new Set([...held, ...(edited?.named ?? []), ...(edited?.reply ?? [])]);
-  const isNew = (person: number) => !before.has(person) && edited?.everyone !== 'channel';
+      : others(edited?.everyone ? inInboxOf : numbersOf(listeners.filter((key) => state.isOnline(key))));
+  const alreadyNotified = new Set([...inInboxOf, ...(edited?.named ?? []), ...(edited?.reply ?? [])]);
+  const isNew = (person: number) => !alreadyNotified.has(person) && edited?.everyone !== 'channel';
 
   const newlyNamed = [...mention, ...keyword].filter(isNew);
   let reply = others(edited?.reply ?? []);
@@ -87,7 +91,7 @@ export function notify(application: Application, sender: Person, resolution: Res
 
   // An edit that adds `@channel` lists each member, because some have read the message, or were already notified of it.
   const members =
-    edited && everyone === 'channel' ? others(edited.everyone === everyone ? held : numbersOf(listeners)) : [];
+    edited && everyone === 'channel' ? others(edited.everyone === everyone ? inInboxOf : numbersOf(listeners)) : [];
   const named = [...mention, ...here, ...keyword, ...members];
   const to = [...new Set([...named, ...reply, ...(everyone === 'channel' ? [WHOLE_ROOM] : [])])];
   // A direct message is listed in the inbox with its conversation, unless it stays in a thread.
@@ -101,21 +105,27 @@ export function notify(application: Application, sender: Person, resolution: Res
   }
 
   const lists = { mention, everyone: here, reply, keyword, added: edited ? [...new Set(named)].filter(isNew) : [] };
-  const recorded: StoredDetails = {
+  replaceDetails(application, {
     ...details,
     root: edited || root === target ? undefined : root,
     mentions: mentions.length > 0 ? mentions : undefined,
     everyone,
     notified:
       to.length > 0 ? Object.fromEntries(Object.entries(lists).filter(([, { length }]) => length > 0)) : undefined,
-  };
-  const json = JSON.stringify(recorded);
-  if (json !== '{}') runs[runs.length - 1] = { ...run, details: json };
-  // The copy of an edit that will replace the stored message needs these details too.
-  const replaced = edited && state.unerased.replacedAt(room, index);
-  if (replaced && json !== '{}') state.unerased.addReplaced({ ...replaced, details: json });
-  work.chargeRecipients(sender.key, Math.max(to.length, held.size, mentions.length));
+  });
+  work.chargeRecipients(sender.key, Math.max(to.length, inInboxOf.size, mentions.length));
   if (everyone === 'here') work.chargeScan(sender.key, listeners.length);
+}
+
+/** Replaces the details of the event that was just added. */
+function replaceDetails({ state, runs }: Application, recorded: StoredDetails): void {
+  const run = runs.at(-1) as EventRun;
+  const details = JSON.stringify(recorded);
+  if (details === '{}') return;
+  runs[runs.length - 1] = { ...run, details };
+  // The copy of an edit that will replace the stored message needs these details too.
+  const replaced = run.kind === 'edit' && state.unerased.replacedAt(run.room, run.target as number);
+  if (replaced) state.unerased.addReplaced({ ...replaced, details });
 }
 
 /** Call when the rules of 0.2.0 end: lists the rooms whose unread messages have to be scanned for mentions. */

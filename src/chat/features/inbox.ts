@@ -21,7 +21,7 @@ import { Threads, unreadReplies } from './threads';
 
 /** The maximum number of messages in a person's inbox, and of those with `@channel` that a room remembers. */
 export const MAX_INBOX = 512;
-export const MAX_OF_ROOM = 128;
+export const MAX_CHANNEL_MENTIONS = 128;
 /** How many read messages an inbox keeps. */
 const MAX_READ = 50;
 /** An inbox is trimmed in steps of this many messages, so that adding one is cheap on average. */
@@ -154,7 +154,7 @@ export class Inbox implements Table<StoredItem> {
     const items = [...this.itemsOf(recipient || room)].sort((a, b) => a.position - b.position);
     const read = new Set(items.filter((item) => person && hasRead(this.state, person, item)));
     const old = [...read].slice(0, -MAX_READ);
-    const excess = items.length - old.length + TRIM_STEP - (person ? MAX_INBOX : MAX_OF_ROOM);
+    const excess = items.length - old.length + TRIM_STEP - (person ? MAX_INBOX : MAX_CHANNEL_MENTIONS);
     const evicted = chooseToEvict(
       items.filter((item) => !read.has(item)),
       excess,
@@ -217,13 +217,13 @@ export function attentionIn(
     .of(person, room)
     .filter((item) => !hasRead(state, person, item) && (!item.threadOnly || item.addressed.includes(person.number)));
   const marker = state.table(ReadMarkers).indexOf(key, room) ?? 0;
-  const ofRoom = unread.filter(
+  const readWithRoom = unread.filter(
     ({ threadOnly, root, late }) => !threadOnly || !followed.has(root) || late?.has(person.number),
   );
   return {
     mentions: unread.length,
-    replyMentions: unread.length - ofRoom.length,
-    otherMentions: ofRoom.filter(({ threadOnly, index }) => threadOnly || index <= marker).length,
+    replyMentions: unread.length - readWithRoom.length,
+    otherMentions: readWithRoom.filter(({ threadOnly, index }) => threadOnly || index <= marker).length,
     replies: threads.reduce((sum, thread) => sum + unreadReplies(thread, person.number, ignored), 0),
   };
 }

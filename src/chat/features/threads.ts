@@ -28,7 +28,7 @@ const DAY_MS = 24 * 3600 * 1000;
 export const QUIET_MS = 90 * DAY_MS;
 export const UNREAD_QUIET_MS = 365 * DAY_MS;
 
-/** A person's state in a thread. `on`: whether they follow it. `by`: who made them follow it, or 0 for any bot. */
+/** A person's state in a thread. `on`: whether they follow it. `read`: the last reply read. `by`: who made them follow it; 0 for a bot. */
 const Reader = record({ person: count, on: flag, read: count, by: count });
 type Reader = Of<typeof Reader>;
 
