@@ -26,10 +26,10 @@ type DeletedFile = Of<typeof DeletedFile>;
 /** The `index` that stands for a room's topic in `ReplacedText`. */
 export const TOPIC = 0;
 
-/** Details that list thousands of people are longer than a string that can be decoded, so they are stored in pieces. */
+/** Details that list thousands of people are longer than a string that can be decoded, so they are stored in chunks. */
 const LongDetails = converted(
   listOf(textTo(16_384)),
-  (pieces) => pieces.join(''),
+  (chunks) => chunks.join(''),
   (json: string) => json.match(/.{1,16384}/g) ?? [],
 );
 

@@ -29,7 +29,10 @@ const AFTER_PREFIX = /(?<=[\p{sc=Hebr}\p{sc=Arab}]-?)@/u;
 /** A part of a word in a script with spaces. The two marks that end emoji, such as the warning sign, are none. */
 const LETTER = String.raw`(?!${UNSPACED.source}|\ufe0f|\u20e3)[\p{L}\p{N}\p{M}]`;
 /** These sticky patterns match where a word, an address or a path continues, so that no name can end or begin there. */
-const CONTINUES = new RegExp(String.raw`\p{M}|(?<!${UNSPACED.source})(?:[-.@]|_{0,2})${LETTER}|[/\\]${LETTER}`, 'uy');
+const CONTINUES = new RegExp(
+  String.raw`\p{M}|(?<!${UNSPACED.source})(?:[-.@]|_{0,2})${LETTER}|[/\\]${LETTER}|:[\w.-]{1,63}\.(?:org|com|net|im)\b`,
+  'uy',
+);
 const IS_INSIDE = new RegExp(
   String.raw`(?<=${LETTER}(?:[-+]|_{0,2}))(?!${UNSPACED.source}|${AFTER_PREFIX.source})|(?<=${LETTER}[.@])${LETTER}|(?<=[/\\=])`,
   'uy',

@@ -38,7 +38,7 @@ export class Drafts {
   /** The last submitted edit and its command ID, kept so that the edit returns to the input if it is refused. */
   private sent: { readonly id: string; readonly edit: Edit } | undefined;
   /** The edit or caption for which the user was last asked whether to notify the whole room. */
-  private askedAbout = '';
+  private warnedOf = '';
 
   constructor(private readonly chat: Chat) {}
 
@@ -138,8 +138,8 @@ export class Drafts {
   private maySend(action: Action, text: string): boolean {
     const { model, toasts } = this.chat;
     const problem = tooLong(action, model.maxTextBytes);
-    const obstacle = problem || (text === this.askedAbout ? '' : channelConfirmation(model, action));
-    this.askedAbout = obstacle && text;
+    const obstacle = problem || (text === this.warnedOf ? '' : channelConfirmation(model, action));
+    this.warnedOf = obstacle && text;
     if (obstacle) toasts.add(this.chat.formatNotice(obstacle), problem !== '');
     return obstacle === '';
   }

@@ -101,3 +101,10 @@ test('a deletion does not look at every reply of other threads', () => {
   threads.onMessageDeleted('lobby', 501);
   expect(look.mock.calls.length).toBeLessThan(20);
 });
+
+test('a thread keeps no replies for a bot that never reads them', () => {
+  const world = World.withTwo(FIRST_LIMITS);
+  world.state.editPerson(keyFor(BOB)).role = 'bot';
+  for (const target of [undefined, 1, 1]) post(world, ALICE, '@bob', target);
+  expect(world.state.table(Threads).rows()).toMatchObject([{ replies: [] }]);
+});

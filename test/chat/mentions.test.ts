@@ -58,6 +58,7 @@ test.each([
   '@john',
   '@नमस्ते',
   'me@bob',
+  '@bob:matrix.org',
   '@bob@social.example',
   'https://a.org/?q=(@bob)',
   'a.org/#@here',

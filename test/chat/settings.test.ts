@@ -85,3 +85,10 @@ test.each([
   const post = async () => ({ type: 'error', code, message: 'why' }) as const;
   expect(await migrateSettings({ post }, { ignored: ['bob'] })).toEqual(result);
 });
+
+test('erasing a person erases their settings', () => {
+  const world = World.withTwo().governedBy(ALICE);
+  world.does(BOB, keyword('secret'));
+  world.does(ALICE, { type: 'erase-person', who: 'bob', confirmed: true });
+  expect(ownSettings(world.state, keyFor(BOB))).toEqual(DEFAULT_SETTINGS);
+});

@@ -70,7 +70,13 @@ testPage(
     // A member is offered only what a member may do.
     await press(bob.locator('h1'), /launch-plan/);
     await says(bob, 'Who can post');
-    expect(await bob.locator('dialog :is(input, button.danger)').allTextContents()).toEqual(['Leave']);
+    expect(await bob.locator('dialog :is(input, button.danger)').allTextContents()).toEqual(['', 'Leave']);
+    expect(
+      await bob
+        .locator('dialog')
+        .getByLabel(/^Favourite/)
+        .count(),
+    ).toBe(1);
     await press(bob, /^Locks/);
     await submit(bob, 'Lock', 'staging');
     await says(bob, 'holds it');

@@ -137,6 +137,10 @@ export class Settings implements Table<PersonalSettings> {
     if (isConversation(room)) for (const key of conversationOf(room)) this.onRoomLeft(key);
   }
 
+  onPersonErased(number: number): void {
+    this.onPersonForgotten(this.state.personNumbered(number)?.key ?? '');
+  }
+
   onPersonForgotten(key: PersonKey): void {
     this.table.delete(key);
     this.keywords.set(key, []);

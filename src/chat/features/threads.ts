@@ -9,7 +9,7 @@ import type { PersonKey } from '../ids';
 import { BUDGETS_VERSION } from '../limits';
 import { roomLabel } from '../names';
 import { levelOf } from '../notification-levels';
-import type { Person } from '../people';
+import { isBot, type Person } from '../people';
 import { noSuchMessage, notInRoom, roomOrConversation } from '../preconditions';
 import type { Mark } from '../retention';
 import { maxRoomKeyUnits } from '../rooms';
@@ -102,11 +102,11 @@ export class Threads implements Table<StoredThread> {
     this.state.note(`thread ${thread.room} ${thread.root} ${person} ${on} ${read}`);
   }
 
-  /** Stores a thread's replies, without the leading ones that all followers have read. */
+  /** Stores a thread's replies, without the leading ones that all followers have read. Bots seldom read, and do not count. */
   setReplies(thread: Thread, replies = thread.replies): void {
     // A reply is unread if the slowest follower other than its author has not read it.
     const slowest = [...thread.readers.values()]
-      .filter(({ on }) => on)
+      .filter(({ on, person }) => on && !isBot(this.state.personNumbered(person) ?? { role: 'member' }))
       .sort((a, b) => a.read - b.read)
       .slice(0, 2);
     const first = replies.findIndex(({ index, author }) =>

@@ -84,7 +84,9 @@ export function onInbox(model: ChatModel, { conversations, messages: found, thre
   const waiting = conversations
     .map(({ room, unread }) => ({ room, unread: findRoom(model, room)?.unread ?? unread }))
     .filter(({ unread }) => unread > 0);
-  return { ...model, inbox: { conversations: waiting, messages, threads } };
+  // A thread that an ignored person began is listed by its replies instead.
+  const shown = threads.filter(({ root }) => !isIgnored(model.settings.ignored, root));
+  return { ...model, inbox: { conversations: waiting, messages, threads: shown } };
 }
 
 /** The rows of the inbox: unread direct conversations and threads, then mentions from newest to oldest. */

@@ -103,11 +103,11 @@ export function enter(model: ChatModel): Updated {
   const action = parseInput(draft, name, 'window');
   const problem = tooLong(action, model.maxTextBytes);
   if (problem !== '') return noEffects(errorNotice(model, problem));
-  const question =
+  const prompt =
     model.confirmation?.typed === draft && model.confirmation.room === name ? '' : channelConfirmation(model, action);
-  if (question !== '')
+  if (prompt !== '')
     return noEffects(
-      notice({ ...model, confirmation: { typed: draft, room: name, id: '', isWarned: true } }, question),
+      notice({ ...model, confirmation: { typed: draft, room: name, id: '', isWarned: true } }, prompt),
     );
   const next = setDraft({ ...model, outsiders: undefined }, '', 0);
   const deletes = action.type === 'command' && 'confirmed' in action.command && action.command;
@@ -128,8 +128,15 @@ export function channelConfirmation(model: ChatModel, action: Action): string {
   if (action.type !== 'command' || (action.command.type !== 'say' && action.command.type !== 'edit')) return '';
   const { room, text } = action.command;
   const people = findRoom(model, room)?.people.length ?? 0;
-  if (people < LARGE_ROOM || findMentions(text, () => undefined).everyone !== 'channel') return '';
-  return `Notify all ${people >= PEOPLE_ROWS ? `${PEOPLE_ROWS}+` : people} people in ${roomLabel(room)}? Send the message again to confirm.`;
+  // A room whose members are not loaded yet may be large.
+  if (
+    isConversation(room) ||
+    (people > 0 && people < LARGE_ROOM) ||
+    findMentions(text, () => undefined).everyone !== 'channel'
+  )
+    return '';
+  const whom = people === 0 || people >= PEOPLE_ROWS ? 'everybody' : `all ${people} people`;
+  return `Notify ${whom} in ${roomLabel(room)}? Send the message again to confirm.`;
 }
 
 /** Checks a post against a length limit in UTF-8 bytes. @returns an error that says how far over it is; '' if it fits */

@@ -1,5 +1,6 @@
 /** Queries about mentions: which mentioned people are absent, and which messages belong in the user's inbox. */
 
+import { eventsOf } from '../../chat/events';
 import { findMentions } from '../../chat/mentions';
 import { fold } from '../../chat/names';
 import type { QueryKind, RowOf } from '../../chat/queries';
@@ -75,7 +76,7 @@ export class Mentions {
         const roots = followed
           .filter(({ unread, muted }) => unread > 0 && !muted)
           .map(({ room, root, unread }) => ({ room, index: root, unread }));
-        this.fetch([...notifications, ...roots], (find) => {
+        this.fetch([...notifications, ...roots], options, (find) => {
           const messages = notifications.flatMap((row) => {
             const message = find(row);
             return !message || message.deleted ? [] : { ...message, ...(row.unread && { unread: true as const }) };
@@ -103,16 +104,23 @@ export class Mentions {
     );
   }
 
-  /** Fetches messages, with one query for those that are close together. */
+  /** Fetches messages, with one query for those that are close together. If a query fails, its error is the answer. */
   private fetch(
     wanted: readonly MessageAddress[],
+    { origin }: QueryOptions,
     then: (find: (one: MessageAddress) => MessageEvent | undefined) => void,
   ): void {
     const found = new Map<string, MessageEvent>();
     const find = ({ room, index }: MessageAddress) => found.get(`${index} ${room}`);
     let left = wanted.toSorted((a, b) => b.index - a.index);
     let running = PARALLEL_PAGES;
+    let hasFailed = false;
+    const onError = (code: string, message: string) => {
+      if (!hasFailed) this.out.emitError(code, message, origin);
+      hasFailed = true;
+    };
     const next = (): void => {
+      if (hasFailed) return;
       if (!left[0]) {
         running -= 1;
         return running === 0 ? then(find) : undefined;
@@ -121,14 +129,19 @@ export class Mentions {
       const near = left.filter((one) => one.room === room && one.index <= index && one.index > index - PAGE_MESSAGES);
       left = left.filter((one) => !near.includes(one));
       const limit = index + 1 - Math.min(...near.map((one) => one.index));
-      const id = this.queries.queryHistory({ room, before: index + 1, limit }, (events, later) => {
-        for (const event of events.map(eventOf))
-          if (event?.type === 'message') found.set(`${event.index} ${room}`, withLater(event, later));
-        // A page of long messages may end early.
-        left.push(...near.filter((one) => one.index < index && !find(one)));
-        next();
-      });
-      if (id === undefined) next();
+      const id = this.queries.sendQuery(
+        { type: 'history', room, before: index + 1, limit },
+        { origin, onError },
+        (page) => {
+          const later = eventsOf(page.later);
+          for (const event of eventsOf(page.runs).map(eventOf))
+            if (event?.type === 'message') found.set(`${event.index} ${room}`, withLater(event, later));
+          // A page of long messages may end early.
+          left.push(...near.filter((one) => one.index < index && !find(one)));
+          next();
+        },
+      );
+      hasFailed ||= id === undefined;
     };
     for (let lane = 0; lane < PARALLEL_PAGES; lane += 1) next();
   }

@@ -22,6 +22,15 @@ describe('queries', () => {
     expect(eventsIn(script.look(), 'error')).toMatchObject([{ code: 'bad-answer' }]);
   });
 
+  test('the inbox fails, instead of looking empty, if one of its messages cannot be fetched', () => {
+    const script = new Script().online().sendQuery({ type: 'inbox' });
+    script.says({ type: 'sidebar', id: 1, rows: [], next: 0 });
+    script.says({ type: 'answer', id: 2, what: 'notifications', rows: [{ room: 'lobby', index: 1, unread: true }] });
+    script.says({ type: 'answer', id: 3, what: 'threads', rows: [] });
+    const effects = script.says({ type: 'place', id: 4, index: 0, position: 0 }).look();
+    expect([eventsIn(effects, 'error'), eventsIn(effects, 'inbox')]).toMatchObject([[{ code: 'bad-answer' }], []]);
+  });
+
   test('a query does not wait for posts', () => {
     const script = new Script().online().post('a line');
     expect(requestsIn(names(script).look(), 'query')).toHaveLength(1);
