@@ -61,7 +61,11 @@ export class Delivery {
     const end = held[0]?.position ?? session.state.position + 1;
     const missed = events.filter((event) => event.position < end && !this.isHidden(event));
     for (const line of linesOfMissed(connection, room, missed)) connection.write(line);
-    for (const event of missed) if (event.type === 'message') this.onSent(event);
+    const messages = missed.filter((event) => event.type === 'message');
+    // One notice for each reason is enough to highlight the room, however many replies were missed.
+    const latestByReason = new Map(messages.map((message) => [message.notifies, message]));
+    for (const message of latestByReason.values()) this.highlight(message);
+    for (const message of messages) this.onSent(message);
     const change = missed.findLast(isAboutMessage);
     if (change) this.onChangeSent(change);
     this.held.delete(room);
@@ -151,22 +155,27 @@ export class Delivery {
 
   private onMessage(message: MessageEvent): void {
     const { connection } = this;
-    const { room, nick } = message;
+    const { room } = message;
     // The client's own message arrives here only if it was not posted with PRIVMSG, such as the message for an INVITE.
     if (message.session === connection.session.id) return this.echo(message, connection.unlabeled);
     if (isGroup(room)) void connection.openChannel(room);
     connection.write(...linesOfMessage(message, connection));
-    // IRC clients highlight only their own nick, so a notice with the nick follows a message that notifies without it.
+    this.highlight(message);
+    this.onSent(message);
+  }
+
+  /** IRC clients highlight only their own nick, so a notice with the nick follows a message that notifies without it. */
+  private highlight({ room, nick, notifies, everyone }: MessageEvent): void {
+    const { connection } = this;
     const reasons = {
       mention: '',
-      everyone: `mentioned @${message.everyone}`,
+      everyone: `mentioned @${everyone}`,
       reply: 'replied in a thread that you follow',
       keyword: 'used one of your keywords',
     };
-    const reason = message.notifies && reasons[message.notifies];
+    const reason = notifies && reasons[notifies];
     if (reason && !isTwoPersonConversation(room))
       connection.write({ command: 'NOTICE', params: [targetOf(room), `${connection.nick}: ${nick} ${reason}`] });
-    this.onSent(message);
   }
 
   /** Handles this client's own message once it is committed. @param resends how often the message had to be resent */

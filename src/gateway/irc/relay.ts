@@ -55,13 +55,13 @@ function addresseeOf({ room, author }: MessageEvent | RoomEvent, { me }: Recipie
 }
 
 /**
- * Whether a client can be expected to show the reply tag. No capability says so: WeeChat asks for `message-tags`, but ignores this
- * tag. A client that shows replies tracks messages by their IDs, so it also asks for the history or for labeled responses.
+ * Whether a client can be expected to use the reply tag. No capability says so: WeeChat asks for `message-tags`, and senpai also for
+ * the history and labeled responses, but both ignore this tag. A client that supports deletion finds messages by their IDs. One with
+ * labeled responses but no history is probably a bot, which would not recognise a command after a quotation.
  */
 function showsReplies(capabilities: ReadonlySet<string>): boolean {
-  return (
-    capabilities.has('message-tags') && (capabilities.has('draft/chathistory') || capabilities.has('labeled-response'))
-  );
+  const sign = capabilities.has('draft/chathistory') ? 'draft/message-redaction' : 'labeled-response';
+  return capabilities.has('message-tags') && capabilities.has(sign);
 }
 
 /** Whether a reply is prefixed with a quotation of the message that it answers, because the client ignores the reply tag. */

@@ -27,6 +27,15 @@ describe('a program that returns', () => {
       expect(await bob.does(`JOIN ${room}`)).toEqual([]);
     }));
 
+  test('is highlighted once for the @channel messages that it missed', () =>
+    withGateway(async (gateway, enter, room) => {
+      await register(gateway, enter('bob'));
+      const posts = ['@channel one', '@channel two', 'three'].map((text) => `PRIVMSG ${room} :${text}`);
+      await gateway.client().does(...enter('ann'), ...posts);
+      const bob = await returning(gateway, 'server-time');
+      expect(bob.lines.filter((line) => line.endsWith(`:bob${runs}: ann${runs} mentioned @channel`))).toHaveLength(1);
+    }));
+
   test('gets no second JOIN if it is irssi, which would close the window with the missed messages', () =>
     withGateway(async (gateway, enter, room) => {
       await register(gateway, enter('bob'));
@@ -131,6 +140,20 @@ test('a direct reply has a quotation only if other messages came in between', ()
     await old.gets(':yes');
     await old.gets(`:[re old${runs}: lunch?] at noon`);
   }));
+
+test.each([
+  ['senpai', 'draft/chathistory labeled-response', true],
+  ['a client that supports deletion', 'draft/chathistory draft/message-redaction', false],
+  ['a bot', 'labeled-response', false],
+])('whether %s gets a quotation before a reply', (_, capabilities, isQuoted) =>
+  withGateway(async (gateway, enter, room) => {
+    const ann = gateway.client();
+    await ann.does(...caps(`batch echo-message message-tags ${capabilities}`), ...enter('ann'));
+    const id = tagOf('msgid', withText(await ann.does(`PRIVMSG ${room} :lunch?`), 'lunch?'));
+    const reply = withText(await ann.does(`@+reply=${id} PRIVMSG ${room} :at noon`), 'at noon');
+    expect(reply?.includes('lunch?')).toBe(isQuoted);
+  }),
+);
 
 test('a conversation of three is a channel; typing and mentions reach who can use them', () =>
   withGateway(async (gateway, enter, room) => {
