@@ -78,6 +78,8 @@ export class Chat {
   missingRoom: AnswerEvent<'similar'> | undefined;
   /** The indexes of the room's first and last visible message, and the entries that were drawn when they were measured. */
   visible: { readonly entries: unknown; readonly range: readonly [number, number] } | undefined;
+  /** The same as `visible`, for the open thread. */
+  visibleReplies: Chat['visible'];
   /** The message to which its room's list must scroll when it is next drawn. */
   toReveal: { readonly room: string; readonly index: number } | undefined;
   /** Schedules a render. Call it after changing state that is outside the model. */
@@ -202,7 +204,7 @@ export class Chat {
   }
 
   private readonly visibleMessages: VisibleMessages = ({ current }) =>
-    this.visible?.entries === current.entries ? this.visible.range : undefined;
+    [this.visible, this.visibleReplies].find((one) => one?.entries === current.entries)?.range;
 
   /** Shows a room or a conversation, joining the room if necessary. @param create whether to create a room that does not exist */
   open(room: string, create = false): void {

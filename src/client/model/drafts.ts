@@ -58,10 +58,13 @@ export function threadDraftName({ key, root }: RoomModel): string {
   return `thread ${root} ${key}`;
 }
 
-/** Closes a room, and keeps its draft. */
+/** Closes a room, and keeps its draft and that of its open thread. */
 export function leaveRoom(model: ChatModel, name: string): ChatModel {
   const room = findRoom(model, name);
-  return room ? keepOrphanedDraft(closeRoom(model, name), room.name, room.draft) : model;
+  if (!room) return model;
+  const thread = model.thread?.roomId === room.draftId ? model.thread : undefined;
+  const closed = closeRoom(thread ? { ...model, thread: { ...thread, draft: '' } } : model, name);
+  return keepOrphanedDraft(closed, room.name, [room.draft, thread?.draft].filter(Boolean).join('\n'));
 }
 
 /** Moves a draft that the user typed while in no room into the room that they have joined. */

@@ -21,6 +21,7 @@ import { appendNotice, lastLoggedEntry, messageAt } from './messages';
 import type { ChatModel } from './model';
 import { afterMessage, afterPresence, afterRoomEvent, forgetLog, type RoomModel, type RoomViewer } from './room';
 import {
+  changeCurrent,
   changeRooms,
   closeRoom,
   findRoom,
@@ -176,7 +177,13 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
 }
 
 function onDeleted(model: ChatModel, { room, nick }: RoomEvent): ChatModel {
-  return notice(leaveRoom(model, room), `${nick} deleted ${roomLabel(room)}`);
+  // The room that takes its place must not scroll to its first unread message, which would hide the notice.
+  const left = leaveRoom(model, room);
+  const shown =
+    left.current.unread > 0 && left.current.key !== model.current.key
+      ? changeCurrent(left, (next) => ({ ...next, opensAtUnread: false }))
+      : left;
+  return notice(shown, `${nick} deleted ${roomLabel(room)}`);
 }
 
 /** Renames a direct conversation after a nick change, because it is named after the other participants. */

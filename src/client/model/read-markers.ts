@@ -26,7 +26,7 @@ export interface ReadMarkers {
 /** Implemented by the view: the indexes of the current room's first and last visible message; undefined if it cannot tell. */
 export type VisibleMessages = (model: ChatModel, scrolled: Scrolled) => readonly [number, number] | undefined;
 
-const AT_END: Scrolled = { below: 0, hidden: 0, notices: [] };
+export const AT_END: Scrolled = { below: 0, hidden: 0, notices: [] };
 
 /**
  * Marks messages as read up to the last visible one, unless that would skip an unread one. If the user has just turned to the
@@ -60,7 +60,7 @@ export function markVisibleRead(before: ChatModel, model: ChatModel, visible: Vi
 }
 
 /** Whether the user went to the end of the room on purpose, and not by jumping to a message there or by posting. */
-function hasScrolledToEnd({ current: was, posts }: ChatModel, model: ChatModel): boolean {
+export function hasScrolledToEnd({ current: was, posts }: ChatModel, model: ChatModel): boolean {
   const { key, scrolled, highlighted } = model.current;
   return was.key === key && was.scrolled !== undefined && !scrolled && !highlighted && posts === model.posts;
 }

@@ -107,7 +107,12 @@ export function renameRoom(model: ChatModel, from: string, to: string): ChatMode
   const renamed = { ...(second ? withConversation(first, second) : first), key: fold(to), name: to };
   const rooms = all.filter((each) => each !== second).map((each) => (each === first ? renamed : each));
   const current = model.current === room || model.current === other ? renamed : model.current;
-  return { ...inOrder(model, rooms), current, newlyRead: [...model.newlyRead, renamed] };
+  // The name of a closed thread's draft ends with the key of its room.
+  const drafts = model.drafts.map(({ name, text }) => ({
+    name: name.endsWith(` ${room.key}`) ? name.slice(0, -room.key.length) + renamed.key : name,
+    text,
+  }));
+  return { ...inOrder(model, rooms), current, drafts, newlyRead: [...model.newlyRead, renamed] };
 }
 
 /** Closes a room. If it was shown, the one before it is shown instead. */

@@ -103,12 +103,8 @@ export function enter(model: ChatModel): Updated {
   const action = parseInput(draft, name, 'window');
   const problem = tooLong(action, model.maxTextBytes);
   if (problem !== '') return noEffects(errorNotice(model, problem));
-  const question =
-    model.confirmation?.typed === draft && model.confirmation.room === name ? '' : channelConfirmation(model, action);
-  if (question !== '')
-    return noEffects(
-      notice({ ...model, confirmation: { typed: draft, room: name, id: '', isWarned: true } }, question),
-    );
+  const asked = askFirst(model, [action]);
+  if (asked) return noEffects(asked);
   const next = setDraft({ ...model, outsiders: undefined }, '', 0);
   const deletes = action.type === 'command' && 'confirmed' in action.command && action.command;
   const done = deletes ? confirmFirst(next, deletes, draft) : runAfterReview(next, action, draft);
@@ -121,6 +117,14 @@ export function enter(model: ChatModel): Updated {
     ? { typed: draft, room: model.current.key, root: model.current.root, id: String(done.model.posts) }
     : undefined;
   return { ...done, model: { ...warnIfOffline(done, draft), entered } };
+}
+
+/** Shows the question that the draft's actions need. @returns undefined if there is none, or if it was asked for this draft */
+export function askFirst(model: ChatModel, actions: readonly Action[]): ChatModel | undefined {
+  const { name: room, draft: typed } = model.current;
+  const question = actions.map((action) => channelConfirmation(model, action)).find(Boolean);
+  if (!question || (model.confirmation?.typed === typed && model.confirmation.room === room)) return undefined;
+  return notice({ ...model, confirmation: { typed, room, id: '', isWarned: true } }, question);
 }
 
 /** The question to ask before a message notifies everybody in a large room; '' for any other action. */

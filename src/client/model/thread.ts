@@ -20,13 +20,13 @@ import {
   insertEntries,
   isLoggedEntry,
   lastLoggedEntry,
-  loggedEntryBefore,
   MAX_ENTRIES_SCROLLED,
   messageAt,
   messagesIn,
   viewEnd,
 } from './messages';
 import type { ChatModel } from './model';
+import { AT_END, hasScrolledToEnd, type VisibleMessages } from './read-markers';
 import { newRoom, type RoomModel } from './room';
 import { errorNotice, findRoom, notIn, openRoom, replaceRoom, roomAsCurrent, roomsOf, showRoom } from './rooms';
 
@@ -167,8 +167,10 @@ export function fetchReplies(model: ChatModel, side: 'earlier' | 'later'): Updat
 function messagesOf(messages: readonly MessageEvent[], root: number): readonly MessageEvent[] {
   return messages
     .filter((message) => message.index === root || rootOf(message) === root)
-    .map(({ threadOnly, target, ...message }) => ({
+    .map(({ threadOnly, target, notifies, ...message }) => ({
       ...message,
+      // Every reply notifies a follower. Highlighting them all would hide the mentions among them.
+      ...(notifies && notifies !== 'reply' && { notifies }),
       ...(target && target !== root && { target }),
       ...(message.index !== root && { root }),
     }));
@@ -286,13 +288,13 @@ export function onReply(model: ChatModel, event: MessageEvent): Updated {
 }
 
 /** Runs after every change: opens or closes the thread, fetches replies ahead of scrolling, and marks visible ones as read. */
-export function updateThread(before: ChatModel, model: ChatModel): Updated {
+export function updateThread(before: ChatModel, model: ChatModel, visible: VisibleMessages): Updated {
   const { wantedThread, current } = model;
   if (!wantedThread && !model.thread && !before.thread) return noEffects(model);
   const next = wantedThread
     ? openThread({ ...model, wantedThread: undefined }, wantedThread.room, wantedThread.index)
     : model.thread?.roomId === current.draftId
-      ? updateOpen(model, model.thread)
+      ? updateOpen(model, model.thread, lastSeen(before, model, visible))
       : noEffects(closeThread(model));
   const closed = before.thread?.draftId !== next.model.thread?.draftId && before.thread;
   // If the log was replaced, the position is reset, and the thread's marker means nothing.
@@ -301,22 +303,35 @@ export function updateThread(before: ChatModel, model: ChatModel): Updated {
     : next;
 }
 
-function updateOpen(model: ChatModel, thread: ThreadModel): Updated {
+function updateOpen(model: ChatModel, thread: ThreadModel, seen: number): Updated {
   const { key, name, people } = model.current;
   const isSame = thread.name === name && thread.people === people;
-  const read = markRead(isSame ? model : changeThread(model, { key, name, people }));
+  const read = markRead(isSame ? model : changeThread(model, { key, name, people }), seen);
   if (thread.hasFailed) return read;
   const later =
     (thread.scrolled?.below ?? 0) <= PREFETCH_REPLIES ? andThen(read, (next) => fetchReplies(next, 'later')) : read;
   return viewEnd(thread) <= PREFETCH_REPLIES ? andThen(later, (next) => fetchReplies(next, 'earlier')) : later;
 }
 
-function markRead(model: ChatModel): Updated {
+/** The index of the last reply that counts as read. It is 0 while unread replies are above the view, as after a jump past them. */
+function lastSeen(before: ChatModel, model: ChatModel, visible: VisibleMessages): number {
+  const thread = model.thread as ThreadModel;
+  const { entries, readThrough = 0, marked, scrolled = AT_END } = thread;
+  const at = findAfter(entries, Math.max(readThrough, marked.index));
+  const firstUnread = entries.at(at ?? entries.length);
+  if (!isLoggedEntry(firstUnread) || !model.focused || model.isThreadCovered) return 0;
+  const focused = threadAsCurrent(model);
+  const wasLoaded = before.thread?.draftId === thread.draftId && before.thread.readThrough !== undefined;
+  if (wasLoaded && hasScrolledToEnd(threadAsCurrent(before), focused)) return lastLoggedEntry(thread)?.index ?? 0;
+  const [top, bottom] = visible(focused, scrolled) ?? [0, 0];
+  const mayLackUnread = at === 1 && thread.earlier !== 'none' && thread.highlighted !== undefined;
+  return thread.isFollowed && (top > firstUnread.index || mayLackUnread) ? 0 : bottom;
+}
+
+function markRead(model: ChatModel, seen: number): Updated {
   const thread = model.thread as ThreadModel;
   // Until the first page arrives, it is not known where the view will be.
   if (thread.readThrough === undefined) return noEffects(model);
-  const seen =
-    model.focused && !model.isThreadCovered ? (loggedEntryBefore(thread.entries, viewEnd(thread))?.index ?? 0) : 0;
   const readThrough = Math.max(seen, thread.readThrough);
   const effects =
     Math.abs(model.time - thread.marked.time) < MARKER_INTERVAL_MS ? [] : markerOf({ ...thread, readThrough });

@@ -107,7 +107,7 @@ export function afterChange(
   cause?: ClientEvent,
 ): Updated {
   // Opening a thread may show another room, so it comes first.
-  const threaded = updateThread(before, changed);
+  const threaded = updateThread(before, changed, visible);
   const { current, connection } = threaded.model;
   const mayLackMessages =
     connection.state === 'online' && (current.name !== before.current.name || before.connection.state !== 'online');

@@ -158,7 +158,7 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     // A resize before the next render must keep the revealed row in place.
     if (found) this.anchor = [found, found.offsetTop - element.scrollTop];
     if (found) this.report();
-    else if (this.room.unread > 0 && this.measure()) this.props.chat.act(noEffects);
+    else if ((this.room.unread > 0 || this.room.root) && this.measure()) this.props.chat.act(noEffects);
   }
 
   /** The row to scroll to, once: the target of a jump, or the first unread message. */
@@ -176,15 +176,15 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     return index ? this.rows.find((row) => indexOf(row) >= index) : undefined;
   }
 
-  /** Records which messages of the room are visible. One whose end is below the view does not count. @returns whether that changed */
+  /** Records which messages are visible. One whose end is below the view does not count. @returns whether that changed */
   private measure(): boolean {
     const { chat, pane } = this.props;
-    if (pane === 'thread') return false;
-    const [{ visible }, { entries }, { scrollTop, clientHeight }] = [chat, this.room, this.element];
+    const field = pane === 'room' ? 'visible' : 'visibleReplies';
+    const [visible, { entries }, { scrollTop, clientHeight }] = [chat[field], this.room, this.element];
     const rows = this.visibleRows().filter(indexOf);
     const last = rows.findLast((row) => row.offsetTop + row.offsetHeight < scrollTop + clientHeight + END_PX);
-    chat.visible = { entries, range: [indexOf(rows[0]), indexOf(last)] };
-    return visible?.entries !== entries || visible.range.join() !== chat.visible.range.join();
+    chat[field] = { entries, range: [indexOf(rows[0]), indexOf(last)] };
+    return visible?.entries !== entries || visible.range.join() !== chat[field].range.join();
   }
 
   private readonly onScroll = () => {

@@ -6,6 +6,8 @@ import { goToPlace } from '../../../src/client/model/goto';
 import { messageAt, messagesIn } from '../../../src/client/model/messages';
 import type { ChatModel } from '../../../src/client/model/model';
 import { onEvent } from '../../../src/client/model/on-event';
+import type { VisibleMessages } from '../../../src/client/model/read-markers';
+import { renameRoom } from '../../../src/client/model/rooms';
 import { enter } from '../../../src/client/model/run-command';
 import {
   closeThread,
@@ -22,6 +24,11 @@ const ROOT = message({ index: 2 });
 const reply = (index: number, fields = {}) => message({ index, target: 2, threadOnly: true, ...fields });
 const range = (from: number, to: number) => Array.from({ length: to - from + 1 }, (_, at) => from + at);
 
+const tenRows: VisibleMessages = ({ current }, { below }) => {
+  const last = messagesIn(current.entries).at(-1 - below)?.index ?? 0;
+  return [last - 9, last];
+};
+
 class Scene {
   model = Story.online().hear(ROOT).chat;
   readonly posts: Extract<Effect, { type: 'post' }>[] = [];
@@ -37,7 +44,7 @@ class Scene {
   }
 
   apply(change: (model: ChatModel) => Updated): this {
-    const { model, effects } = andThen(change(this.model), (next) => updateThread(this.model, next));
+    const { model, effects } = andThen(change(this.model), (next) => updateThread(this.model, next, tenRows));
     this.model = model;
     for (const effect of effects) {
       if (effect.type === 'post') this.posts.push(effect);
@@ -78,10 +85,35 @@ test('a thread opens at the first unread reply, is read as far as it was seen, a
   const scene = new Scene(250).open();
   expect(scene.indexes).toEqual([2, ...range(151, 350)]);
   expect(scene.hear(reply(400)).indexes).not.toContain(400);
-  expect(scene.scroll(190).scroll(290).scroll(1).scroll(1).indexes).toEqual(range(2, 502));
+  expect(scene.scroll(90).scroll(190).scroll(290).scroll(1).scroll(1).indexes).toEqual(range(2, 502));
   expect(scene.close().posts.map(({ command }) => command)).toEqual(
-    [254, 449].map((index) => ({ type: 'read-thread', room: 'lobby', root: 2, index })),
+    [254, 260].map((index) => ({ type: 'read-thread', room: 'lobby', root: 2, index })),
   );
+});
+
+test('a jump to a late reply, or writing one, leaves the replies above it unread, until the user scrolls to the end', () => {
+  const reads = (scene: Scene) =>
+    scene.close().posts.flatMap(({ command }) => (command.type === 'read-thread' ? command.index : []));
+  expect(reads(new Scene(450).open(502))).toEqual([]);
+  expect(reads(new Scene(450).open().enter('hi'))).toEqual([454]);
+  expect(reads(new Scene(450).open().inside((model) => scrollTo(model, undefined, 0)))).toEqual([454, 502]);
+  expect(reads(new Scene(498).open(502))).toEqual([502]);
+});
+
+test('a thread highlights mentions, but not every reply', () => {
+  const scene = new Scene()
+    .open()
+    .hear(reply(503, { notifies: 'reply' }))
+    .hear(reply(504, { notifies: 'mention' }));
+  expect([503, 504].map((index) => messageAt(scene.thread, index)?.notifies)).toEqual([undefined, 'mention']);
+});
+
+test('the draft of a thread survives the renaming and the deletion of its room', () => {
+  const drafted = () => new Scene().open().inside((model) => noEffects(setDraft(model, 'unsent', 0)));
+  const renamed = renameRoom(drafted().close().model, 'lobby', 'Hall');
+  expect(openThread(renamed, 'Hall', 2).model.thread?.draft).toBe('unsent');
+  const { model } = drafted().hear(roomEvent({ event: 'room-deleted', position: 900 }));
+  expect(model).toMatchObject({ orphanedDraft: { text: 'unsent' }, drafts: [] });
 });
 
 test('a reply opens its thread, whether it is loaded or not', () => {

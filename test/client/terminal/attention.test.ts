@@ -119,6 +119,8 @@ describe('attention', () => {
       .hear(...joins)
       .enter('@channel lunch');
     expect([ofType(story, 'post').length, ofType(story.press('return'), 'post').length]).toEqual([0, 1]);
+    story.happen({ type: 'paste', text: '@channel menu\na\nb\nc\nd\ne', time: TIME });
+    expect([1, 2].map(() => ofType(story.press('M-s'), 'post').length)).toEqual([0, 6]);
   });
 
   test('an edit that adds the user notifies once, and is counted until they look at the room', () => {

@@ -9,7 +9,7 @@ import { fuzzyFilter } from '../../../src/client/text/fuzzy';
 import { personRow } from '../rows';
 import { message, OWN, Story, sidebar, TIME } from './window-model';
 
-const ROOT = message({ index: 2, text: 'which day?' });
+const ROOT = message({ index: 2, text: 'which **day**?' });
 const reply = (index: number, fields: Partial<MessageEvent> = {}) =>
   message({ index, target: 2, threadOnly: true, text: `reply ${index}`, ...fields });
 const shown = (story: Story) => view(story.state, UNICODE_GLYPHS);
@@ -54,6 +54,12 @@ describe('a thread', () => {
     const [first, second] = posted(inThread().press('M-s').enter('Friday').enter('or Monday'));
     expect(first).toMatchObject({ type: 'say', target: 2, inRoom: true });
     expect(second).toEqual({ type: 'say', room: 'lobby', kind: 'message', text: 'or Monday', target: 2 });
+  });
+
+  test('that fits the screen is read without scrolling, and has a title without Markdown syntax', () => {
+    const story = inThread(80, 15);
+    expect(story.chat.thread).toMatchObject({ readThrough: 15, scrolled: undefined });
+    expect(shown(story).title).toContain('bob: which day?');
   });
 
   test('has its own draft', () => {

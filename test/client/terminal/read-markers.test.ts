@@ -154,7 +154,9 @@ describe('a room with 300 unread messages', () => {
   test('gets its end too if a link leads into it before it was ever shown', () => {
     const story = new Story().enter('/query bob');
     story.hear({ type: 'welcome', session: OWN, server: 1, person: 1, nick: 'alice', position: 0, rooms: ['lobby'] });
-    story.hear({ type: 'status', state: 'online', server: 1, reason: '' }, counts).enter(`/goto ${linkTo('lobby', 200)}`);
+    story
+      .hear({ type: 'status', state: 'online', server: 1, reason: '' }, counts)
+      .enter(`/goto ${linkTo('lobby', 200)}`);
     served(story.hear({ type: 'place', room: 'lobby', time: 0, index: 200, id: 'goto 200 lobby' }));
     expect([shown(story)[0], story.chat.current.unread]).toEqual([200, 300]);
     expect(shown(story.enter('/latest')).at(-1)).toBe(400);
@@ -203,4 +205,14 @@ test('direct messages are listed by recency, and renamed and closed on all devic
     { command: { type: 'close-conversation', room: '@rob', index: 2 } },
   ]);
   expect(names()).toBe('lobby');
+});
+
+test('the notice that the shown room was deleted is visible, even if the next room has many unread messages', () => {
+  const story = Story.online()
+    .hear(message({ room: 'dev' }))
+    .press('M-2');
+  story.hear(...Array.from({ length: 60 }, (_, at) => message({ index: at + 2 })));
+  story.hear(roomEvent({ room: 'dev', event: 'room-deleted', position: 99 }));
+  expect(rows(story).join()).toContain('bob deleted #dev');
+  expect(story.chat.current.unread).toBe(60);
 });

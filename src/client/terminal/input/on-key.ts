@@ -15,7 +15,7 @@ import type { ChatModel } from '../../model/model';
 import { jumpToLatest } from '../../model/read-markers';
 import type { RoomModel } from '../../model/room';
 import { changeRoom, findRoom, notice, roomsOf, showRoom, viewerOf } from '../../model/rooms';
-import { beginCommand, enter, pick, quit, run, tooLong } from '../../model/run-command';
+import { askFirst, beginCommand, enter, pick, quit, run, tooLong } from '../../model/run-command';
 import { roomsBySection } from '../../model/settings';
 import { closeThread, openThread, setInRoom, toggleFollow } from '../../model/thread';
 import { markAllRead } from '../../model/unread';
@@ -121,7 +121,9 @@ function onPromptKey(state: WindowState, key: Key): WindowUpdated | undefined {
   if (problem) return withChat(state, run(state.chat, problem));
   const long = posts.map((post) => tooLong(post, state.chat.maxTextBytes)).find((text) => text !== '');
   if (long !== undefined) return withNotice(state, long);
-  const answered = withEditor(state, answer.editor);
+  const asked = askFirst(state.chat, posts);
+  if (asked) return withChat(state, asked);
+  const answered = withEditor({ ...state, chat: { ...state.chat, confirmation: undefined } }, answer.editor);
   const post = (done: Updated, action: Action) => andThen(done, (chat) => run(chat, action));
   return withChat(answered, posts.reduce(post, noEffects(answered.chat)));
 }

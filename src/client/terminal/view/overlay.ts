@@ -12,7 +12,7 @@ import { closeThread } from '../../model/thread';
 import type { ClusterEvent, StatusEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
 import { clockOf, clockOrDateOf, dateOf, isSameDay } from '../../text/dates';
-import { botMark, formatFound, foundParts, quotation } from '../../text/events';
+import { botMark, formatFound, foundParts } from '../../text/events';
 import { chordOf, type Key } from '../input/keys';
 import { onSwitcherKey, type Switcher, switcherChoices } from '../input/switcher';
 import { withChat } from '../model-adapter';
@@ -20,6 +20,7 @@ import { focusOf, type WindowState, type WindowUpdated } from '../state';
 import { cellsOf, padTo, printableLine, truncate, wrap } from './cells';
 import { helpRows } from './help';
 import { type Layout, layoutOf, pageOf } from './layout';
+import { plainQuotation } from './quotation';
 import { SGR } from './style';
 
 /** `top` is the scroll position: the number of rows above the first visible one. */
@@ -216,9 +217,9 @@ function inboxRows(state: WindowState, chosen: number, width: number): readonly 
 }
 
 function formatItem(item: InboxItem, { chat }: WindowState): string {
-  if ('position' in item) return `${clockOrDateOf(item.time, chat.time)}  ${quotation(item.index, item)}`;
+  if ('position' in item) return `${clockOrDateOf(item.time, chat.time)}  ${plainQuotation(item.index, item)}`;
   if ('root' in item)
-    return `${formatReplyCount(item.unread)} to ${quotation(item.root.index, item.root, chat.settings.ignored)}`;
+    return `${formatReplyCount(item.unread)} to ${plainQuotation(item.root.index, item.root, chat.settings.ignored)}`;
   return counted(item.unread, 'unread message');
 }
 

@@ -26,7 +26,7 @@ import { NO_ROOM } from '../../model/rooms';
 import { isFirstUnread } from '../../model/unread';
 import type { MessageEvent, OutageEvent } from '../../session/events';
 import { clockOf, clockOrDateOf, formatDay, isSameDay } from '../../text/dates';
-import { botMark, eventText, outageText, quotation, shownText } from '../../text/events';
+import { botMark, eventText, outageText, shownText } from '../../text/events';
 import { markLinks } from '../../text/links';
 import { badgesFor, isIgnored, isMention, isOwn, type Viewer } from '../../text/relevance';
 import { sanitize, sanitizeLine, sanitizeWithTabs } from '../../text/sanitize';
@@ -34,6 +34,7 @@ import type { Size } from '../state';
 import { cellsOf, normalizeWidth, printable, printableLine, truncate, wrap } from './cells';
 import { withLinks } from './links';
 import { messageRows, withStyles } from './message-rows';
+import { plainQuotation } from './quotation';
 import { ACCENT_STYLES, colourOf, type Glyphs, SGR } from './style';
 
 /** The size of the message pane, with all settings that affect how messages are rendered in it. */
@@ -279,7 +280,7 @@ function rowsOf(room: RoomModel, index: number, pane: Pane): readonly string[] {
 /** Renders the row above a reply, which quotes the start of the message that it replies to. */
 function quoteRows(room: RoomModel, entry: MessageEvent, pane: Pane): readonly string[] {
   if (entry.target === undefined) return [];
-  const quoted = printableLine(quotation(entry.target, answeredBy(room, entry), pane.ignored));
+  const quoted = printableLine(plainQuotation(entry.target, answeredBy(room, entry), pane.ignored));
   const row = marginOf(pane, pane.glyphs.quoted) + quoted;
   return [`${SGR.dim}${truncate(row, pane.width)}${SGR.reset}`];
 }

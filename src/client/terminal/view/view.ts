@@ -9,7 +9,7 @@ import { nicksOf, type Person, type RoomModel } from '../../model/room';
 import { roomsOf } from '../../model/rooms';
 import { formatPauseEnd, isFavourite, roomsBySection } from '../../model/settings';
 import { threadAsCurrent } from '../../model/thread';
-import { botMark, quotation } from '../../text/events';
+import { botMark } from '../../text/events';
 import type { ScreenPosition } from '../input/draft';
 import type { WindowState } from '../state';
 import { unreadThreadsIn } from '../unread-threads';
@@ -18,6 +18,7 @@ import { inputView } from './input-view';
 import { type Layout, layoutOf, paneOf } from './layout';
 import { menuRows } from './menu';
 import { overlayRows } from './overlay';
+import { plainQuotation } from './quotation';
 import { copyViewLines, visibleRows } from './room-view';
 import { bannerRow, formatCounts, statusRow } from './status';
 import { colourOf, type Glyphs, SGR } from './style';
@@ -86,7 +87,7 @@ function titleRow({ chat, size }: WindowState, layout: Layout, glyphs: Glyphs): 
     layout.thread > 0
       ? padTo(titleOf(chat, glyphs), size.columns - layout.thread - 1)
       : ` ${printableLine(roomLabel(thread.name))} ·`;
-  return `${room} Thread · ${printableLine(quotation(thread.root, messageAt(thread, thread.root), settings.ignored))}`;
+  return `${room} Thread · ${printableLine(plainQuotation(thread.root, messageAt(thread, thread.root), settings.ignored))}`;
 }
 
 /** The room's name and topic. In a direct conversation, it shows whether the other person is away or offline. */
