@@ -103,8 +103,8 @@ export function enter(model: ChatModel): Updated {
   const action = parseInput(draft, name, 'window');
   const problem = tooLong(action, model.maxTextBytes);
   if (problem !== '') return noEffects(errorNotice(model, problem));
-  const asked = askFirst(model, [action]);
-  if (asked) return noEffects(asked);
+  const prompted = promptFirst(model, [action]);
+  if (prompted) return noEffects(prompted);
   const next = setDraft({ ...model, outsiders: undefined }, '', 0);
   const deletes = action.type === 'command' && 'confirmed' in action.command && action.command;
   const done = deletes ? confirmFirst(next, deletes, draft) : runAfterReview(next, action, draft);
@@ -119,12 +119,12 @@ export function enter(model: ChatModel): Updated {
   return { ...done, model: { ...warnIfOffline(done, draft), entered } };
 }
 
-/** Shows the question that the draft's actions need. @returns undefined if there is none, or if it was asked for this draft */
-export function askFirst(model: ChatModel, actions: readonly Action[]): ChatModel | undefined {
+/** Shows the prompt that the draft's actions need. @returns undefined if there is none, or if it was shown for this draft */
+export function promptFirst(model: ChatModel, actions: readonly Action[]): ChatModel | undefined {
   const { name: room, draft: typed } = model.current;
-  const question = actions.map((action) => channelConfirmation(model, action)).find(Boolean);
-  if (!question || (model.confirmation?.typed === typed && model.confirmation.room === room)) return undefined;
-  return notice({ ...model, confirmation: { typed, room, id: '', isWarned: true } }, question);
+  const prompt = actions.map((action) => channelConfirmation(model, action)).find(Boolean);
+  if (!prompt || (model.confirmation?.typed === typed && model.confirmation.room === room)) return undefined;
+  return notice({ ...model, confirmation: { typed, room, id: '', isWarned: true } }, prompt);
 }
 
 /** The question to ask before a message notifies everybody in a large room; '' for any other action. */
@@ -132,8 +132,15 @@ export function channelConfirmation(model: ChatModel, action: Action): string {
   if (action.type !== 'command' || (action.command.type !== 'say' && action.command.type !== 'edit')) return '';
   const { room, text } = action.command;
   const people = findRoom(model, room)?.people.length ?? 0;
-  if (people < LARGE_ROOM || findMentions(text, () => undefined).everyone !== 'channel') return '';
-  return `Notify all ${people >= PEOPLE_ROWS ? `${PEOPLE_ROWS}+` : people} people in ${roomLabel(room)}? Send the message again to confirm.`;
+  // A room whose members are not loaded yet may be large.
+  if (
+    isConversation(room) ||
+    (people > 0 && people < LARGE_ROOM) ||
+    findMentions(text, () => undefined).everyone !== 'channel'
+  )
+    return '';
+  const whom = people === 0 || people >= PEOPLE_ROWS ? 'everybody' : `all ${people} people`;
+  return `Notify ${whom} in ${roomLabel(room)}? Send the message again to confirm.`;
 }
 
 /** Checks a post against a length limit in UTF-8 bytes. @returns an error that says how far over it is; '' if it fits */
