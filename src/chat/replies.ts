@@ -39,7 +39,7 @@ type WithReply<Described> = Omit<Described, 'target'> & {
 export function typedPost<const Type extends string, const Described extends PostFields>(
   type: Type,
   fields: Described,
-) {
+): Schema<Typed<Type, WithReply<Described>>> & { readonly type: Type } {
   const schema = converted(
     typed<string, { readonly target: typeof WireTarget }>(type, fields),
     (row): ReplyFields => Object.assign(row, { target: row.target[0], inRoom: row.target.length === 1 || undefined }),

@@ -201,7 +201,7 @@ export function hasRead(
   return index <= (state.table(ReadMarkers).indexOf(key, room) ?? 0);
 }
 
-/** The counts of a person's `SidebarRow` (protocol/wire/sidebar.ts) that come from the inbox and the followed threads. */
+/** The counts of a person's `SidebarRow` that come from the inbox and the followed threads. */
 export function attentionIn(
   state: ChatState,
   key: PersonKey,

@@ -5,8 +5,8 @@ import type { AnswerCommand, PublicCommand } from '../../chat/commands';
 import type { DetailedOther, MessageMarks } from '../../chat/event-kinds';
 import type { Happened } from '../../chat/feature';
 import type { QueryKind, RowOf } from '../../chat/queries';
+import type { SidebarRow } from '../../chat/sidebar-row';
 import type { JsonOf } from '../../lib/schema';
-import type { SidebarEvent } from '../session/events';
 import type { SynodError } from './error';
 
 type AsJson<One> = One extends { readonly type: infer Type; readonly fields: infer Fields }
@@ -205,7 +205,7 @@ export interface Chat extends AsyncIterable<ChatEvent> {
   search(text: string, options?: { readonly before?: number; readonly limit?: number }): Promise<Found>;
 
   /** Your rooms in the order of joining, then your direct conversations, the latest first, each with its unread counts. */
-  sidebar(): Promise<SidebarEvent['rows']>;
+  sidebar(): Promise<readonly SidebarRow[]>;
 
   /** Queries the current state of the chat: `query('names', 'ops')`, `query('rooms')`, `query('locks')`, … */
   query<What extends QueryKind>(what: What, name?: string): Promise<readonly RowOf<What>[]>;

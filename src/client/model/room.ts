@@ -2,7 +2,7 @@
 
 import { fold, isConversation, nicksIn } from '../../chat/names';
 import { type Level, usualLevel } from '../../chat/notification-levels';
-import type { SidebarRow } from '../../protocol/wire/sidebar';
+import type { SidebarRow } from '../../chat/sidebar-row';
 import type { AnswerEvent, HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
 import { eventText, shownText } from '../text/events';

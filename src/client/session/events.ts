@@ -9,8 +9,8 @@ import type { DetailedOther, MessageMarks } from '../../chat/event-kinds';
 import type { MentionDetails } from '../../chat/notified';
 import type { QueryKind, QueryResult } from '../../chat/queries';
 import type { Range } from '../../chat/search-words';
+import type { SidebarRow } from '../../chat/sidebar-row';
 import type { ServerSummary } from '../../protocol/wire/client';
-import type { SidebarRow } from '../../protocol/wire/sidebar';
 import type { Invitation } from './invitations';
 
 export interface WelcomeEvent {

@@ -2,10 +2,10 @@
 import { isConversation } from '../../chat/names';
 import { usualLevel } from '../../chat/notification-levels';
 import type { QueryKind, RowOf } from '../../chat/queries';
+import type { SidebarRow } from '../../chat/sidebar-row';
 import { isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import { TokenBucket } from '../../lib/rate';
 import type { RoomState } from '../../protocol/wire/client';
-import type { SidebarRow } from '../../protocol/wire/sidebar';
 import type { EffectQueue } from './effects';
 import type { Queries, QueryOptions } from './queries';
 

@@ -3,13 +3,13 @@
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/settings';
 import { findMentions } from '../../../src/chat/mentions';
 import { usualLevel } from '../../../src/chat/notification-levels';
+import type { SidebarRow } from '../../../src/chat/sidebar-row';
 import type { ChatModel } from '../../../src/client/model/model';
 import type { RoomModel } from '../../../src/client/model/room';
 import { roomsOf } from '../../../src/client/model/rooms';
 import type { ClientEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
 import type { Size, WindowEffect, WindowState } from '../../../src/client/terminal/state';
 import { openWindow, update, type WindowEvent } from '../../../src/client/terminal/update';
-import type { SidebarRow } from '../../../src/protocol/wire/sidebar';
 import { personRow } from '../rows';
 
 /** 09:10 in the time zone of the tests. */

@@ -7,10 +7,10 @@ import { Attachment } from '../../../chat/attachments';
 import { KINDS } from '../../../chat/event-kinds';
 import { MENTION_DETAILS } from '../../../chat/notified';
 import { THREAD_SUMMARY } from '../../../chat/replies';
+import { SidebarRow } from '../../../chat/sidebar-row';
 import type * as events from '../../../client/session/events';
 import { count, type Fields, flag, listOf, oneOf, optional, record, text } from '../../../lib/schema';
 import { ServerSummary } from '../../../protocol/wire/client';
-import { SidebarRow } from '../../../protocol/wire/sidebar';
 import { arrayOf, fieldsOf, type JsonSchema, objectOf, type Properties, ref } from './json-schema';
 
 /** A schema for each field of an event, except the omitted ones. */
