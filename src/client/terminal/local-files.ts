@@ -22,7 +22,10 @@ export function pathOf(typed: string): string {
  * Prepares a file for upload. Each read reopens it, so the caller has nothing to close.
  * @param keepsLocation whether a photo keeps its location data @throws Error with a user-facing message
  */
-export async function fileAt(file: string, keepsLocation = false): Promise<Pick<FileToSend, 'name' | 'bytes' | 'read'>> {
+export async function fileAt(
+  file: string,
+  keepsLocation = false,
+): Promise<Pick<FileToSend, 'name' | 'bytes' | 'read'>> {
   const failed = (cause: unknown): never => {
     throw new Error(fileProblem(file, 'cannot be read', cause));
   };
