@@ -108,3 +108,14 @@ test('a thread keeps no replies for a bot that never reads them', () => {
   for (const target of [undefined, 1, 1]) post(world, ALICE, '@bob', target);
   expect(world.state.table(Threads).rows()).toMatchObject([{ replies: [] }]);
 });
+
+test("the runs into which a batch is split do not reveal somebody's keyword", () => {
+  const world = World.withTwo(FIRST_LIMITS);
+  world.does(BOB, { type: 'keyword', text: 'merger', on: true });
+  const resolvedOf = (word: string) => {
+    const group = world.group(ALICE, say('lobby', word), say('lobby', 'text'));
+    const resolved = resolveTexts(world.state, keyFor(ALICE), group);
+    return resolved.map(({ seq }) => seq - group.firstSeq);
+  };
+  expect(resolvedOf('lunch')).toEqual(resolvedOf('merger'));
+});

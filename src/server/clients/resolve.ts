@@ -103,17 +103,21 @@ export function resolveTexts(
     const room = owners.size > 0 && chat.roomsByKey.get(keyOf(name));
     return room ? listenersOf(room).some((key) => owners.has(key)) : false;
   };
+  const hasBatch = group.commands.some((command) => countOf(command) > 1);
   const found = [];
   let seq = group.firstSeq;
   for (const command of group.commands) {
     const carried = carriedBy(command);
     const max = Math.floor(MAX_RESOLVED / carried.length);
     for (const [part, one] of carried.entries()) {
-      for (const [offset, post] of postsOf(one, hasKeywords).entries()) {
+      const posts = postsOf(one, hasKeywords);
+      // A resolution splits the group's batches. The sender can see that, so it must not depend on whether a keyword matches.
+      const resolvesAll = hasBatch && posts[0] && hasKeywords(posts[0].room);
+      for (const [offset, post] of posts.entries()) {
         // A text that is too long will be refused, so it is not worth parsing.
         const text = post.text.length > chat.limits.textBytes ? '' : post.text;
         const { mentions, everyone, keyword } = resolveText(chat, keyOf(post.room), text);
-        if (post.index || mentions.length + keyword.length > 0)
+        if (resolvesAll || post.index || mentions.length + keyword.length > 0)
           found.push({ seq: seq + offset, part, mentions, everyone, keyword: keyword.slice(0, max), post, max });
       }
     }
