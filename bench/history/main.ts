@@ -2,7 +2,7 @@
  * `npm run bench:history`: what a history of many messages costs: a server's start, its memory, a page from anywhere,
  * posting beside it, and bringing all of it back to a server that lost its disk.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command } from 'commander';
@@ -13,7 +13,7 @@ import { endWith, progress } from '../lib/command';
 import { figure, quantile } from '../lib/figures';
 import { temporaryFolder } from '../lib/folders';
 import { Load } from '../lib/load';
-import { residentMbOf } from '../lib/usage';
+import { residentMbOf, sizeMbOf } from '../lib/usage';
 import { fill } from './fill';
 import { HEAD, type HistoryRow, showRow } from './row';
 
@@ -58,7 +58,7 @@ async function run(): Promise<void> {
 async function measure(messages: number, folder: string): Promise<HistoryRow> {
   return onCluster(async (cluster) => {
     await fill(cluster.config, { messages, size: flags.size, rooms: ROOMS, folder, progress });
-    const diskMb = Math.round(sizeOf(cluster.dataDir(1)));
+    const diskMb = Math.round(sizeMbOf(cluster.dataDir(1)));
     await cluster.serve();
     const startMs = await startOf(cluster, 3);
     const pages = await readPages(cluster, messages);
@@ -202,7 +202,7 @@ async function wipedAndBack(cluster: BenchCluster, id: number, load?: Load): Pro
   cluster.startServer(id);
   await cluster.until(({ servers }) => servers.some((one) => one.id === id && one.state === 'follower'), LOOK_MS);
   const seconds = (performance.now() - startedAt) / 1000;
-  return sizeOf(cluster.dataDir(id)) / seconds;
+  return sizeMbOf(cluster.dataDir(id)) / seconds;
 }
 
 function median(values: readonly number[], digits = 0): number {
@@ -218,11 +218,6 @@ function p99Of(load: Load): number {
 async function residentMbOn(cluster: BenchCluster): Promise<number> {
   const { servers } = await cluster.status();
   return Math.max(...servers.map((server) => ('pid' in server ? residentMbOf(server.pid) : 0)));
-}
-
-/** Megabytes. */
-function sizeOf(folder: string): number {
-  return Number(execFileSync('du', ['-sk', folder]).toString().split('\t')[0]) / 1024;
 }
 
 function elapsed(act: () => void): number {

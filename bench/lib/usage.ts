@@ -1,5 +1,6 @@
 /** What processes take of the machine, as Linux counts it. */
-import { readFileSync, statSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { cpus } from 'node:os';
 
 /** Processor time of all its threads, milliseconds; the kernel counts hundredths of a second. */
@@ -45,4 +46,25 @@ export function proportionalMbOf(pid: number): number {
 export function familyOf(pid: number): readonly number[] {
   const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
   return [pid, ...children.flatMap((child) => familyOf(Number(child)))];
+}
+
+/** Bytes that a process has passed to `write` so far. What ZeroMQ sends does not count, nor what the file system adds. */
+export function writtenBytesOf(pid: number): number {
+  return Number(/^wchar: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'utf8'))?.[1]);
+}
+
+/** Whether a thread of the process is running, or waiting for a processor or the disk. */
+export function isBusy(pid: number): boolean {
+  return readdirSync(`/proc/${pid}/task`).some((thread) => {
+    try {
+      return /\) [RD] /.test(readFileSync(`/proc/${pid}/task/${thread}/stat`, 'utf8'));
+    } catch {
+      return false; // The thread has just ended.
+    }
+  });
+}
+
+/** What a folder takes on the disk, megabytes. */
+export function sizeMbOf(folder: string): number {
+  return Number(execFileSync('du', ['-sk', folder]).toString().split('\t')[0]) / 1024;
 }

@@ -1,0 +1,117 @@
+/** Writes segments and a snapshot with a build's real state machine and history, without Paxos and sockets. People are numbered from 0. */
+import type { Command, Entry } from '../../src/chat/commands';
+import type { ChatMachine } from '../../src/chat/machine';
+import type { ClusterConfig } from '../../src/config/schema';
+import type { History } from '../../src/store/history/history';
+import type { Storage } from '../../src/store/journal/storage';
+import type { Modules } from '../against/modules';
+
+/** About what a group of commands takes in the log, besides its texts. */
+const GROUP_BYTES = 60;
+
+export class Filling {
+  readonly chat: ChatMachine;
+  private readonly history: History;
+  private readonly seqs = new Map<number, number>();
+  /** The log's time is recent, so that no clean-up is due during a measurement. */
+  private readonly startMs = Date.now() - 3_600_000;
+  private round = 0;
+  /** Bytes of the log since the last segment. */
+  private bytes = 0;
+
+  private constructor(
+    readonly build: Modules,
+    private readonly config: ClusterConfig,
+    private readonly storage: Storage,
+  ) {
+    this.chat = new build.ChatMachine();
+    this.history = new build.History([], 0);
+    this.apply({ type: 'log-id', id: '00000000000000ff' });
+    this.apply({ type: 'version', version: build.PROTOCOL_VERSION });
+    this.apply({ type: 'limits', limits: config.limits.chat });
+  }
+
+  static async begin(build: Modules, config: ClusterConfig, folder: string): Promise<Filling> {
+    const storage = await build.openStorage(folder, build.identityOf(config, { id: 1 }));
+    await storage.load();
+    return new Filling(build, config, storage);
+  }
+
+  /** @param key the person's public key, if a client will log in as them */
+  addPerson(person: number, rooms: readonly string[], key?: string): void {
+    const session = sessionOf(person);
+    this.apply({
+      type: 'open',
+      session,
+      key: key ?? Buffer.alloc(32, session).toString('base64url'),
+      device: 'bench',
+      code: '',
+      named: false,
+      anonymous: false,
+      nick: nickOf(person),
+      server: 1,
+      assignment: '',
+      resume: false,
+      position: 0,
+      epoch: '',
+      settled: 0,
+    });
+    this.post(person, ...rooms.map((room): Command => ({ type: 'join', room })));
+  }
+
+  post(person: number, ...commands: readonly Command[]): void {
+    this.apply(this.group(person, ...commands));
+  }
+
+  group(person: number, ...commands: readonly Command[]): Entry {
+    const settled = this.seqs.get(person) ?? 0;
+    this.seqs.set(person, settled + commands.length);
+    return {
+      type: 'group',
+      session: sessionOf(person),
+      firstSeq: settled + 1,
+      settled,
+      commands: this.build.toGroupCommands(commands),
+    };
+  }
+
+  /** Applies a round, and further rounds for what that one had no capacity for. @throws if a command is refused */
+  apply(...entries: readonly Entry[]): void {
+    const time = this.startMs + this.round;
+    const { runs, outcomes, deferred } = this.chat.apply(this.round, { time, monotonicTime: time, entries });
+    const refused = outcomes.find(({ refusal }) => refusal);
+    if (refused) throw new Error(`a generated command was refused: ${JSON.stringify(refused.refusal)}`);
+    this.history.append(runs);
+    for (const { texts } of runs) this.bytes += texts.bytes.length + GROUP_BYTES;
+    this.round += 1;
+    if (deferred.size > 0) this.apply(...entries.filter((one) => one.type === 'group' && deferred.has(one.session)));
+  }
+
+  get isSegmentDue(): boolean {
+    return this.bytes >= this.config.limits.server.snapshotBytes;
+  }
+
+  async writeSegment(): Promise<void> {
+    const events = this.history.takeSegment();
+    this.bytes = 0;
+    if (events) this.history.onKept(await this.build.finish(this.build.writeSegment(events), this.storage));
+  }
+
+  /** Writes a snapshot of it all. @returns its round */
+  async end(): Promise<number> {
+    await this.writeSegment();
+    const { round } = this;
+    const head = { round, position: this.chat.position, size: 0, segments: this.history.segments };
+    await this.storage.keep('snapshots', round, this.build.snapshotChunks(head, this.chat.beginSnapshot()));
+    await this.storage.close();
+    return round;
+  }
+}
+
+export function nickOf(person: number): string {
+  return `filler-${person}`;
+}
+
+function sessionOf(person: number): string {
+  return (person + 1).toString(16).padStart(16, '0');
+}

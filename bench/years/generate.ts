@@ -1,0 +1,91 @@
+/** Generates the data of a chat that has been used for years. The same size gives the same people, rooms and messages in every build. */
+import { randomBytes } from 'node:crypto';
+import type { Command } from '../../src/chat/commands';
+import { randomInt, seededRandom } from '../../src/lib/prng';
+import { type Filling, nickOf } from '../history/filling';
+import { progress } from '../lib/command';
+
+export interface Size {
+  readonly messages: number;
+  readonly people: number;
+  readonly rooms: number;
+  readonly filesMb: number;
+}
+
+export const MB = 2 ** 20;
+/** Everybody is in this room, and it gets one message in 200. */
+export const LOBBY = 'lobby';
+/** At every size, these rooms have `PAGE` messages spread over the whole history. Those of the second are replies to its first. */
+export const [QUIET_ROOM, THREAD_ROOM] = ['quiet', 'thread'];
+export const PAGE = 50;
+/** Only the oldest message has this word. */
+export const RARE_WORD = 'tulip4711';
+const ROUND_MESSAGES = 20;
+const CHUNK_BYTES = 64 * 1024;
+
+const random = seededRandom(1);
+const pick = (count: number) => randomInt(random, 0, count);
+const WORDS = Array.from({ length: 50_000 }, () => pick(36 ** (3 + pick(4))).toString(36));
+/** About 100 bytes. Word frequencies follow Zipf's law, as in a natural language. */
+const newText = () => Array.from({ length: 18 }, () => WORDS[Math.floor(WORDS.length ** random.next()) - 1]).join(' ');
+
+export const say = (room: string, text = newText()) => ({ type: 'say', room, kind: 'message', text }) as const;
+
+/** Person 0 is in 200 rooms, and the others in 25. @param firstKey the public key of person 0 */
+export async function generate(filling: Filling, size: Size, firstKey: string): Promise<void> {
+  const roomsOf: string[][] = [];
+  for (let person = 0; person < size.people; person += 1) {
+    const own = new Set<string>();
+    while (own.size < Math.min(size.rooms, person === 0 ? 197 : 24)) own.add(`room-${pick(size.rooms)}`);
+    roomsOf.push([...own]);
+    if (person === 0) filling.addPerson(person, [LOBBY, QUIET_ROOM, THREAD_ROOM, ...own], firstKey);
+    else filling.addPerson(person, [LOBBY, ...own]);
+    if (filling.isSegmentDue) await filling.writeSegment();
+  }
+  await talk(filling, size, roomsOf);
+  for (const [person, own] of [...roomsOf.entries()].reverse()) {
+    const markers = [LOBBY, ...own].flatMap((room): Command[] => {
+      // 0.2.0 calls the count `lines`.
+      const stored: { messages?: number; lines?: number } = filling.chat.roomsByKey.get(room) ?? {};
+      const index = stored.messages ?? stored.lines;
+      return index ? [{ type: 'read', room, index }] : [];
+    });
+    filling.post(person, ...markers, { type: 'close' });
+  }
+  await filling.end();
+}
+
+async function talk(
+  filling: Filling,
+  { messages, people, filesMb }: Size,
+  roomsOf: readonly string[][],
+): Promise<void> {
+  const roomOf = (person: number) => roomsOf[person]?.[pick(roomsOf[person].length)] ?? LOBBY;
+  const newMessage = (person: number): Command =>
+    pick(10) === 0
+      ? { type: 'direct', nick: nickOf((person + 1 + pick(4)) % people), kind: 'message', text: newText() }
+      : say(pick(200) === 0 ? LOBBY : roomOf(person));
+  filling.post(0, say(THREAD_ROOM, RARE_WORD));
+  for (let said = 0, files = 0, replies = 0; said < messages; ) {
+    const authors = Array.from({ length: Math.min(ROUND_MESSAGES, messages - said) }, () => pick(people));
+    filling.apply(...authors.map((person) => filling.group(person, newMessage(person))));
+    said += authors.length;
+    for (; replies < (PAGE * said) / messages; replies += 1)
+      filling.post(0, say(LOBBY), say(QUIET_ROOM), { ...say(THREAD_ROOM), target: 1 });
+    for (; files < (filesMb * said) / messages; files += 1) shareFile(filling, files % people, roomOf(files % people));
+    if (!filling.isSegmentDue) continue;
+    await filling.writeSegment();
+    progress(`generating: ${said} of ${messages} messages`);
+  }
+}
+
+function shareFile(filling: Filling, person: number, room: string): void {
+  const { build, chat } = filling;
+  const secret = randomBytes(16).toString('hex');
+  const file = build.idOfSecret(secret);
+  filling.post(person, { type: 'upload', secret, room, bytes: MB, previewBytes: 0 });
+  const number = chat.table(build.Files).get(file)?.number ?? 0;
+  for (let index = 1; index <= MB / CHUNK_BYTES; index += 1)
+    filling.apply({ type: 'chunk', file, number, index, bytes: randomBytes(CHUNK_BYTES) });
+  filling.post(person, { type: 'share', room, file, name: 'a.bin', text: '' });
+}

@@ -1,0 +1,206 @@
+/** Measures one build, with that build's own data format, servers and client. Runs as a child of main.ts, and sends it each figure. */
+import { randomBytes } from 'node:crypto';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { ChatSession } from '../../src/client/session/chat-session';
+import type { ClientEvent, ErrorEvent } from '../../src/client/session/events';
+import type { Query } from '../../src/client/session/queries';
+import { deferred } from '../../src/lib/deferred';
+import { modulesOf } from '../against/modules';
+import { Filling, nickOf } from '../history/filling';
+import type { BenchCluster } from '../lib/cluster';
+import { endWith, progress } from '../lib/command';
+import { quantile } from '../lib/figures';
+import { cpuMsOf, isBusy, residentMbOf, sizeMbOf, writtenBytesOf } from '../lib/usage';
+import { generate, LOBBY, MB, PAGE, QUIET_ROOM, RARE_WORD, type Size, say, THREAD_ROOM } from './generate';
+
+export type Settings = Size & { readonly uploadMb: number };
+export type Figure = readonly [name: string, value: number];
+
+/** The room of everything that is posted during the measurement. */
+const LIVE_ROOM = 'live';
+const MENTIONS = 20;
+const QUERY_TURNS = 21;
+const POST_EVERY_MS = 10;
+const USUAL_MS = 3000;
+/** A server has begun to build or check its search index this long after its start. */
+const INDEX_DELAY_MS = 6000;
+/** An idle server uses less CPU time than this in a second. */
+const IDLE_CPU_MS = 60;
+const STATUS_EVERY_MS = 250;
+
+const [root = '', json = ''] = process.argv.slice(2);
+const settings: Settings = JSON.parse(json);
+const build = modulesOf(root);
+let cluster: BenchCluster;
+
+process.once('disconnect', () => process.exit(1));
+endWith(run());
+
+async function run(): Promise<void> {
+  cluster = await build.BenchCluster.create({ servers: 3, storage: 'disk' });
+  try {
+    const folder = path.join(cluster.folder, 'generated');
+    await generate(await Filling.begin(build, cluster.config, folder), settings, cluster.firstKey);
+    // The folder has a snapshot already, so `fill` only gives its files to the servers.
+    await build.fill(cluster.config, { folder, messages: 0, size: 0, rooms: 0, progress });
+    await Promise.race([measure(), cluster.broken]);
+  } finally {
+    await cluster.stop();
+  }
+}
+
+async function measure(): Promise<void> {
+  report('data without the index: MB', sizeMbOf(cluster.dataDir(1)));
+  await cluster.serve();
+  await reportCost('building the index', () => sleep(INDEX_DELAY_MS));
+  report('size of the index: MB', sizeMbOf(path.join(cluster.dataDir(1), 'search')));
+  await measureStart();
+
+  const erased = deferred<boolean>();
+  const reader = await connect(nickOf(0), (event) => {
+    if (event.type === 'erased') erased.resolve(event.erased === event.servers);
+  });
+  // A post is quicker at the leader, so three clients take turns. The balancer spreads them over the servers.
+  const posters = [await connect('ann'), await connect('bob'), await connect('cy')] as const;
+  await done(reader.post(say(LIVE_ROOM, 'to be erased')));
+  for (let count = 0; count < MENTIONS; count += 1)
+    await done(posters[0].post(say(LIVE_ROOM, `@${reader.nick} hello`)));
+  await measureQueries(reader);
+  report('memory: MB', perServer(residentMbOf));
+  await reportCost('erasing one new message', async () => {
+    await done(reader.post({ type: 'delete', room: LIVE_ROOM, index: 1 }));
+    if (!(await erased.promise)) throw new Error('not all servers have erased the message');
+  });
+  await measurePosts(reader, posters);
+  for (const session of [reader, ...posters]) await session.close();
+
+  const id = await stopFollower();
+  cluster.wipe(id);
+  report('an empty server catches up: s', (await timeOf(() => startFollower(id))) / 1000);
+  await cluster.untilEqual();
+}
+
+async function measureStart(): Promise<void> {
+  const id = await stopFollower();
+  const cpuSeconds = () => cpuMsOf(cluster.pidOf(`server ${id}`)) / 1000;
+  await startFollower(id);
+  report('start, until it serves: CPU s', cpuSeconds());
+  await sleep(INDEX_DELAY_MS);
+  await untilIdle();
+  report('start, with the index check: CPU s', cpuSeconds());
+}
+
+async function measureQueries(reader: ChatSession): Promise<void> {
+  const queries = [
+    ['search in all rooms', 1, { type: 'search', room: '', text: RARE_WORD, before: 0, limit: 20 }],
+    ['opening a busy room', PAGE, { type: 'history', room: LOBBY, before: 0, limit: PAGE }],
+    ['opening a quiet room', PAGE, { type: 'history', room: QUIET_ROOM, before: 0, limit: PAGE }],
+    ['opening a thread', PAGE, { type: 'thread', room: THREAD_ROOM, index: 1 }],
+    ['opening the inbox', MENTIONS, { type: 'inbox' }],
+  ] as const satisfies readonly (readonly [string, number, Query])[];
+  for (const [name, expected, query] of queries) {
+    const times: number[] = [];
+    while (times.length < QUERY_TURNS) {
+      const ms = await timeOf(async () => {
+        const answer = await done(reader.sendQuery(query));
+        if (answer.type === 'found' && answer.indexed !== undefined) throw new Error('the search index is incomplete');
+        if (answer.messages.length < expected)
+          throw new Error(`${name} gave ${answer.messages.length} of ${expected} messages`);
+      });
+      times.push(ms);
+      // Without a pause, the rate limit on reading would be measured.
+      await sleep(2 * ms + 30);
+    }
+    report(`${name}: p50 ms`, quantile(Float64Array.from(times).sort(), 0.5));
+  }
+}
+
+async function measurePosts(uploader: ChatSession, posters: readonly ChatSession[]): Promise<void> {
+  const postsDuring = async (load: () => Promise<unknown>) => {
+    const times: Promise<number>[] = [];
+    const post = () => done((posters[times.length % posters.length] as ChatSession).post(say(LIVE_ROOM)));
+    const timer = setInterval(() => times.push(timeOf(post)), POST_EVERY_MS);
+    const ms = await timeOf(load).finally(() => clearInterval(timer));
+    return { ms, times: Float64Array.from(await Promise.all(times)).sort() };
+  };
+  const usual = await postsDuring(() => sleep(USUAL_MS));
+  report('posting: p50 ms', quantile(usual.times, 0.5));
+  report('posting: p99 ms', quantile(usual.times, 0.99));
+  const content = randomBytes(cluster.config.limits.chat.fileBytes);
+  const read = async (offset: number, length: number) => content.subarray(offset, offset + length);
+  const uploading = await postsDuring(async () => {
+    for (let left = settings.uploadMb * MB; left > 0; left -= content.length)
+      await done(
+        uploader.upload({ room: LIVE_ROOM, name: 'a.bin', bytes: Math.min(left, content.length), read }, () => {}),
+      );
+  });
+  report(`uploading ${settings.uploadMb} MB: s`, uploading.ms / 1000);
+  report('posting during the upload: p99 ms', quantile(uploading.times, 0.99));
+}
+
+/** Reports what a server spends on an action, and on the background work that follows it. */
+async function reportCost(name: string, act: () => Promise<unknown>): Promise<void> {
+  const [cpuMs, bytes] = [perServer(cpuMsOf), perServer(writtenBytesOf)];
+  await act();
+  await untilIdle();
+  report(`${name}: CPU s`, (perServer(cpuMsOf) - cpuMs) / 1000);
+  report(`${name}: MB written`, (perServer(writtenBytesOf) - bytes) / MB);
+}
+
+/** Waits for a second in which no server works. CPU time alone does not tell: on a busy machine the index thread gets almost none. */
+async function untilIdle(): Promise<void> {
+  const before = pids().map((pid) => ({ pid, cpuMs: cpuMsOf(pid) }));
+  let alwaysBusy = pids();
+  for (let sample = 0; sample < 10; sample += 1) {
+    alwaysBusy = alwaysBusy.filter(isBusy);
+    await sleep(100);
+  }
+  if (alwaysBusy.length > 0 || before.some(({ pid, cpuMs }) => cpuMsOf(pid) - cpuMs > IDLE_CPU_MS)) await untilIdle();
+}
+
+async function stopFollower(): Promise<number> {
+  const { leader } = await cluster.until((status) => status.leader !== 0);
+  const id = leader === 3 ? 2 : 3;
+  await cluster.signal(`server ${id}`, 'SIGTERM');
+  return id;
+}
+
+async function startFollower(id: number): Promise<void> {
+  cluster.startServer(id);
+  await cluster.until(
+    ({ servers }) => servers.some((one) => one.id === id && one.state === 'follower'),
+    STATUS_EVERY_MS,
+  );
+}
+
+async function connect(nick: string, onEvent: (event: ClientEvent) => void = () => {}): Promise<ChatSession> {
+  const session = new build.ChatSession((hooks) => cluster.client(nick, hooks.onEvent), { onEvent });
+  await done(session.post({ type: 'join', room: LIVE_ROOM }));
+  return session;
+}
+
+async function done<Event extends ClientEvent>(request: Promise<Event>): Promise<Exclude<Event, ErrorEvent>> {
+  const event: ClientEvent = await request;
+  if (event.type === 'error') throw new Error(event.message);
+  return event as Exclude<Event, ErrorEvent>;
+}
+
+async function timeOf(act: () => Promise<unknown>): Promise<number> {
+  const startMs = performance.now();
+  await act();
+  return performance.now() - startMs;
+}
+
+function pids(): readonly number[] {
+  return cluster.serverIds.map((id) => cluster.pidOf(`server ${id}`));
+}
+
+function perServer(of: (pid: number) => number): number {
+  return pids().reduce((sum, pid) => sum + of(pid), 0) / pids().length;
+}
+
+function report(...figure: Figure): void {
+  progress(`measured ${figure[0]}`);
+  process.send?.(figure);
+}
