@@ -254,3 +254,17 @@ describe('people can look up', () => {
     expect(world.state.resolveRoom(keyFor(ALICE), 'a b')).toBeUndefined();
   });
 });
+
+test('a list of members is complete or refused', () => {
+  const world = World.withTwo({ topicBytes: 512 });
+  const listOf = (count: number) => {
+    Object.assign(world.state.editRoom('lobby'), { members: new Array(count).fill(keyFor(BOB)) });
+    const rows = runQuery(world.state, keyFor(BOB), 'names', 'lobby');
+    return rows && [rows.length, rows[0]?.away];
+  };
+  world.does(BOB, { type: 'away', text: 'lunch' });
+  expect(listOf(10_000)).toEqual([10_000, 'lunch']);
+  world.does(BOB, { type: 'away', text: 'x'.repeat(512) });
+  expect(listOf(10_000)).toEqual([10_000, '…']);
+  expect(listOf(90_000)).toBeUndefined();
+});

@@ -35,11 +35,13 @@ import {
 import { listenersOf, type Room } from '../rooms';
 import type { ChatState } from '../state';
 import { forget } from '../temporary-accounts';
-import { refuseNote, withReason } from '../text';
+import { refuseNote, utf8Length, withReason } from '../text';
 import { mayRead } from '../visibility';
 
-/** The maximum length of a member list: as many rows of the largest possible size as fit in one network message. */
-const MAX_MEMBER_ROWS = 7000;
+/** The maximum size of a member list. It must fit in one network message, and in a client's queue at the balancer. */
+const MAX_MEMBER_LIST_BYTES = 3 * 1024 * 1024;
+/** What a row of a member list counts in addition to its texts. This also keeps a list within the wire's `MAX_VALUES`. */
+const MEMBER_BYTES = 32;
 
 /**
  * Joins a room. `create`: whether to create the room if it does not exist. If omitted, the room is created unless the name is a
@@ -162,17 +164,27 @@ export function formatPerson(row: PersonRow | MemberRow): string {
   return online ? withReason(who, away) : `${who} (offline)`;
 }
 
+function fitsInResponse(rows: readonly MemberRow[]): boolean {
+  const bytes = rows.reduce((sum, { name, away }) => sum + MEMBER_BYTES + utf8Length(name) + utf8Length(away), 0);
+  return bytes <= MAX_MEMBER_LIST_BYTES;
+}
+
 /** The members of a room, in the order of joining; or the people of a conversation. */
 const names = query('names', {
   row: MEMBER_ROW,
   answer: (context) => {
     const room = readableRoom(context);
     if (!room) return noSuchRoom(context.name);
-    return listenersOf(room)
+    const rows = listenersOf(room)
       .filter((key) => context.state.people.has(key))
-      .slice(0, MAX_MEMBER_ROWS)
       .map((key) => memberRow(context.state, key, room.moderators.includes(key), room.speakers.includes(key)));
+    if (fitsInResponse(rows)) return rows;
+    // Clients count the rows, so no member may be left out.
+    const brief = rows.map((row) => ({ ...row, away: row.away && '…' }));
+    if (fitsInResponse(brief)) return brief;
+    return `${roomLabel(context.name)} has ${rows.length} members, too many to list; /whois shows a person's rooms`;
   },
+  scans: (context) => readableRoom(context)?.members.length ?? 0,
   format: (rows, name) => listed(`in ${roomLabel(name)}`, rows, formatPerson),
 });
 

@@ -9,10 +9,12 @@ import { isDamagedFile } from '../journal/storage';
 import { type Block, runsOf } from './block';
 import type { History } from './history';
 import { hashOf, type RoomPart } from './segment';
-import { INDEXED_MESSAGES, indexKey, MAX_INDEXED, TargetIndex, withEdits } from './target-index';
+import { ALL_TARGETS, INDEXED_MESSAGES, indexKey, MAX_INDEXED, maskOf, TargetIndex, withEdits } from './target-index';
 
 /** Caps the non-message events (such as joins and leaves) in a page, per message requested. There can be very many. */
 const OTHER_EVENTS_PER_MESSAGE = 3;
+/** Once a page has read this many bytes of blocks without a message, it skips such blocks. It is more than a response can hold. */
+export const MAX_OTHER_BYTES = 1024 * 1024;
 /** The maximum number of later events (such as reactions to its messages) returned with a page. */
 export const MAX_LATER = 2048;
 /** The approximate number of blocks read for one page of a session's missed events, over all its rooms. */
@@ -169,12 +171,25 @@ export function thinned(runs: readonly EventRun[], max: number, counts = (_: Eve
 export function* readPage(history: History, query: PageQuery): Work<Page> {
   const { room, before, floor, floorIndex = 0 } = query;
   let page: Page = { runs: [], more: false };
+  let otherBytes = 0;
+  /** The message at which reading starts or resumes. */
+  let next: number | undefined = before;
+  const enough = (block: Block) => {
+    // Blocks arrive newest first, so prepend this one to the events selected so far and select the page again.
+    page = lastMessages([...runsOf(block), ...page.runs], query);
+    if (page.more || block.position <= floor || block.messagesBefore < floorIndex) return true;
+    if (block.messages > block.messagesBefore) return false;
+    otherBytes += block.bytes;
+    if (otherBytes < MAX_OTHER_BYTES) return false;
+    if (block.messages > floorIndex) next = block.messages;
+    return true;
+  };
   try {
-    yield* readBelow(history, room, before, (block) => {
-      // Blocks arrive newest first, so prepend this one to the events selected so far and select the page again.
-      page = lastMessages([...runsOf(block), ...page.runs], query);
-      return page.more || block.position <= floor || block.messagesBefore < floorIndex;
-    });
+    while (next !== undefined) {
+      const index = next;
+      next = undefined;
+      yield* readBelow(history, room, index, enough);
+    }
   } catch (error) {
     // If an older segment is damaged, return the newer runs already read as a shorter page.
     if (!isDamagedFile(error) || page.runs.length === 0) throw error;
@@ -204,11 +219,13 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
   for (let after = first.position; after < history.position; ) {
     const through = history.position;
     for (let index = to; index >= from; index -= 1 + (index % INDEXED_MESSAGES)) {
-      const found = yield* readIndex(history, indexKey(query.room, index), after, through);
-      const inPage = found.filter(({ target = 0 }) => target >= from && target <= to);
+      const start = Math.max(from, index - (index % INDEXED_MESSAGES));
+      const mask = maskOf(start, index);
+      const wanted = { edits: mask, others: mask };
+      const inPage = yield* readIndex(history, indexKey(query.room, index), after, through, wanted);
       later = later.concat(inPage.filter(({ kind }) => kind !== 'edit'));
       edits = edits.concat(inPage.filter(({ kind }) => kind === 'edit'));
-      if (later.length > MAX_LATER) from = Math.max(from, index - (index % INDEXED_MESSAGES));
+      if (later.length > MAX_LATER) from = start;
     }
     after = through;
   }
@@ -227,28 +244,47 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
 /** Reads one message with its latest edit applied. Undefined if it is not retained or does not exist. */
 export function* editedMessage(history: History, room: string, index: number): Work<EventRun | undefined> {
   const run = yield* messageAt(history, room, index);
-  return run && withEdits([run], yield* readIndex(history, indexKey(room, index), run.position, history.position))[0];
+  if (!run) return undefined;
+  const wanted = { edits: maskOf(index), others: 0n };
+  return withEdits([run], yield* readIndex(history, indexKey(room, index), run.position, history.position, wanted))[0];
 }
 
 /**
- * Reads the edits, reactions and replies in the index `key`, at positions in (after, through]. If they exceed the index's size
- * limits, only the latest are returned. Damaged data is skipped.
+ * Reads the wanted events in the index `key`, at positions in (after, through]: the latest edit of each message, whatever follows
+ * it, and the latest reactions and replies within the index's size limits. Damaged data is skipped.
  */
-export function* readIndex(history: History, key: string, after: number, through: number): Work<readonly EventRun[]> {
+export function* readIndex(
+  history: History,
+  key: string,
+  after: number,
+  through: number,
+  wanted = ALL_TARGETS,
+): Work<readonly EventRun[]> {
   const hash = hashOf(key);
   const runs: EventRun[] = [];
+  let { edits, others } = wanted;
+  const take = (run: EventRun) => {
+    const bit = maskOf(run.target ?? 0);
+    if (run.position <= after || run.position > through || !(bit & (run.kind === 'edit' ? edits : others))) return;
+    // Events arrive newest first, so any further edit of this message is an earlier one.
+    if (run.kind === 'edit') edits &= ~bit;
+    if (runs.push(run) >= MAX_INDEXED) others = 0n;
+  };
   const { sources } = history;
   const oldest = lowest(sources.length, (at) => (sources[at]?.through ?? 0) > after);
   for (const source of sources.slice(oldest).reverse()) {
+    if (!edits && !others) break;
     for (const part of (yield* unlessDamaged(history.open(source)))?.partsOf(key, hash) ?? []) {
-      for (let chunk = part.chunks - 1; chunk >= 0 && runs.length < MAX_INDEXED; chunk -= 1) {
-        runs.push(...((yield* unlessDamaged(part.read(chunk))) ?? []).flatMap(runsOf));
+      for (let chunk = part.chunks - 1; chunk >= 0; chunk -= 1) {
+        const held = part.targetsIn?.(chunk) ?? ALL_TARGETS;
+        if (held.edits & edits || held.others & others)
+          (yield* unlessDamaged(part.read(chunk)))?.flatMap(runsOf).reverse().forEach(take);
       }
     }
   }
   const index = new TargetIndex(key);
-  for (const run of runs.sort((a, b) => a.position - b.position)) if (run.position <= through) index.add(run);
-  return index.runs.filter(({ position }) => position > after);
+  for (const run of runs.reverse()) index.add(run);
+  return index.runs;
 }
 
 // ---- One event -----------------------------------------------------------------------------------------------------

@@ -17,12 +17,22 @@ import { Digest } from '../../chat/digest';
 import { ALL_MESSAGE_KINDS, replyIn, SEARCHED } from '../../chat/event-kinds';
 import { type EventRun, lastPositionOf, sliceRun } from '../../chat/events';
 import { lowest } from '../../lib/binary-search';
+import { addCount } from '../../lib/multimap';
 import { count, type Of, record, text } from '../../lib/schema';
 import { call, type Work } from '../journal/file-tasks';
 import { CHUNK_EXTRA_BYTES } from '../journal/storage';
-import { BLOCK_BYTES, BLOCK_EVENTS, type Block, BlockWriter, blocksIn, blocksOfRuns, writeBlock } from './block';
+import {
+  BLOCK_BYTES,
+  BLOCK_EVENTS,
+  type Block,
+  BlockWriter,
+  blocksIn,
+  blocksOfRuns,
+  runsOf,
+  writeBlock,
+} from './block';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
-import { asReply, indexKey, TargetIndex, threadKey } from './target-index';
+import { asReply, indexKey, isTargetIndex, TargetIndex, type Targets, targetsOf, threadKey } from './target-index';
 
 /** A chunk is closed once it reaches this size. Segments are always read in whole chunks. */
 export const CHUNK_BYTES = 16 * 1024;
@@ -55,6 +65,8 @@ export interface RoomPart {
   chunkWith(index: number): number;
   /** The position of a chunk's first event. For chunk 0 this is only a lower bound. */
   startOf(chunk: number): number;
+  /** For a target index: the messages that a chunk refers to, if that is known without reading it. */
+  targetsIn?(chunk: number): Targets | undefined;
   /** Reads the room's blocks in a chunk, in order. @throws HistoryError */
   read(chunk: number): Work<readonly Block[]>;
 }
@@ -65,6 +77,28 @@ export function hashOf(room: string): number {
 
 // ---- Reading -------------------------------------------------------------------------------------------------------
 
+/**
+ * Remembers which messages the large chunks of target indexes refer to, so that readers can skip them. It is filled when a chunk
+ * is written or first read, and holds no text.
+ */
+class TargetCache {
+  private readonly known = new Map<string, Targets>();
+
+  get(chunk: number, key: string): Targets | undefined {
+    return this.known.get(`${chunk} ${key}`);
+  }
+
+  add(chunk: number, blocks: readonly Block[]): void {
+    const sizes = new Map<string, number>();
+    for (const { room, bytes } of blocks) if (isTargetIndex(room)) addCount(sizes, room, bytes);
+    for (const [key, bytes] of sizes) {
+      // Most indexes are small, and are not worth the memory.
+      if (bytes < CHUNK_BYTES / 2 || this.get(chunk, key)) continue;
+      this.known.set(`${chunk} ${key}`, targetsOf(blocks.filter(({ room }) => room === key).flatMap(runsOf)));
+    }
+  }
+}
+
 /** An open segment. Its directory is in memory, which costs 8 bytes per room and 16 per chunk. */
 export class Segment {
   private readonly rooms: Uint32Array;
@@ -74,6 +108,7 @@ export class Segment {
   constructor(
     readonly info: SegmentInfo,
     directory: Uint8Array,
+    private readonly targets = new TargetCache(),
   ) {
     const reader = new ByteReader(directory);
     const [version, rooms] = [reader.word(), reader.word()];
@@ -122,13 +157,16 @@ export class Segment {
     const messagesBefore = (chunk: number) => messagesAt(this.table, CHUNK_WORDS * (first + chunk));
     const start = (chunk: number) => this.startOf(first + chunk) >>> 1;
     const readChunk = (chunk: number) => this.readChunks(first + chunk, 1);
+    const { targets } = this;
     return {
       chunks,
       chunkAt: (position) => lowest(chunks - 1, (chunk) => positionOf(chunk + 1) > position),
       chunkWith: (index) => lowest(chunks - 1, (chunk) => messagesBefore(chunk + 1) >= index),
       startOf: positionOf,
+      targetsIn: (chunk) => targets.get(first + chunk, room),
       *read(chunk) {
         const blocks = yield* readChunk(chunk);
+        if (isTargetIndex(room)) targets.add(first + chunk, blocks);
         let at = start(chunk);
         return blocks.filter((block, index) => {
           if (index > 0 && block.room !== blocks[index - 1]?.room) at += 1;
@@ -214,10 +252,10 @@ export class Events {
     }
   }
 
-  private eventsOf(room: string, isTargetIndex = false): RoomEvents {
+  private eventsOf(room: string, hasIndex = false): RoomEvents {
     const known = this.rooms.get(room);
     if (known) return known;
-    const [hash, index] = [hashOf(room), isTargetIndex ? new TargetIndex(room) : undefined];
+    const [hash, index] = [hashOf(room), hasIndex ? new TargetIndex(room) : undefined];
     const events = { room, hash, blocks: [], writer: new BlockWriter(), index, lastSearched: 0 };
     this.rooms.set(room, events);
     this.buckets[Math.floor((hash * BUCKETS) / 2 ** HASH_BITS)]?.push(events);
@@ -283,18 +321,21 @@ export function* keepSegment(
   { after, through }: Pick<SegmentInfo, 'after' | 'through'>,
   blocks: Iterable<Block>,
 ): Work<Segment> {
-  const { name, bytes } = yield* call('keep', 'history', after, chunksOf(after, blocks));
-  return yield* openSegment({ name, bytes, after, through });
+  const targets = new TargetCache();
+  const { name, bytes } = yield* call('keep', 'history', after, chunksOf(after, blocks, targets));
+  return new Segment({ name, bytes, after, through }, yield* call('readLast', name), targets);
 }
 
 /** Encodes a segment, directory last. The buffer is reused, so each chunk is valid only until the next is requested. */
-function* chunksOf(after: number, blocks: Iterable<Block>): Iterable<Uint8Array> {
+function* chunksOf(after: number, blocks: Iterable<Block>, targets: TargetCache): Iterable<Uint8Array> {
   const writer = new ByteWriter(2 * CHUNK_BYTES);
   const [rooms, table]: [number[], number[]] = [[], []];
   const withMessages = (value: number, messages: number) => [value * 256 + Math.floor(messages / 2 ** 32), messages];
   let last: Block | undefined;
   let offset = 0;
+  const inChunk: Block[] = [];
   const take = () => {
+    targets.add(table.length / CHUNK_WORDS - 1, inChunk.splice(0));
     offset += writer.length + CHUNK_EXTRA_BYTES;
     return writer.flush();
   };
@@ -306,6 +347,7 @@ function* chunksOf(after: number, blocks: Iterable<Block>): Iterable<Uint8Array>
       table.push(...withMessages(rooms.length + (isNew ? 0 : 1), messagesBefore), position - after, offset);
     }
     writeBlock(block, writer);
+    inChunk.push(block);
     last = block;
     if (writer.length >= CHUNK_BYTES) yield take();
   }

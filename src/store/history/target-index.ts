@@ -45,6 +45,30 @@ export function isIndex(key: string): boolean {
   return key.includes(SEPARATOR);
 }
 
+/** Whether `indexKey` made this key. */
+export function isTargetIndex(key: string): boolean {
+  return isIndex(key) && !key.includes(`${SEPARATOR}t`);
+}
+
+/** Two sets of messages in the range of one index, as bit masks: the targets of edits, and the targets of other events. */
+export interface Targets {
+  readonly edits: bigint;
+  readonly others: bigint;
+}
+
+/** The bit mask of the messages `from` to `to`, inclusive. They must be in the range of one index. */
+export function maskOf(from: number, to = from): bigint {
+  return ((1n << BigInt(to - from + 1)) - 1n) << BigInt(from % INDEXED_MESSAGES);
+}
+
+export const ALL_TARGETS: Targets = { edits: maskOf(0, INDEXED_MESSAGES - 1), others: maskOf(0, INDEXED_MESSAGES - 1) };
+
+export function targetsOf(runs: readonly EventRun[]): Targets {
+  const targets = { edits: 0n, others: 0n };
+  for (const { kind, target = 0 } of runs) targets[kind === 'edit' ? 'edits' : 'others'] |= maskOf(target);
+  return targets;
+}
+
 /** An in-memory index of the edits, reactions and replies to one range of a room's messages. */
 export class TargetIndex {
   private readonly byAuthor = new Map<number | string, EventRun[]>();

@@ -13,6 +13,7 @@ export class Store {
   readonly files = new Map<string, readonly Uint8Array[]>();
   /** How often it was read. */
   reads = 0;
+  bytesRead = 0;
 
   run<Result>(work: Work<Result>): Result {
     let step = work.next();
@@ -29,6 +30,7 @@ export class Store {
         return lengths.map((length) => {
           const chunk = this.chunkAt(name, offset);
           expect(chunk).toHaveLength(length);
+          this.bytesRead += length;
           offset += CHUNK_EXTRA_BYTES + length;
           return chunk;
         });

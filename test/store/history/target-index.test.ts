@@ -2,9 +2,16 @@
 
 import fc from 'fast-check';
 import { type ChatEvent, eventsOf, runOf } from '../../../src/chat/events';
-import { editedMessage, MAX_LATER, readPageWithLater } from '../../../src/store/history/reading';
+import { History } from '../../../src/store/history/history';
+import {
+  editedMessage,
+  MAX_LATER,
+  MAX_OTHER_BYTES,
+  type Page,
+  readPageWithLater,
+} from '../../../src/store/history/reading';
 import { readSegment, writeSegment } from '../../../src/store/history/segment';
-import { MAX_OF_AUTHOR } from '../../../src/store/history/target-index';
+import { MAX_INDEXED, MAX_OF_AUTHOR } from '../../../src/store/history/target-index';
 import { erase, filled, forget } from './store';
 
 class Room {
@@ -139,6 +146,64 @@ test('a page and a search have the latest text of a message, which no reactions 
   ]);
   expect(later.map(({ kind }) => kind)).not.toContain('edit');
   expect(store.run(editedMessage(history, pageOf(10, 10).room, 7))?.texts.at(0)).toBe('third');
+});
+
+const textsOf = ({ runs }: Page) => eventsOf(runs).flatMap(({ kind, text }) => (kind === 'message' ? text : []));
+
+test('a full index hides neither an edit nor the reactions to another message', () => {
+  const room = new Room().say(2).add({ kind: 'edit', target: 1, text: 'right' }).mark(2);
+  for (let left = MAX_INDEXED + 2000; left > 0; left -= 1) room.mark(1, 2 + (left % 70));
+  const { history, store } = filled(room.events, { every: 1000, late: 0 });
+  expect(store.run(editedMessage(history, 'lobby', 1))?.texts.at(0)).toBe('right');
+  expect(textsOf(store.run(readPageWithLater(history, pageOf(2, 1))))).toEqual(['right']);
+  expect(store.run(readPageWithLater(history, pageOf(3, 1))).later).toHaveLength(1);
+});
+
+test('earlier edits that are not erased cost a reader nothing, except once after a restart', () => {
+  const LONG = 40_000;
+  const room = new Room().say(4);
+  for (let at = 0; at < 120; at += 1) room.add({ kind: 'edit', target: 1 + (at % 2), text: `${at}`.padEnd(LONG) });
+  for (const target of [1, 2, 1, 2]) room.add({ kind: 'edit', target, text: 'short' });
+  const { history, store } = filled(room.events, { every: 4, late: 0 });
+  const restarted = new History(history.segments, history.position);
+  store.bytesRead = 0;
+  expect(store.run(editedMessage(restarted, 'lobby', 1))?.texts.at(0)).toBe('short');
+  expect(store.bytesRead).toBeLessThan(LONG);
+  store.run(editedMessage(restarted, 'lobby', 3));
+  for (const one of [history, restarted]) {
+    store.bytesRead = 0;
+    expect(store.run(editedMessage(one, 'lobby', 4))?.texts.at(0)).toBe('line 4');
+    expect(store.bytesRead).toBeLessThan(LONG);
+    const page = store.run(readPageWithLater(one, pageOf(Number.POSITIVE_INFINITY, 3)));
+    expect([textsOf(page), page.more]).toEqual([['short', 'line 3', 'line 4'], true]);
+    expect(store.bytesRead).toBeLessThan(MAX_OTHER_BYTES + 2 * LONG);
+  }
+});
+
+test('skipping long edits loses no message, latest text or reaction', () => {
+  const step = fc.tuple(fc.constantFrom(0, 0, 0, 0, 9), fc.nat(), fc.constantFrom(9, 9000, 65_000, 65_000), fc.nat());
+  const steps = fc.array(step, { minLength: 60, maxLength: 80 });
+  fc.assert(
+    fc.property(steps, fc.integer({ min: 5, max: 90 }), fc.integer({ min: 40, max: 200 }), (all, every, limit) => {
+      const room = new Room().say(1);
+      const latest = new Map<number, string>();
+      for (const [messages, at, length, marked] of all) {
+        const [target, text] = [1 + (at % room.say(messages).messages), `edit ${room.events.length}`];
+        room.add({ kind: 'edit', target, text: text.padEnd(length) }).mark(1 + (marked % room.messages));
+        latest.set(target, text);
+      }
+      const { history, store } = filled(room.events, { every, late: 1 });
+      const page = store.run(readPageWithLater(history, pageOf(Number.POSITIVE_INFINITY, limit)));
+      const texts = Array.from({ length: room.messages }, (_, at) => latest.get(at + 1) ?? `line ${at + 1}`);
+      expect([textsOf(page).map((text) => text.trim()), page.more]).toEqual([
+        texts.slice(-limit),
+        texts.length > limit,
+      ]);
+      const marks = room.events.filter(({ kind, target = 0 }) => kind === 'tags' && target > room.messages - limit);
+      expect(briefly(eventsOf(page.later))).toEqual(briefly(marks));
+    }),
+    { numRuns: 10 },
+  );
 });
 
 test('a message comes with the indexes of its replies', () => {
