@@ -38,6 +38,7 @@ export class ChatState extends PeopleState {
   private readonly tablesByClass: ReadonlyMap<TableClass, Table>;
 
   private readonly roomTable = new Map<string, EditableRoom>();
+  private readonly namedRoomTable = new Set<string>();
   /** Room keys by case-folded name, both current and former names (`namesOf`). */
   private readonly nameTable = new Map<string, string>();
   /** The keys of the rooms that new people start in. */
@@ -51,6 +52,8 @@ export class ChatState extends PeopleState {
 
   /** All rooms and conversations by key, in the order of creation. */
   readonly roomsByKey: ReadonlyMap<string, Room> = this.roomTable;
+  /** The keys of all rooms that are not conversations. */
+  readonly namedRooms: ReadonlySet<string> = this.namedRoomTable;
 
   constructor(tables: readonly TableClass[]) {
     super();
@@ -78,7 +81,7 @@ export class ChatState extends PeopleState {
     this.edited.rooms.push(added);
     addCount(this.foundedTable, room.founder, 1);
     this.indexRoom(room);
-    if (!isConversation(room.key)) return;
+    if (!isConversation(room.key)) return void this.namedRoomTable.add(room.key);
     addTo(this.numberedTable, conversationNumber(room.key), room.key);
     for (const person of new Set(conversationOf(room.key))) pushTo(this.conversationTable, person, room.key);
   }
@@ -88,6 +91,7 @@ export class ChatState extends PeopleState {
     const room = this.roomTable.get(key);
     invariant(room?.members.length === 0, 'a room must exist and have no members before it is removed');
     this.roomTable.delete(key);
+    this.namedRoomTable.delete(key);
     this.note(`no room ${key}`);
     for (const table of this.tables) table.onRoomRemoved?.(key);
     addCount(this.foundedTable, room.founder, -1);

@@ -362,7 +362,8 @@ export class ClientRequests {
     if (problem) this.sendError(client, id, 'bad-text', problem);
     const room = name === '' || problem ? '' : this.readable(client, id, name);
     if (room === undefined || problem) return done(0);
-    const { position, roomsByKey } = this.context.chat;
+    const { position, namedRooms } = this.context.chat;
+    const scanned = namedRooms.size + this.context.chat.conversations(person).length;
     let requestedAtMs = 0;
     const task = (): Find => {
       const { chat } = this.context;
@@ -374,7 +375,7 @@ export class ClientRequests {
     };
     this.indexer.find(task, (result) => {
       const cost =
-        SCAN_BYTES * roomsByKey.size + INDEX_BYTES_PER_MS * Math.min(this.context.nowMs() - requestedAtMs, MAX_PAID_MS);
+        SCAN_BYTES * scanned + INDEX_BYTES_PER_MS * Math.min(this.context.nowMs() - requestedAtMs, MAX_PAID_MS);
       if (!this.isOpen(client, session)) return done(cost);
       const { found, progress } = this.indexer.isOfThisLog(result.progress) ? result : { progress: NO_PROGRESS };
       const needed = Math.min(position, (query.before || Number.POSITIVE_INFINITY) - 1);

@@ -166,7 +166,8 @@ export class Indexer {
     if (position === source.through) this.segment = undefined;
     if (position === history.position && this.isChecked) this.addAtMs = nowMs + PAUSE_MS;
     const erasures = history.owed.map(({ stored }) => stored);
-    return { type: 'add', blocks, position, epoch: chat.epochs.at(position), erasures };
+    const hasMore = history.position - position >= FEW_EVENTS;
+    return { type: 'add', blocks, after, hasMore, position, epoch: chat.epochs.at(position), erasures };
   }
 
   /** A segment's blocks; undefined while loading. Caching by file name is safe, because a rewritten segment gets a new name. */

@@ -15,7 +15,9 @@ import type { SearchHit } from '../../store/search/tasks';
 /** The keys of the rooms and conversations that a person may read. The audit room is left out: it is searched only when named. */
 export function searchedRooms(chat: ChatState, person: PersonKey, onlyJoined: boolean): readonly string[] {
   if (onlyJoined) return [...(chat.people.get(person)?.rooms.keys() ?? [])];
-  return [...chat.roomsByKey.keys()].filter((key) => key !== AUDIT_ROOM && mayRead(chat, person, key));
+  return [...chat.namedRooms, ...chat.conversations(person)].filter(
+    (key) => key !== AUDIT_ROOM && mayRead(chat, person, key),
+  );
 }
 
 export interface Found {

@@ -2,6 +2,7 @@
  * The search index, in SQLite (ADR 40). It stores only the words and locations of messages, not their texts.
  *
  *   messages     one row per message, keyed by position
+ *   positions    finds a message by room and index. Keyed by FTS5 table first, so that adding leaves older pages alone
  *   words_FIRST  FTS5: the words of the messages from position FIRST on, and tokens for room, author, file and link
  *   parts        one row per FTS5 table
  *
@@ -18,28 +19,41 @@ import { fold } from '../../chat/names';
 import { withoutErased } from '../../chat/scrub';
 import { searchedText, termsOf, wordsOf } from '../../chat/search-words';
 import { blocksIn, runsOf } from '../history/block';
+import { FileChecksum, PAGE_BYTES } from './checksum';
 import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Progress, type SearchHit } from './tasks';
 
 /** The schema version. An index with a different version is rebuilt. */
-const VERSION = 2;
+const VERSION = 3;
 const FILE = 'index.db';
 /** After this time a search returns its partial results, so that other tasks are not starved. */
 const TURN_MS = 200;
+/** While the index catches up, a transaction takes about this many characters. Each commit rewrites pages of all active rooms. */
+const TRANSACTION_SIZE = 8 * 1024 * 1024;
+/** An edit counts as this many characters more than its text, because it waits in memory for the commit. */
+const EDIT_SIZE = 512;
+/** FTS5 collects words in this much memory before it writes them. With its default of 1 MB, most of its work is merging. */
+const HASH_BYTES = 8 * 1024 * 1024;
+/** A longer write-ahead log is copied to the database file. */
+const WAL_BYTES = 4 * 1024 * 1024;
 const LINK = /(?:https?:\/\/|\bwww\.)\S/i;
 
 // `secure_delete` overwrites deleted data. WAL mode needs exclusive locking here, because this build has no shared memory.
+// Automatic checkpoints would bypass the checksum.
 const SETTINGS = `
+  PRAGMA page_size = ${PAGE_BYTES}; PRAGMA wal_autocheckpoint = 0;
   PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
   PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY; PRAGMA cache_size = -4000;
   CREATE TEMP TABLE gone (position INTEGER PRIMARY KEY)`;
 const TABLES = `
   CREATE TABLE progress (log_id TEXT, position INTEGER, epoch TEXT, erased INTEGER);
-  CREATE TABLE rooms (id INTEGER PRIMARY KEY, key TEXT UNIQUE);
+  CREATE TABLE rooms (id INTEGER PRIMARY KEY, key TEXT);
   CREATE TABLE messages (position INTEGER PRIMARY KEY, room, message_index, author, nick, time, file);
-  CREATE INDEX messages_of_room ON messages (room, message_index);
+  CREATE TABLE positions (part INTEGER, room, message_index, position INTEGER,
+    PRIMARY KEY (part, room, message_index, position)) WITHOUT ROWID;
   CREATE TABLE parts (first INTEGER PRIMARY KEY, size, earliest, latest);
   INSERT INTO progress VALUES ('', 0, '', 0);
   PRAGMA user_version = ${VERSION}`;
+const POSITIONS_IN_ROOM = 'SELECT position FROM positions WHERE part IN (SELECT first FROM parts) AND room = ?';
 
 export interface DatabaseOptions {
   /** The folder of the index file, or undefined for an in-memory index. */
@@ -78,7 +92,7 @@ export class IndexDatabase {
       if (task.type === 'clear') this.delete();
       this.opened ??= new OpenIndex(this.options);
       const found = this.opened.run(task);
-      return { progress: this.opened.progress, isChecked: this.opened.unchecked.length === 0, ...(found && { found }) };
+      return { progress: this.opened.progress, isChecked: this.opened.isChecked, ...(found && { found }) };
     } catch (error) {
       attempt(() => this.delete());
       return {
@@ -111,8 +125,12 @@ function attempt(act: () => void): void {
 
 class OpenIndex {
   progress: Progress;
-  /** The tables that existed when the index was opened and have not been checked for damage yet. */
-  readonly unchecked: string[];
+  isChecked = false;
+  /** The tables that SQLite has yet to check for damage. That is slow, so it is done only if the file has no checksum. */
+  private readonly unchecked: string[];
+  private readonly checksum: FileChecksum | undefined;
+  /** The open transaction, which has added the events after the position `after`. */
+  private batch: { readonly after: number; readonly edits: ChatEvent[]; size: number } | undefined;
   private readonly db: Database;
   private readonly statements = new Map<string, Statement>();
   private readonly rooms: Map<string, number>;
@@ -120,7 +138,9 @@ class OpenIndex {
   private readonly parts: Part[];
 
   constructor(private readonly options: DatabaseOptions) {
-    this.db = new Database(options.folder === undefined ? ':memory:' : fileIn(options.folder));
+    const file = options.folder === undefined ? undefined : fileIn(options.folder);
+    this.checksum = file === undefined ? undefined : new FileChecksum(file);
+    this.db = new Database(file ?? ':memory:');
     try {
       this.db.exec(SETTINGS);
       const version = this.db.get('PRAGMA user_version')?.user_version;
@@ -132,7 +152,10 @@ class OpenIndex {
         this.rows<{ id: number; key: string }>('SELECT * FROM rooms').map(({ id, key }) => [key, id]),
       );
       this.parts = this.rows<Part>('SELECT * FROM parts ORDER BY first');
-      this.unchecked = this.parts.length === 0 ? [] : ['rooms', 'messages', ...this.parts.map(tableOf)];
+      const isEmpty = this.parts.length === 0;
+      this.unchecked =
+        isEmpty || this.checksum?.isKnown ? [] : ['rooms', 'messages', 'positions', ...this.parts.map(tableOf)];
+      if (isEmpty) this.check();
     } catch (error) {
       attempt(() => this.close());
       throw error;
@@ -140,6 +163,7 @@ class OpenIndex {
   }
 
   run(task: IndexTask): IndexResult['found'] {
+    if (task.type !== 'add') this.commitBatch();
     switch (task.type) {
       case 'look':
         return;
@@ -148,10 +172,10 @@ class OpenIndex {
       case 'clear':
         return void this.change(task.progress, () => {});
       case 'add':
-        return void this.change({ position: task.position, epoch: task.epoch }, () => this.add(task));
+        return void this.add(task);
       case 'erase':
         this.change({ erased: task.round }, () => this.erase(task.erasure));
-        return void this.db.exec('PRAGMA wal_checkpoint(TRUNCATE)');
+        return void this.checkpoint();
       case 'find':
         return this.find(task);
     }
@@ -159,6 +183,11 @@ class OpenIndex {
 
   close(): void {
     for (const statement of this.statements.values()) attempt(() => statement.finalize());
+    // SQLite's own checkpoint on closing would bypass the checksum.
+    attempt(() => {
+      if (this.batch) this.db.exec('ROLLBACK');
+      this.checkpoint();
+    });
     this.db.close();
   }
 
@@ -166,23 +195,36 @@ class OpenIndex {
     const table = this.unchecked.pop();
     const verdict = table === undefined ? 'ok' : this.db.get(`PRAGMA quick_check(${table})`)?.quick_check;
     if (verdict !== 'ok') throw new Error(`the search index's table ${table} is damaged`);
+    if (this.unchecked.length > 0) return;
+    this.checksum?.verify();
+    this.isChecked = true;
   }
 
   /** Runs `act` and updates the stored progress in one transaction. */
   private change(more: Partial<Progress>, act: () => void): void {
-    const { logId, position, epoch, erased } = { ...this.progress, ...more };
     this.db.exec('BEGIN');
     act();
+    this.progress = { ...this.progress, ...more };
+    this.commit();
+  }
+
+  private commit(): void {
+    const { logId, position, epoch, erased } = this.progress;
     this.execute('UPDATE progress SET log_id = ?, position = ?, epoch = ?, erased = ?', logId, position, epoch, erased);
     this.db.exec('COMMIT');
-    this.progress = { logId, position, epoch, erased };
+    if (this.checksum && this.checksum.walBytes > WAL_BYTES) this.checkpoint();
+  }
+
+  private checkpoint(): void {
+    this.checksum?.update(() => this.db.exec('PRAGMA wal_checkpoint(TRUNCATE)'));
   }
 
   // ---- Adding -------------------------------------------------------------------------------------------------------
 
   /** Inserts messages in position order and applies edits last, because FTS5 is slow when row IDs decrease. */
-  private add({ blocks, position: through, erasures }: Extract<IndexTask, { type: 'add' }>): void {
-    const after = this.progress.position;
+  private add(task: Extract<IndexTask, { type: 'add' }>): void {
+    const { blocks, after, position: through, epoch, erasures } = task;
+    if (after !== this.progress.position) return;
     const runs = blocksIn(blocks).flatMap((block) =>
       runsOf(block).filter((run) => SEARCHED.has(run.kind) && lastPositionOf(run) > after && run.position <= through),
     );
@@ -193,16 +235,40 @@ class OpenIndex {
     const events = eventsOf(kept)
       .filter(({ position }) => position > after && position <= through)
       .sort((a, b) => a.position - b.position);
-    const { length } = this.parts;
+    if (!this.batch) this.db.exec('BEGIN');
+    this.batch ??= { after, edits: [], size: 0 };
     for (const event of events)
       if (ALL_MESSAGE_KINDS.has(event.kind) && event.kind !== 'deleted' && event.kind !== 'lost')
-        this.addMessage(event);
-    for (const event of events) if (event.kind === 'edit') this.edit(event);
-    for (const { first, size, earliest, latest } of this.parts.slice(Math.max(0, length - 1)))
-      this.execute('REPLACE INTO parts VALUES (?, ?, ?, ?)', first, size, earliest, latest);
+        this.batch.size += this.addMessage(event);
+    for (const edit of events.filter(({ kind }) => kind === 'edit')) {
+      this.batch.edits.push(edit);
+      this.batch.size += EDIT_SIZE + edit.text.length;
+    }
+    this.progress = { ...this.progress, position: through, epoch };
+    if (!task.hasMore || this.batch.size >= TRANSACTION_SIZE) this.commitBatch();
   }
 
-  private addMessage({ kind, position, room: key, index, author, nick, time, text, details }: ChatEvent): void {
+  private commitBatch(): void {
+    if (!this.batch) return;
+    const { after, edits } = this.batch;
+    this.parts.forEach(({ first, size, earliest, latest }, at) => {
+      const end = this.parts[at + 1]?.first ?? Number.MAX_SAFE_INTEGER;
+      if (end <= after) return;
+      this.execute('REPLACE INTO parts VALUES (?, ?, ?, ?)', first, size, earliest, latest);
+      // The rows are sorted so that each page is written once, however small the cache is.
+      this.execute(
+        `INSERT OR IGNORE INTO positions SELECT ?, room, message_index, position FROM messages
+         WHERE position >= ? AND position < ? ORDER BY room, message_index`,
+        ...[first, Math.max(first, after + 1), end],
+      );
+    });
+    for (const edit of edits) this.edit(edit);
+    this.commit();
+    this.batch = undefined;
+  }
+
+  /** @returns the number of characters indexed */
+  private addMessage({ kind, position, room: key, index, author, nick, time, text, details }: ChatEvent): number {
     const { file }: { readonly file?: { readonly name: string } } = (details && decodeDetails(kind, details)) || {};
     const row = { position, room: this.idOf(key), author, nick: hashOf(nick), file: file?.name ?? null };
     this.execute(
@@ -221,12 +287,13 @@ class OpenIndex {
     part.size += words.length;
     part.earliest = Math.min(part.earliest, time);
     part.latest = Math.max(part.latest, time);
+    return words.length;
   }
 
   /** @returns the table that has the message, if any does */
   private edit({ room, target = 0, text }: Pick<ChatEvent, 'room' | 'target' | 'text'>): Part | undefined {
     const [row] = this.rows<Row>(
-      'SELECT * FROM messages WHERE room = ? AND message_index = ?',
+      `SELECT * FROM messages WHERE position = (${POSITIONS_IN_ROOM} AND message_index = ?)`,
       this.idOf(room),
       target,
     );
@@ -250,7 +317,8 @@ class OpenIndex {
     if (last && last.size < this.options.partSize) return last;
     const part = { first: position, size: 0, earliest: time, latest: time };
     this.db.exec(`CREATE VIRTUAL TABLE ${tableOf(part)}
-      USING fts5(words, content = '', contentless_delete = 1, tokenize = "ascii tokenchars '#@=!'")`);
+      USING fts5(words, content = '', contentless_delete = 1, tokenize = "ascii tokenchars '#@=!'");
+      INSERT INTO ${tableOf(part)} (${tableOf(part)}, rank) VALUES ('hashsize', ${HASH_BYTES})`);
     this.parts.push(part);
     return part;
   }
@@ -263,13 +331,19 @@ class OpenIndex {
     const note = (where: string, ...values: number[]) =>
       this.execute(`INSERT OR IGNORE INTO gone SELECT position FROM messages WHERE ${where}`, ...values);
     for (const { position } of messages) note('position = ?', position);
-    for (const { room, to } of floors) note('room = ? AND message_index <= ?', this.rooms.get(room) ?? 0, to.index);
+    for (const { room, to } of floors)
+      note(`position IN (${POSITIONS_IN_ROOM} AND message_index <= ?)`, this.rooms.get(room) ?? 0, to.index);
     for (const { author, through } of authors) note('author = ? AND position <= ?', author, through);
     this.parts.forEach((part, at) => {
       const [table, end] = [tableOf(part), this.parts[at + 1]?.first ?? Number.MAX_SAFE_INTEGER];
       const inTable = 'SELECT position FROM gone WHERE position >= ? AND position < ?';
       if (this.execute(`DELETE FROM ${table} WHERE rowid IN (${inTable})`, part.first, end) > 0 || edited.has(part))
         this.db.exec(`INSERT INTO ${table} (${table}) VALUES ('optimize')`);
+      this.execute(
+        `DELETE FROM positions WHERE part = ? AND (room, message_index, position) IN
+           (SELECT room, message_index, position FROM messages WHERE position IN (${inTable}))`,
+        ...[part.first, part.first, end],
+      );
     });
     this.db.exec('DELETE FROM messages WHERE position IN gone; DELETE FROM gone');
   }
@@ -279,8 +353,16 @@ class OpenIndex {
   private find(task: Find): IndexResult['found'] {
     const { since, before, limit } = task;
     const until = task.until || Number.MAX_SAFE_INTEGER;
-    const keys = new Map(task.rooms.flatMap((key) => (this.rooms.has(key) ? [[this.idOf(key), key] as const] : [])));
-    const [rooms, match] = [JSON.stringify([...keys.keys()]), matchOf(task, [...keys.keys()])];
+    const keys = new Map<number, string>();
+    // The filter has one byte for each room ID. From a list, SQLite would build a temporary index in each query.
+    const rooms = new Uint8Array(this.rooms.size);
+    for (const key of task.rooms) {
+      const id = this.rooms.get(key);
+      if (id === undefined) continue;
+      keys.set(id, key);
+      rooms[id - 1] = 1;
+    }
+    const match = matchOf(task, [...keys.keys()]);
     const endMs = this.options.nowMs() + TURN_MS;
     const places: SearchHit[] = [];
     for (const part of keys.size === 0 ? [] : this.parts.toReversed()) {
@@ -289,7 +371,7 @@ class OpenIndex {
       const rows = this.rows<SearchHit & { id: number }>(
         `SELECT position, room AS id, message_index AS messageIndex FROM ${table} CROSS JOIN messages ON position = ${table}.rowid
          WHERE ${table} MATCH ? AND ${table}.rowid < CAST(? AS INTEGER) AND time >= ? AND time < ?
-           AND +room IN (SELECT value FROM json_each(?))
+           AND substr(?, room, 1) = x'01'
          ORDER BY ${table}.rowid DESC LIMIT ?`,
         ...[match, before, since, until, rooms, limit - places.length],
       );

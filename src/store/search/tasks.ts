@@ -30,7 +30,7 @@ export interface Find extends Omit<ParsedQuery, 'room' | 'onlyJoined'> {
 export type IndexTask =
   /** Changes nothing, and just returns the progress. */
   | { readonly type: 'look' }
-  /** Checks the next table of the index for damage. */
+  /** Takes the next step in checking the index for damage. */
   | { readonly type: 'check' }
   /** Deletes the index and starts an empty one. */
   | { readonly type: 'clear'; readonly progress: Progress }
@@ -38,6 +38,10 @@ export type IndexTask =
   | {
       readonly type: 'add';
       readonly blocks: Uint8Array;
+      /** The task is ignored unless the index is at this position. It falls back if its thread ends before a commit. */
+      readonly after: number;
+      /** Whether another `add` is about to follow, so that the commit can wait. */
+      readonly hasMore: boolean;
       readonly position: number;
       readonly epoch: string;
       readonly erasures: readonly StoredErasure[];

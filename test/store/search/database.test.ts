@@ -1,7 +1,8 @@
 /** The index on a real disk: what is left in its files, and what it makes of damaged ones. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { Database } from 'node-sqlite3-wasm';
 import { Erasure, type StoredErasure } from '../../../src/chat/erasure';
 import { runOf } from '../../../src/chat/events';
 import { NO_SESSION } from '../../../src/chat/ids';
@@ -23,7 +24,7 @@ let nowMs = () => 0;
 
 const open = () => new IndexDatabase({ folder, partSize: 20_000, nowMs: () => nowMs() });
 
-function add(from: number, to: number, erasures: readonly StoredErasure[] = []): void {
+function add(from: number, to: number, erasures: readonly StoredErasure[] = [], hasMore = false): void {
   const events = new Events(from - 1);
   for (let index = from; index <= to; index += 1) {
     const who = { session: NO_SESSION, nick: 'ann', author: 1 + (index % 10), seq: index };
@@ -40,11 +41,30 @@ function add(from: number, to: number, erasures: readonly StoredErasure[] = []):
       }),
     );
   }
-  database.run({ type: 'add', blocks: encodeBlocks(events.searchedAfter(0)), position: to, epoch: '', erasures });
+  const blocks = encodeBlocks(events.searchedAfter(0));
+  database.run({ type: 'add', blocks, after: from - 1, hasMore, position: to, epoch: '', erasures });
 }
 
 function find(text: string, before = 1e9) {
   return database.run({ ...ANYTHING, type: 'find', text, rooms: ['lobby'], author: 0, before, limit: MESSAGES });
+}
+
+/** Copies the files as a kill would leave them now. @returns a function that continues from that copy */
+function kill(): () => void {
+  const copy = `${folder}+`;
+  cpSync(folder, copy, { recursive: true });
+  return () => {
+    database.close();
+    rmSync(folder, { recursive: true });
+    folder = copy;
+    database = open();
+  };
+}
+
+function check() {
+  let [result, steps] = [database.run({ type: 'look' }), 0];
+  for (; !result.isChecked; steps += 1) result = database.run({ type: 'check' });
+  return { ...result, steps };
 }
 
 beforeEach(() => {
@@ -55,7 +75,7 @@ beforeEach(() => {
 });
 afterEach(() => {
   database.close();
-  rmSync(folder, { recursive: true });
+  rmSync(folder, { recursive: true, force: true });
 });
 
 const floor = (index: number) => ({ position: index, index });
@@ -108,16 +128,67 @@ test('the next process goes on where a killed one was', () => {
   expect(find(wordOf(5))).toMatchObject({ progress: { position: MESSAGES }, found: { places: [{ messageIndex: 5 }] } });
 });
 
-test.each([0, 0.5, 0.9])('damage at %d of the file is found, and leaves an empty index', (share) => {
+test.each([
+  ['a shutdown', () => database.close()],
+  ['a kill', () => kill()()],
+])('after %s, the checksum is the only check', (_, restart) => {
+  database.run({ type: 'erase', erasure: new Erasure().stored, round: 9 });
+  add(MESSAGES + 1, MESSAGES + 500);
+  restart();
+  expect(check()).toMatchObject({ steps: 1, progress: { position: MESSAGES + 500 } });
+});
+
+test('after a kill during a checkpoint, the index is kept, and its tables are checked once', () => {
+  const { exec } = Database.prototype;
+  let restart = () => {};
+  const spy = jest.spyOn(Database.prototype, 'exec').mockImplementation(function (this: Database, sql) {
+    exec.call(this, sql);
+    if (sql.includes('wal_checkpoint')) restart = kill();
+  });
   database.close();
+  spy.mockRestore();
+  restart();
+  expect(check().steps).toBeGreaterThan(3);
+  database.close();
+  expect(check()).toMatchObject({ steps: 1, progress: { position: MESSAGES } });
+});
+
+test('one letter that changes while the index is open is found after a clean shutdown', () => {
+  database.run({ type: 'erase', erasure: new Erasure().stored, round: 9 });
+  const file = path.join(folder, 'index.db');
+  writeFileSync(file, readFileSync(file, 'latin1').replace('lobby', 'hobby'), 'latin1');
+  add(MESSAGES + 1, MESSAGES + 5);
+  database.close();
+  expect(check()).toMatchObject({ progress: NO_PROGRESS, failure: expect.stringContaining('damaged') });
+});
+
+test('losing an open transaction leaves no gap', () => {
+  add(MESSAGES + 1, MESSAGES + 5, [], true);
+  kill()();
+  add(MESSAGES + 6, MESSAGES + 9);
+  expect(check().progress.position).toBe(MESSAGES);
+});
+
+test('an erasure reaches the messages of an open transaction, in all its tables', () => {
+  add(MESSAGES + 1, 2000, [], true);
+  add(2001, 3000, [], true);
+  const floors = [{ room: 'lobby', from: floor(0), to: floor(2999) }];
+  database.run({ type: 'erase', erasure: { ...new Erasure().stored, floors }, round: 9 });
+  expect(find('all').found?.places).toMatchObject([{ messageIndex: 3000 }]);
+  expect([MESSAGES + 1, 2999, 3000].map((index) => filesWith(folder, endOf(index)).length)).toEqual([0, 0, 1]);
+});
+
+const DAMAGES = [0, 0.5, 0.9].flatMap((share) => [true, false].map((hasSum) => [share, hasSum] as const));
+
+test.each(DAMAGES)('damage at %d of the file is found, and leaves an empty index (checksum: %s)', (share, hasSum) => {
+  database.close();
+  if (!hasSum) rmSync(path.join(folder, 'index.db.sum'));
   const file = path.join(folder, 'index.db');
   const bytes = readFileSync(file);
   const at = 4096 * Math.floor((share * bytes.length) / 4096);
   writeFileSync(file, bytes.fill(0x55, at, at + 8192));
   database = open();
-  let result = database.run({ type: 'look' });
-  while (!result.isChecked) result = database.run({ type: 'check' });
-  expect(result).toMatchObject({ progress: NO_PROGRESS, failure: expect.any(String) });
+  expect(check()).toMatchObject({ progress: NO_PROGRESS, failure: expect.any(String) });
   add(1, 5);
   expect(find('all').found?.places).toHaveLength(5);
 });
