@@ -6,7 +6,8 @@ import { DEFAULT_LIMITS } from '../../src/config/limits';
 import { loadConfig } from '../../src/config/load';
 import type { ClusterConfig } from '../../src/config/schema';
 import { seededRandom } from '../../src/lib/prng';
-import { keyText, type Signer } from '../../src/lib/signer';
+import { keyOfSeed, signerOfKey } from '../../src/lib/secret-keys';
+import { KEY_BYTES, keyText, type Signer } from '../../src/lib/signer';
 import type { Transport } from '../../src/protocol/transport/transport';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
 import { clientsOf, type NewClient } from './client';
@@ -69,6 +70,8 @@ export class BenchCluster extends RealCluster {
   }: ClusterSettings): Promise<BenchCluster> {
     const cluster = new BenchCluster();
     const people = Array.from({ length: PEOPLE }, newSigner);
+    // The first client's key is the same in every run, so that generated data can be used again.
+    people[1] = signerOfKey(keyOfSeed(new Uint8Array(KEY_BYTES)));
     const unlimited = people.map(({ key }) => keyText(key));
     const { adminFlag, anonymousSetting } = initNamesOf(cluster.bin);
     await cluster.init(servers, balancers, `--storage=${storage}`, `${adminFlag}=${unlimited[0]}`);

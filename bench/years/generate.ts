@@ -17,6 +17,8 @@ export const MB = 2 ** 20;
 export const LOBBY = 'lobby';
 /** At every size, these rooms have `PAGE` messages spread over the whole history. Those of the second are replies to its first. */
 export const [QUIET_ROOM, THREAD_ROOM] = ['quiet', 'thread'];
+/** This room has `PAGE` messages at the start of the history, and none later. */
+export const DEAD_ROOM = 'dead';
 export const PAGE = 50;
 /** Only the oldest message has this word. */
 export const RARE_WORD = 'tulip4711';
@@ -36,9 +38,9 @@ export async function generate(filling: Filling, size: Size, firstKey: string): 
   const roomsOf: string[][] = [];
   for (let person = 0; person < size.people; person += 1) {
     const own = new Set<string>();
-    while (own.size < Math.min(size.rooms, person === 0 ? 197 : 24)) own.add(`room-${pick(size.rooms)}`);
+    while (own.size < Math.min(size.rooms, person === 0 ? 196 : 24)) own.add(`room-${pick(size.rooms)}`);
     roomsOf.push([...own]);
-    if (person === 0) filling.addPerson(person, [LOBBY, QUIET_ROOM, THREAD_ROOM, ...own], firstKey);
+    if (person === 0) filling.addPerson(person, [LOBBY, QUIET_ROOM, THREAD_ROOM, DEAD_ROOM, ...own], firstKey);
     else filling.addPerson(person, [LOBBY, ...own]);
     if (filling.isSegmentDue) await filling.writeSegment();
   }
@@ -66,6 +68,7 @@ async function talk(
       ? { type: 'direct', nick: nickOf((person + 1 + pick(4)) % people), kind: 'message', text: newText() }
       : say(pick(200) === 0 ? LOBBY : roomOf(person));
   filling.post(0, say(THREAD_ROOM, RARE_WORD));
+  filling.post(0, ...Array.from({ length: PAGE }, () => say(DEAD_ROOM)));
   for (let said = 0, files = 0, replies = 0; said < messages; ) {
     const authors = Array.from({ length: Math.min(ROUND_MESSAGES, messages - said) }, () => pick(people));
     filling.apply(...authors.map((person) => filling.group(person, newMessage(person))));

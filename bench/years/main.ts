@@ -20,6 +20,7 @@ const { against, ...settings } = new Command('bench:years')
   .option('--rooms <n>', 'rooms', atLeast(1), 5000)
   .option('--files-mb <n>', 'megabytes of stored files', atLeast(0), 2000)
   .option('--upload-mb <n>', 'megabytes of the measured upload', atLeast(1), 100)
+  .option('--data <dir>', "keep this build's generated data there, and reuse it; on the disk of the temporary folder")
   .option('--against <commit>', 'measure that commit too, and print the ratios')
   .parse()
   .opts<Settings & { against?: string }>();
@@ -28,8 +29,8 @@ endWith(run());
 
 async function run(): Promise<void> {
   if (against) progress(`building ${against}`);
-  const there = against ? await measure(built(commitOf(against))) : undefined;
-  const here = await measure(ROOT);
+  const there = against ? await measure(built(commitOf(against)), { ...settings, data: undefined }) : undefined;
+  const here = await measure(ROOT, settings);
   const width = Math.max(...Array.from(here.keys(), (name) => name.length));
   const columns = [' '.repeat(width), 'this build', ...(against ? [against.padStart(8), 'ratio'] : [])];
   const rows = Array.from(here, ([name, value]) => {
@@ -45,9 +46,9 @@ async function run(): Promise<void> {
   );
 }
 
-async function measure(root: string): Promise<ReadonlyMap<string, number>> {
+async function measure(root: string, given: Settings): Promise<ReadonlyMap<string, number>> {
   const figures = new Map<string, number>();
-  const side = fork(path.join(__dirname, 'side.ts'), [root, JSON.stringify(settings)]);
+  const side = fork(path.join(__dirname, 'side.ts'), [root, JSON.stringify(given)]);
   side.on('message', (figure: Figure) => figures.set(...figure));
   const [status] = await once(side, 'close');
   if (status === 0) return figures;

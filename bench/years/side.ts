@@ -1,5 +1,6 @@
 /** Measures one build, with that build's own data format, servers and client. Runs as a child of main.ts, and sends it each figure. */
 import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChatSession } from '../../src/client/session/chat-session';
@@ -12,9 +13,9 @@ import type { BenchCluster } from '../lib/cluster';
 import { endWith, progress } from '../lib/command';
 import { quantile } from '../lib/figures';
 import { cpuMsOf, isBusy, residentMbOf, sizeMbOf, writtenBytesOf } from '../lib/usage';
-import { generate, LOBBY, MB, PAGE, QUIET_ROOM, RARE_WORD, type Size, say, THREAD_ROOM } from './generate';
+import { DEAD_ROOM, generate, LOBBY, MB, PAGE, QUIET_ROOM, RARE_WORD, type Size, say, THREAD_ROOM } from './generate';
 
-export type Settings = Size & { readonly uploadMb: number };
+export type Settings = Size & { readonly uploadMb: number; readonly data?: string | undefined };
 export type Figure = readonly [name: string, value: number];
 
 /** The room of everything that is posted during the measurement. */
@@ -40,8 +41,14 @@ endWith(run());
 async function run(): Promise<void> {
   cluster = await build.BenchCluster.create({ servers: 3, storage: 'disk' });
   try {
-    const folder = path.join(cluster.folder, 'generated');
-    await generate(await Filling.begin(build, cluster.config, folder), settings, cluster.firstKey);
+    const { data = cluster.folder, messages, people, rooms, filesMb } = settings;
+    const folder = path.resolve(data, `generated-${messages}-${people}-${rooms}-${filesMb}`);
+    if (!existsSync(folder)) {
+      const unfinished = path.join(cluster.folder, 'generating');
+      mkdirSync(data, { recursive: true });
+      await generate(await Filling.begin(build, cluster.config, unfinished), settings, cluster.firstKey);
+      renameSync(unfinished, folder);
+    }
     // The folder has a snapshot already, so `fill` only gives its files to the servers.
     await build.fill(cluster.config, { folder, messages: 0, size: 0, rooms: 0, progress });
     await Promise.race([measure(), cluster.broken]);
@@ -96,6 +103,7 @@ async function measureQueries(reader: ChatSession): Promise<void> {
     ['search in all rooms', 1, { type: 'search', room: '', text: RARE_WORD, before: 0, limit: 20 }],
     ['opening a busy room', PAGE, { type: 'history', room: LOBBY, before: 0, limit: PAGE }],
     ['opening a quiet room', PAGE, { type: 'history', room: QUIET_ROOM, before: 0, limit: PAGE }],
+    ['opening a long dead room', PAGE, { type: 'history', room: DEAD_ROOM, before: 0, limit: PAGE }],
     ['opening a thread', PAGE, { type: 'thread', room: THREAD_ROOM, index: 1 }],
     ['opening the inbox', MENTIONS, { type: 'inbox' }],
   ] as const satisfies readonly (readonly [string, number, Query])[];

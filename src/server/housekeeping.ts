@@ -11,6 +11,7 @@ import type { Ballot } from '../paxos/ballot';
 import { encodeEntry } from '../protocol/wire/batch';
 import type { Assignment } from '../protocol/wire/frames';
 import type { ServerContext } from './context';
+import { Preload } from './disk/preload';
 import { LegacyMentionScan } from './legacy-mentions';
 
 /** The maximum number of sessions whose online status is corrected in one pass. */
@@ -33,9 +34,11 @@ export class Housekeeping {
   private missed = new Map<string, number>();
 
   private readonly legacyMentions: LegacyMentionScan;
+  private readonly preload: Preload;
 
   constructor(private readonly context: ServerContext) {
     this.legacyMentions = new LegacyMentionScan(context);
+    this.preload = new Preload(context);
     this.touchDueMs = this.context.nowMs() + context.options.limits.server.touchMs;
   }
 
@@ -46,6 +49,7 @@ export class Housekeeping {
     if (now >= this.touchDueMs) this.touch(now);
     this.unassignDisconnected(now);
     this.legacyMentions.tick(now);
+    this.preload.tick();
   }
 
   /** Call on a leader change. The first leader of a new cluster proposes the log ID; any later log ID entry is ignored. */

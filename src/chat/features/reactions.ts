@@ -62,7 +62,20 @@ const reaction = event('reaction', {
       }),
 });
 
-export const reactions = feature({ commands: [react], events: [reaction] });
+type Incomplete = { readonly incomplete?: true };
+const MISSING = 'some reactions, replies or edits may be missing';
+
+/** The history adds this event to a message if a limit or a damaged file hides events about it. */
+const incomplete = event('incomplete', {
+  format: ({ target }) => `message ${target}: ${MISSING}`,
+  onTarget: (_: Incomplete): Incomplete => ({ incomplete: true }),
+  badges: (message: Incomplete) => (message.incomplete ? [{ label: MISSING, title: MISSING, isOwn: false }] : []),
+});
+
+/** In a page of the history, this event stands for those that did not fit between the messages. Never stored. */
+const omitted = event('omitted', { format: () => 'some earlier joins and other events are not shown' });
+
+export const reactions = feature({ commands: [react], events: [reaction, incomplete, omitted] });
 
 function withReaction(all: readonly Reaction[], emoji: string, who: Who): readonly Reaction[] {
   const own = all.filter(({ by }) => by.some((one) => isSamePerson(one, who)));

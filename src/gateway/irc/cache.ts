@@ -7,7 +7,7 @@ import { sha256 } from '#crypto';
 import type { PersonRow } from '../../chat/features/membership';
 import { fold } from '../../chat/names';
 import type { RoomEvent } from '../../client/session/events';
-import { setBounded } from '../bounded-map';
+import { setBounded } from '../../lib/bounded-map';
 
 /** The details that an IRC client has given about its user. */
 export interface Profile {

@@ -3,7 +3,7 @@
 import { createHmac } from 'node:crypto';
 import { systemClock } from '../../lib/machine';
 import type { DuePush } from '../../protocol/wire/pushes';
-import { setBounded } from '../bounded-map';
+import { setBounded } from '../../lib/bounded-map';
 import { INTERNET, type Network, NotPublic, postToPublic } from './public-https';
 import type { Delivery } from './sender';
 

@@ -8,7 +8,7 @@
  * The log alone determines when a checkpoint is due and what its files contain, so all servers write identical files. One is due
  * whenever the total size of all rounds passes a multiple of `snapshotBytes`. A round's size is that of its value, or more if it
  * caused much work. Snapshots store the total, so counting resumes after a restart. A checkpoint is also due at each erasure. Its
- * segment is then not full, and the next checkpoint extends it.
+ * segment is then not full, and is merged with those of later checkpoints.
  *
  * Files are written in small steps while the server keeps serving. Two snapshots are kept, so that a peer that is slightly behind
  * can still fetch the rounds it lacks. No snapshot from before the last erasure is kept.
@@ -18,7 +18,7 @@
 import { Erasure, type LastErasure, NEVER_ERASED } from '../../chat/erasure';
 import type { SnapshotWalk } from '../../chat/snapshot';
 import { checkSnapshot, type Snapshot, snapshotChunks } from '../../store/data-folder/snapshot-file';
-import { rewrite } from '../../store/history/erasing';
+import { rewrite, startOfMerge } from '../../store/history/erasing';
 import type { History } from '../../store/history/history';
 import { type Events, type SegmentInfo, writeSegment } from '../../store/history/segment';
 import { call, type Work } from '../../store/journal/file-tasks';
@@ -48,6 +48,8 @@ interface Checkpoint {
   events: Events | undefined;
   /** Whether the checkpoint is due because of the log's size, rather than only for an erasure. */
   readonly isFull: boolean;
+  /** Whether servers of 0.2.0 must get the same files. They merge all segments after `since` at every checkpoint. */
+  readonly isLegacy: boolean;
   /** The event position of the previous checkpoint that was due to the log's size. */
   readonly since: number;
   /** The erasure that this checkpoint must carry out, if any. */
@@ -138,7 +140,7 @@ export class Checkpoints {
     const isFull = Math.floor(before / snapshotBytes) < Math.floor(this.size / snapshotBytes);
     if (!isFull && !erasure) return;
     const { chat, history } = this.context;
-    const { position } = chat;
+    const { position, isLegacy } = chat;
     const walk = chat.beginSnapshot();
     this.round = round + 1;
     const checkpoint = {
@@ -146,8 +148,9 @@ export class Checkpoints {
       position,
       size: this.size,
       walk,
-      events: history.takeSegment(),
+      events: history.takeSegment(isLegacy),
       isFull,
+      isLegacy,
       since: this.since,
       erasure,
       lastErasure: chat.lastErasure,
@@ -244,7 +247,8 @@ export class Checkpoints {
     if (this.due[0] !== checkpoint) return;
     const later = this.due.slice(1).map(({ erasure }) => erasure);
     const owed = history.owed.filter((erasure) => !later.includes(erasure));
-    const rewritten = yield* rewrite(history, owed, since, position);
+    const start = checkpoint.isFull || checkpoint.isLegacy ? since : startOfMerge(history, since, position);
+    const rewritten = yield* rewrite(history, owed, start, position);
     if (this.due[0] !== checkpoint) return;
     history.onRewritten(rewritten);
     if (owed.length + rewritten.replacements.length > 0) this.rewrittenAt = round;

@@ -9,12 +9,12 @@ import { CHUNK_EXTRA_BYTES } from '../journal/storage';
 import { type Block, blocksIn, readBlock } from './block';
 import { ByteReader, HistoryError } from './bytes';
 import { CHUNK_BYTES, Events, inOrder, keepSegment, openSegment, type Segment, type SegmentInfo } from './segment';
+import { NOBODY } from './target-index';
 
 /** An upper bound on the size of a chunk. */
 const MAX_CHUNK_BYTES = 1024 * 1024;
 /** How many chunks are read at once. Each read costs an event loop turn, so small reads would be too slow on a busy server. */
 const CHUNKS_AT_ONCE = 64;
-const NOBODY = { session: '0'.repeat(16), nick: '*', author: 0 };
 const TEXT = 'this message is lost, because a disk was damaged';
 
 /** A range of unreadable messages in a room. */

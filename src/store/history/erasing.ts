@@ -55,6 +55,14 @@ export function* rewrite(
   return { replacements, done: erasures.filter((erasure) => !undone.has(erasure)) };
 }
 
+/**
+ * The position from which a checkpoint that is not full merges segments: the start of the first one after `since` that has no more
+ * events than follow it. So n events lie in at most log₂ n files, and an erasure usually rewrites only the newest, smallest ones.
+ */
+export function startOfMerge({ segments }: History, since: number, end: number): number {
+  return segments.find(({ after, through }) => after >= since && through - after <= end - through)?.after ?? end;
+}
+
 function* writeAgain(
   old: readonly SegmentInfo[],
   erasures: readonly Erasure[],
@@ -118,9 +126,10 @@ function* touchedBy(
     keys.add(hashOf(keyOfFile(number)));
     oldest = Math.min(oldest, firstWith(after + 1));
   }
+  const hashes = [...keys];
   for (const info of segments.slice(oldest)) {
     const segment = yield* unlessDamaged(history.open(info));
-    if (!(segment instanceof Segment) || segment.hasAnyOf(keys)) touched.add(info);
+    if (!(segment instanceof Segment) || hashes.some((hash) => segment.has(hash))) touched.add(info);
   }
   return touched;
 }

@@ -5,13 +5,24 @@
 import { Erasure, type StoredErasure } from '../../chat/erasure';
 import type { Applied, EventRun } from '../../chat/events';
 import { invariant } from '../../lib/assert';
+import { setBounded } from '../../lib/bounded-map';
 import type { Work } from '../journal/file-tasks';
+import type { Block } from './block';
 import type { Rewritten } from './erasing';
-import { Events, openSegment, type Segment, type SegmentInfo } from './segment';
+import { Events, openSegment, type RoomPart, type Segment, type SegmentInfo } from './segment';
+
+/** The maximum number of entries in each of the caches `located` and `fragments`. */
+const MAX_CACHED = 1024;
+/** A room's blocks in a chunk are cached only up to this size. Reading larger ones wastes little, and must count as work. */
+const MAX_FRAGMENT_BYTES = 2048;
 
 export class History {
-  /** A cache of the segments whose directories are loaded, by name. A directory is loaded by the first read that needs it. */
+  /** A cache of the segments whose directories are loaded, by name. See also server/disk/preload.ts. */
   private readonly opened = new Map<string, Segment>();
+  /** A cache of the segments that have a key, by its hash. It is valid for one list of segments. */
+  private located = { segments: [] as readonly SegmentInfo[], byHash: new Map<number, readonly SegmentInfo[]>() };
+  /** A cache of recently read blocks. A page of a quiet room or a slow thread takes a few bytes from each of many files. */
+  private readonly fragments = new Map<string, readonly Block[]>();
   /** Events in memory: the batches waiting to be written as segments, and last the batch that receives new events. */
   private unwritten: readonly Events[];
   /** Deletions whose data has yet to be purged from the segment files, oldest first. The array is replaced, never mutated. */
@@ -44,6 +55,34 @@ export class History {
     return [...this.segments, ...this.unwritten];
   }
 
+  /** The sources that may have events of the key with this hash after a position, in order. */
+  sourcesWith(hash: number, after = -1): History['sources'] {
+    const { segments, opened } = this;
+    if (this.located.segments !== segments) this.located = { segments, byHash: new Map() };
+    const { byHash } = this.located;
+    const isRecent = after >= (segments.at(-1)?.through ?? 0);
+    let found = isRecent ? [] : byHash.get(hash);
+    if (!found) {
+      found = segments.filter(({ name }) => opened.get(name)?.has(hash) ?? true);
+      if (found.every(({ name }) => opened.has(name))) setBounded(byHash, hash, found, MAX_CACHED);
+    }
+    return [...found, ...this.unwritten].filter(({ through }) => through > after);
+  }
+
+  /** Like `part.read`, with a cache. */
+  *read(part: RoomPart, chunk: number): Work<readonly Block[]> {
+    const key = `${part.id} ${chunk}`;
+    let blocks = this.fragments.get(key);
+    if (!blocks) {
+      blocks = yield* part.read(chunk);
+      if (!part.id || blocks.reduce((sum, { bytes }) => sum + bytes, 0) > MAX_FRAGMENT_BYTES) return blocks;
+      // A view would keep the whole chunk in memory.
+      blocks = blocks.map((block) => ({ ...block, buffers: block.buffers.map((view) => new Uint8Array(view)) }));
+    }
+    setBounded(this.fragments, key, blocks, MAX_CACHED);
+    return blocks;
+  }
+
   /** Records the result of applying a round: its events, and any deletion that must later be purged from disk. */
   onApplied({ runs, erasure }: Pick<Applied, 'runs' | 'erasure'>): void {
     this.append(runs);
@@ -62,10 +101,11 @@ export class History {
    * Seals the events since the previous boundary, to be written as a segment. Several sealed batches may be waiting.
    * @returns undefined if there are no such events
    */
-  takeSegment(): Events | undefined {
+  takeSegment(isLegacy = false): Events | undefined {
     const { current } = this;
     if (current.through === current.after) return undefined;
     this.unwritten = [...this.unwritten, new Events(current.through)];
+    current.isLegacy = isLegacy;
     return current;
   }
 
@@ -85,6 +125,7 @@ export class History {
     const added = replacements.flatMap(({ by }) => by ?? []);
     for (const { name, after } of this.segments) if (gone.has(after)) this.opened.delete(name);
     for (const segment of added) this.opened.set(segment.info.name, segment);
+    for (const key of this.fragments.keys()) if (!this.opened.has(key.split(' ')[0] as string)) this.fragments.delete(key);
     const left = this.segments.filter(({ after }) => !gone.has(after));
     this.segments = [...left, ...added.map(({ info }) => info)].sort((a, b) => a.after - b.after);
     for (const erasure of done)
@@ -102,11 +143,16 @@ export class History {
     this.unwritten = this.unwritten.filter(({ after }) => after >= position);
     this.owed = owed;
     this.edition += 1;
+    this.fragments.clear();
   }
 
   *open(source: SegmentInfo | Events): Work<Segment | Events> {
     if (source instanceof Events) return source;
-    const segment = this.opened.get(source.name) ?? (yield* openSegment(source));
+    const known = this.opened.get(source.name);
+    if (known) return known;
+    const loaded = yield* openSegment(source);
+    // A concurrent read may have opened the segment too, and have filled its caches.
+    const segment = this.opened.get(source.name) ?? loaded;
     // Cache the segment only if it was not replaced while its directory was being read.
     if (this.segments.includes(source)) this.opened.set(source.name, segment);
     return segment;

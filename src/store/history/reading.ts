@@ -3,13 +3,12 @@
 import { keyOfFile } from '../../chat/attachments';
 import { ALL_MESSAGE_KINDS } from '../../chat/event-kinds';
 import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, sliceRun } from '../../chat/events';
-import { lowest } from '../../lib/binary-search';
 import { unlessDamaged, type Work } from '../journal/file-tasks';
 import { isDamagedFile } from '../journal/storage';
 import { type Block, runsOf } from './block';
 import type { History } from './history';
 import { hashOf, type RoomPart } from './segment';
-import { ALL_TARGETS, INDEXED_MESSAGES, indexKey, MAX_INDEXED, maskOf, TargetIndex, withEdits } from './target-index';
+import { ALL_TARGETS, gapAt, gapsFor, isListed, messagesIn, INDEXED_MESSAGES, indexKey, MAX_INDEXED, maskOf, TargetIndex, withEdits } from './target-index';
 
 /** Caps the non-message events (such as joins and leaves) in a page, per message requested. There can be very many. */
 const OTHER_EVENTS_PER_MESSAGE = 3;
@@ -39,11 +38,11 @@ export function* readDown(
   enough: (block: Block) => boolean,
 ): Work<boolean> {
   const hash = hashOf(room);
-  for (const source of history.sources.toReversed()) {
+  for (const source of history.sourcesWith(hash).toReversed()) {
     if (source.after >= top) continue;
     for (const part of (yield* history.open(source)).partsOf(room, hash)) {
       for (let chunk = part.chunkAt(top); chunk >= 0; chunk -= 1) {
-        for (const block of (yield* part.read(chunk)).toReversed()) {
+        for (const block of (yield* history.read(part, chunk)).toReversed()) {
           if (block.position <= top && enough(block)) return false;
         }
       }
@@ -73,7 +72,7 @@ export function* readBelow(
 export function* blocksTo(history: History, room: string, index: number): Work<readonly Block[] | undefined> {
   const hash = hashOf(room);
   let damage: unknown;
-  for (const source of history.sources) {
+  for (const source of history.sourcesWith(hash)) {
     let parts: readonly RoomPart[] = [];
     try {
       parts = (yield* history.open(source)).partsOf(room, hash, index);
@@ -83,7 +82,7 @@ export function* blocksTo(history: History, room: string, index: number): Work<r
       damage = error;
     }
     for (const part of parts) {
-      const blocks = yield* part.read(part.chunkWith(index));
+      const blocks = yield* history.read(part, part.chunkWith(index));
       const found = blocks.findIndex((block) => block.messagesBefore < index && block.messages >= index);
       if (found >= 0) return blocks.slice(0, found + 1);
       if (damage) throw damage;
@@ -121,7 +120,7 @@ function eventsIn(block: Block, from: number, to: number): readonly ChatEvent[] 
 
 // ---- A page of a room ----------------------------------------------------------------------------------------------
 
-/** A room's messages and the other events between them. If those events are many, only the latest are included. */
+/** A room's messages and the other events between them. If those events are many, an `omitted` event replaces the older ones. */
 export interface Page {
   readonly runs: readonly EventRun[];
   /** Whether there are earlier events than this page. */
@@ -162,25 +161,31 @@ export function lastMessages(runs: readonly EventRun[], { before, limit, floor, 
 
 /** Keeps all messages and only the latest other events. @param counts selects the events to limit; the rest are kept */
 export function thinned(runs: readonly EventRun[], max: number, counts = (_: EventRun) => true): readonly EventRun[] {
-  const others = runs.filter((run) => !isMessage(run) && counts(run));
+  const others = runs.filter((run) => !isMessage(run) && run.kind !== 'omitted' && counts(run));
   if (others.length <= max) return runs;
-  const dropped = new Set(others.slice(0, others.length - max));
-  return runs.filter((run) => !dropped.has(run));
+  const dropped = new Set([...others.slice(0, others.length - max), ...runs.filter(({ kind }) => kind === 'omitted')]);
+  // An event that has a target leaves no gap, because it is also read with that message.
+  const last = runs.findLast((run) => dropped.has(run) && !run.target);
+  return runs.filter((run) => run === last || !dropped.has(run)).map((run) => (run === last ? gapAt(run) : run));
 }
 
 export function* readPage(history: History, query: PageQuery): Work<Page> {
   const { room, before, floor, floorIndex = 0 } = query;
   let page: Page = { runs: [], more: false };
-  let otherBytes = 0;
+  let [messages, otherBytes] = [0, 0];
   /** The message at which reading starts or resumes. */
   let next: number | undefined = before;
   const enough = (block: Block) => {
-    // Blocks arrive newest first, so prepend this one to the events selected so far and select the page again.
-    page = lastMessages([...runsOf(block), ...page.runs], query);
+    const runs = [...runsOf(block), ...page.runs];
+    const count = block.messages - block.messagesBefore;
+    messages += count;
+    if (count === 0) otherBytes += block.bytes;
+    const isSkipping = count === 0 && otherBytes >= MAX_OTHER_BYTES;
+    if (isSkipping) runs[0] = gapAt({ ...(runs[0] as EventRun), target: undefined });
+    // Selecting the page again after each of many tiny blocks would take quadratic time, so wait until it may be full.
+    page = Math.max(messages, runs.length) < query.limit ? { runs, more: false } : lastMessages(runs, query);
     if (page.more || block.position <= floor || block.messagesBefore < floorIndex) return true;
-    if (block.messages > block.messagesBefore) return false;
-    otherBytes += block.bytes;
-    if (otherBytes < MAX_OTHER_BYTES) return false;
+    if (!isSkipping) return false;
     if (block.messages > floorIndex) next = block.messages;
     return true;
   };
@@ -192,10 +197,11 @@ export function* readPage(history: History, query: PageQuery): Work<Page> {
     }
   } catch (error) {
     // If an older segment is damaged, return the newer runs already read as a shorter page.
-    if (!isDamagedFile(error) || page.runs.length === 0) throw error;
-    return { ...page, more: true };
+    const { runs } = lastMessages(page.runs, query);
+    if (!isDamagedFile(error) || runs.length === 0) throw error;
+    return { runs, more: true };
   }
-  return page;
+  return page.more ? page : lastMessages(page.runs, query);
 }
 
 // ---- Later events about the messages of a page ---------------------------------------------------------------------
@@ -232,7 +238,9 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
   // If there are over `MAX_LATER` reactions and replies, move the oldest messages to the next page, but keep at least one.
   const excess = later.sort((a, b) => (b.target ?? 0) - (a.target ?? 0) || b.position - a.position)[MAX_LATER];
   from = Math.max(from, Math.min(to, (excess?.target ?? 0) + 1));
-  const kept = later.slice(0, MAX_LATER).filter(({ target = 0 }) => target >= from);
+  later = later.filter(({ target = 0 }) => target >= from);
+  if (later.length > MAX_LATER) later = [...later.filter((run) => !isListed(run)), ...later.filter(isListed)];
+  const kept = [...later.slice(0, MAX_LATER), ...gapsFor(later.slice(MAX_LATER))];
   const shorter = from > first.index && { ...lastMessages(page.runs, { ...query, limit: to - from + 1 }), more: true };
   return {
     more: (shorter || page).more,
@@ -251,7 +259,8 @@ export function* editedMessage(history: History, room: string, index: number): W
 
 /**
  * Reads the wanted events in the index `key`, at positions in (after, through]: the latest edit of each message, whatever follows
- * it, and the latest reactions and replies within the index's size limits. Damaged data is skipped.
+ * it, and the latest reactions and replies within the index's size limits. A message that may have lost events to those limits
+ * or to a damaged file gets an `incomplete` event.
  */
 export function* readIndex(
   history: History,
@@ -268,20 +277,27 @@ export function* readIndex(
     if (run.position <= after || run.position > through || !(bit & (run.kind === 'edit' ? edits : others))) return;
     // Events arrive newest first, so any further edit of this message is an earlier one.
     if (run.kind === 'edit') edits &= ~bit;
-    if (runs.push(run) >= MAX_INDEXED) others = 0n;
+    const fits = run.kind === 'edit' || runs.length < MAX_INDEXED;
+    runs.push(fits ? run : gapAt(run));
+    if (!fits) others &= ~bit;
   };
-  const { sources } = history;
-  const oldest = lowest(sources.length, (at) => (sources[at]?.through ?? 0) > after);
-  for (const source of sources.slice(oldest).reverse()) {
+  let damaged = 0n;
+  for (const source of history.sourcesWith(hash, after).toReversed()) {
     if (!edits && !others) break;
-    for (const part of (yield* unlessDamaged(history.open(source)))?.partsOf(key, hash) ?? []) {
+    const parts = (yield* unlessDamaged(history.open(source)))?.partsOf(key, hash);
+    if (!parts) damaged |= edits | others;
+    for (const part of parts ?? []) {
       for (let chunk = part.chunks - 1; chunk >= 0; chunk -= 1) {
         const held = part.targetsIn?.(chunk) ?? ALL_TARGETS;
-        if (held.edits & edits || held.others & others)
-          (yield* unlessDamaged(part.read(chunk)))?.flatMap(runsOf).reverse().forEach(take);
+        const needed = (held.edits & edits) | (held.others & others);
+        const blocks = needed ? yield* unlessDamaged(history.read(part, chunk)) : [];
+        if (blocks) blocks.flatMap(runsOf).reverse().forEach(take);
+        else damaged |= needed;
       }
     }
   }
+  for (const target of damaged ? messagesIn(key, damaged) : [])
+    runs.push(gapAt({ room: key, index: 0, position: through, round: 0, time: 0, target }));
   const index = new TargetIndex(key);
   for (const run of runs.reverse()) index.add(run);
   return index.runs;
@@ -369,19 +385,18 @@ export function* readMissed(
 /** Reads an interval's events from its start, until the page is full or the block limit is reached. */
 function* readUp(history: History, { room, from, to }: Interval, max: number, page: PageSize): Work<Missed> {
   const hash = hashOf(room);
-  const { sources } = history;
   const events: ChatEvent[] = [];
   let [blocks, bytes, isFull] = [0, 0, false];
   // Report this room as read up to just before its next event, since the merged page ends at the lowest `through` of any room.
   const endBefore = (position: number) => ({ events, through: Math.min(to, position - 1) });
-  for (const source of sources.slice(lowest(sources.length, (at) => (sources[at]?.through ?? 0) >= from))) {
+  for (const source of history.sourcesWith(hash, from - 1)) {
     if (source.after >= to) break;
     for (const part of (yield* unlessDamaged(history.open(source)))?.partsOf(room, hash) ?? []) {
       if (isFull) return endBefore(source.after + 1);
       let isHere = false;
       for (let chunk = part.chunkAt(from); chunk < part.chunks; chunk += 1) {
         if (isHere && isFull) return endBefore(part.startOf(chunk));
-        for (const block of (yield* unlessDamaged(part.read(chunk))) ?? []) {
+        for (const block of (yield* unlessDamaged(history.read(part, chunk))) ?? []) {
           if (isFull || block.position > to) return endBefore(block.position);
           isHere = true;
           if (block.last < from) continue;

@@ -14,7 +14,7 @@
  */
 
 import { Digest } from '../../chat/digest';
-import { ALL_MESSAGE_KINDS, replyIn, SEARCHED } from '../../chat/event-kinds';
+import { ALL_MESSAGE_KINDS, SEARCHED } from '../../chat/event-kinds';
 import { type EventRun, lastPositionOf, sliceRun } from '../../chat/events';
 import { lowest } from '../../lib/binary-search';
 import { addCount } from '../../lib/multimap';
@@ -32,7 +32,7 @@ import {
   writeBlock,
 } from './block';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
-import { asReply, indexKey, isTargetIndex, TargetIndex, type Targets, targetsOf, threadKey } from './target-index';
+import { asReply, indexKey, isListed, isTargetIndex, TargetIndex, type Targets, targetsOf, threadKey } from './target-index';
 
 /** A chunk is closed once it reaches this size. Segments are always read in whole chunks. */
 export const CHUNK_BYTES = 16 * 1024;
@@ -58,6 +58,8 @@ export type SegmentInfo = Of<typeof SegmentInfo>;
 
 /** One room's events within a segment file or an in-memory batch. They are read one chunk at a time. */
 export interface RoomPart {
+  /** Identifies the part's content. Only parts of files have an ID, because a batch still changes. */
+  readonly id?: string;
   readonly chunks: number;
   /** The last chunk that begins at or before `position`, or 0 if there is none. */
   chunkAt(position: number): number;
@@ -130,10 +132,7 @@ export class Segment {
    */
   partsOf(room: string, hash: number, messages = 0): readonly RoomPart[] {
     const parts: RoomPart[] = [];
-    const hashAt = (number: number) => (this.rooms[ROOM_WORDS * number] as number) >>> 8;
-    const rooms = this.rooms.length / ROOM_WORDS;
-    const first = lowest(rooms, (at) => hashAt(at) >= hash);
-    for (let number = first; number < rooms && hashAt(number) === hash; number += 1) {
+    for (let number = this.firstWith(hash); this.hashAt(number) === hash; number += 1) {
       if (messagesAt(this.rooms, ROOM_WORDS * number) >= messages) parts.push(this.partOf(room, number));
     }
     return parts;
@@ -145,9 +144,28 @@ export class Segment {
     return (yield* call('read', this.info.name, this.field(first, 3), lengths)).flatMap(blocksIn);
   }
 
-  /** Whether the segment has a room with one of these hashes. */
-  hasAnyOf(hashes: ReadonlySet<number>): boolean {
-    return this.rooms.some((word, at) => at % ROOM_WORDS === 0 && hashes.has(word >>> 8));
+  /** Whether the segment has a room with this hash. */
+  has(hash: number): boolean {
+    return this.hashAt(this.firstWith(hash)) === hash;
+  }
+
+  /** Reads the index chunks that hold long edits, so that readers of other messages can skip them (`TargetCache`). */
+  *loadTargets(): Work<void> {
+    for (let chunk = 0; chunk < this.chunks; chunk += 1) {
+      const lastRoom = (this.startOf(chunk + 1) - 1) >>> 1;
+      // The directory has no keys, but an index is recognizable by having no messages.
+      if (this.lengthOf(chunk) >= BLOCK_BYTES && messagesAt(this.rooms, ROOM_WORDS * lastRoom) === 0)
+        this.targets.add(chunk, yield* this.readChunks(chunk, 1));
+    }
+  }
+
+  private firstWith(hash: number): number {
+    return lowest(this.rooms.length / ROOM_WORDS, (number) => this.hashAt(number) >= hash);
+  }
+
+  /** The hash of a room by its number; -1 after the last room. */
+  private hashAt(number: number): number {
+    return ROOM_WORDS * number < this.rooms.length ? (this.rooms[ROOM_WORDS * number] as number) >>> 8 : -1;
   }
 
   private partOf(room: string, number: number): RoomPart {
@@ -159,6 +177,7 @@ export class Segment {
     const readChunk = (chunk: number) => this.readChunks(first + chunk, 1);
     const { targets } = this;
     return {
+      id: `${this.info.name} ${number} ${room}`,
       chunks,
       chunkAt: (position) => lowest(chunks - 1, (chunk) => positionOf(chunk + 1) > position),
       chunkWith: (index) => lowest(chunks - 1, (chunk) => messagesBefore(chunk + 1) >= index),
@@ -225,6 +244,8 @@ export class Events {
   private readonly buckets: readonly RoomEvents[][] = Array.from({ length: BUCKETS }, () => []);
   /** The position of the last event. */
   through: number;
+  /** Whether the file must be the one that 0.2.0 writes, which has no `incomplete` events. */
+  isLegacy = false;
 
   /** @param after the position of the last event before these */
   constructor(readonly after: number) {
@@ -240,7 +261,7 @@ export class Events {
   private addToIndexes(run: EventRun): void {
     const { room, target = 0 } = run;
     this.eventsOf(indexKey(room, target), true).index?.add(run);
-    if (run.kind === 'reply' && replyIn(run).isListed) this.write({ ...run, room: threadKey(room, target), index: 0 });
+    if (isListed(run)) this.write({ ...run, room: threadKey(room, target), index: 0 });
   }
 
   private write(run: EventRun): void {
@@ -283,13 +304,13 @@ export class Events {
   *blocks(): Iterable<Block> {
     for (const bucket of this.buckets) {
       bucket.sort((a, b) => a.hash - b.hash || (a.room < b.room ? -1 : 1));
-      for (const events of bucket) yield* blocksOf(events);
+      for (const events of bucket) yield* blocksOf(events, this.isLegacy);
     }
   }
 }
 
-function blocksOf({ index, blocks, writer }: RoomEvents): readonly Block[] {
-  if (index) return blocksOfRuns(index.runs);
+function blocksOf({ index, blocks, writer }: RoomEvents, isLegacy = false): readonly Block[] {
+  if (index) return blocksOfRuns(index.runs.filter(({ kind }) => !isLegacy || kind !== 'incomplete'));
   const { block } = writer;
   return block ? [...blocks, block] : blocks;
 }

@@ -4,10 +4,11 @@
  * is stored like a room, so the segment's directory shows whether it is present. An index holds no messages: a reply is
  * represented by a `reply` event, and all events have the message index 0.
  *
- * A target index is bounded. So each thread also has a list of all its `reply` events, which is stored in the same way.
+ * A target index is bounded, and has an `incomplete` event for each message that lost events to a bound. Each thread also has a
+ * list of all its `reply` events, which is stored in the same way.
  */
 
-import { ALL_MESSAGE_KINDS, encodeDetails } from '../../chat/event-kinds';
+import { ALL_MESSAGE_KINDS, encodeDetails, replyIn } from '../../chat/event-kinds';
 import { changeMessages, type EventRun } from '../../chat/events';
 import { replyDetailsIn } from '../../chat/replies';
 import { afterEdit } from '../../chat/scrub';
@@ -41,6 +42,12 @@ export function roomOfIndex(key: string): string {
   return key.split(SEPARATOR)[0] as string;
 }
 
+/** The messages that a bit mask selects in the index with this key. */
+export function messagesIn(key: string, mask: bigint): readonly number[] {
+  const first = INDEXED_MESSAGES * Number(key.split(SEPARATOR)[1]);
+  return Array.from({ length: INDEXED_MESSAGES }, (_, at) => first + at).filter((one) => one > 0 && mask & maskOf(one));
+}
+
 export function isIndex(key: string): boolean {
   return key.includes(SEPARATOR);
 }
@@ -69,29 +76,54 @@ export function targetsOf(runs: readonly EventRun[]): Targets {
   return targets;
 }
 
+/** The author of events that the history makes up itself. */
+export const NOBODY = { session: '0'.repeat(16), nick: '*', author: 0 };
+const NOTICE = { ...NOBODY, seq: 0, texts: Texts.of(['']), details: undefined };
+type EventPlace = Pick<EventRun, 'room' | 'index' | 'position' | 'round' | 'time' | 'target'>;
+
+/** The event that tells readers of a gap: in the events about the message `target`, or without a target, in a page's other events. */
+export function gapAt(place: EventPlace): EventRun {
+  return { ...place, ...NOTICE, kind: place.target ? 'incomplete' : 'omitted' };
+}
+
+/** Whether an event is also in the list of a thread, so that leaving it out of an index loses nothing. */
+export function isListed(run: EventRun): boolean {
+  return run.kind === 'reply' && replyIn(run).isListed === true;
+}
+
+/** One `incomplete` event for each message that is affected by leaving out these events. */
+export function gapsFor(dropped: readonly EventRun[]): readonly EventRun[] {
+  return [...new Map(dropped.filter((run) => !isListed(run)).map((run) => [run.target, run])).values()].map(gapAt);
+}
+
 /** An in-memory index of the edits, reactions and replies to one range of a room's messages. */
 export class TargetIndex {
   private readonly byAuthor = new Map<number | string, EventRun[]>();
   /** The latest edit of each message. Edits are exempt from the limits, so they are never evicted. */
   private readonly edits = new Map<number | undefined, EventRun>();
+  /** One evicted event of each message that has lost any. */
+  private readonly evicted = new Map<number | undefined, EventRun>();
 
   constructor(private readonly key: string) {}
 
   /** The retained events, ordered by position. */
   get runs(): readonly EventRun[] {
     const byPosition = (a: EventRun, b: EventRun) => a.position - b.position;
-    const latest = [...this.byAuthor.values()].flat().sort(byPosition).slice(-MAX_INDEXED);
-    return [...latest, ...this.edits.values()].sort(byPosition);
+    const all = [...this.byAuthor.values()].flat().sort(byPosition);
+    const gaps = gapsFor([...this.evicted.values(), ...all.slice(0, -MAX_INDEXED)]);
+    return [...all.slice(-MAX_INDEXED), ...this.edits.values(), ...gaps].sort(byPosition);
   }
 
   add(run: EventRun): void {
     const entry = { ...run, room: this.key, index: 0 };
     if (run.kind === 'edit') return void this.edits.set(run.target, entry);
+    if (run.kind === 'incomplete') return void this.evicted.set(run.target, entry);
     // The author of an imported message may have no numeric ID, so fall back to the nick.
     const author = run.author || run.nick;
     const events = this.byAuthor.get(author) ?? [];
     events.push(entry);
-    if (events.length > MAX_OF_AUTHOR) events.shift();
+    const oldest = events.length > MAX_OF_AUTHOR && events.shift();
+    if (oldest && !isListed(oldest)) this.evicted.set(oldest.target, oldest);
     this.byAuthor.set(author, events);
   }
 }

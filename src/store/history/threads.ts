@@ -40,7 +40,7 @@ function* sourcesOf({ history, room }: RoomView, index: number, after: number): 
   const key = indexKey(room, index);
   const hash = hashOf(key);
   const found = [];
-  for (const source of history.sources.filter(({ through }) => through > after)) {
+  for (const source of history.sourcesWith(hash, after)) {
     if ((yield* unlessDamaged(history.open(source)))?.partsOf(key, hash).length) found.push(source);
   }
   return found;
@@ -66,7 +66,7 @@ function* listReplies(
     if (isForward ? source.through <= position : source.after >= position) continue;
     for (const part of (yield* history.open(source)).partsOf(key, hash)) {
       for (let at = part.chunkAt(position); at >= 0 && at < part.chunks && found.length < limit; at += step) {
-        const runs = (yield* part.read(at)).flatMap(runsOf).filter(isWanted);
+        const runs = (yield* history.read(part, at)).flatMap(runsOf).filter(isWanted);
         found = found.concat(shown(runs.map((run) => ({ ...run, room }))));
       }
     }

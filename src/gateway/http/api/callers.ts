@@ -14,7 +14,7 @@ import { deferred } from '../../../lib/deferred';
 import { Alarm } from '../../../lib/machine';
 import { signerOfKey } from '../../../lib/secret-keys';
 import type { Signer } from '../../../lib/signer';
-import { setBounded } from '../../bounded-map';
+import { setBounded } from '../../../lib/bounded-map';
 import type { ClusterConnection } from '../../cluster-connection';
 import { HttpError, type Problem } from '../../http-error';
 import { LoginThrottle } from '../../login-throttle';

@@ -25,7 +25,7 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../../lib/schema';
-import { setBounded } from '../../bounded-map';
+import { setBounded } from '../../../lib/bounded-map';
 import { HttpError } from '../../http-error';
 import type { Caller } from './callers';
 import { type JsonSchema, objectOf } from './json-schema';

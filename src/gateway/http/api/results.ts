@@ -46,6 +46,7 @@ const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['messages'][num
   earlier: optional(flag),
   edited: optional(flag),
   deleted: optional(flag),
+  incomplete: optional(flag),
   invitation: optional(text),
   tags: optional(text),
   file: optional(record({ ...fieldsOf(Attachment), url: optional(text) })),

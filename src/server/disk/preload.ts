@@ -1,0 +1,37 @@
+/**
+ * Loads the segments' directories in the background after a start or a restore, newest first. Otherwise the first reader would wait
+ * for all of them, and be rate limited for it.
+ */
+import type { History } from '../../store/history/history';
+import { Segment, type SegmentInfo } from '../../store/history/segment';
+import type { Work } from '../../store/journal/file-tasks';
+import type { ServerContext } from '../context';
+
+export class Preload {
+  private history: History | undefined;
+  private left: SegmentInfo[] = [];
+  private isRunning = false;
+
+  constructor(private readonly context: ServerContext) {}
+
+  tick(): void {
+    const { history, files } = this.context;
+    if (this.history !== history) [this.history, this.left] = [history, [...history.segments]];
+    if (this.isRunning || this.left.length === 0) return;
+    this.isRunning = true;
+    // A damaged file ends the work. The next tick continues with the other files.
+    files.runOnce(
+      () => load(history, this.left),
+      () => {
+        this.isRunning = false;
+      },
+    );
+  }
+}
+
+function* load(history: History, left: SegmentInfo[]): Work<void> {
+  for (let info = left.pop(); info; info = left.pop()) {
+    const segment = yield* history.open(info);
+    if (segment instanceof Segment) yield* segment.loadTargets();
+  }
+}
