@@ -21,6 +21,7 @@ export type Figure = readonly [name: string, value: number];
 /** The room of everything that is posted during the measurement. */
 const LIVE_ROOM = 'live';
 const MENTIONS = 20;
+const SIDEBAR_VERSION = 18;
 const QUERY_TURNS = 21;
 const POST_EVERY_MS = 10;
 const USUAL_MS = 3000;
@@ -106,20 +107,23 @@ async function measureQueries(reader: ChatSession): Promise<void> {
     ['opening a long dead room', PAGE, { type: 'history', room: DEAD_ROOM, before: 0, limit: PAGE }],
     ['opening a thread', PAGE, { type: 'thread', room: THREAD_ROOM, index: 1 }],
     ['opening the inbox', MENTIONS, { type: 'inbox' }],
+    ['opening the sidebar', 1, { type: 'sidebar' }],
   ] as const satisfies readonly (readonly [string, number, Query])[];
   for (const [name, expected, query] of queries) {
+    if (query.type === 'sidebar' && build.PROTOCOL_VERSION < SIDEBAR_VERSION) continue;
     const times: number[] = [];
     while (times.length < QUERY_TURNS) {
       const ms = await timeOf(async () => {
         const answer = await done(reader.sendQuery(query));
         if (answer.type === 'found' && answer.indexed !== undefined) throw new Error('the search index is incomplete');
-        if (answer.messages.length < expected)
-          throw new Error(`${name} gave ${answer.messages.length} of ${expected} messages`);
+        const { length } = answer.type === 'sidebar' ? answer.rows : answer.messages;
+        if (length < expected) throw new Error(`${name} gave ${length} of ${expected} results`);
       });
       times.push(ms);
       // Without a pause, the rate limit on reading would be measured.
       await sleep(2 * ms + 30);
     }
+    report(`${name}: first ms`, times[0] as number);
     report(`${name}: p50 ms`, quantile(Float64Array.from(times).sort(), 0.5));
   }
 }

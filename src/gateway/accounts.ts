@@ -7,11 +7,11 @@ import { scrypt } from 'node:crypto';
 import { availableParallelism } from 'node:os';
 import { fold } from '../chat/names';
 import { isMadePassword } from '../client/session/invitations';
+import { setBounded } from '../lib/bounded-map';
 import type { Machine } from '../lib/machine';
 import { addTo, removeFrom } from '../lib/multimap';
 import { keyOfSeed } from '../lib/secret-keys';
 import { KEY_BYTES } from '../lib/signer';
-import { setBounded } from '../lib/bounded-map';
 
 /** The scrypt parameters: 16 MB and some tens of milliseconds per attempt. */
 const COST = { N: 2 ** 14, r: 8, p: 1 };

@@ -1,6 +1,7 @@
 /** Rate-limits logins by devices and tokens that have not logged in at this gateway before. */
-import { TokenBucket } from '../lib/rate';
+
 import { setBounded } from '../lib/bounded-map';
+import { TokenBucket } from '../lib/rate';
 
 /** The rate limit for failed logins per IP address. Each attempt writes to the log, and may be a guess at an invitation code. */
 const TRIES_PER_SECOND = 5;

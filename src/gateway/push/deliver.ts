@@ -1,9 +1,9 @@
 /** Encrypts and signs a Web Push message, and sends it to the push service (RFC 8030, 8291, 8292). Loaded at the first push. */
 
 import { createHmac } from 'node:crypto';
+import { setBounded } from '../../lib/bounded-map';
 import { systemClock } from '../../lib/machine';
 import type { DuePush } from '../../protocol/wire/pushes';
-import { setBounded } from '../../lib/bounded-map';
 import { INTERNET, type Network, NotPublic, postToPublic } from './public-https';
 import type { Delivery } from './sender';
 

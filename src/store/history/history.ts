@@ -125,7 +125,8 @@ export class History {
     const added = replacements.flatMap(({ by }) => by ?? []);
     for (const { name, after } of this.segments) if (gone.has(after)) this.opened.delete(name);
     for (const segment of added) this.opened.set(segment.info.name, segment);
-    for (const key of this.fragments.keys()) if (!this.opened.has(key.split(' ')[0] as string)) this.fragments.delete(key);
+    for (const key of this.fragments.keys())
+      if (!this.opened.has(key.split(' ')[0] as string)) this.fragments.delete(key);
     const left = this.segments.filter(({ after }) => !gone.has(after));
     this.segments = [...left, ...added.map(({ info }) => info)].sort((a, b) => a.after - b.after);
     for (const erasure of done)

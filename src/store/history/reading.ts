@@ -8,7 +8,19 @@ import { isDamagedFile } from '../journal/storage';
 import { type Block, runsOf } from './block';
 import type { History } from './history';
 import { hashOf, type RoomPart } from './segment';
-import { ALL_TARGETS, gapAt, gapsFor, isListed, messagesIn, INDEXED_MESSAGES, indexKey, MAX_INDEXED, maskOf, TargetIndex, withEdits } from './target-index';
+import {
+  ALL_TARGETS,
+  gapAt,
+  gapsFor,
+  INDEXED_MESSAGES,
+  indexKey,
+  isListed,
+  MAX_INDEXED,
+  maskOf,
+  messagesIn,
+  TargetIndex,
+  withEdits,
+} from './target-index';
 
 /** Caps the non-message events (such as joins and leaves) in a page, per message requested. There can be very many. */
 const OTHER_EVENTS_PER_MESSAGE = 3;

@@ -32,7 +32,16 @@ import {
   writeBlock,
 } from './block';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
-import { asReply, indexKey, isListed, isTargetIndex, TargetIndex, type Targets, targetsOf, threadKey } from './target-index';
+import {
+  asReply,
+  indexKey,
+  isListed,
+  isTargetIndex,
+  TargetIndex,
+  type Targets,
+  targetsOf,
+  threadKey,
+} from './target-index';
 
 /** A chunk is closed once it reaches this size. Segments are always read in whole chunks. */
 export const CHUNK_BYTES = 16 * 1024;

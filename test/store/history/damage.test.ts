@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { type ChatEvent, eventsOf } from '../../../src/chat/events';
 import { checkHistory, type RoomMessages } from '../../../src/store/history/check';
 import { readBlocks, withoutDamage } from '../../../src/store/history/damage';
+import { readPageWithLater } from '../../../src/store/history/reading';
 import { History } from '../../../src/store/history/history';
 import { isMessage, readMissed, readPage } from '../../../src/store/history/reading';
 import { type Events, type SegmentInfo, writeSegment } from '../../../src/store/history/segment';
@@ -99,4 +100,20 @@ test('a flipped bit costs one chunk, and not all that are read with it', async (
   );
   expect(isWhole).toBe(false);
   expect(found).toEqual(events.map(({ index }) => index).filter((index) => index !== 3));
+});
+
+test('a message whose edit may be in a damaged file is marked', async () => {
+  const disk = new MemoryDisk();
+  const storage = memoryStorage(disk);
+  const history = new History([], 0);
+  const events = eventsFrom([0, 0, 0].map((kind) => ({ room: 0, kind, text: 'old' })));
+  for (const event of events) {
+    history.append(runsFrom([event.index < 3 ? event : { ...event, kind: 'edit', index: 2, target: 1 }]));
+    history.onKept(await finish(writeSegment(history.takeSegment() as Events), storage));
+  }
+  await disk.remove(history.segments[2]?.name ?? '');
+  for (const one of [history, new History(history.segments, 3)]) {
+    const { later } = await finish(readPageWithLater(one, { room: 'lobby', before: 2, limit: 1, floor: 0 }), storage);
+    expect(later).toMatchObject([{ kind: 'incomplete', target: 1 }]);
+  }
 });

@@ -2,6 +2,7 @@
 
 import fc from 'fast-check';
 import { type ChatEvent, eventsOf, runOf } from '../../../src/chat/events';
+import { startOfMerge } from '../../../src/store/history/erasing';
 import { History } from '../../../src/store/history/history';
 import {
   editedMessage,
@@ -10,7 +11,7 @@ import {
   type Page,
   readPageWithLater,
 } from '../../../src/store/history/reading';
-import { readSegment, writeSegment } from '../../../src/store/history/segment';
+import { type Events, readSegment, type Segment, writeSegment } from '../../../src/store/history/segment';
 import { MAX_INDEXED, MAX_OF_AUTHOR } from '../../../src/store/history/target-index';
 import { erase, filled, forget } from './store';
 
@@ -39,6 +40,7 @@ class Room {
 }
 
 const pageOf = (before: number, limit: number) => ({ room: 'lobby', before, limit, floor: 0 });
+const incompleteIn = (later: Page['runs']) => later.flatMap(({ kind, target }) => (kind === 'incomplete' ? target : []));
 const briefly = (events: readonly ChatEvent[]) =>
   events.map(({ position, target, details }) => [position, target, details]);
 
@@ -93,7 +95,47 @@ test('one author cannot crowd out the events of others', () => {
   for (let left = 2 * MAX_LATER; left > 0; left -= 1) room.mark(5);
   const { history, store } = filled(room.events, { every: 400, late: 0 });
   const { later } = store.run(readPageWithLater(history, pageOf(6, 5)));
-  expect([later.length, later[0]?.author, later.at(-1)?.position]).toEqual([1 + MAX_OF_AUTHOR, 2, history.position]);
+  expect([later.length, later[0]?.author, later.at(-1)?.position]).toEqual([2 + MAX_OF_AUTHOR, 2, history.position]);
+  expect(incompleteIn(later)).toEqual([5]);
+});
+
+test('only the messages that lost events are marked, and not in files that 0.2.0 must read', () => {
+  const room = new Room().say(3).mark(1).mark(3, 2);
+  for (let left = MAX_OF_AUTHOR; left > 0; left -= 1) room.mark(2);
+  const marked = [false, true].map((isLegacy) => {
+    const { history, store } = filled(room.events, { every: 1000, late: 0 });
+    history.onKept(store.run(writeSegment(history.takeSegment(isLegacy) as Events)));
+    return incompleteIn(store.run(readPageWithLater(history, pageOf(4, 3))).later);
+  });
+  expect(marked).toEqual([[1], []]);
+});
+
+test('too many reactions mark a message, but a long thread neither does that nor hides a reaction', () => {
+  const room = new Room().say(2).mark(2);
+  for (let at = 0; at <= MAX_LATER; at += 1) {
+    room.mark(1, 3 + at).messages += 1;
+    room.add({ kind: 'message', text: 'a', target: 2, author: 3 + at, details: '{"threadOnly":true}' });
+  }
+  const { history, store } = filled(room.events, { every: 3000, late: 0 });
+  const laterOf = (index: number) => store.run(readPageWithLater(history, pageOf(index + 1, 1))).later;
+  expect(incompleteIn(laterOf(1))).toEqual([1]);
+  expect(laterOf(2).filter(({ kind }) => kind !== 'reply')).toMatchObject([{ kind: 'tags' }]);
+});
+
+test('a page says where joins are left out', () => {
+  const room = new Room().say(1);
+  for (let left = 50; left > 0; left -= 1) room.add({ kind: 'join', text: '' });
+  const { history, store } = filled(room.events, { every: 7, late: 0 });
+  const { runs } = store.run(readPageWithLater(history, pageOf(2, 1)));
+  expect(runs.map(({ kind }) => kind)).toEqual(['message', 'omitted', 'join', 'join', 'join']);
+});
+
+test('a page that is spread over many files is read from them once', () => {
+  const room = new Room();
+  for (let at = 1; at <= 20; at += 1) room.say(1).mark(at);
+  const { history, store } = filled(room.events, { every: 2, late: 0 });
+  const read = () => [eventsOf(store.run(readPageWithLater(history, pageOf(21, 20))).runs), store.reads];
+  expect(read()).toEqual(read());
 });
 
 test('messages with very many of them make a shorter page, and the next one has the rest', () => {
@@ -159,7 +201,7 @@ test('a full index hides neither an edit nor the reactions to another message', 
   expect(store.run(readPageWithLater(history, pageOf(3, 1))).later).toHaveLength(1);
 });
 
-test('earlier edits that are not erased cost a reader nothing, except once after a restart', () => {
+test('earlier edits that are not erased cost a reader nothing, also after a restart', () => {
   const LONG = 40_000;
   const room = new Room().say(4);
   for (let at = 0; at < 120; at += 1) room.add({ kind: 'edit', target: 1 + (at % 2), text: `${at}`.padEnd(LONG) });
@@ -169,7 +211,7 @@ test('earlier edits that are not erased cost a reader nothing, except once after
   store.bytesRead = 0;
   expect(store.run(editedMessage(restarted, 'lobby', 1))?.texts.at(0)).toBe('short');
   expect(store.bytesRead).toBeLessThan(LONG);
-  store.run(editedMessage(restarted, 'lobby', 3));
+  for (const info of restarted.segments) store.run((store.run(restarted.open(info)) as Segment).loadTargets());
   for (const one of [history, restarted]) {
     store.bytesRead = 0;
     expect(store.run(editedMessage(one, 'lobby', 4))?.texts.at(0)).toBe('line 4');
@@ -204,6 +246,22 @@ test('skipping long edits loses no message, latest text or reaction', () => {
     }),
     { numRuns: 10 },
   );
+});
+
+test('frequent erasures of new messages rewrite little, and leave few files', () => {
+  const room = new Room().say(1000);
+  const { history, store } = filled(room.events, { every: 1000, late: 0 });
+  const [first] = history.segments;
+  for (let left = 31; left > 0; left -= 1) {
+    const message = room.say(1).events.at(-1) as ChatEvent;
+    history.append([runOf(message)]);
+    history.onKept(store.run(writeSegment(history.takeSegment() as Events)));
+    erase(history, store, { messages: [{ ...message, by: 1 }] }, startOfMerge(history, 0, history.position));
+    // A checkpoint that starts again must not merge more.
+    expect(startOfMerge(history, 0, history.position)).toBe(history.position);
+  }
+  expect(history.segments[0]).toBe(first);
+  expect(history.segments.map(({ after, through }) => through - after)).toEqual([1000, 16, 8, 4, 2, 1]);
 });
 
 test('a message comes with the indexes of its replies', () => {

@@ -10,11 +10,11 @@ import { ChatSession, type SessionHooks } from '../../../client/session/chat-ses
 import { Client } from '../../../client/session/client';
 import { type ClientEvent, isOtherLog } from '../../../client/session/events';
 import { keyOfToken, parseToken } from '../../../config/keys/token';
+import { setBounded } from '../../../lib/bounded-map';
 import { deferred } from '../../../lib/deferred';
 import { Alarm } from '../../../lib/machine';
 import { signerOfKey } from '../../../lib/secret-keys';
 import type { Signer } from '../../../lib/signer';
-import { setBounded } from '../../../lib/bounded-map';
 import type { ClusterConnection } from '../../cluster-connection';
 import { HttpError, type Problem } from '../../http-error';
 import { LoginThrottle } from '../../login-throttle';

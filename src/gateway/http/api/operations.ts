@@ -10,6 +10,7 @@ import { type Action, invite } from '../../../client/commands/actions';
 import type { JsonForm } from '../../../client/commands/entry';
 import { JSON_FORMS } from '../../../client/commands/input';
 import { refusalOf } from '../../../client/session/posts';
+import { setBounded } from '../../../lib/bounded-map';
 import {
   count,
   type Fields,
@@ -25,7 +26,6 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../../lib/schema';
-import { setBounded } from '../../../lib/bounded-map';
 import { HttpError } from '../../http-error';
 import type { Caller } from './callers';
 import { type JsonSchema, objectOf } from './json-schema';
