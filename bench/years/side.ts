@@ -107,7 +107,7 @@ async function measureQueries(reader: ChatSession): Promise<void> {
     ['opening a long dead room', PAGE, { type: 'history', room: DEAD_ROOM, before: 0, limit: PAGE }],
     ['opening a thread', PAGE, { type: 'thread', room: THREAD_ROOM, index: 1 }],
     ['opening the inbox', MENTIONS, { type: 'inbox' }],
-    ['opening the sidebar', 1, { type: 'sidebar' }],
+    ['opening the sidebar', 1, { type: 'sidebar', room: '' }],
   ] as const satisfies readonly (readonly [string, number, Query])[];
   for (const [name, expected, query] of queries) {
     if (query.type === 'sidebar' && build.PROTOCOL_VERSION < SIDEBAR_VERSION) continue;

@@ -40,7 +40,8 @@ class Room {
 }
 
 const pageOf = (before: number, limit: number) => ({ room: 'lobby', before, limit, floor: 0 });
-const incompleteIn = (later: Page['runs']) => later.flatMap(({ kind, target }) => (kind === 'incomplete' ? target : []));
+const incompleteIn = (later: Page['runs']) =>
+  later.flatMap(({ kind, target }) => (kind === 'incomplete' ? target : []));
 const briefly = (events: readonly ChatEvent[]) =>
   events.map(({ position, target, details }) => [position, target, details]);
 
