@@ -49,30 +49,30 @@ export class OwnBudgets implements Table<OwnBudget> {
     },
   };
 
-  private readonly keys = new Set<PersonKey>();
+  private readonly byKey = new Map<PersonKey, OwnBudget>();
 
   constructor(private readonly state: ChatState) {}
 
   rows(): readonly OwnBudget[] {
-    return Array.from(this.keys, (key) => ({ key }));
+    return [...this.byKey.values()];
   }
 
   restore(rows: readonly OwnBudget[]): void {
-    for (const { key } of rows) this.keys.add(key);
+    for (const row of rows) this.byKey.set(row.key, row);
   }
 
   has(key: PersonKey): boolean {
-    return this.keys.has(key);
+    return this.byKey.has(key);
   }
 
   set(key: PersonKey, on: boolean): void {
-    if (on) this.keys.add(key);
-    else this.keys.delete(key);
+    if (on) this.byKey.set(key, { key });
+    else this.byKey.delete(key);
     this.state.note(`budget ${key} ${on}`);
   }
 
   onPersonForgotten(key: PersonKey): void {
-    this.keys.delete(key);
+    this.byKey.delete(key);
   }
 }
 

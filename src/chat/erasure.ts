@@ -166,7 +166,8 @@ export class Erasure {
     const { room, index, by } = replaced;
     const before = this.replacedAt(room, index);
     const { position } = before ?? replaced;
-    this.replacedByRoom.set(room, (this.replacedByRoom.get(room) ?? new Map()).set(index, { ...replaced, position }));
+    const row = before ? { ...replaced, position } : replaced;
+    this.replacedByRoom.set(room, (this.replacedByRoom.get(room) ?? new Map()).set(index, row));
     if (index === TOPIC) return;
     const added = bytesOfEdit(replaced) - bytesOfEdit(before);
     this.editBytes += added;

@@ -38,13 +38,13 @@ export class UnscannedRooms implements Table<UnscannedRoom> {
   };
 
   /** By room key. The rooms take turns in this order. */
-  readonly before = new Map<string, number>();
+  readonly byRoom = new Map<string, UnscannedRoom>();
 
   rows(): readonly UnscannedRoom[] {
-    return Array.from(this.before, ([room, before]) => ({ room, before }));
+    return [...this.byRoom.values()];
   }
 
   restore(rows: readonly UnscannedRoom[]): void {
-    for (const { room, before } of rows) this.before.set(room, before);
+    for (const row of rows) this.byRoom.set(row.room, row);
   }
 }

@@ -40,10 +40,10 @@ export abstract class LogState {
   /** The tables of all features, in the order in which their callbacks run. */
   abstract readonly tables: readonly Table[];
 
-  /** How many batches this instance has applied. Used as the version for copy-on-write. */
+  /** The version for copy-on-write. It increases with each batch and each snapshot. */
   protected edition = 0;
-  /** The batch counter at the last snapshot. The snapshot still references objects unchanged since then, so edits copy them. */
-  protected frozen = -1;
+  /** The edition at the last snapshot. The snapshot still references objects unchanged since then, so edits copy them. */
+  private frozen = -1;
   /** What the present batch has changed. */
   protected edited: Edited = { people: [], sessions: [], rooms: [], notes: [] };
 
@@ -53,6 +53,12 @@ export abstract class LogState {
    */
   get isLegacy(): boolean {
     return this.cluster.version < BUDGETS_VERSION;
+  }
+
+  /** Makes the present people, sessions and rooms immutable, so that a snapshot can share them. */
+  protected freeze(): void {
+    this.frozen = this.edition;
+    this.edition += 1;
   }
 
   /** Returns an item that this batch may modify, and lists it once in `edited`. An item that a snapshot shares is copied first. */

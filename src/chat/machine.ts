@@ -14,13 +14,12 @@ import { Epochs } from './epochs';
 import { Erasure } from './erasure';
 import { ALL_MESSAGE_KINDS, encodeDetails } from './event-kinds';
 import { type Applied, type ChatEvent, type EventRun, Outcome } from './events';
-import type { PersonKey } from './ids';
 import { PresentLimits } from './limits';
 import type { Edited } from './log-state';
 import { withoutWording } from './outcomes';
-import { type Person, PersonFacts } from './people';
-import { dueFloor } from './retention';
-import { isAbandoned, RoomFacts } from './rooms';
+import { type EditablePerson, type Person, PersonFacts } from './people';
+import { countMarks, dueFloor } from './retention';
+import { type EditableRoom, isAbandoned, RoomFacts } from './rooms';
 import { SessionFacts } from './sessions';
 import { type ChatImage, SnapshotReader, SnapshotWalk, TABLES } from './snapshot';
 import { ChatState } from './state';
@@ -46,11 +45,13 @@ export class ChatMachine extends ChatState {
     this.epochs = new Epochs(head.epochs);
     this.unerased = new Erasure(head.unerased);
     for (const id of head.ended) this.endedTable.add(id);
-    for (const person of lists.people) this.addPerson(person);
+    // The schemas read people and rooms in their editable form, so the state takes them over without a copy.
+    for (const person of lists.people) this.insertPerson(person as EditablePerson);
     for (const session of lists.sessions) this.addSession(session);
-    const members = membersOf(lists.people);
-    for (const room of lists.rooms) this.addRoom({ ...room, members: members.get(room.key) ?? [] });
+    for (const room of lists.rooms) this.insertRoom(room as EditableRoom);
+    restoreMembers(lists.people, this.roomsByKey as ReadonlyMap<string, EditableRoom>);
     for (const Class of TABLES) this.table(Class).restore(lists[Class.format.name] ?? [], head[Class.format.name]);
+    this.freeze();
   }
 
   /**
@@ -65,7 +66,7 @@ export class ChatMachine extends ChatState {
 
   /** A frozen view of the present state, which later batches do not change. Takes milliseconds. */
   beginSnapshot(): SnapshotWalk {
-    this.frozen = this.edition;
+    this.freeze();
     return new SnapshotWalk(this.image());
   }
 
@@ -160,12 +161,14 @@ function plainFieldsOf(source: ChatMachine | ChatImage['head']) {
   return { logId, position, time, monotonicTime, lastNumber, chain, limits, cluster, access, lastErasure };
 }
 
-/** The members of each room, in the order of joining. */
-function membersOf(people: readonly Person[]): ReadonlyMap<string, readonly PersonKey[]> {
-  const joins = people.flatMap(({ key, rooms }) => Array.from(rooms, ([room, from]) => ({ key, room, from })));
-  const members = new Map<string, PersonKey[]>();
-  for (const { key, room } of joins.sort((a, b) => a.from - b.from)) pushTo(members, room, key);
-  return members;
+/** Sets the members of each room, in the order of joining. */
+function restoreMembers(people: readonly Person[], rooms: ReadonlyMap<string, EditableRoom>): void {
+  const byRoom = new Map<string, Person[]>();
+  for (const person of people) for (const room of person.rooms.keys()) pushTo(byRoom, room, person);
+  for (const [room, members] of byRoom) {
+    const joins = members.map((person) => ({ key: person.key, from: person.rooms.get(room) as number }));
+    (rooms.get(room) as EditableRoom).members = joins.sort((a, b) => a.from - b.from).map(({ key }) => key);
+  }
 }
 
 /**
@@ -199,7 +202,7 @@ function nextChain(
     const facts = isLegacy || room.topic === '' ? room : { ...room, topic: '' };
     digest
       .row(toRow(RoomFacts, facts))
-      .row([members.length, marks.length, recentPosts.length, room.formerNames.length]);
+      .row([members.length, countMarks(marks), recentPosts.length, room.formerNames.length]);
     digest.row([moderators, quiet, speakers, invited]);
     // Hash only the last entry of the room's slow-mode list of recent posts. Earlier batches have hashed the older entries.
     const last = recentPosts.at(-1);

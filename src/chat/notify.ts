@@ -55,7 +55,7 @@ export function notify(application: Application, sender: Person, resolution: Res
   const listeners = listenersOf(state.roomsByKey.get(room) as Room);
   const numbersOf = (keys: readonly string[]) => keys.map((key) => state.people.get(key)?.number ?? 0);
   const earlier = state.table(Inbox).get(room, index);
-  const inInboxOf = new Set(earlier?.to);
+  const inInboxOf = new Set(earlier?.to ?? earlier?.row.to);
 
   const mentions = resolution.mentions.filter(({ person }) => person === WHOLE_ROOM || canReach(person));
   const mention = others(mentions.map(({ person }) => person));
@@ -99,7 +99,7 @@ export function notify(application: Application, sender: Person, resolution: Res
     const facts = { author, isOfBot: isBot(sender), hasMentions: mentions.length > 0, root, threadOnly };
     const wasLate = (person: number) => earlier?.late?.has(person);
     const late = edited ? others(to).filter((person) => isNew(person) || wasLate(person)) : [];
-    const answered = new Set(earlier?.addressed ?? [thread?.answered]);
+    const answered = new Set(earlier?.row.addressed ?? [thread?.answered]);
     const addressed = threadOnly ? others([...named, ...reply.filter((person) => answered.has(person))]) : [];
     state.table(Inbox).set({ room, index, position, ...facts, to, late, addressed });
   }
@@ -132,7 +132,7 @@ function replaceDetails({ state, runs }: Application, recorded: StoredDetails): 
 export function beginLegacyScan(state: ChatState): void {
   for (const { key, members, messages } of state.roomsByKey.values())
     if (members.some((one) => (state.table(ReadMarkers).indexOf(one, key) ?? 0) < messages))
-      state.table(UnscannedRooms).before.set(key, messages + 1);
+      state.table(UnscannedRooms).byRoom.set(key, { room: key, before: messages + 1 });
 }
 
 export function applyLegacyMentions(
@@ -140,10 +140,10 @@ export function applyLegacyMentions(
   { room, before, next, erasedAt, found }: LegacyMentions,
 ): void {
   const { state } = application;
-  const [unscanned, inbox] = [state.table(UnscannedRooms).before, state.table(Inbox)];
-  if (unscanned.get(room) !== before || erasedAt !== state.lastErasure.round) return;
+  const [unscanned, inbox] = [state.table(UnscannedRooms).byRoom, state.table(Inbox)];
+  if (unscanned.get(room)?.before !== before || erasedAt !== state.lastErasure.round) return;
   unscanned.delete(room);
-  if (next > 0) unscanned.set(room, next);
+  if (next > 0) unscanned.set(room, { room, before: next });
   state.note(`scanned ${room} ${next}`);
   for (const message of found) {
     if (inbox.get(room, message.index) || state.unerased.hasMessage(room, message.index)) continue;

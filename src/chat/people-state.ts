@@ -77,17 +77,21 @@ export abstract class PeopleState extends LogState {
   /** Adds a person, whose nick must be free. */
   addPerson(person: Person): EditablePerson {
     const added = editablePerson(person, this.edition);
-    const { key, code, codeBy, inviter } = person;
     added.number ||= this.newNumber();
-    this.personTable.set(key, added);
-    this.numberTable.set(added.number, key);
-    if (key !== HOST_ADMIN) this.nicks.add(person);
-    for (const device of keysOf(person)) this.deviceTable.set(device, key);
-    if (code !== '') this.setCode(added, code, person.codeUntil, codeBy);
-    if (inviter !== '') addTo(this.indexByInviter(person), inviter, key);
-    this.onRights(person);
+    this.insertPerson(added);
     this.edited.people.push(added);
     return added;
+  }
+
+  protected insertPerson(person: EditablePerson): void {
+    const { key, code, codeBy, inviter } = person;
+    this.personTable.set(key, person);
+    this.numberTable.set(person.number, key);
+    if (key !== HOST_ADMIN) this.nicks.add(person);
+    for (const device of keysOf(person)) this.deviceTable.set(device, key);
+    if (code !== '') this.setCode(person, code, person.codeUntil, codeBy);
+    if (inviter !== '') addTo(this.indexByInviter(person), inviter, key);
+    this.onRights(person);
   }
 
   /** Forgets a person: deletes them from the state and all its indexes. */

@@ -4,7 +4,8 @@
  * machine. It is only an identifier, not a credential.
  */
 
-import { converted, count, flag, listOf, type Of, oneOf, record, text, textLike } from '../lib/schema';
+import { mapOfPairs, pairsOf } from '../lib/compact';
+import { converted, count, flag, flatListOf, listOf, type Of, oneOf, record, text, textLike } from '../lib/schema';
 import type { Editable } from './editable';
 import { PersonKey } from './ids';
 import { Level } from './notification-levels';
@@ -75,7 +76,7 @@ const facts = {
 /** The fields of a person that are not lists. */
 export const PersonFacts = record(facts);
 
-export const Person = record({
+const PersonFields = record({
   ...facts,
   // These lists are replaced, never changed in place.
   /** The person's devices, in the order in which they were added. */
@@ -87,9 +88,9 @@ export const Person = record({
   revoked: listOf(PersonKey),
   /** The rooms that the person is in, by key, in the order of joining, each with the position of the join. */
   rooms: converted(
-    listOf(record({ room: text, from: count })),
-    (rooms): ReadonlyMap<string, number> => new Map(rooms.map(({ room, from }) => [room, from])),
-    (rooms) => Array.from(rooms, ([room, from]) => ({ room, from })),
+    flatListOf({ room: text, from: count }),
+    (rooms): ReadonlyMap<string, number> => mapOfPairs(rooms),
+    pairsOf,
   ),
   /** Rooms that the person has left. Their devices may still have to read events there. */
   past: listOf(Membership),
@@ -102,7 +103,12 @@ export const Person = record({
   /** The person's consumers: named cursors of their programs, each with the position of the last event that it has handled. */
   consumers: listOf(record({ name: ConsumerName, position: count }), MAX_CONSUMERS),
 });
-export type Person = Of<typeof Person>;
+export type Person = Of<typeof PersonFields>;
+export const Person = converted(
+  PersonFields,
+  (person): Person => editablePerson(person, 0, person.rooms as Map<string, number>),
+  (person) => person,
+);
 
 /** A person that may be changed. `ChatState.editPerson` returns it. */
 export interface EditablePerson extends Editable<Omit<Person, 'rooms'>> {
@@ -135,9 +141,9 @@ export function newPerson(key: PersonKey, nick: string): Person {
 }
 
 /** A copy that can be changed. Copied field by field, which is much faster than spreading. */
-export function editablePerson(person: Person, edition: number): EditablePerson {
+export function editablePerson(person: Person, edition: number, rooms = new Map(person.rooms)): EditablePerson {
   const { key, number, nick, role, state, until, away, muted, code, codeUntil, codeBy, inviter, cameAs } = person;
-  const { devices, revoked, rooms, past, formerNicks, formerRooms } = person;
+  const { devices, revoked, past, formerNicks, formerRooms } = person;
   return {
     key,
     number,
@@ -155,7 +161,7 @@ export function editablePerson(person: Person, edition: number): EditablePerson 
     cameAs,
     devices,
     revoked,
-    rooms: new Map(rooms),
+    rooms,
     past,
     formerNicks,
     formerRooms,

@@ -8,8 +8,9 @@
  * newest event. So whatever limit is set later, a mark is near it.
  */
 
+import { packCounts, unpackCounts } from '../lib/compact';
 import { counted } from '../lib/format';
-import { count as amount, type Of, record } from '../lib/schema';
+import { count as amount, converted, flatListOf, type Of, record } from '../lib/schema';
 
 /** A room's retention limits: the age of events, the number of messages, and the bytes of all events. 0 means no limit. */
 export const Retention = record({
@@ -21,8 +22,7 @@ export const Retention = record({
 });
 export type Retention = Of<typeof Retention>;
 
-/** A checkpoint in a room's history, directly after an event. Retention deletes history up to such checkpoints. */
-export const Mark = record({
+const markFields = {
   /**
    * The log position of the event before the checkpoint; 0 at the start. A checkpoint computed from a message-count limit has
    * only a lower bound here, because the state does not record each message's position.
@@ -37,14 +37,16 @@ export const Mark = record({
   /** The time and size of the first event after the mark; 0 while there is none. */
   nextTime: amount,
   nextBytes: amount,
-});
+};
+/** A checkpoint in a room's history, directly after an event. Retention deletes history up to such checkpoints. */
+export const Mark = record(markFields);
 export type Mark = Of<typeof Mark>;
 
 /** The fields of a room that retention needs. */
 export interface RetainedRoom {
   readonly retention: Retention;
   readonly floor: Mark;
-  readonly marks: readonly Mark[];
+  readonly marks: PackedMarks;
   readonly messages: number;
   readonly lastPosition: number;
   readonly lastTime: number;
@@ -69,6 +71,50 @@ const SPACING: Retention = { ageMs: 60_000, count: 64, bytes: 16 * 1024 };
 /** When choosing a retention checkpoint to drop, time gaps much shorter than this count as negligible. */
 const SHORT_MS = 3_600_000;
 
+/**
+ * A room's marks in ascending order. As objects they would be the largest part of the state, so their fields are packed into a
+ * string. It is in reverse order and begins with the number of marks, because most events need only that and the newest mark.
+ */
+export const PackedMarks = converted(flatListOf(markFields, MAX_MARKS), packFields, unpackFields);
+export type PackedMarks = string;
+export const NO_MARKS = packFields([]);
+
+function packFields(fields: readonly number[]): PackedMarks {
+  return packCounts([...fields, fields.length / Mark.width].reverse());
+}
+
+function unpackFields(marks: PackedMarks, newest = MAX_MARKS): readonly number[] {
+  return unpackCounts(marks.slice(1), newest * Mark.width).reverse();
+}
+
+export function countMarks(marks: PackedMarks): number {
+  return marks.charCodeAt(0);
+}
+
+export function packMarks(marks: readonly Mark[]): PackedMarks {
+  const fields: number[] = [];
+  for (const one of marks) fields.push(one.position, one.index, one.time, one.bytes, one.nextTime, one.nextBytes);
+  return packFields(fields);
+}
+
+export function unpackMarks(packed: PackedMarks, newest = MAX_MARKS): Mark[] {
+  const fields = unpackFields(packed, newest);
+  const marks: Mark[] = [];
+  let at = 0;
+  const next = () => fields[at++] as number;
+  while (at < fields.length)
+    marks.push({ position: next(), index: next(), time: next(), bytes: next(), nextTime: next(), nextBytes: next() });
+  return marks;
+}
+
+/** The last result of `newestMark`, which consecutive events of a room all need. */
+let cached: { readonly marks: PackedMarks; readonly newest?: Mark | undefined } = { marks: NO_MARKS };
+
+function newestMark(marks: PackedMarks): Mark | undefined {
+  if (cached.marks !== marks) cached = { marks, newest: unpackMarks(marks, 1)[0] };
+  return cached.newest;
+}
+
 export function isLimited({ ageMs, count, bytes }: Retention): boolean {
   return ageMs > 0 || count > 0 || bytes > 0;
 }
@@ -84,17 +130,17 @@ export function keepsLess(one: Retention, other: Retention): boolean {
  * @param time of the event @param size the event's bytes @param isNeeded forces a mark
  */
 export function markBefore(room: Growing, time: number, size: number, isNeeded: boolean): void {
-  const last = room.marks[room.marks.length - 1] ?? room.floor;
+  const last = newestMark(room.marks) ?? room.floor;
   if (room.lastPosition === last.position) {
     room.floor = endOf(room, time, size);
     return;
   }
-  if (!isNeeded && room.marks.length >= MAX_MARKS && !isMarkDue(room, last, time)) return;
-  const marks = [...room.marks, endOf(room, time, size)];
+  if (!isNeeded && countMarks(room.marks) >= MAX_MARKS && !isMarkDue(room, last, time)) return;
+  const marks = [...unpackMarks(room.marks), endOf(room, time, size)];
   const lastExpired = isLimited(room.retention) ? marks.findLastIndex((mark) => isExpired(room, mark, time)) : 0;
   marks.splice(0, lastExpired);
   while (marks.length > MAX_MARKS) marks.splice(leastUsefulMark(room, marks), 1);
-  room.marks = marks;
+  room.marks = packMarks(marks);
 }
 
 /**
@@ -104,7 +150,7 @@ export function markBefore(room: Growing, time: number, size: number, isNeeded: 
 export function dueFloor(room: RetainedRoom, time: number): Mark | undefined {
   if (!isLimited(room.retention)) return undefined;
   const { retention, floor, marks, messages } = room;
-  const mark = [...marks, endOf(room)].findLast((one) => isExpired(room, one, time)) ?? floor;
+  const mark = [...unpackMarks(marks), endOf(room)].findLast((one) => isExpired(room, one, time)) ?? floor;
   const more = retention.count > 0 ? messages - retention.count - mark.index : 0;
   const due = more > 0 ? { ...mark, position: mark.position + more, index: mark.index + more } : mark;
   return due.position > floor.position ? due : undefined;
@@ -130,7 +176,7 @@ export function forecast(before: RetainedRoom, retention: Retention, time: numbe
   Object.assign(room, { lastPosition: room.lastPosition + 1, lastTime: time, bytes: room.bytes + size });
   const floor = dueFloor(room, time) ?? room.floor;
   const following = { ...floor, index: room.messages, time: floor.nextTime, bytes: floor.bytes + floor.nextBytes };
-  const next = room.marks.find(({ position }) => position > floor.position) ?? floor;
+  const next = unpackMarks(room.marks).find(({ position }) => position > floor.position) ?? floor;
   return { through: floor.index, later: isExpired(room, following, time) ? next.index - floor.index : 0 };
 }
 

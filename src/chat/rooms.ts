@@ -1,14 +1,14 @@
 /** Rooms. A conversation (a direct message among up to eight people) is stored as a room that only its participants can see. */
 
 import { ANONYMOUS_SHARE } from '../lib/legacy-names';
-import { count, flag, listOf, type Of, oneOf, record, text } from '../lib/schema';
+import { converted, count, flag, listOf, type Of, oneOf, record, text } from '../lib/schema';
 import { Digest } from './digest';
 import type { Editable } from './editable';
 import { PersonKey } from './ids';
 import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
 import { AUDIT_ROOM, fold, isConversation } from './names';
 import type { Person } from './people';
-import { KEEP_ALL, Mark, NO_MARK, Retention } from './retention';
+import { isLimited, KEEP_ALL, Mark, NO_MARK, NO_MARKS, PackedMarks, Retention } from './retention';
 
 /**
  * The options that can be turned on in a room. `invite-only`: only invited people can join, and others see neither the room nor
@@ -69,12 +69,11 @@ const facts = {
 /** The fields of a room that are not long lists. */
 export const RoomFacts = record(facts);
 
-/** A room as stored in a snapshot. Its members are rebuilt from the people's room lists. */
-export const StoredRoom = record({
+const RoomFields = record({
   ...facts,
   // These lists are replaced, never mutated, so it is safe to keep a reference to one.
   /** The retention marks: checkpoints up to which the history can be deleted, in ascending order. */
-  marks: listOf(Mark),
+  marks: PackedMarks,
   /** Who posted recently, for slow mode. Only release 0.2.0 has slow mode, so this is empty after an upgrade. */
   recentPosts: listOf(RecentPost),
   moderators: listOf(PersonKey),
@@ -88,10 +87,19 @@ export const StoredRoom = record({
   formerNames: listOf(FormerName, MAX_FORMER_NAMES),
 });
 
-export interface Room extends Of<typeof StoredRoom> {
+export interface Room extends Of<typeof RoomFields> {
   /** The members in the order of joining; empty for a conversation. The list is replaced, never mutated. */
   readonly members: readonly PersonKey[];
 }
+
+const NOBODY: readonly PersonKey[] = [];
+
+/** A room as stored in a snapshot. Its members are rebuilt from the people's room lists. */
+export const StoredRoom = converted(
+  RoomFields,
+  (room): Room => editableRoom(room, 0),
+  (room) => room,
+);
 
 /** A room that may be changed. `ChatState.editRoom` returns it. */
 export type EditableRoom = Editable<Room>;
@@ -122,7 +130,7 @@ export function newRoom(key: string, name: string, log: { readonly position: num
     members: [],
     retention: KEEP_ALL,
     floor: NO_MARK,
-    marks: [],
+    marks: NO_MARKS,
     isDeleted: false,
     formerNames: [],
     pauseMs: 0,
@@ -141,8 +149,8 @@ export function shareOf({ key, role }: Person, room: string): string {
 }
 
 /** A copy that can be changed. Copied field by field, which is much faster (see `editableSession`). */
-export function editableRoom(room: Room, edition: number): EditableRoom {
-  const { key, name, topic, messages, lastPosition, lastTime, bytes, members, retention, floor } = room;
+export function editableRoom(room: Of<typeof RoomFields> & Partial<Room>, edition: number): EditableRoom {
+  const { key, name, topic, messages, lastPosition, lastTime, bytes, members = NOBODY, retention, floor } = room;
   const { marks, pauseMs, recentPosts, moderators, quiet, options, speakers, invited, founder, since } = room;
   return {
     key,
@@ -155,7 +163,7 @@ export function editableRoom(room: Room, edition: number): EditableRoom {
     lastTime,
     bytes,
     members,
-    retention,
+    retention: isLimited(retention) ? retention : KEEP_ALL,
     floor,
     marks,
     isDeleted: room.isDeleted,
@@ -184,7 +192,7 @@ export function isAbandoned({ messages, members, options, lastTime }: Room, mono
 }
 
 /** The case-folded names, current and former, that resolve to a room. */
-export function namesOf({ key, name, formerNames, isDeleted }: Of<typeof StoredRoom>): readonly string[] {
+export function namesOf({ key, name, formerNames, isDeleted }: Room): readonly string[] {
   if (isConversation(key) || key === AUDIT_ROOM) return [];
   const held = formerNames.filter(({ isHeld }) => isHeld).map((former) => fold(former.name));
   return isDeleted ? held : [fold(name), ...held];
@@ -203,9 +211,9 @@ export function conversationNumber(key: string): number {
 
 /** The participants of a conversation. In a conversation with oneself, the person appears twice. */
 export function conversationOf(key: string): readonly PersonKey[] {
-  return Array.from({ length: (key.length - 1) / KEY_CHARS }, (_, at) =>
-    key.slice(1 + at * KEY_CHARS, 1 + (at + 1) * KEY_CHARS),
-  );
+  const people: PersonKey[] = [];
+  for (let at = 1; at + KEY_CHARS <= key.length; at += KEY_CHARS) people.push(key.slice(at, at + KEY_CHARS));
+  return people;
 }
 
 /** The other participants of a conversation; in a conversation with oneself, the person. */

@@ -3,6 +3,7 @@
  * continues: a head, then people, sessions, rooms, and the tables of the features, then an end.
  */
 
+import { shareStrings } from '../lib/compact';
 import { count, fromRow, listOf, type Of, record, SchemaError, text, toRow } from '../lib/schema';
 import { AccessRules } from './access';
 import { ClusterRecord } from './cluster';
@@ -153,6 +154,7 @@ export class SnapshotReader {
   private readonly found = LISTS.map(() => 0);
   private readonly lists = Object.fromEntries(LISTS.map(({ name }) => [name, [] as unknown[]]));
   private readonly consistency = new Consistency();
+  private readonly strings = new Map<string, string>();
 
   /** @param keepsItems false: the items are only checked, and the lists of the image stay empty */
   constructor(private readonly keepsItems: boolean) {}
@@ -193,6 +195,7 @@ export class SnapshotReader {
   }
 
   private readItems(list: ListFormat, row: unknown): void {
+    if (this.keepsItems) shareStrings([row], this.strings);
     const items = listOf(list.row).read([row], 0, list.name);
     const at = LISTS.indexOf(list);
     this.found[at] = (this.found[at] as number) + items.length;

@@ -4,18 +4,19 @@
  */
 
 import { invariant } from '../lib/assert';
-import { addCount, addTo, pushTo, removeFrom } from '../lib/multimap';
+import { addCount, pushTo } from '../lib/multimap';
 import type { PersonKey } from './ids';
 import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, numberIn, roomName } from './names';
 import { type Membership, ONGOING } from './people';
 import { PeopleState } from './people-state';
-import type { Mark } from './retention';
+import { type Mark, packMarks, unpackMarks } from './retention';
 import {
   conversationKey,
   conversationNumber,
   conversationOf,
   type EditableRoom,
   editableRoom,
+  listenersOf,
   MAX_FORMER_NAMES,
   namesOf,
   partnersIn,
@@ -45,8 +46,8 @@ export class ChatState extends PeopleState {
   private readonly autoJoinTable = new Set<string>();
   /** The conversations of each person, in the order of creation. An index of `roomTable`. */
   private readonly conversationTable = new Map<PersonKey, string[]>();
-  /** Conversation keys by conversation number. Numbers are hashes, so two conversations may share one. */
-  private readonly numberedTable = new Map<number, Set<string>>();
+  /** A cache of each person's conversations by number. Numbers are hashes; one that two of them share leads to undefined. */
+  private readonly numberedTable = new Map<PersonKey, Map<number, string | undefined>>();
   /** How many of the existing rooms and conversations each person has created. */
   private readonly foundedTable = new Map<PersonKey, number>();
 
@@ -77,13 +78,26 @@ export class ChatState extends PeopleState {
 
   addRoom(room: Room): void {
     const added = editableRoom(room, this.edition);
-    this.roomTable.set(room.key, added);
+    this.insertRoom(added);
     this.edited.rooms.push(added);
+  }
+
+  protected insertRoom(room: EditableRoom): void {
+    this.roomTable.set(room.key, room);
     addCount(this.foundedTable, room.founder, 1);
     this.indexRoom(room);
     if (!isConversation(room.key)) return void this.namedRoomTable.add(room.key);
-    addTo(this.numberedTable, conversationNumber(room.key), room.key);
-    for (const person of new Set(conversationOf(room.key))) pushTo(this.conversationTable, person, room.key);
+    for (const person of listenersOf(room)) {
+      pushTo(this.conversationTable, person, room.key);
+      this.numberConversation(person, room.key);
+    }
+  }
+
+  private numberConversation(person: PersonKey, key: string): void {
+    const numbered = this.numberedTable.get(person);
+    if (!numbered) return;
+    const number = conversationNumber(key);
+    numbered.set(number, numbered.has(number) ? undefined : key);
   }
 
   /** Removes a room from the state. It must have no members. */
@@ -97,8 +111,8 @@ export class ChatState extends PeopleState {
     addCount(this.foundedTable, room.founder, -1);
     this.unindexRoom(room);
     if (!isConversation(key)) return;
-    removeFrom(this.numberedTable, conversationNumber(key), key);
     for (const person of conversationOf(key)) {
+      this.numberedTable.delete(person);
       const others = this.conversations(person).filter((one) => one !== key);
       if (others.length > 0) this.conversationTable.set(person, others);
       else this.conversationTable.delete(person);
@@ -110,7 +124,7 @@ export class ChatState extends PeopleState {
     this.unerased.addFloor({ room: room.key, from: room.floor, to: floor });
     for (const table of this.tables) table.onFloorMoved?.(room.key, floor);
     room.floor = floor;
-    room.marks = room.marks.filter(({ position }) => position > floor.position);
+    room.marks = packMarks(unpackMarks(room.marks).filter(({ position }) => position > floor.position));
   }
 
   /** The old name remains an alias of the room. The new name may be a former name of any room, which then loses that alias. */
@@ -196,8 +210,11 @@ export class ChatState extends PeopleState {
   conversationWith(person: PersonKey, named: string): string | undefined {
     const number = numberIn(`@${named}`);
     if (number !== undefined) {
-      const own = [...(this.numberedTable.get(number) ?? [])].filter((key) => conversationOf(key).includes(person));
-      return own.length === 1 ? own[0] : undefined;
+      if (!this.numberedTable.has(person) && this.conversationTable.has(person)) {
+        this.numberedTable.set(person, new Map());
+        for (const key of this.conversations(person)) this.numberConversation(person, key);
+      }
+      return this.numberedTable.get(person)?.get(number);
     }
     const nicks = nicksIn(`@${named}`);
     const others = nicks.flatMap((nick) => this.nicks.holderOf(nick) ?? []);

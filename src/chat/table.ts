@@ -16,7 +16,10 @@ import type { Mark } from './retention';
  * `Releasing`).
  */
 export interface Table<Row = unknown> {
-  /** The rows for a snapshot, in a new list. Restoring them must give a table that behaves the same, including its order. */
+  /**
+   * The rows for a snapshot, in a new list. Restoring them must give a table that behaves the same, including its order. A row
+   * that has not changed since the last call, or since `restore`, is the same object, so that it need not be encoded again.
+   */
   rows(): readonly Row[];
   /** Fills the empty table from a snapshot. */
   restore(rows: readonly Row[], head: unknown): void;

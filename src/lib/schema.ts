@@ -18,6 +18,8 @@
 const MAX_ITEMS = 256 * 1024;
 /** Byte fields below this size are copied. A view would keep alive the whole 8 KiB buffer in which ZeroMQ received them. */
 const MIN_VIEWED = 4096;
+/** All empty lists that are read share this one, to save memory. */
+const NO_ITEMS = Object.freeze([]);
 
 /** A row or JSON object does not match its schema. The message names the field and is safe to print. */
 export class SchemaError extends Error {
@@ -220,10 +222,8 @@ export function listOf<Item>(item: Schema<Item>, max = MAX_ITEMS): Schema<readon
       row.push(all);
     },
     read: (row, at, name) => {
-      const all = row[at];
-      if (!Array.isArray(all) || all.length > max * width || all.length % width !== 0) {
-        throw new SchemaError(`${name}: not a list of at most ${max}`);
-      }
+      const all = valuesOfList(row[at], width, max, name);
+      if (all.length === 0) return NO_ITEMS;
       const items = new Array<Item>(all.length / width);
       for (let index = 0; index < items.length; index += 1) items[index] = item.read(all, index * width, name);
       return items;
@@ -231,6 +231,30 @@ export function listOf<Item>(item: Schema<Item>, max = MAX_ITEMS): Schema<readon
     readJson: (all, name) => {
       if (!Array.isArray(all) || all.length > max) throw new SchemaError(`${name} has to be a list of at most ${max}`);
       return all.map((one) => jsonValue(item, one, name));
+    },
+  };
+}
+
+function valuesOfList(all: unknown, width: number, max: number, name: string): readonly unknown[] {
+  if (Array.isArray(all) && all.length <= max * width && all.length % width === 0) return all;
+  throw new SchemaError(`${name}: not a list of at most ${max}`);
+}
+
+/** Like `listOf(record(fields))` for texts and counts, but keeps the serialized form in memory, without an object for each item. */
+export function flatListOf<Described extends Readonly<Record<string, Schema<string> | Schema<number>>>>(
+  fields: Described,
+  max = MAX_ITEMS,
+): Schema<readonly Of<Described[keyof Described]>[]> {
+  const [names, schemas, inner] = [Object.keys(fields), Object.values(fields), listOf(recordWith(fields), max)];
+  return {
+    width: 1,
+    holds: { kind: 'converted', inner, from: (items) => toRow<unknown>(inner, items)[0] },
+    write: (values, row) => void row.push(values.slice()),
+    read: (row, at, name) => {
+      const all = valuesOfList(row[at], names.length, max, name);
+      for (let index = 0; index < all.length; index += 1)
+        schemas[index % names.length]?.read(all, index, names[index % names.length] as string);
+      return all as Of<Described[keyof Described]>[];
     },
   };
 }

@@ -23,12 +23,13 @@ export class LegacyMentionScan {
 
   tick(nowMs: number): void {
     const { chat, files, view, propose } = this.context;
-    const [first] = chat.table(UnscannedRooms).before;
+    const [first] = chat.table(UnscannedRooms).byRoom.values();
     if (!first || view().role !== 'leader') return;
-    if (this.last.page === first.join() && nowMs - this.last.atMs < RETRY_MS) return;
-    this.last = { page: first.join(), atMs: nowMs };
+    const page = `${first.room} ${first.before}`;
+    if (this.last.page === page && nowMs - this.last.atMs < RETRY_MS) return;
+    this.last = { page, atMs: nowMs };
     files.read(
-      () => scanPage(this.context, ...first),
+      () => scanPage(this.context, first.room, first.before),
       (entry) => propose([encodeEntry(entry)]),
       () => {},
     );

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import type { ChatEvent } from '../../src/chat/events';
-import { EVENT_BYTES, MAX_MARKS, type Retention, retentionText } from '../../src/chat/retention';
+import { EVENT_BYTES, MAX_MARKS, type Retention, retentionText, unpackMarks } from '../../src/chat/retention';
 import { conversationKey } from '../../src/chat/rooms';
 import { utf8Length } from '../../src/chat/text';
 import { missedRanges } from '../../src/chat/visibility';
@@ -249,7 +249,7 @@ test('without a limit nothing is deleted, and the number of marks stays bounded'
   expect(world.state.sweepDue(world.timeMs + 1e11)).toBe(false);
   world.sweep(1e11);
   expect(roomOf(world).floor.position).toBe(0);
-  expect(roomOf(world).marks).toHaveLength(MAX_MARKS);
+  expect(unpackMarks(roomOf(world).marks)).toHaveLength(MAX_MARKS);
 });
 
 test('a limit that is set late soon keeps little more than it says', () => {
@@ -276,7 +276,7 @@ test('a silent room is emptied by a limit on age', () => {
   expect(kept(world)).toHaveLength(6);
   world.sweep(1);
   expect(kept(world)).toHaveLength(0);
-  expect([roomOf(world).marks, roomOf(world).floor.position]).toEqual([[], roomOf(world).lastPosition]);
+  expect([unpackMarks(roomOf(world).marks), roomOf(world).floor.position]).toEqual([[], roomOf(world).lastPosition]);
   talk(world, 1);
   expect(kept(world)).toHaveLength(1);
 });
@@ -349,7 +349,7 @@ describe('a single limit keeps what it says and hardly more', () => {
         for (const { ms, messages, size, sweep } of all) {
           world.timeMs += ms;
           world.does(ALICE, ...Array.from({ length: messages }, () => say('lobby', 'ü'.repeat(size))));
-          expect(roomOf(world).marks.length).toBeLessThanOrEqual(MAX_MARKS);
+          expect(unpackMarks(roomOf(world).marks).length).toBeLessThanOrEqual(MAX_MARKS);
           if (!sweep) continue;
           world.sweep(0);
           check(

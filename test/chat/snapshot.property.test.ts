@@ -2,8 +2,9 @@ import fc from 'fast-check';
 import { type Batch, GroupCommand, toGroupCommands } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
 import { ChatMachine } from '../../src/chat/machine';
-import type { Chunk, SnapshotWalk } from '../../src/chat/snapshot';
+import { type Chunk, type SnapshotWalk, TABLES } from '../../src/chat/snapshot';
 import { missedRanges } from '../../src/chat/visibility';
+import { toRow } from '../../src/lib/schema';
 import { pack, unpack } from '../../src/protocol/wire/msgpack';
 import { brokenPromises } from './promises';
 import { wasIn } from './queries';
@@ -80,6 +81,35 @@ test('a snapshot has the state from when it began, and the restored state contin
       expect(restored.fullDigest()).toBe(state.fullDigest());
     }),
     { numRuns: 25 },
+  );
+});
+
+test('tables reuse the rows that have not changed, and neither mutate a row nor keep a stale one', () => {
+  const rowsOf = (state: ChatMachine) => TABLES.map((Class) => state.table(Class).rows());
+  const encoded = (lists: ReturnType<typeof rowsOf>) =>
+    JSON.stringify(TABLES.map(({ format }, at) => lists[at]?.map((row) => toRow(format.row, row))));
+  fc.assert(
+    fc.property(logs, (log) => {
+      const [state, batches] = [new ChatMachine(), batchesOf(log)];
+      for (const [round, batch] of batches.entries()) {
+        const rows = rowsOf(state);
+        const before = encoded(rows);
+        state.apply(round, batch);
+        expect(encoded(rows)).toBe(before);
+      }
+      const rows = rowsOf(state);
+      expect(encoded(rows)).toBe(encoded(rowsOf(applied(batches))));
+      const restored = new ChatMachine();
+      for (const [at, Class] of TABLES.entries()) restored.table(Class).restore(rows[at] ?? [], undefined);
+      const known = new Set(rows.flat());
+      expect(
+        [state, restored]
+          .flatMap(rowsOf)
+          .flat()
+          .filter((row) => !known.has(row)),
+      ).toEqual([]);
+    }),
+    { numRuns: 15 },
   );
 });
 

@@ -47,7 +47,14 @@ const StoredItem = record({
   addressed: listOf(count),
 });
 type StoredItem = Of<typeof StoredItem>;
-type Item = Omit<StoredItem, 'to' | 'late'> & { readonly to: Set<number>; readonly late: Set<number> | undefined };
+type Item = Omit<StoredItem, 'to' | 'late'>;
+
+interface Entry {
+  row: StoredItem;
+  /** The recipients, if the entry has changed since the last snapshot. Then `to` and `late` of `row` are out of date. */
+  to: Set<number> | undefined;
+  readonly late: Set<number> | undefined;
+}
 
 export class Inbox implements Table<StoredItem> {
   static readonly format: TableFormat<StoredItem> = {
@@ -63,9 +70,9 @@ export class Inbox implements Table<StoredItem> {
     }),
   };
 
-  private readonly byRoom = new Map<string, Map<number, Item>>();
+  private readonly byRoom = new Map<string, Map<number, Entry>>();
   /** By person number, or by room key for `@channel`. The order of the sets differs after a restore. */
-  private readonly byRecipient = new Map<number | string, Set<Item>>();
+  private readonly byRecipient = new Map<number | string, Set<Entry>>();
 
   constructor(private readonly state: ChatState) {}
 
@@ -74,10 +81,15 @@ export class Inbox implements Table<StoredItem> {
   }
 
   rows(): readonly StoredItem[] {
-    return this.all().map((item) => ({ ...item, to: [...item.to], late: [...(item.late ?? [])] }));
+    return this.all().map((entry) => {
+      const { row, to, late = [] } = entry;
+      if (to) entry.row = { ...row, to: [...to], late: [...late] };
+      entry.to = undefined;
+      return entry.row;
+    });
   }
 
-  get(room: string, index: number): Item | undefined {
+  get(room: string, index: number): Entry | undefined {
     return this.byRoom.get(room)?.get(index);
   }
 
@@ -93,24 +105,28 @@ export class Inbox implements Table<StoredItem> {
 
   /** The messages that notified a person, in one room or in all, except those of people whom they ignore. Unordered. */
   of({ key, number, rooms }: Person, room?: string): readonly Item[] {
-    const found = [...this.itemsOf(number)].filter((item) => room === undefined || item.room === room);
+    const own = this.itemsOf(number);
+    const found = [...own].map(({ row }) => row).filter((item) => room === undefined || item.room === room);
     for (const one of room === undefined ? rooms.keys() : [room])
-      for (const item of this.itemsOf(one))
-        if (item.position > (rooms.get(one) ?? ONGOING) && item.author !== number && !item.to.has(number))
-          found.push(item);
+      for (const entry of this.itemsOf(one))
+        if (entry.row.position > (rooms.get(one) ?? ONGOING) && entry.row.author !== number && !own.has(entry))
+          found.push(entry.row);
     const { ignored } = this.state.table(Settings).of(key);
     return found.filter(({ author }) => !ignored.includes(author));
   }
 
   onRoomRead({ number }: Person, room: string, index: number): void {
-    for (const item of this.itemsOf(number))
-      if (item.late && item.room === room && item.index <= index && item.late.delete(number))
-        this.state.note(`inbox read ${item.position} ${number}`);
+    for (const entry of this.itemsOf(number)) {
+      const { row, late } = entry;
+      if (!late || row.room !== room || row.index > index || !late.delete(number)) continue;
+      entry.to ??= new Set(row.to);
+      this.state.note(`inbox read ${row.position} ${number}`);
+    }
   }
 
   onRoomLeft(key: PersonKey, room: string): void {
     const { number } = this.state.people.get(key) as Person;
-    for (const item of this.itemsOf(number)) if (item.room === room) this.remove(item, [number]);
+    for (const item of this.itemsOf(number)) if (item.row.room === room) this.remove(item, [number]);
   }
 
   onPersonRemoved({ number }: Person): void {
@@ -118,7 +134,7 @@ export class Inbox implements Table<StoredItem> {
   }
 
   onPersonErased(author: number): void {
-    for (const item of this.all()) if (item.author === author) this.remove(item);
+    for (const item of this.all()) if (item.row.author === author) this.remove(item);
   }
 
   onMessageDeleted(room: string, index: number): void {
@@ -127,23 +143,23 @@ export class Inbox implements Table<StoredItem> {
   }
 
   onFloorMoved(room: string, floor: Pick<Mark, 'index'>): void {
-    for (const item of this.byRoom.get(room)?.values() ?? []) if (item.index <= floor.index) this.remove(item);
+    for (const item of this.byRoom.get(room)?.values() ?? []) if (item.row.index <= floor.index) this.remove(item);
   }
 
   onRoomRemoved(room: string): void {
     this.onFloorMoved(room, { index: Number.POSITIVE_INFINITY });
   }
 
-  private all(): readonly Item[] {
+  private all(): readonly Entry[] {
     return [...this.byRoom.values()].flatMap((items) => [...items.values()]);
   }
 
-  private itemsOf(recipient: number | string): ReadonlySet<Item> {
+  private itemsOf(recipient: number | string): ReadonlySet<Entry> {
     return this.byRecipient.get(recipient) ?? new Set();
   }
 
   private insert(row: StoredItem): void {
-    const item = { ...row, to: new Set(row.to), late: row.late.length > 0 ? new Set(row.late) : undefined };
+    const item = { row, to: undefined, late: row.late.length > 0 ? new Set(row.late) : undefined };
     this.byRoom.set(row.room, (this.byRoom.get(row.room) ?? new Map()).set(row.index, item));
     for (const person of row.to) addTo(this.byRecipient, person || row.room, item);
   }
@@ -151,7 +167,7 @@ export class Inbox implements Table<StoredItem> {
   /** Drops old read messages. A full inbox also loses unread ones. */
   private trim(recipient: number, room: string): void {
     const person = this.state.personNumbered(recipient);
-    const items = [...this.itemsOf(recipient || room)].sort((a, b) => a.position - b.position);
+    const items = [...this.itemsOf(recipient || room)].map(({ row }) => row).sort((a, b) => a.position - b.position);
     const read = new Set(items.filter((item) => person && hasRead(this.state, person, item)));
     const old = [...read].slice(0, -MAX_READ);
     const excess = items.length - old.length + TRIM_STEP - (person ? MAX_INBOX : MAX_CHANNEL_MENTIONS);
@@ -159,12 +175,13 @@ export class Inbox implements Table<StoredItem> {
       items.filter((item) => !read.has(item)),
       excess,
     );
-    for (const item of [...old, ...evicted]) this.remove(item, [recipient]);
+    for (const item of [...old, ...evicted]) this.remove(this.get(item.room, item.index) as Entry, [recipient]);
   }
 
-  private remove(item: Item, recipients: Iterable<number> = item.to): void {
-    const { room, index, to } = item;
-    for (const person of recipients) {
+  private remove(item: Entry, recipients?: readonly number[]): void {
+    item.to ??= new Set(item.row.to);
+    const [{ room, index }, to] = [item.row, item.to];
+    for (const person of recipients ?? to) {
       to.delete(person);
       removeFrom(this.byRecipient, person || room, item);
     }
@@ -196,8 +213,8 @@ export function hasRead(
 ): boolean {
   const item = state.table(Inbox).get(room, index);
   if (item?.late?.has(number)) return false;
-  const reader = item && state.table(Threads).get(room, item.root)?.readers.get(number);
-  if (reader && item.threadOnly && (reader.on || index <= reader.read)) return index <= reader.read;
+  const reader = item && state.table(Threads).get(room, item.row.root)?.readers.get(number);
+  if (reader && item.row.threadOnly && (reader.on || index <= reader.read)) return index <= reader.read;
   return index <= (state.table(ReadMarkers).indexOf(key, room) ?? 0);
 }
 
@@ -218,7 +235,8 @@ export function attentionIn(
     .filter((item) => !hasRead(state, person, item) && (!item.threadOnly || item.addressed.includes(person.number)));
   const marker = state.table(ReadMarkers).indexOf(key, room) ?? 0;
   const readWithRoom = unread.filter(
-    ({ threadOnly, root, late }) => !threadOnly || !followed.has(root) || late?.has(person.number),
+    ({ threadOnly, root, index }) =>
+      !threadOnly || !followed.has(root) || state.table(Inbox).get(room, index)?.late?.has(person.number),
   );
   return {
     mentions: unread.length,

@@ -1,6 +1,7 @@
 /** Read markers: how far a person has read in each room. They are shared by the person's devices, and hidden from other people. */
 
-import { count, countFrom, listOf, type Of, record, SchemaError, text } from '../../lib/schema';
+import { mapOfPairs, pairsOf } from '../../lib/compact';
+import { count, countFrom, flatListOf, type Of, record, SchemaError, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { command, feature, listed, query, type Result, since } from '../feature';
 import { PersonKey } from '../ids';
@@ -18,13 +19,12 @@ import { Pushes } from './push';
 const MAX_UNREAD = 256;
 
 /** How far a person has read in one room. */
-export const ReadMarker = record({
+export interface ReadMarker {
   /** The room's key. */
-  room: text,
+  readonly room: string;
   /** The index of the last message read. */
-  index: count,
-});
-export type ReadMarker = Of<typeof ReadMarker>;
+  readonly index: number;
+}
 
 /** How many markers one row of a snapshot holds. In 0.2.0 compatibility mode, a person has no more than that. */
 export const MARKERS_PER_ROW = 256;
@@ -32,7 +32,7 @@ export const MARKERS_PER_ROW = 256;
 export const LEGACY_MAX_MARKERS = 200_000;
 
 /** How far one person has read in each room. */
-const MarkersOf = record({ key: PersonKey, markers: listOf(ReadMarker) });
+const MarkersOf = record({ key: PersonKey, markers: flatListOf({ room: text, index: count }) });
 type MarkersOf = Of<typeof MarkersOf>;
 
 function formatOf(name: string, what: string): TableFormat<MarkersOf> {
@@ -41,51 +41,69 @@ function formatOf(name: string, what: string): TableFormat<MarkersOf> {
     row: MarkersOf,
     check({ key, markers }, snapshot) {
       // A person's markers continue in another row only after a full one.
-      if (markers.length < MARKERS_PER_ROW) snapshot.once(`person with ${what}s`, key);
-      if (new Set(markers.map(({ room }) => room)).size < markers.length)
+      if (markers.length / 2 < MARKERS_PER_ROW) snapshot.once(`person with ${what}s`, key);
+      const byRoom = mapOfPairs(markers);
+      if (byRoom.size < markers.length / 2)
         throw new SchemaError(`the snapshot has a ${what} of ${key} in a room twice`);
-      if (markers.some(({ room, index }) => index > snapshot.messagesOf(room)))
-        throw new SchemaError(`the snapshot has a ${what} of ${key} beyond the last message of its room`);
+      for (const [room, index] of byRoom)
+        if (index > snapshot.messagesOf(room))
+          throw new SchemaError(`the snapshot has a ${what} of ${key} beyond the last message of its room`);
     },
     bounds: (limits) => ({ [`${name}.markers`]: MARKERS_PER_ROW, [`${name}.markers.room`]: maxRoomKeyUnits(limits) }),
   };
 }
 
+/** One person's markers, in at least one of two forms. Only people who were active since the last snapshot have the larger one. */
+interface OwnMarkers {
+  /** Empty if a marker has changed since the last snapshot. */
+  rows: readonly MarkersOf[];
+  byRoom: Map<string, number> | undefined;
+}
+
 /** One message index per person and room. It lives as long as the membership, so the limits on memberships bound the table. */
 class Markers implements Table<MarkersOf> {
-  /** The markers of each person, by room key. People and markers are both ordered by last change. */
-  protected readonly byKey = new Map<PersonKey, Map<string, ReadMarker>>();
+  /** The markers of each person. People and markers are both ordered by last change. */
+  protected readonly byKey = new Map<PersonKey, OwnMarkers>();
   /** How many markers all people have together. */
   size = 0;
 
   constructor(protected readonly state: ChatState) {}
 
   restore(rows: readonly MarkersOf[]): void {
-    for (const { key, markers } of rows) for (const marker of markers) this.put(key, marker);
+    for (const row of rows) {
+      this.byKey.set(row.key, { rows: this.byKey.get(row.key)?.rows.concat(row) ?? [row], byRoom: undefined });
+      this.size += row.markers.length / 2;
+    }
   }
 
   rows(): readonly MarkersOf[] {
     const rows: MarkersOf[] = [];
-    for (const key of this.byKey.keys()) {
-      const all = this.of(key);
-      for (let at = 0; at < all.length; at += MARKERS_PER_ROW)
-        rows.push({ key, markers: all.slice(at, at + MARKERS_PER_ROW) });
+    for (const [key, own] of this.byKey) {
+      const changed = own.byRoom && own.rows.length === 0 ? pairsOf(own.byRoom) : [];
+      for (let at = 0; at < changed.length; at += 2 * MARKERS_PER_ROW)
+        own.rows = own.rows.concat({ key, markers: changed.slice(at, at + 2 * MARKERS_PER_ROW) });
+      own.byRoom = undefined;
+      rows.push(...own.rows);
     }
     return rows;
   }
 
   of(key: PersonKey): readonly ReadMarker[] {
-    return [...(this.byKey.get(key)?.values() ?? [])];
+    return Array.from(this.byRoom(key) ?? [], ([room, index]) => ({ room, index }));
   }
 
   /** @returns undefined if the person has no marker in the room with this key */
   indexOf(key: PersonKey, room: string): number | undefined {
-    return this.byKey.get(key)?.get(room)?.index;
+    return this.byRoom(key)?.get(room);
   }
 
-  set(key: PersonKey, marker: ReadMarker): void {
-    this.put(key, marker);
-    this.state.note(`${key} read ${marker.room} ${marker.index}`);
+  set(key: PersonKey, { room, index }: ReadMarker): void {
+    const byRoom = this.byRoom(key) ?? new Map<string, number>();
+    // Deleting an entry first moves it to the end of its map.
+    if (!byRoom.delete(room)) this.size += 1;
+    this.byKey.delete(key);
+    this.byKey.set(key, { rows: [], byRoom: byRoom.set(room, index) });
+    this.state.note(`${key} read ${room} ${index}`);
   }
 
   onRoomLeft(key: PersonKey, room: string): void {
@@ -106,17 +124,17 @@ class Markers implements Table<MarkersOf> {
   }
 
   protected remove(key: PersonKey, room: string): void {
-    const markers = this.byKey.get(key);
-    if (markers?.delete(room)) this.size -= 1;
-    if (markers?.size === 0) this.byKey.delete(key);
+    const byRoom = this.byRoom(key);
+    if (!byRoom?.delete(room)) return;
+    this.size -= 1;
+    if (byRoom.size === 0) this.byKey.delete(key);
+    else this.byKey.set(key, { rows: [], byRoom });
   }
 
-  private put(key: PersonKey, marker: ReadMarker): void {
-    const markers = this.byKey.get(key) ?? new Map<string, ReadMarker>();
-    // Deleting an entry first moves it to the end of its map.
-    if (!markers.delete(marker.room)) this.size += 1;
-    this.byKey.delete(key);
-    this.byKey.set(key, markers.set(marker.room, marker));
+  private byRoom(key: PersonKey): Map<string, number> | undefined {
+    const own = this.byKey.get(key);
+    if (own) own.byRoom ??= mapOfPairs(own.rows.flatMap(({ markers }) => markers));
+    return own?.byRoom;
   }
 }
 

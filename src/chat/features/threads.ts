@@ -47,6 +47,8 @@ export interface Thread extends Pick<StoredThread, 'room' | 'root'> {
   time: number;
   replies: StoredThread['replies'];
   readonly readers: Map<number, Reader>;
+  /** The thread's row in the last snapshot; undefined if the thread has changed since. */
+  row: StoredThread | undefined;
 }
 
 export class Threads implements Table<StoredThread> {
@@ -65,14 +67,20 @@ export class Threads implements Table<StoredThread> {
   constructor(private readonly state: ChatState) {}
 
   restore(rows: readonly StoredThread[]): void {
-    for (const { room, root, time, readers, replies } of rows) {
+    for (const row of rows) {
+      const { room, root, time, readers, replies } = row;
       const thread = Object.assign(this.open(room, root), { time, replies });
       for (const reader of readers) this.setReader(thread, reader);
+      thread.row = row;
     }
   }
 
   rows(): readonly StoredThread[] {
-    return this.all().map((thread) => ({ ...thread, readers: [...thread.readers.values()] }));
+    return this.all().map((thread) => {
+      const { room, root, time, readers, replies } = thread;
+      thread.row ??= { room, root, time, readers: [...readers.values()], replies };
+      return thread.row;
+    });
   }
 
   get(room: string, root: number): Thread | undefined {
@@ -88,9 +96,10 @@ export class Threads implements Table<StoredThread> {
 
   /** Finds or adds a thread, and marks it as active. */
   open(room: string, root: number): Thread {
-    const thread = this.get(room, root) ?? { room, root, time: 0, replies: [], readers: new Map() };
+    const thread = this.get(room, root) ?? { room, root, time: 0, replies: [], readers: new Map(), row: undefined };
     this.byRoom.set(room, (this.byRoom.get(room) ?? new Map()).set(root, thread));
     thread.time = this.state.monotonicTime;
+    thread.row = undefined;
     return thread;
   }
 
@@ -98,6 +107,7 @@ export class Threads implements Table<StoredThread> {
     const { person, on, read } = reader;
     if (!thread.readers.has(person) && this.byPerson.get(person)?.size === MAX_THREADS_OF_ONE) this.trim(person);
     thread.readers.set(person, reader);
+    thread.row = undefined;
     addTo(this.byPerson, person, thread);
     this.state.note(`thread ${thread.room} ${thread.root} ${person} ${on} ${read}`);
   }
@@ -113,6 +123,7 @@ export class Threads implements Table<StoredThread> {
       slowest.some(({ person, read }) => read < index && person !== author),
     );
     thread.replies = first < 0 ? [] : replies.slice(Math.max(first, replies.length - MAX_UNREAD_REPLIES));
+    thread.row = undefined;
   }
 
   onRoomLeft(key: PersonKey, room: string): void {
@@ -125,20 +136,19 @@ export class Threads implements Table<StoredThread> {
   }
 
   onPersonErased(author: number): void {
-    for (const thread of this.all()) thread.replies = thread.replies.filter((reply) => reply.author !== author);
+    for (const thread of this.all()) keepReplies(thread, (reply) => reply.author !== author);
   }
 
   onMessageDeleted(room: string, index: number): void {
     for (const thread of this.byRoom.get(room)?.values() ?? []) {
       const { replies } = thread;
       const at = lowest(replies.length, (one) => (replies[one]?.index ?? 0) >= index);
-      if (replies[at]?.index === index) thread.replies = replies.toSpliced(at, 1);
+      if (replies[at]?.index === index) keepReplies(thread, (reply) => reply.index !== index);
     }
   }
 
   onFloorMoved(room: string, floor: Mark): void {
-    for (const thread of this.byRoom.get(room)?.values() ?? [])
-      thread.replies = thread.replies.filter(({ index }) => index > floor.index);
+    for (const thread of this.byRoom.get(room)?.values() ?? []) keepReplies(thread, ({ index }) => index > floor.index);
   }
 
   onRoomRemoved(room: string): void {
@@ -173,11 +183,18 @@ export class Threads implements Table<StoredThread> {
   private removeReader(thread: Thread, person: number): void {
     const { room, root, readers } = thread;
     readers.delete(person);
+    thread.row = undefined;
     removeFrom(this.byPerson, person, thread);
     this.state.note(`no thread ${room} ${root} ${person}`);
     if (readers.size === 0) this.byRoom.get(room)?.delete(root);
     if (this.byRoom.get(room)?.size === 0) this.byRoom.delete(room);
   }
+}
+
+function keepReplies(thread: Thread, isKept: (reply: Thread['replies'][number]) => boolean): void {
+  if (thread.replies.every(isKept)) return;
+  thread.replies = thread.replies.filter(isKept);
+  thread.row = undefined;
 }
 
 function isQuiet({ time, replies }: Thread, monotonicTime: number): boolean {

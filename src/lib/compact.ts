@@ -1,0 +1,58 @@
+/** Compact forms for values of which a server holds hundreds of thousands. */
+
+/** A UTF-16 unit holds one digit in this base. Its highest bit says that another digit follows. */
+const BASE = 0x8000;
+
+/** Packs up to some thousand whole numbers into a string, which has far less overhead than a typed array. */
+export function packCounts(counts: readonly number[]): string {
+  const units: number[] = [];
+  for (let rest of counts) {
+    for (; rest >= BASE; rest = Math.floor(rest / BASE)) units.push(BASE | (rest & (BASE - 1)));
+    units.push(rest | 0);
+  }
+  return String.fromCharCode(...units);
+}
+
+/** The first `max` numbers of a result of `packCounts`. */
+export function unpackCounts(packed: string, max = packed.length): number[] {
+  const counts: number[] = [];
+  for (let at = 0; at < packed.length && counts.length < max; ) {
+    let unit = packed.charCodeAt(at++);
+    let value = unit & (BASE - 1);
+    for (let scale = BASE; unit >= BASE; scale *= BASE) {
+      unit = packed.charCodeAt(at++);
+      value += (unit & (BASE - 1)) * scale;
+    }
+    counts.push(value);
+  }
+  return counts;
+}
+
+/** The keys and values of a map, alternating. */
+export function pairsOf(map: ReadonlyMap<string, number>): readonly (string | number)[] {
+  const pairs: (string | number)[] = [];
+  for (const [key, value] of map) pairs.push(key, value);
+  return pairs;
+}
+
+export function mapOfPairs(pairs: readonly (string | number)[]): Map<string, number> {
+  const map = new Map<string, number>();
+  for (let at = 0; at < pairs.length; at += 2) map.set(pairs[at] as string, pairs[at + 1] as number);
+  return map;
+}
+
+/** Makes equal strings in nested arrays share their memory. @param pool the strings seen so far */
+export function shareStrings(values: unknown[], pool: Map<string, string>): void {
+  for (let at = 0; at < values.length; at += 1) {
+    const value = values[at];
+    if (Array.isArray(value)) shareStrings(value, pool);
+    if (typeof value !== 'string' || value === '') continue;
+    let shared = pool.get(value);
+    if (shared === undefined) {
+      // A decoded string may be a slice that keeps kilobytes of its input alive, so it is copied.
+      shared = JSON.parse(JSON.stringify(value)) as string;
+      pool.set(shared, shared);
+    }
+    values[at] = shared;
+  }
+}
