@@ -14,7 +14,11 @@ test('all directories are loaded without a reader, and a damaged one is reported
   const damaged = history.segments[1]?.name ?? '';
   const [effects, reported]: [ServerEffect[], string[]] = [[], []];
   const limits = { readings: 1, readingsAtOnce: 1 };
-  const files = new FileWork((effect) => effects.push(effect), limits, (file) => reported.push(file));
+  const files = new FileWork(
+    (effect) => effects.push(effect),
+    limits,
+    (file) => reported.push(file),
+  );
   const preload = new Preload({ history, files } as ServerContext);
   for (let tick = 0; tick < 10; tick += 1) {
     preload.tick();
