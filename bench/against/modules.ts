@@ -35,6 +35,7 @@ export type Modules = typeof import('../history/fill') &
   typeof import('../../src/client/session/chat-session') &
   typeof import('../../src/protocol/wire/frames') &
   typeof import('../../src/store/data-folder/snapshot-file') &
+  Partial<typeof import('../../src/store/data-folder/snapshot-parts')> &
   typeof import('../../src/store/history/history') &
   typeof import('../../src/store/history/segment') &
   typeof import('../../src/store/journal/file-tasks') &
@@ -43,7 +44,8 @@ export type Modules = typeof import('../history/fill') &
 export function modulesOf(root: string): Modules {
   const isLegacy = existsSync(path.join(root, 'src/history/volume.ts'));
   const all = Object.assign({}, ...PATHS.map(([now, then = now]) => require(path.join(root, isLegacy ? then : now))));
-  if (!isLegacy) return all;
+  const parts = path.join(root, 'src/store/data-folder/snapshot-parts.ts');
+  if (!isLegacy) return { ...all, ...(existsSync(parts) && require(parts)) };
   return {
     ...all,
     writeSegment: all.writeVolume,

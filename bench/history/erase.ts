@@ -57,7 +57,7 @@ async function measure(cluster: BenchCluster): Promise<void> {
     await does({ type: 'react', room: ROOM, index: index + 1, emoji: '👍', on: true });
   }
   const filesOf = (id: number) =>
-    ['history', 'snapshots', 'journal'].flatMap((kind) =>
+    ['history', 'snapshots', 'parts', 'journal'].flatMap((kind) =>
       readdirSync(path.join(cluster.dataDir(id), kind)).map((name) => path.join(cluster.dataDir(id), kind, name)),
     );
   const before = new Set(filesOf(1));

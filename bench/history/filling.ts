@@ -102,7 +102,12 @@ export class Filling {
     await this.writeSegment();
     const { round } = this;
     const head = { round, position: this.chat.position, size: 0, segments: this.history.segments };
-    await this.storage.keep('snapshots', round, this.build.snapshotChunks(head, this.chat.beginSnapshot()));
+    const { finish, snapshotChunks, writeParts } = this.build;
+    const [walk, partBytes] = [this.chat.beginSnapshot(), this.config.limits.server.snapshotPartBytes];
+    const write = (copy: number) => writeParts && finish(writeParts(walk.image, { partBytes, copy, earlier: [] }), this.storage);
+    // A server that has run for a while has both copies of the parts.
+    await write(1);
+    await this.storage.keep('snapshots', round, snapshotChunks(head, walk, await write(0)));
     await this.storage.close();
     return round;
   }

@@ -3,6 +3,7 @@
  *
  *   backup.json            names the current snapshot
  *   snapshots/, history/   immutable files (store/journal/files.ts)
+ *   parts/                 the parts of a server's snapshot, only while a backup is being made from it
  *
  * `backup.json` is replaced once all new files are durable and verified, and old files are removed only after that. An
  * interrupted backup therefore always leaves a complete one: either the previous or the new.

@@ -23,7 +23,8 @@ import { createPeerCodec, type PeerCodec, type PeerEnvelope, type ServerStatus }
 import { MAX_REQUEST_ID } from '../server/peers/peer-requests';
 import { BACKUP } from '../server/reports/backup-requests';
 import { openStored } from '../store/data-folder/load';
-import { historyOf, type Snapshot } from '../store/data-folder/snapshot-file';
+import { historyOf, partsOf, type Snapshot } from '../store/data-folder/snapshot-file';
+import { finish } from '../store/journal/file-tasks';
 import type { KeptFile } from '../store/journal/storage';
 import type { Backup } from './folder';
 
@@ -147,6 +148,7 @@ class Copy {
     const { file } = await source.sendRequest({ type: 'FindSnapshot' }, 'LatestSnapshot');
     if (!file) return undefined;
     await this.fetch(source, file);
+    for (const part of await finish(partsOf(file), this.backup.files)) await this.fetch(source, part);
     const snapshot = await openStored(this.backup.files, file);
     if ('bad' in snapshot) throw new SourceError(`has a snapshot that this version cannot read (${snapshot.bad})`);
     return snapshot;

@@ -3,6 +3,7 @@
  * continues: a head, then people, sessions, rooms, and the tables of the features, then an end.
  */
 
+import { addCount } from '../lib/multimap';
 import { count, fromRow, listOf, type Of, record, SchemaError, text, toRow } from '../lib/schema';
 import { AccessRules } from './access';
 import { ClusterRecord } from './cluster';
@@ -95,7 +96,7 @@ export class SnapshotWalk {
   private done = 0;
   private ended = false;
 
-  constructor(private readonly image: ChatImage) {}
+  constructor(readonly image: ChatImage) {}
 
   /**
    * The next chunk; undefined after the last one.
@@ -110,13 +111,27 @@ export class SnapshotWalk {
       while (counts.length > FIRST_LISTS && counts.at(-1) === 0) counts.pop();
       return [number, VERSION, toRow(ChatFacts, this.image.head), counts];
     }
+    const list = this.unfinishedList();
+    if (list) return [number, list.name, this.some(list, items)];
+    this.ended = true;
+    return [number, END];
+  }
+
+  /** Skips a chunk of `items` that the caller has stored elsewhere. @returns false, and does nothing, unless `list` comes next */
+  skip(list: string, items: number): boolean {
+    if (this.chunks === 0 || this.unfinishedList()?.name !== list) return false;
+    this.chunks += 1;
+    this.done += items;
+    return true;
+  }
+
+  private unfinishedList(): ListFormat | undefined {
     for (let list = LISTS[this.list]; list; list = LISTS[this.list]) {
-      if (this.done < this.itemsOf(list).length) return [number, list.name, this.some(list, items)];
+      if (this.done < this.itemsOf(list).length) return list;
       this.list += 1;
       this.done = 0;
     }
-    this.ended = true;
-    return [number, END];
+    return undefined;
   }
 
   private itemsOf({ name }: ListFormat): readonly unknown[] {
@@ -138,7 +153,8 @@ export class SnapshotWalk {
   }
 }
 
-function sizeOf(value: unknown): number {
+/** Estimates the encoded size of a value or a row, in bytes. */
+export function sizeOf(value: unknown): number {
   if (typeof value === 'string') return VALUE_BYTES + value.length;
   return Array.isArray(value) ? value.reduce((sum: number, one) => sum + sizeOf(one), VALUE_BYTES) : VALUE_BYTES;
 }
@@ -150,12 +166,24 @@ export class SnapshotReader {
   private head: ChatFacts | undefined;
   /** How many items each list should have, and how many were read. */
   private expected: readonly number[] = [];
-  private readonly found = LISTS.map(() => 0);
+  readonly found = new Map<string, number>();
   private readonly lists = Object.fromEntries(LISTS.map(({ name }) => [name, [] as unknown[]]));
   private readonly consistency = new Consistency();
 
-  /** @param keepsItems false: the items are only checked, and the lists of the image stay empty */
-  constructor(private readonly keepsItems: boolean) {}
+  /**
+   * @param keepsItems false: the items are only checked, and the lists of the image stay empty
+   * @param checksReferences false: each item is checked against its schema only, and not against other items
+   */
+  constructor(
+    private readonly keepsItems: boolean,
+    private readonly checksReferences = true,
+  ) {}
+
+  /** Counts a chunk of `items` that is known to be valid, without reading it. */
+  skip(list: string, items: number): void {
+    this.chunks += 1;
+    addCount(this.found, list, items);
+  }
 
   /** @throws SchemaError */
   add(chunk: unknown): void {
@@ -176,7 +204,7 @@ export class SnapshotReader {
   end(): ChatImage {
     if (!this.head || !this.ended) throw new SchemaError('the snapshot is truncated: its end marker is missing');
     for (const [at, { name }] of LISTS.entries()) {
-      const [found, expected] = [this.found[at], this.expected[at] ?? 0];
+      const [found, expected] = [this.found.get(name) ?? 0, this.expected[at] ?? 0];
       if (found !== expected) throw new SchemaError(`the snapshot has ${found} ${name}, not ${expected}`);
     }
     this.consistency.end();
@@ -194,10 +222,9 @@ export class SnapshotReader {
 
   private readItems(list: ListFormat, row: unknown): void {
     const items = listOf(list.row).read([row], 0, list.name);
-    const at = LISTS.indexOf(list);
-    this.found[at] = (this.found[at] as number) + items.length;
+    addCount(this.found, list.name, items.length);
     for (const item of items) {
-      list.check(item, this.consistency);
+      if (this.checksReferences) list.check(item, this.consistency);
       if (this.keepsItems) this.lists[list.name]?.push(item);
     }
   }

@@ -68,6 +68,8 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
     snapshotBytes: settings.snapshotBytes,
     /** Max rounds between snapshots. This and `snapshotBytes` must be the same on all servers, so that their files are identical. */
     snapshotRounds: 16_384,
+    /** The approximate size of one part of a snapshot, in bytes. Changing it changes the data format. */
+    snapshotPartBytes: 128 * 1024,
     /** The sustained rate of one session, in commands per second. */
     postsPerSecond: settings.postsPerSecond,
     /** The number of commands that one session may send in a burst. */

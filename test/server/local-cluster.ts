@@ -65,7 +65,11 @@ export class LocalCluster {
       storage: 'memory',
       keys: '',
       access,
-      limits: size === 1 ? withoutSilenceTimeouts(limits) : limits,
+      limits: {
+...(size === 1 ? withoutSilenceTimeouts(limits) : limits),
+// Even a small chat has snapshots in parts.
+server: { ...limits.server, snapshotPartBytes: 100 },
+},
     };
     const cluster = new LocalCluster(config);
     const { log } = cluster;

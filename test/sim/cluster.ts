@@ -33,6 +33,7 @@ import { type Plan, streamOf } from './plan';
 import { EPOCH_MS, Host, VirtualProcess } from './process';
 import { tell } from './telling';
 import { type Trace, Violation } from './trace';
+import { partsIn } from './kept-files';
 import { VirtualTransport } from './virtual-transport';
 import { type Channel, Weather } from './weather';
 
@@ -273,8 +274,15 @@ export class VirtualCluster {
     const { first, state } = disk.durable;
     const isInLog = (round: number) => round >= first && round <= (state?.committed ?? 0);
     const goesOn = (path: string) => disk.hasWhole(path) && isInLog(Number(/\/(\d+)-\w+$/.exec(path)?.[1]));
-    const snapshots = disk.files.paths('snapshots').filter(goesOn);
-    const paths = [...disk.files.paths('history'), ...(snapshots.length > 1 ? snapshots : [])];
+    const snapshots = disk.files
+      .paths('snapshots')
+      .filter(goesOn)
+      .map((path) => [path, ...partsIn(disk, path)])
+      .filter((files) => files.every((path) => disk.hasWhole(path)));
+    const isSpare = (path: string) => snapshots.some((files) => !files.includes(path));
+    // Only a few parts are offered, or nearly all damage would hit parts.
+    const parts = disk.files.paths('parts').filter(isSpare).filter((_, at, all) => at === 0 || at === all.length - 1);
+    const paths = [...disk.files.paths('history'), ...snapshots.map(([path = '']) => path).filter(isSpare), ...parts];
     return paths.filter((path) => disk.hasWhole(path) && this.hasAnother((other) => other.hasWhole(path), slot));
   }
 

@@ -43,6 +43,7 @@ function balancerOf(id: number): BalancerConfig {
 function limits({
   snapshotBytes,
   snapshotRounds,
+  snapshotPartBytes,
   pageRounds,
   windowRounds,
   pipelineRounds,
@@ -74,6 +75,7 @@ function limits({
       ...server,
       snapshotBytes,
       snapshotRounds,
+      snapshotPartBytes,
       // What a room deletes is looked at this often.
       touchMs: 800,
       erasePauseMs: 2500,

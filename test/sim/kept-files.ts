@@ -19,7 +19,7 @@ import type { RarePaths } from './rare-paths';
 import { Violation } from './trace';
 
 const PAGE_MESSAGES = 50;
-const KEPT_FILE = /^(history|snapshots)\/\d{15}-([0-9a-f]{32})$/;
+const KEPT_FILE = /^(history|snapshots|parts)\/\d{15}-([0-9a-f]{32})$/;
 
 /** A message as a room keeps it. */
 export interface KeptMessage {
@@ -40,7 +40,8 @@ export class KeptFiles {
     const { latest } = (core as unknown as Opened).checkpoints;
     const before = this.latest.get(core);
     if (!latest || before === latest) return false;
-    const { round, file, segments } = latest;
+    const { round, file, parts, segments } = latest;
+    if (parts.some(({ isReused }) => isReused)) this.paths.take('a part of a snapshot reused');
     this.latest.set(core, latest);
     this.countPruned(before?.segments ?? [], segments);
     const known = this.snapshots.get(round);
@@ -50,7 +51,7 @@ export class KeptFiles {
     if (known !== undefined && known !== file.name) {
       throw new Violation('equal files', `server ${id} has another snapshot at round ${round} than others`);
     }
-    const missing = [file, ...segments].find(({ name }) => disk && !disk.hasWhole(name) && !disk.isDamaged(name));
+    const missing = [file, ...parts, ...segments].find(({ name }) => disk && !disk.hasWhole(name) && !disk.isDamaged(name));
     if (!missing) return true;
     throw new Violation('nothing is left out', `server ${id} has a snapshot at round ${round} without ${missing.name}`);
   }
@@ -82,6 +83,12 @@ export class KeptFiles {
 
 export function segmentsOf(core: object): readonly string[] {
   return (core as Opened).context.history.segments.map(({ name }) => name);
+}
+
+/** The parts that a snapshot file lists. */
+export function partsIn({ files }: VirtualDisk, snapshot: string): readonly string[] {
+  const file = files.get(snapshot);
+  return Buffer.from(file.read(0, file.size)).toString('latin1').match(/parts\/\d{15}-[0-9a-f]{32}/g) ?? [];
 }
 
 function checkNames(id: number, { files, isDamaged }: VirtualDisk): void {

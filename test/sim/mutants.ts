@@ -260,6 +260,16 @@ export const mutants: readonly Mutant[] = [
     from: 'this.size = latest?.size ?? 0;',
     to: 'this.size = 0;',
   }),
+  mutant('a-changed-part-is-reused', {
+    path: 'src/store/data-folder/snapshot-parts.ts',
+    from: 'one === rows[start + at]',
+    to: 'start + at < rows.length',
+  }),
+  mutant('a-missing-part-is-reused', {
+    path: 'src/store/data-folder/snapshot-parts.ts',
+    from: "(yield* call('hasItsHash', name))",
+    to: 'name',
+  }),
   mutant('catch-up-keeps-another-value', {
     path: 'src/paxos/learner.ts',
     from: 'if (!held || compareBallots(held.ballot, value.ballot) < 0 || !isSame(held, value)) memory.hold(value);',

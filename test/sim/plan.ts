@@ -102,6 +102,8 @@ export interface Plan {
   /** Bytes of values, and rounds, after which a snapshot is taken. */
   readonly snapshotBytes: number;
   readonly snapshotRounds: number;
+  /** The size of a part of a snapshot. With the largest, there are no parts. */
+  readonly snapshotPartBytes: number;
   /** What comes in pages comes in pages of so many rounds. */
   readonly pageRounds: number;
   /** So many rounds may be under way, and so many before what is said gathers. */
@@ -194,6 +196,7 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
     snapshotBytes: pick(random, [1500, 6000, 30_000, 1_000_000]),
     // Who is ahead by a window of rounds has cut off what the others miss.
     snapshotRounds: pick(random, wanted.has('one-ahead') ? [2, 2, 3, 16_384] : [10, 40, 200, 16_384]),
+    snapshotPartBytes: pick(streamOf(seed, 54), [600, 2000, 1_000_000]),
     ...pick(random, ROUNDS),
     pageRounds: pick(random, [1, 3, 16]),
     capacityBytes: pick(random, [300, 16_384]),

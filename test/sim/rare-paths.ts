@@ -43,6 +43,7 @@ export const RARE_PATHS = [
   'a newer snapshot found while one was fetched',
   'a snapshot not needed any more as rounds came first',
   'a damaged file fetched again',
+  'a part of a snapshot reused',
   'a segment written again without what was deleted',
   'a segment dropped as all of it was deleted',
   'a message deleted',

@@ -182,7 +182,7 @@ const RescueReply = typed('RescueReply', { isDone: flag, refusal: text });
 /** A round number. The upper bound keeps it within the 15 digits of a snapshot's file name. */
 const snapshotRound = countTo(2 ** 47);
 
-const FileName = textLike(/^(history|snapshots)\/\d{15}-[0-9a-f]{32}$/, 'the name of a file');
+const FileName = textLike(/^(history|snapshots|parts)\/\d{15}-[0-9a-f]{32}$/, 'the name of a file');
 
 /** An immutable file of the store. Its name includes a hash of its content. */
 export const FileInfo = record({ name: FileName, bytes: countFrom(1, 2 ** 32) });

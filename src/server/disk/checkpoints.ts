@@ -3,7 +3,8 @@
  *
  *   1. a segment of the history: all events since then (store/history/segment.ts)
  *   2. after an `erase` entry, segments are rewritten without the deleted content (store/history/erasing.ts)
- *   3. a snapshot: the chat state and the list of all segments (snapshot-file.ts). It counts only after it was read back
+ *   3. a snapshot: the chat state and the list of all segments (snapshot-file.ts). Only the parts of the state that
+ *      changed are written (snapshot-parts.ts). It counts only after it was read back
  *
  * The log alone determines when a checkpoint is due and what its files contain, so all servers write identical files. One is due
  * whenever the total size of all rounds passes a multiple of `snapshotBytes`. A round's size is that of its value, or more if it
@@ -18,6 +19,7 @@
 import { Erasure, type LastErasure, NEVER_ERASED } from '../../chat/erasure';
 import type { SnapshotWalk } from '../../chat/snapshot';
 import { checkSnapshot, type Snapshot, snapshotChunks } from '../../store/data-folder/snapshot-file';
+import { copiesOf, PART_COPIES, writeParts } from '../../store/data-folder/snapshot-parts';
 import { rewrite } from '../../store/history/erasing';
 import type { History } from '../../store/history/history';
 import { type Events, type SegmentInfo, writeSegment } from '../../store/history/segment';
@@ -44,6 +46,8 @@ interface Checkpoint {
   readonly size: number;
   /** Iterates over the state for the snapshot; undefined if this checkpoint's snapshot is skipped. */
   walk: SnapshotWalk | undefined;
+  /** Whether 0.2.0 must be able to read the snapshot, which then has no parts. */
+  readonly isLegacy: boolean;
   /** The events since the previous checkpoint; undefined if there are none, or once they are written. */
   events: Events | undefined;
   /** Whether the checkpoint is due because of the log's size, rather than only for an erasure. */
@@ -55,14 +59,14 @@ interface Checkpoint {
   readonly lastErasure: LastErasure;
 }
 
-interface Kept extends Pick<Snapshot, 'round' | 'file' | 'segments'> {
+interface Kept extends Pick<Snapshot, 'round' | 'file' | 'parts' | 'segments'> {
   readonly lastErasure: LastErasure;
   /** Whether the snapshot's segments are free of everything deleted before `lastErasure`. */
   readonly isErased: boolean;
 }
 
-function keptOf({ round, file, segments, chat, owed }: Snapshot): Kept {
-  return { round, file, segments, lastErasure: chat.lastErasure, isErased: owed.length === 0 };
+function keptOf({ round, file, parts, segments, chat, owed }: Snapshot): Kept {
+  return { round, file, parts, segments, lastErasure: chat.lastErasure, isErased: owed.length === 0 };
 }
 
 export class Checkpoints {
@@ -121,9 +125,10 @@ export class Checkpoints {
     return this.due.some(({ erasure }) => erasure) && !this.context.files.isBackgroundBlocked;
   }
 
-  /** Looks up a snapshot or segment by file name; undefined if it is no longer in use. */
+  /** Looks up a snapshot, part or segment by file name; undefined if it is no longer in use. */
   find(name: string): KeptFile | undefined {
-    return [...this.kept.map(({ file }) => file), ...this.usedSegments()].find((file) => file.name === name);
+    const snapshots = this.kept.flatMap(({ file, parts }) => [file, ...parts]);
+    return [...snapshots, ...this.usedSegments()].find((file) => file.name === name);
   }
 
   /**
@@ -146,6 +151,7 @@ export class Checkpoints {
       position,
       size: this.size,
       walk,
+      isLegacy: chat.isLegacy,
       events: history.takeSegment(),
       isFull,
       since: this.since,
@@ -249,7 +255,9 @@ export class Checkpoints {
     history.onRewritten(rewritten);
     if (owed.length + rewritten.replacements.length > 0) this.rewrittenAt = round;
     const { walk } = checkpoint;
-    if (!walk || (this.due.length > KEPT_SNAPSHOTS && this.skipped < MAX_SKIPPED)) this.skipped += 1;
+    // Snapshots are skipped in pairs, so that the two that are kept still use different copies of their parts.
+    const isBehind = this.due.length > (this.skipped % PART_COPIES === 0 ? KEPT_SNAPSHOTS : 1);
+    if (!walk || (isBehind && this.skipped < MAX_SKIPPED)) this.skipped += 1;
     else {
       const segments = history.segments.filter(({ through }) => through <= position);
       const undone = owed.filter((erasure) => !rewritten.done.includes(erasure));
@@ -268,9 +276,15 @@ export class Checkpoints {
     const head = { round, position, size, segments, since, owed: undone.map(({ stored }) => stored) };
     // The iterator over the state can be consumed only once. If a damaged file restarts this work, the snapshot is skipped.
     checkpoint.walk = undefined;
-    const file = yield* call('keep', 'snapshots', round, snapshotChunks(head, walk));
+    const { snapshotBytes, snapshotPartBytes: partBytes } = this.context.options.limits.server;
+    // Snapshots alternate between the copies of their parts, so that one damaged file cannot ruin both that are kept.
+    const copy = Math.floor(size / snapshotBytes) % PART_COPIES;
+    const earlier = this.latest?.parts ?? [];
+    const parts = checkpoint.isLegacy ? [] : yield* writeParts(walk.image, { partBytes, copy, earlier });
     if (this.due[0] !== checkpoint) return;
-    const problem = yield* checkSnapshot(file);
+    const file = yield* call('keep', 'snapshots', round, snapshotChunks(head, walk, parts));
+    if (this.due[0] !== checkpoint) return;
+    const problem = yield* checkSnapshot(file, parts);
     if (this.due[0] !== checkpoint) return;
     if (problem) {
       const text = `${file.name} cannot be read back (${problem.bad}): the log is not truncated, and will keep growing; please report this bug`;
@@ -278,7 +292,7 @@ export class Checkpoints {
       return yield* this.removeUnused();
     }
     this.skipped = 0;
-    const kept = { round, file, segments, lastErasure, isErased: undone.length === 0 };
+    const kept = { round, file, parts, segments, lastErasure, isErased: undone.length === 0 };
     const isAlike = (one: Kept) => one.round >= lastErasure.round && one.isErased === kept.isErased;
     this.kept = [...this.kept.filter(isAlike), kept].slice(-KEPT_SNAPSHOTS);
     yield* this.removeUnused();
@@ -291,6 +305,7 @@ export class Checkpoints {
     const { latest, writing } = this;
     this.removing = true;
     yield* call('removeOthers', 'snapshots', new Set(this.kept.map((one) => one.file.name)));
+    yield* call('removeOthers', 'parts', new Set(this.kept.flatMap(({ parts }) => parts.flatMap(copiesOf))));
     const unreplaced = yield* this.unreplacedSegments();
     yield* call('removeOthers', 'history', new Set([...this.usedSegments().map(({ name }) => name), ...unreplaced]));
     this.removing = false;

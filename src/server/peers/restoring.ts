@@ -4,7 +4,7 @@
  * - The server lost its data, or is so far behind that its peers no longer have the rounds that it lacks. Then it continues from
  *   a peer's snapshot:
  *
- *     behind ─▶ latest snapshot ─▶ all segments in its list ─▶ latest snapshot ─▶ … until a peer still has the rounds
+ *     behind ─▶ latest snapshot ─▶ its parts, then segments ─▶ latest snapshot ─▶ … until a peer still has the rounds
  *                                                                                 after it ─▶ continue from there
  * - One of its files is damaged. The server fetches that file again while it keeps serving. If the peers have since rewritten the
  *   file without deleted messages, the server fetches their latest snapshot in the same way, for its list of segments.
@@ -13,7 +13,7 @@
  */
 import { areSameLog } from '../../chat/log-id';
 import type { FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
-import { openSnapshot, type Snapshot } from '../../store/data-folder/snapshot-file';
+import { openSnapshot, partsOf, type Snapshot } from '../../store/data-folder/snapshot-file';
 import type { ServerContext } from '../context';
 import type { Checkpoints } from '../disk/checkpoints';
 import { Fetching, Sources } from './fetching';
@@ -32,7 +32,7 @@ interface Job {
   file: FileInfo | undefined;
   offeredBy: number;
   snapshot: Snapshot | undefined;
-  /** The names of the snapshot's segments that have not arrived yet. */
+  /** The files that have not arrived yet: parts of the snapshot until it is opened, and then its segments. */
   readonly missing: Set<string>;
 }
 
@@ -176,8 +176,22 @@ export class Restoring {
     const { job } = this;
     if (!job) return;
     this.fetched.set(file.name, file);
-    if (job.file?.name === file.name) return this.open(job, file);
-    if (job.missing.delete(file.name) && job.missing.size === 0) this.findSnapshot(job);
+    if (job.file?.name === file.name) return this.fetchParts(job, job.file);
+    if (!job.file || !job.missing.delete(file.name) || job.missing.size > 0) return;
+    if (job.snapshot) this.findSnapshot(job);
+    else this.open(job, job.file);
+  }
+
+  private fetchParts(job: Job, file: FileInfo): void {
+    this.context.files.runOnce(
+      () => partsOf(file),
+      (parts = []) => {
+        if (this.job !== job || job.file !== file || job.snapshot) return;
+        for (const { name } of parts) job.missing.add(name);
+        this.fetching.add(parts);
+        if (parts.length === 0) this.open(job, file);
+      },
+    );
   }
 
   private open(job: Job, file: FileInfo): void {

@@ -66,7 +66,7 @@ export async function examine(storage: Storage): Promise<Examined> {
   let latest: Snapshot | undefined;
   const files = await storage.list('snapshots');
   for (const file of files) {
-    const opened = await openStored(storage, file);
+    const opened = await openStored(storage, file, true);
     if ('bad' in opened) problems.push(`${file.name} cannot be used: ${opened.bad}`);
     else {
       latest = opened;

@@ -51,7 +51,7 @@ function lacksMore(one: StoredServer, other: StoredServer): boolean {
   return one.missing.some(({ name }) => !lacked.has(name));
 }
 
-/** Opens a stored snapshot. A damaged file is returned as `Bad`, not thrown. */
-export async function openStored(storage: Storage, file: KeptFile): Promise<Snapshot | Bad> {
-  return (await finish(unlessDamaged(openSnapshot(file)), storage)) ?? { bad: 'it is damaged' };
+/** Opens a stored snapshot. A damaged file is returned as `Bad`, not thrown. @see openSnapshot */
+export async function openStored(storage: Storage, file: KeptFile, isThorough = false): Promise<Snapshot | Bad> {
+  return (await finish(unlessDamaged(openSnapshot(file, isThorough)), storage)) ?? { bad: 'it is damaged' };
 }

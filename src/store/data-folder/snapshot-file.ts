@@ -3,16 +3,19 @@
  * segment's hash, so two servers with the same snapshot have the same history.
  *
  *   chunks of the chat state (chat/snapshot.ts) · the head
+ *
+ * In a large chat, most chunks are separate files, which the head lists (snapshot-parts.ts).
  */
 import { ReplacedText, StoredErasure } from '../../chat/erasure';
 import { ChatMachine } from '../../chat/machine';
 import { type ChatImage, SnapshotReader, type SnapshotWalk } from '../../chat/snapshot';
-import { count, fromRow, listOf, type Of, record, SchemaError, toRow } from '../../lib/schema';
+import { count, fromRow, listOf, type Of, record, SchemaError, text, toRow } from '../../lib/schema';
 import { type Bad, pack, unpack } from '../../protocol/wire/msgpack';
 import { History } from '../history/history';
 import { SegmentInfo } from '../history/segment';
 import { call, type Work } from '../journal/file-tasks';
 import { CHUNK_EXTRA_BYTES, type KeptFile } from '../journal/storage';
+import type { SnapshotPart } from './snapshot-parts';
 
 const VERSION = 1;
 /** The maximum number of sessions and rooms in one chunk. A chunk holds fewer if they are large. */
@@ -20,6 +23,9 @@ const CHUNK_ITEMS = 1000;
 /** Decoding needs no size limits: only servers write snapshots, and the hash in the file name protects them in transit. */
 const ANY_SIZE = Number.POSITIVE_INFINITY;
 const UNBOUNDED = { bytes: ANY_SIZE, values: ANY_SIZE };
+
+/** The length that the head gives for a chunk that is stored in a part. */
+const IN_PART = 0;
 
 const Head = record({
   /** The snapshot includes all rounds below this one. */
@@ -34,68 +40,130 @@ const Head = record({
   since: count,
   /** Deletions that could not be erased from disk yet, because a segment that they affect is damaged. Usually empty. */
   owed: listOf(StoredErasure, ANY_SIZE),
-  /** The size in bytes of each chunk of the chat state. */
+  /** The size in bytes of each chunk of the chat state, or `IN_PART`. */
   chunks: listOf(count, ANY_SIZE),
 });
-type Head = Omit<Of<typeof Head>, 'owed'> & { readonly owed: readonly StoredErasure[] };
-/** The replaced texts of each erasure in `owed`. They follow the head only if there are any, so that 0.2.0 can read it. */
-const OwedTexts = listOf(listOf(ReplacedText, ANY_SIZE), ANY_SIZE);
+/** Follows the head only if it is not empty, so that 0.2.0 can read the snapshots that are taken during an upgrade. */
+const Extension = record({
+  /** The replaced texts of each erasure in `owed`. */
+  replaced: listOf(listOf(ReplacedText, ANY_SIZE), ANY_SIZE),
+  /** The file of each chunk that is `IN_PART`, in order. */
+  parts: listOf(record({ name: text, bytes: count }), ANY_SIZE),
+});
+
+interface Head extends Omit<Of<typeof Head>, 'owed'> {
+  readonly owed: readonly StoredErasure[];
+  readonly parts: readonly KeptFile[];
+}
 
 export interface Snapshot extends Omit<Head, 'chunks'> {
   readonly file: KeptFile;
+  readonly parts: readonly SnapshotPart[];
   readonly chat: ChatMachine;
 }
 
 /**
  * The metadata of a new snapshot. Omit `since` if the last segment file is full, and `owed` if no deleted data awaits purging.
  */
-type NewHead = Omit<Head, 'chunks' | 'since' | 'owed'> & Partial<Pick<Head, 'since' | 'owed'>>;
+type NewHead = Omit<Head, 'chunks' | 'parts' | 'since' | 'owed'> & Partial<Pick<Head, 'since' | 'owed'>>;
+
+/** The range of rows that a part was found to hold. `end` is exclusive. */
+interface PartRange {
+  readonly file: KeptFile;
+  readonly list: string;
+  readonly start: number;
+  readonly end: number;
+}
 
 /** The history that a snapshot lists, or an empty history if there is no snapshot. */
 export function historyOf(snapshot: Pick<Head, 'segments' | 'position' | 'owed'> | undefined): History {
   return new History(snapshot?.segments ?? [], snapshot?.position ?? 0, snapshot?.owed);
 }
 
-/** Generates the chunks of a snapshot file lazily, as the file is written. */
-export function* snapshotChunks(head: NewHead, walk: SnapshotWalk): Generator<Uint8Array, void> {
+/**
+ * Generates the chunks of a snapshot file lazily, as the file is written.
+ * @param parts the result of `writeParts` for the same state. Without it, the file holds all rows itself
+ */
+export function* snapshotChunks(
+  head: NewHead,
+  walk: SnapshotWalk,
+  parts: readonly SnapshotPart[] = [],
+): Generator<Uint8Array, void> {
   const chunks: number[] = [];
+  const remaining = [...parts];
   for (let chunk = walk.next(CHUNK_ITEMS); chunk !== undefined; chunk = walk.next(CHUNK_ITEMS)) {
     const bytes = pack(chunk);
     chunks.push(bytes.length);
     yield bytes;
+    while (remaining[0] && walk.skip(remaining[0].list, remaining[0].rows.length)) {
+      remaining.shift();
+      chunks.push(IN_PART);
+    }
   }
   const replaced = head.owed?.map((erasure) => erasure.replaced ?? []) ?? [];
-  const tail = replaced.flat().length > 0 ? toRow(OwedTexts, replaced) : [];
-  yield pack([VERSION, ...toRow(Head, { since: head.position, owed: [], ...head, chunks }), ...tail]);
+  const extension = replaced.flat().length + parts.length > 0 ? toRow(Extension, { replaced, parts }) : [];
+  yield pack([VERSION, ...toRow(Head, { since: head.position, owed: [], ...head, chunks }), ...extension]);
 }
 
-/** Restores the chat from a snapshot. */
-export function* openSnapshot(file: KeptFile): Work<Snapshot | Bad> {
-  const read = yield* readChunks(file, new SnapshotReader(true));
-  return 'bad' in read ? read : { ...read.head, file, chat: new ChatMachine(read.image) };
+/** The parts that must be on disk before a snapshot can be opened. Empty if its head is invalid, which `openSnapshot` reports. */
+export function* partsOf(file: KeptFile): Work<readonly KeptFile[]> {
+  const head = yield* headOf(file);
+  return 'bad' in head ? [] : head.parts;
 }
 
-/** Validates a snapshot like `openSnapshot`, without keeping its content. @returns undefined if it is usable */
-export function* checkSnapshot(file: KeptFile): Work<Bad | undefined> {
-  const read = yield* readChunks(file, new SnapshotReader(false));
+/**
+ * Restores the chat from a snapshot.
+ * @param isThorough also checks the references between the rows of a snapshot that has parts. A server must not ask for this: it
+ * has to start from every snapshot that `checkSnapshot` accepted
+ */
+export function* openSnapshot(file: KeptFile, isThorough = false): Work<Snapshot | Bad> {
+  const head = yield* headOf(file);
+  if ('bad' in head) return head;
+  const read = yield* readChunks(file, head, new SnapshotReader(true, isThorough || head.parts.length === 0));
+  if ('bad' in read) return read;
+  const chat = new ChatMachine(read.image);
+  // The state has made its own objects of the rows, and the next snapshot must recognize those.
+  const { lists } = chat.beginSnapshot().image;
+  const parts = read.ranges.map(({ file: part, list, start, end }) => {
+    return { ...part, list, rows: lists[list]?.slice(start, end) ?? [], isReused: false };
+  });
+  return { ...head, file, parts, chat };
+}
+
+/** Validates a new snapshot like `openSnapshot`, except for its reused parts. @returns undefined if it is usable */
+export function* checkSnapshot(file: KeptFile, parts: readonly SnapshotPart[]): Work<Bad | undefined> {
+  const head = yield* headOf(file);
+  if ('bad' in head) return head;
+  const reused = new Map(parts.filter(({ isReused }) => isReused).map((part) => [part.name, part]));
+  const read = yield* readChunks(file, head, new SnapshotReader(false, head.parts.length === 0), reused);
   return 'bad' in read ? read : undefined;
 }
 
-function* readChunks(file: KeptFile, reader: SnapshotReader): Work<{ head: Head; image: ChatImage } | Bad> {
-  const head = unpack(yield* call('readLast', file.name), readHead, UNBOUNDED);
-  if ('bad' in head) return head;
+/** @param skipped the parts that are not read, by name */
+function* readChunks(
+  { name }: KeptFile,
+  head: Head,
+  reader: SnapshotReader,
+  skipped?: ReadonlyMap<string, SnapshotPart>,
+): Work<{ image: ChatImage; ranges: readonly PartRange[] } | Bad> {
+  const remaining = [...head.parts];
+  const ranges: PartRange[] = [];
   let offset = 0;
   try {
-    for (const length of head.chunks) {
-      const [bytes] = yield* call('read', file.name, offset, [length]);
-      const chunk = unpack(bytes as Uint8Array, (row) => ({ row }), UNBOUNDED);
-      if ('bad' in chunk) return chunk;
-      reader.add(chunk.row);
-      offset += CHUNK_EXTRA_BYTES + length;
+    for (const [number, length] of head.chunks.entries()) {
+      const part = length === IN_PART ? remaining.shift() : undefined;
+      const known = part && skipped?.get(part.name);
+      if (known) reader.skip(known.list, known.rows.length);
+      else if (part) ranges.push(yield* readPart(part, number, reader));
+      else {
+        const [bytes] = yield* call('read', name, offset, [length]);
+        reader.add(decode(bytes as Uint8Array));
+        offset += CHUNK_EXTRA_BYTES + length;
+      }
     }
     const image = reader.end();
     const { position } = image.head;
-    if (position === head.position) return { head, image };
+    if (position === head.position) return { image, ranges };
     return { bad: `the snapshot's state ends at position ${position}, but its header says ${head.position}` };
   } catch (error) {
     if (error instanceof SchemaError) return { bad: error.message };
@@ -103,9 +171,31 @@ function* readChunks(file: KeptFile, reader: SnapshotReader): Work<{ head: Head;
   }
 }
 
+/** Gives a part to the reader as the chunk with this number. @throws SchemaError */
+function* readPart(file: KeptFile, number: number, reader: SnapshotReader): Work<PartRange> {
+  // All parts have the same checksum seed, so only the hash shows that this is the right one.
+  if (!(yield* call('hasItsHash', file.name))) throw new SchemaError(`${file.name} is missing or damaged`);
+  const chunk = decode(yield* call('readLast', file.name));
+  const list = String(chunk[0]);
+  const start = reader.found.get(list) ?? 0;
+  reader.add([number, ...chunk]);
+  return { file, list, start, end: reader.found.get(list) ?? 0 };
+}
+
+function decode(bytes: Uint8Array): readonly unknown[] {
+  const chunk = unpack(bytes, (row) => ({ row }), UNBOUNDED);
+  if ('bad' in chunk) throw new SchemaError(chunk.bad);
+  return chunk.row;
+}
+
+function* headOf({ name }: KeptFile): Work<Head | Bad> {
+  return unpack(yield* call('readLast', name), readHead, UNBOUNDED);
+}
+
 function readHead([version, ...row]: readonly unknown[]): Head {
   if (version !== VERSION) throw new SchemaError('the snapshot has an unknown format version');
-  const head = fromRow(Head, row.slice(0, Head.width), 'the head of a snapshot');
-  const replaced = row.length > Head.width ? fromRow(OwedTexts, row.slice(Head.width), 'the head of a snapshot') : [];
-  return { ...head, owed: head.owed.map((erasure, at) => ({ ...erasure, replaced: replaced[at] ?? [] })) };
+  const what = 'the head of a snapshot';
+  const head = fromRow(Head, row.slice(0, Head.width), what);
+  const { replaced = [], parts = [] } = row.length > Head.width ? fromRow(Extension, row.slice(Head.width), what) : {};
+  return { ...head, parts, owed: head.owed.map((erasure, at) => ({ ...erasure, replaced: replaced[at] ?? [] })) };
 }

@@ -1,5 +1,5 @@
 /**
- * Immutable files on a disk: history segments and snapshots. A file is a sequence of chunks, each `CRC-32 u32 · content`,
+ * Immutable files on a disk: segments, snapshots and their parts. A file is a sequence of chunks, each `CRC-32 u32 · content`,
  * followed by the length of the last chunk as u32. The checksums also cover the file's kind and number. The file name is that
  * number and the first half of the SHA-256 of the whole file. A file gets its name only once it is complete and durable. Until
  * then it is called `new-…`, or `<name>.part` while it is received from a peer.
@@ -9,11 +9,11 @@ import { crc32 } from 'node:zlib';
 import { errorCode } from '../../lib/files';
 import { type Disk, type DiskFile, using } from './disk';
 import { failure, systemFailure } from './failures';
-import { CHUNK_EXTRA_BYTES, type FileKind, isDamagedFile, type KeptFile } from './storage';
+import { CHUNK_EXTRA_BYTES, type FileKind, isDamagedFile, type KeptFile, withNumber } from './storage';
 
-export const KINDS: readonly FileKind[] = ['history', 'snapshots'];
+export const KINDS: readonly FileKind[] = ['history', 'snapshots', 'parts'];
 
-const NAME = /^(history|snapshots)\/\d{15}-[0-9a-f]{32}$/;
+const NAME = /^(history|snapshots|parts)\/\d{15}-[0-9a-f]{32}$/;
 const UNNAMED = /\/new-\d+$/;
 const HASH_DIGITS = 32;
 const PART = '.part';
@@ -62,7 +62,7 @@ export class KeptFiles {
   keep(kind: FileKind, start: number, chunks: Iterable<Uint8Array>): Promise<KeptFile> {
     this.made += 1;
     const path = `${kind}/new-${this.made}`;
-    const begin = `${kind}/${String(start).padStart(15, '0')}`;
+    const begin = withNumber(`${kind}/0`, start);
     this.making.add(path);
     return this.writing(async () => {
       // A killed process may have left a temporary file with this name.
@@ -239,9 +239,10 @@ class DamagedChunk extends Error {}
 
 /**
  * The CRC seed for a file's chunks. It is derived from the folder and number in the name, so a misnamed file fails its checks.
+ * The number of a part is left out, so that its copies have the same bytes.
  */
 function sumOf(name: string): number {
-  return crc32(name.replace(/-.*/, ''));
+  return crc32(kindOf(name) === 'parts' ? 'parts' : name.replace(/-.*/, ''));
 }
 
 async function readChunks(

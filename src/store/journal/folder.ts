@@ -5,7 +5,7 @@
  *   owner.json   cluster and server; `state` is "creating" or "restoring" until all entries below exist, then "ready"
  *   lock         locked by the process that has the folder open
  *   journal/, last-write   the durable Paxos state (journal.ts)
- *   history/, snapshots/   immutable files (files.ts)
+ *   history/, snapshots/, parts/   immutable files (files.ts)
  *   search/      the search index, which is rebuilt if it is lost (src/store/search)
  *   erased       identifies the last completed erasure (ADR 37)
  *   damaged/     damaged data that was set aside (set-aside.ts)

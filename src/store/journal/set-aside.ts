@@ -19,7 +19,7 @@ const MAX_ASIDE = 5;
 export async function setAside(disk: Disk, place: string, history: boolean): Promise<string> {
   try {
     const owner = await ownerOf(disk);
-    const folders = [JOURNAL, 'snapshots', ...(history ? ['history'] : [])];
+    const folders = [JOURNAL, 'snapshots', 'parts', ...(history ? ['history'] : [])];
     // Move the last-write marker file first. If the process crashes midway, its absence stops the partial journal from loading.
     const entries = await disk.list('');
     const paths: string[] = [LAST_WRITE_MARKER, ERASED].filter((name) => entries.includes(name));

@@ -14,7 +14,7 @@ export interface StorageIdentity {
 }
 
 /** The kind of an immutable file, which is also the name of its folder. */
-export type FileKind = 'history' | 'snapshots';
+export type FileKind = 'history' | 'snapshots' | 'parts';
 
 /**
  * An immutable file. Its name consists of its folder, a number and a hash of its content, such as
@@ -25,9 +25,14 @@ export interface KeptFile {
   readonly bytes: number;
 }
 
-/** The number in a file's name: a snapshot's round, or the event position after which a history file begins. */
+/** The number in a file's name: a snapshot's round, the event position after which a segment begins, or a part's copy. */
 export function numberOf(name: string): number {
   return Number.parseInt(name.slice(name.indexOf('/') + 1), 10);
+}
+
+/** A file's name with another number in it. */
+export function withNumber(name: string, number: number): string {
+  return name.replace(/\d+/, String(number).padStart(15, '0'));
 }
 
 /** The overhead of a chunk in its file: a CRC-32. */

@@ -4,6 +4,7 @@ import { eventsOf } from '../../../src/chat/events';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../../src/config/limits';
 import { seededRandom } from '../../../src/lib/prng';
 import { loadStored } from '../../../src/store/data-folder/load';
+import { KINDS } from '../../../src/store/journal/files';
 import type { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { VirtualCluster, type VirtualOptions } from '../virtual';
 
@@ -12,6 +13,7 @@ const RESTORE_CREDIT_MS = server.restoreCreditMs;
 /** Small, so that a few hundred messages fill several of everything. */
 const LIMITS = {
   snapshotBytes: 4000,
+  snapshotPartBytes: 100,
   pageEvents: 50,
   transferChunkBytes: 1000,
 };
@@ -52,7 +54,7 @@ test('all servers write the same segments and snapshots, and cut the log before 
 /** The content of all files that never change, by name. */
 async function filesOf(disk: MemoryDisk): Promise<ReadonlyMap<string, string>> {
   const files = new Map<string, string>();
-  for (const folder of ['history', 'snapshots']) {
+  for (const folder of KINDS) {
     for (const name of await disk.list(folder)) {
       const file = await disk.open(`${folder}/${name}`, false);
       files.set(`${folder}/${name}`, (await file.read(0, await file.size())).toString('base64'));
@@ -60,6 +62,36 @@ async function filesOf(disk: MemoryDisk): Promise<ReadonlyMap<string, string>> {
   }
   return files;
 }
+
+test('the two snapshots share no file, so a server that loses any one part still starts', async () => {
+  const { cluster, server } = await started({ servers: 1 });
+  await cluster.pass(1000);
+  cluster.kill(server);
+  const disk = cluster.disk(server);
+  const rounds = new Set<number | undefined>();
+  for (const name of await disk.list('parts')) {
+    await disk.rename(`parts/${name}`, 'parts/hidden');
+    rounds.add((await loadStored(await cluster.storage(server))).snapshot?.round);
+    await disk.rename('parts/hidden', `parts/${name}`);
+  }
+  expect([...rounds]).toEqual([expect.any(Number), expect.any(Number)]);
+});
+
+test('a replaced topic is erased from both copies of its part', async () => {
+  const { cluster, server } = await started({ servers: 1 });
+  await cluster.do(server, 1, MESSAGES + 2, { type: 'topic', room: 'lobby', text: 'hunter2' });
+  await cluster.say(server, 1, MESSAGES + 3, MESSAGES);
+  expect(await hasText(cluster, server, 'hunter2')).toBe(true);
+  await cluster.do(server, 1, 2 * MESSAGES + 3, { type: 'topic', room: 'lobby', text: 'harmless' });
+  await cluster.pass(60_000);
+  expect(await hasText(cluster, server, 'hunter2')).toBe(false);
+});
+
+test('snapshots have no parts until an upgrade from 0.2.0 is complete', async () => {
+  const { cluster, server } = await started({ isUpgrading: true });
+  expect(await cluster.disk(server).list('snapshots')).not.toEqual([]);
+  expect(await cluster.disk(server).list('parts')).toEqual([]);
+});
 
 test('a restarted server continues from its snapshot', async () => {
   const { cluster, server } = await started();

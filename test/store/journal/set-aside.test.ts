@@ -17,7 +17,7 @@ test('the journal is moved, each time to a folder of its own, and the history st
   await folders.close(storage);
   for (const name of ['damaged', 'damaged-2']) {
     expect(await aside(folder)).toBe(name);
-    expect(readdirSync(path.join(folder, name))).toEqual(['journal', 'last-write', 'owner.json', 'snapshots']);
+    expect(readdirSync(path.join(folder, name))).toEqual(['journal', 'last-write', 'owner.json', 'parts', 'snapshots']);
     expect(await read(folder)).toBeUndefined();
   }
   const again = await folders.open(folder);

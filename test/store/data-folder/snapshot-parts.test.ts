@@ -1,0 +1,78 @@
+import fc from 'fast-check';
+import { ChatMachine } from '../../../src/chat/machine';
+import { openStored } from '../../../src/store/data-folder/load';
+import { checkSnapshot, type Snapshot, snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
+import { type SnapshotPart, writeParts } from '../../../src/store/data-folder/snapshot-parts';
+import { finish } from '../../../src/store/journal/file-tasks';
+import { MemoryDisk } from '../../../src/store/journal/memory-disk';
+import { memoryStorage } from '../../../src/store/journal/server-storage';
+import { batchesOf, logs } from '../../chat/snapshot-log';
+import { say, World } from '../../chat/world';
+
+function newStore(partBytes: number) {
+  const disk = new MemoryDisk();
+  const storage = memoryStorage(disk);
+  const write = async (chat: ChatMachine, earlier: readonly SnapshotPart[] = []) => {
+    const walk = chat.beginSnapshot();
+    const parts = await finish(writeParts(walk.image, { partBytes, copy: 0, earlier }), storage);
+    const head = { round: 1, position: chat.position, size: 0, segments: [] };
+    const file = await storage.keep('snapshots', 1, snapshotChunks(head, walk, parts));
+    expect(await finish(checkSnapshot(file, parts), storage)).toBeUndefined();
+    return { file, parts, written: parts.filter(({ isReused }) => !isReused) };
+  };
+  return { disk, storage, write };
+}
+
+function crowd(people: number) {
+  const world = new World();
+  const sessions = Array.from({ length: people }, (_, at) => {
+    const [session, room] = [world.open(`person${at}`), `room${at}`];
+    world.send(session, { type: 'join', room }, say(room, 'hello'), { type: 'read', room, index: 1 });
+    return session;
+  });
+  return { world, sessions };
+}
+
+// A table that changed a row in place would fail here: its part would be reused with the old content.
+test('reusing parts gives the same files as writing all of them, also after a restart', async () => {
+  const property = fc.asyncProperty(logs, fc.constantFrom(1, 400), async (log, partBytes) => {
+    const { storage, write } = newStore(partBytes);
+    let chat = new ChatMachine();
+    let earlier: readonly SnapshotPart[] = [];
+    for (const [round, batch] of batchesOf(log).entries()) {
+      chat.apply(round, batch);
+      const { file, parts } = await write(chat, earlier);
+      earlier = parts;
+      if (round % 4 === 0) expect((await write(chat)).file).toEqual(file);
+      if (round % 12 > 0) continue;
+      const opened = (await openStored(storage, file, true)) as Snapshot;
+      expect(opened.chat.fullDigest()).toBe(chat.fullDigest());
+      ({ chat, parts: earlier } = opened);
+    }
+  });
+  await fc.assert(property, { numRuns: 4 });
+});
+
+test('a snapshot writes only the parts that changed, and none after a restart', async () => {
+  const { world, sessions } = crowd(300);
+  const { storage, write } = newStore(2000);
+  const first = await write(world.state);
+  expect(first.parts.length).toBeGreaterThan(80);
+  world.send(sessions[10] as string, say('room10', 'again'), { type: 'read', room: 'room10', index: 2 });
+  world.send(sessions[20] as string, { type: 'close' });
+  const { file, written } = await write(world.state, first.parts);
+  expect(written.length).toBeLessThan(10);
+  const { chat, parts } = (await openStored(storage, file)) as Snapshot;
+  expect((await write(chat, parts)).written).toEqual([]);
+});
+
+test('a part with the wrong content makes its snapshot unusable, and the next snapshot writes it again', async () => {
+  const { state } = crowd(3).world;
+  const { disk, storage, write } = newStore(1);
+  const { file, parts } = await write(state);
+  const [one = '', other = ''] = parts.map(({ name }) => name);
+  await disk.rename(other, one);
+  expect(await openStored(storage, file)).toEqual({ bad: `${one} is missing or damaged` });
+  expect((await write(state, parts)).written.map(({ name }) => name)).toEqual([one, other]);
+  expect(await openStored(storage, file)).toHaveProperty('chat');
+});
