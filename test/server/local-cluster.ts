@@ -66,10 +66,10 @@ export class LocalCluster {
       keys: '',
       access,
       limits: {
-...(size === 1 ? withoutSilenceTimeouts(limits) : limits),
-// Even a small chat has snapshots in parts.
-server: { ...limits.server, snapshotPartBytes: 100 },
-},
+        ...(size === 1 ? withoutSilenceTimeouts(limits) : limits),
+        // Even a small chat has snapshots in parts.
+        server: { ...limits.server, snapshotPartBytes: 100 },
+      },
     };
     const cluster = new LocalCluster(config);
     const { log } = cluster;

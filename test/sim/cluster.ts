@@ -27,13 +27,13 @@ import { Checks, type OpenedShell, type Watched } from './checks';
 import { configOf, NEXT_VERSION, serverConfigOf, WARDEN } from './config';
 import { type Copy, VirtualDisk } from './disk';
 import { diskOf } from './files';
+import { partsIn } from './kept-files';
 import { Member } from './member';
 import { Network } from './network';
 import { type Plan, streamOf } from './plan';
 import { EPOCH_MS, Host, VirtualProcess } from './process';
 import { tell } from './telling';
 import { type Trace, Violation } from './trace';
-import { partsIn } from './kept-files';
 import { VirtualTransport } from './virtual-transport';
 import { type Channel, Weather } from './weather';
 
@@ -281,7 +281,10 @@ export class VirtualCluster {
       .filter((files) => files.every((path) => disk.hasWhole(path)));
     const isSpare = (path: string) => snapshots.some((files) => !files.includes(path));
     // Only a few parts are offered, or nearly all damage would hit parts.
-    const parts = disk.files.paths('parts').filter(isSpare).filter((_, at, all) => at === 0 || at === all.length - 1);
+    const parts = disk.files
+      .paths('parts')
+      .filter(isSpare)
+      .filter((_, at, all) => at === 0 || at === all.length - 1);
     const paths = [...disk.files.paths('history'), ...snapshots.map(([path = '']) => path).filter(isSpare), ...parts];
     return paths.filter((path) => disk.hasWhole(path) && this.hasAnother((other) => other.hasWhole(path), slot));
   }

@@ -51,7 +51,9 @@ export class KeptFiles {
     if (known !== undefined && known !== file.name) {
       throw new Violation('equal files', `server ${id} has another snapshot at round ${round} than others`);
     }
-    const missing = [file, ...parts, ...segments].find(({ name }) => disk && !disk.hasWhole(name) && !disk.isDamaged(name));
+    const missing = [file, ...parts, ...segments].find(
+      ({ name }) => disk && !disk.hasWhole(name) && !disk.isDamaged(name),
+    );
     if (!missing) return true;
     throw new Violation('nothing is left out', `server ${id} has a snapshot at round ${round} without ${missing.name}`);
   }
@@ -88,7 +90,11 @@ export function segmentsOf(core: object): readonly string[] {
 /** The parts that a snapshot file lists. */
 export function partsIn({ files }: VirtualDisk, snapshot: string): readonly string[] {
   const file = files.get(snapshot);
-  return Buffer.from(file.read(0, file.size)).toString('latin1').match(/parts\/\d{15}-[0-9a-f]{32}/g) ?? [];
+  return (
+    Buffer.from(file.read(0, file.size))
+      .toString('latin1')
+      .match(/parts\/\d{15}-[0-9a-f]{32}/g) ?? []
+  );
 }
 
 function checkNames(id: number, { files, isDamaged }: VirtualDisk): void {

@@ -8,6 +8,7 @@ import { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
 import { batchesOf, logs } from '../../chat/snapshot-log';
 import { say, World } from '../../chat/world';
+import { sessionId } from '../../people';
 
 function newStore(partBytes: number) {
   const disk = new MemoryDisk();
@@ -26,8 +27,9 @@ function newStore(partBytes: number) {
 function crowd(people: number) {
   const world = new World();
   const sessions = Array.from({ length: people }, (_, at) => {
-    const [session, room] = [world.open(`person${at}`), `room${at}`];
-    world.send(session, { type: 'join', room }, say(room, 'hello'), { type: 'read', room, index: 1 });
+    const [session, room] = [sessionId(at + 1), `room${at}`];
+    world.open(session, `person${at}`);
+    world.does(session, { type: 'join', room }, say(room, 'hello'), { type: 'read', room, index: 1 });
     return session;
   });
   return { world, sessions };
@@ -58,8 +60,8 @@ test('a snapshot writes only the parts that changed, and none after a restart', 
   const { storage, write } = newStore(2000);
   const first = await write(world.state);
   expect(first.parts.length).toBeGreaterThan(80);
-  world.send(sessions[10] as string, say('room10', 'again'), { type: 'read', room: 'room10', index: 2 });
-  world.send(sessions[20] as string, { type: 'close' });
+  world.does(sessions[10] as string, say('room10', 'again'), { type: 'read', room: 'room10', index: 2 });
+  world.does(sessions[20] as string, { type: 'close' });
   const { file, written } = await write(world.state, first.parts);
   expect(written.length).toBeLessThan(10);
   const { chat, parts } = (await openStored(storage, file)) as Snapshot;
