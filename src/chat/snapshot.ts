@@ -4,6 +4,7 @@
  */
 
 import { addCount } from '../lib/multimap';
+import { shareStrings } from '../lib/compact';
 import { count, fromRow, listOf, type Of, record, SchemaError, text, toRow } from '../lib/schema';
 import { AccessRules } from './access';
 import { ClusterRecord } from './cluster';
@@ -169,6 +170,7 @@ export class SnapshotReader {
   readonly found = new Map<string, number>();
   private readonly lists = Object.fromEntries(LISTS.map(({ name }) => [name, [] as unknown[]]));
   private readonly consistency = new Consistency();
+  private readonly strings = new Map<string, string>();
 
   /**
    * @param keepsItems false: the items are only checked, and the lists of the image stay empty
@@ -221,6 +223,7 @@ export class SnapshotReader {
   }
 
   private readItems(list: ListFormat, row: unknown): void {
+    if (this.keepsItems) shareStrings([row], this.strings);
     const items = listOf(list.row).read([row], 0, list.name);
     addCount(this.found, list.name, items.length);
     for (const item of items) {
