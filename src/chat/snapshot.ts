@@ -3,8 +3,8 @@
  * continues: a head, then people, sessions, rooms, and the tables of the features, then an end.
  */
 
-import { addCount } from '../lib/multimap';
 import { shareStrings } from '../lib/compact';
+import { addCount } from '../lib/multimap';
 import { count, fromRow, listOf, type Of, record, SchemaError, text, toRow } from '../lib/schema';
 import { AccessRules } from './access';
 import { ClusterRecord } from './cluster';

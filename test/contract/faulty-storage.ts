@@ -79,6 +79,10 @@ export class FaultyStorage implements Storage {
     return this.inner.names(kind);
   }
 
+  hasItsChecksum(name: string) {
+    return this.inner.hasItsChecksum(name);
+  }
+
   hasItsHash(name: string) {
     return this.inner.hasItsHash(name);
   }

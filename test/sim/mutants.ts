@@ -267,7 +267,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('a-missing-part-is-reused', {
     path: 'src/store/data-folder/snapshot-parts.ts',
-    from: "(yield* call('hasItsHash', name))",
+    from: "(yield* call('hasItsChecksum', name))",
     to: 'name',
   }),
   mutant('catch-up-keeps-another-value', {

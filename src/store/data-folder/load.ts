@@ -3,7 +3,8 @@ import type { StoredState } from '../../paxos/effects';
 import type { Bad } from '../../protocol/wire/msgpack';
 import { finish, unlessDamaged } from '../journal/file-tasks';
 import { type KeptFile, type Storage, StorageError } from '../journal/storage';
-import { openSnapshot, type Snapshot } from './snapshot-file';
+import { openSnapshot, partsOf, type Snapshot } from './snapshot-file';
+import { repairParts } from './snapshot-parts';
 
 export interface StoredServer {
   /** The durable Paxos state, or undefined if nothing was stored. */
@@ -28,7 +29,7 @@ export async function loadStored(storage: Storage): Promise<StoredServer> {
   let damage = 'there is none';
   const lacking: StoredServer[] = [];
   for (const file of (await storage.list('snapshots')).toReversed()) {
-    const snapshot = await openStored(storage, file);
+    const snapshot = await openRepaired(storage, file);
     if ('bad' in snapshot) {
       damage = `${file.name}: ${snapshot.bad}`;
       continue;
@@ -54,4 +55,12 @@ function lacksMore(one: StoredServer, other: StoredServer): boolean {
 /** Opens a stored snapshot. A damaged file is returned as `Bad`, not thrown. @see openSnapshot */
 export async function openStored(storage: Storage, file: KeptFile, isThorough = false): Promise<Snapshot | Bad> {
   return (await finish(unlessDamaged(openSnapshot(file, isThorough)), storage)) ?? { bad: 'it is damaged' };
+}
+
+/** Like `openStored`, but replaces damaged parts with their other copies if necessary. */
+export async function openRepaired(storage: Storage, file: KeptFile): Promise<Snapshot | Bad> {
+  const opened = await openStored(storage, file);
+  if (!('bad' in opened)) return opened;
+  const parts = await finish(unlessDamaged(partsOf(file)), storage);
+  return parts && (await finish(repairParts(parts), storage)) ? openStored(storage, file) : opened;
 }

@@ -14,7 +14,7 @@ import type { SegmentInfo } from '../history/segment';
 import { finish } from '../journal/file-tasks';
 import { type Storage, StorageError } from '../journal/storage';
 import { checkSegments, type LostMessages, loadLog, lostMessagesOf } from './examine';
-import { openStored } from './load';
+import { openRepaired } from './load';
 import { type Snapshot, snapshotChunks } from './snapshot-file';
 
 export interface Repair {
@@ -38,7 +38,10 @@ interface Start {
   readonly end: number;
 }
 
-/** Plans a repair without writing. @returns undefined if nothing is damaged @throws StorageError if it is beyond repair */
+/**
+ * Plans a repair. It writes nothing, except to replace a damaged part of a snapshot with its intact copy.
+ * @returns undefined if nothing else is damaged @throws StorageError if it is beyond repair
+ */
 export async function planRepair(storage: Storage): Promise<Repair | undefined> {
   const { log, damage } = await loadLog(storage);
   if (!log) return undefined;
@@ -46,7 +49,7 @@ export async function planRepair(storage: Storage): Promise<Repair | undefined> 
   const damaged = new Set<string>();
   const snapshots: (Snapshot | undefined)[] = [];
   for (const file of files) {
-    const snapshot = await openStored(storage, file);
+    const snapshot = await openRepaired(storage, file);
     if ('bad' in snapshot) damaged.add(file.name);
     else snapshots.push(snapshot);
   }

@@ -13,7 +13,7 @@ import { count, fromRow, listOf, type Of, record, SchemaError, text, toRow } fro
 import { type Bad, pack, unpack } from '../../protocol/wire/msgpack';
 import { History } from '../history/history';
 import { SegmentInfo } from '../history/segment';
-import { call, type Work } from '../journal/file-tasks';
+import { call, unlessDamaged, type Work } from '../journal/file-tasks';
 import { CHUNK_EXTRA_BYTES, type KeptFile } from '../journal/storage';
 import type { SnapshotPart } from './snapshot-parts';
 
@@ -173,9 +173,9 @@ function* readChunks(
 
 /** Gives a part to the reader as the chunk with this number. @throws SchemaError */
 function* readPart(file: KeptFile, number: number, reader: SnapshotReader): Work<PartRange> {
-  // All parts have the same checksum seed, so only the hash shows that this is the right one.
-  if (!(yield* call('hasItsHash', file.name))) throw new SchemaError(`${file.name} is missing or damaged`);
-  const chunk = decode(yield* call('readLast', file.name));
+  const bytes = yield* unlessDamaged(call('readLast', file.name));
+  if (!bytes) throw new SchemaError(`${file.name} is missing or damaged`);
+  const chunk = decode(bytes);
   const list = String(chunk[0]);
   const start = reader.found.get(list) ?? 0;
   reader.add([number, ...chunk]);

@@ -10,7 +10,7 @@ import { type ChatImage, LISTS, sizeOf } from '../../chat/snapshot';
 import type { Schema } from '../../lib/schema';
 import { pack } from '../../protocol/wire/msgpack';
 import { call, type Work } from '../journal/file-tasks';
-import { type KeptFile, withNumber } from '../journal/storage';
+import { type KeptFile, numberOf, withNumber } from '../journal/storage';
 
 /** A part can exist in this many copies, which differ only in the number in their names. */
 export const PART_COPIES = 2;
@@ -62,10 +62,23 @@ export function copiesOf({ name }: KeptFile): readonly string[] {
   return Array.from({ length: PART_COPIES }, (_, copy) => withNumber(name, copy));
 }
 
-/** Checks the hash first, because the log is truncated on the strength of this file. @returns undefined if it is missing or damaged */
+/** Replaces each damaged part with its other copy, where that is intact. @returns whether any was replaced */
+export function* repairParts(parts: readonly KeptFile[]): Work<boolean> {
+  let hasReplaced = false;
+  for (const part of parts) {
+    for (const other of (yield* call('hasItsHash', part.name)) ? [] : copiesOf(part)) {
+      if (other === part.name || !(yield* call('hasItsHash', other))) continue;
+      yield* call('keep', 'parts', numberOf(part.name), [yield* call('readLast', other)]);
+      hasReplaced = true;
+    }
+  }
+  return hasReplaced;
+}
+
+/** Checks the file first, because the log is truncated on the strength of it. @returns undefined if it is missing or damaged */
 function* reuse(part: SnapshotPart, copy: number): Work<SnapshotPart | undefined> {
   const name = withNumber(part.name, copy);
-  return (yield* call('hasItsHash', name)) ? { ...part, name, isReused: true } : undefined;
+  return (yield* call('hasItsChecksum', name)) ? { ...part, name, isReused: true } : undefined;
 }
 
 /** Encodes the rows from `start` to the next boundary into one flat array. @returns undefined if the list ends first */

@@ -12,6 +12,7 @@ type FileCall =
   | 'readLast'
   | 'readRange'
   | 'hasItsHash'
+  | 'hasItsChecksum'
   | 'keep'
   | 'receive'
   | 'complete'

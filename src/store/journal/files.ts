@@ -97,7 +97,11 @@ export class KeptFiles {
 
   hasItsHash(name: string): Promise<boolean> {
     const compare = async (file: DiskFile) => name.endsWith(await hashOf(file, await file.size()));
-    return this.reading(name, compare).catch((error) => (isDamagedFile(error) ? false : Promise.reject(error)));
+    return this.reading(name, compare).catch(falseIfDamaged);
+  }
+
+  hasItsChecksum(name: string): Promise<boolean> {
+    return this.readLast(name).then(() => true, falseIfDamaged);
   }
 
   receive(name: string, offset: number, range: Uint8Array): Promise<void> {
@@ -236,6 +240,11 @@ export class KeptFiles {
 }
 
 class DamagedChunk extends Error {}
+
+function falseIfDamaged(error: unknown): false {
+  if (isDamagedFile(error)) return false;
+  throw error;
+}
 
 /**
  * The CRC seed for a file's chunks. It is derived from the folder and number in the name, so a misnamed file fails its checks.

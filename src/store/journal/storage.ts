@@ -91,6 +91,8 @@ export interface Storage {
   readRange(name: string, offset: number, length: number): Promise<Uint8Array>;
   /** Reads all of a file, and compares it with the hash in its name. False if the file is missing or unreadable. */
   hasItsHash(name: string): Promise<boolean>;
+  /** Whether `readLast` would succeed. For a file of one chunk, this finds damage at a fraction of the cost of `hasItsHash`. */
+  hasItsChecksum(name: string): Promise<boolean>;
   /** Stores a byte range of a file that a peer is sending. Ranges may arrive in any order. */
   receive(name: string, offset: number, range: Uint8Array): Promise<void>;
   /**

@@ -1,21 +1,20 @@
 import fc from 'fast-check';
 import { ChatMachine } from '../../../src/chat/machine';
-import { openStored } from '../../../src/store/data-folder/load';
+import { openRepaired, openStored } from '../../../src/store/data-folder/load';
 import { checkSnapshot, type Snapshot, snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
 import { type SnapshotPart, writeParts } from '../../../src/store/data-folder/snapshot-parts';
 import { finish } from '../../../src/store/journal/file-tasks';
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
 import { batchesOf, logs } from '../../chat/snapshot-log';
-import { say, World } from '../../chat/world';
-import { sessionId } from '../../people';
+import { id, say, World } from '../../chat/world';
 
 function newStore(partBytes: number) {
   const disk = new MemoryDisk();
   const storage = memoryStorage(disk);
-  const write = async (chat: ChatMachine, earlier: readonly SnapshotPart[] = []) => {
+  const write = async (chat: ChatMachine, earlier: readonly SnapshotPart[] = [], copy = 0) => {
     const walk = chat.beginSnapshot();
-    const parts = await finish(writeParts(walk.image, { partBytes, copy: 0, earlier }), storage);
+    const parts = await finish(writeParts(walk.image, { partBytes, copy, earlier }), storage);
     const head = { round: 1, position: chat.position, size: 0, segments: [] };
     const file = await storage.keep('snapshots', 1, snapshotChunks(head, walk, parts));
     expect(await finish(checkSnapshot(file, parts), storage)).toBeUndefined();
@@ -27,7 +26,7 @@ function newStore(partBytes: number) {
 function crowd(people: number) {
   const world = new World();
   const sessions = Array.from({ length: people }, (_, at) => {
-    const [session, room] = [sessionId(at + 1), `room${at}`];
+    const [session, room] = [id(at + 1), `room${at}`];
     world.open(session, `person${at}`);
     world.does(session, { type: 'join', room }, say(room, 'hello'), { type: 'read', room, index: 1 });
     return session;
@@ -68,13 +67,24 @@ test('a snapshot writes only the parts that changed, and none after a restart', 
   expect((await write(chat, parts)).written).toEqual([]);
 });
 
-test('a part with the wrong content makes its snapshot unusable, and the next snapshot writes it again', async () => {
+test('a damaged or missing part makes its snapshot unusable, and the next snapshot writes it again', async () => {
   const { state } = crowd(3).world;
   const { disk, storage, write } = newStore(1);
   const { file, parts } = await write(state);
   const [one = '', other = ''] = parts.map(({ name }) => name);
-  await disk.rename(other, one);
+  await (await disk.open(one, false)).write(8, [Buffer.from('damage')]);
+  await disk.remove(other);
   expect(await openStored(storage, file)).toEqual({ bad: `${one} is missing or damaged` });
   expect((await write(state, parts)).written.map(({ name }) => name)).toEqual([one, other]);
+  expect(await openStored(storage, file)).toHaveProperty('chat');
+});
+
+test.each([0, 1])('a lost part of copy %d is replaced with its other copy', async (copy) => {
+  const { state } = crowd(3).world;
+  const { disk, storage, write } = newStore(1);
+  await write(state, [], 1 - copy);
+  const { file, parts } = await write(state, [], copy);
+  await disk.remove(parts[1]?.name ?? '');
+  expect(await openRepaired(storage, file)).toHaveProperty('chat');
   expect(await openStored(storage, file)).toHaveProperty('chat');
 });
