@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { FIRST_LIMITS } from '../../../src/chat/limits';
 import { ChatMachine } from '../../../src/chat/machine';
 import { openRepaired, openStored } from '../../../src/store/data-folder/load';
 import { checkSnapshot, type Snapshot, snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
@@ -24,7 +25,7 @@ function newStore(partBytes: number) {
 }
 
 function crowd(people: number) {
-  const world = new World();
+  const world = new World(FIRST_LIMITS);
   const sessions = Array.from({ length: people }, (_, at) => {
     const [session, room] = [id(at + 1), `room${at}`];
     world.open(session, `person${at}`);
