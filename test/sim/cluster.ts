@@ -27,6 +27,7 @@ import { Checks, type OpenedShell, type Watched } from './checks';
 import { configOf, NEXT_VERSION, serverConfigOf, WARDEN } from './config';
 import { type Copy, VirtualDisk } from './disk';
 import { diskOf } from './files';
+import { partsIn } from './kept-files';
 import { Member } from './member';
 import { Network } from './network';
 import { type Plan, streamOf } from './plan';
@@ -273,8 +274,18 @@ export class VirtualCluster {
     const { first, state } = disk.durable;
     const isInLog = (round: number) => round >= first && round <= (state?.committed ?? 0);
     const goesOn = (path: string) => disk.hasWhole(path) && isInLog(Number(/\/(\d+)-\w+$/.exec(path)?.[1]));
-    const snapshots = disk.files.paths('snapshots').filter(goesOn);
-    const paths = [...disk.files.paths('history'), ...(snapshots.length > 1 ? snapshots : [])];
+    const snapshots = disk.files
+      .paths('snapshots')
+      .filter(goesOn)
+      .map((path) => [path, ...partsIn(disk, path)])
+      .filter((files) => files.every((path) => disk.hasWhole(path)));
+    const isSpare = (path: string) => snapshots.some((files) => !files.includes(path));
+    // Only a few parts are offered, or nearly all damage would hit parts.
+    const parts = disk.files
+      .paths('parts')
+      .filter(isSpare)
+      .filter((_, at, all) => at === 0 || at === all.length - 1);
+    const paths = [...disk.files.paths('history'), ...snapshots.map(([path = '']) => path).filter(isSpare), ...parts];
     return paths.filter((path) => disk.hasWhole(path) && this.hasAnother((other) => other.hasWhole(path), slot));
   }
 
