@@ -18,6 +18,7 @@ const ACCENTS =
 const PLAINER: Readonly<Record<string, string>> = { ß: 'ss', æ: 'ae', œ: 'oe', ø: 'o', ł: 'l', đ: 'd', ı: 'i', ς: 'σ' };
 /** Words are truncated to this many UTF-16 units. */
 const MAX_WORD_UNITS = 64;
+const LONG_WORD = new RegExp(` [^ ]{${MAX_WORD_UNITS + 1}}`);
 /** The maximum number of matches highlighted in one message. */
 export const MAX_MATCHES = 32;
 
@@ -32,8 +33,16 @@ export type Range = readonly [from: number, to: number];
 
 /** The words of a text, in lower case and without accents. */
 export function wordsOf(text: string): readonly string[] {
-  if (NOT_ASCII.test(text)) return wordsWithOffsets(text).map(({ word }) => word);
-  return (text.toLowerCase().match(ASCII_WORD) ?? []).map((word) => word.slice(0, MAX_WORD_UNITS));
+  return wordsWithOffsets(text).map(({ word }) => word);
+}
+
+/** The words of a text, each between single spaces. Most texts need not be split for this, which speeds up indexing. */
+export function spacedWordsOf(text: string): string {
+  if (!NOT_ASCII.test(text)) {
+    const spaced = ` ${text} `.toLowerCase().replace(/[^a-z\d]{2,}|[^a-z\d ]/g, ' ');
+    if (!LONG_WORD.test(spaced)) return spaced;
+  }
+  return ['', ...wordsOf(text), ''].join(' ');
 }
 
 function wordsWithOffsets(

@@ -1,6 +1,6 @@
 /** What a search finds in a text, and what it marks. */
 import fc from 'fast-check';
-import { placesOf, termsOf, wordsOf } from '../../src/chat/search-words';
+import { placesOf, spacedWordsOf, termsOf, wordsOf } from '../../src/chat/search-words';
 
 const marked = (typed: string, text: string) => {
   const places = placesOf(termsOf(typed), text);
@@ -55,4 +55,9 @@ test('a word has nothing that SQLite takes for the end of one, or for a mark', (
 
 test('only the first places of a word are looked for', () => {
   expect(placesOf(termsOf('a'), 'a '.repeat(33))[0]).toHaveLength(32);
+});
+
+test('the index gets the same words as the highlighting', () => {
+  const unit = fc.constantFrom('a', 'B7', ' ', '!', '\n', 'é', 'x'.repeat(63));
+  fc.assert(fc.property(fc.string({ unit }), (text) => spacedWordsOf(text) === ['', ...wordsOf(text), ''].join(' ')));
 });

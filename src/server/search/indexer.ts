@@ -34,6 +34,8 @@ const FLOOD_EVENTS = 5000;
 const INDEX_TIMEOUT_MS = { far: 2000, near: 20_000 };
 /** How many erasures of deleted text may wait to be applied to the search index. With more, the index is rebuilt instead. */
 const MAX_ERASURES = 16;
+/** While the index is catching up, its progress is logged this often. */
+const REPORT_MS = 10_000;
 
 interface Waiting {
   readonly position: number;
@@ -49,6 +51,8 @@ export class Indexer {
   private isReading = false;
   private addAtMs: number;
   private failedUntilMs = 0;
+  /** Set while the index is catching up: when to log its progress next, and whether it has been logged yet. */
+  private report: { readonly atMs: number; readonly isShown: boolean } | undefined;
   private lastFailure = '';
   private second = { untilMs: 0, position: Number.POSITIVE_INFINITY, isFlood: false };
   /** The erasures that the index may not have applied yet. `after` is the round of the preceding erasure. */
@@ -116,7 +120,20 @@ export class Indexer {
     this.isBusy = true;
     this.run(task, () => {
       this.isBusy = false;
+      if (task.type === 'add') this.maybeReport(task.hasMore);
     });
+  }
+
+  private maybeReport(hasMore: boolean): void {
+    const { context, progress } = this;
+    const nowMs = context.nowMs();
+    this.report ??= { atMs: nowMs + REPORT_MS, isShown: false };
+    if (hasMore ? nowMs >= this.report.atMs : this.report.isShown) {
+      const percent = Math.round((100 * (progress?.position ?? 0)) / context.history.position);
+      context.log('info', `building the search index: ${percent} %`);
+      this.report = { atMs: nowMs + REPORT_MS, isShown: true };
+    }
+    if (!hasMore) this.report = undefined;
   }
 
   private release(nowMs: number): void {

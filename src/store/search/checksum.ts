@@ -1,74 +1,144 @@
 /**
  * A checksum of the search index's database file, stored beside it (ADR 40). It is a sum over the pages, so it can be updated for
  * just the pages that change. In WAL mode only a checkpoint writes to the file, and the write-ahead log has checksums of its own.
+ * The file formats are described at sqlite.org/fileformat.html.
  */
-import { closeSync, existsSync, openSync, readFileSync, readSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  openSync,
+  readFileSync,
+  readSync,
+  renameSync,
+  statSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { crc32 } from 'node:zlib';
 
 export const PAGE_BYTES = 4096;
-/** The write-ahead log is a header, followed by frames that begin with a page number (sqlite.org/fileformat.html, 4.1). */
+/** The write-ahead log is a header, followed by frames that begin with a page number. */
 const WAL_HEADER_BYTES = 32;
 const FRAME_BYTES = 24 + PAGE_BYTES;
-const EMPTY_PAGE_CRC = crc32(Buffer.alloc(PAGE_BYTES));
+const EMPTY_PAGE = Buffer.alloc(PAGE_BYTES);
+const EMPTY_PAGE_CRC = crc32(EMPTY_PAGE);
+/** The header size of a B-tree page, by its first byte. Overflow and free pages begin with 0 or 1, up to `MAX_PAGES`. */
+const HEADER_BYTES: Readonly<Record<number, number>> = { 2: 12, 5: 12, 10: 8, 13: 8 };
+export const MAX_PAGES = 2 ** 25 - 1;
 
 export class FileChecksum {
-  /** Undefined for a new file, and after an interrupted checkpoint. */
-  private sum: number | undefined;
+  private sum = 0;
+  /** The pages that the sum leaves out, because a checkpoint is writing them. SQLite writes page 1 when it creates the file. */
+  private pending = [1];
+  /** How many pages `verify` has read, and their sum. */
+  private readonly verified = { pages: 0, sum: 0 };
   private readonly sumFile: string;
 
   constructor(private readonly file: string) {
     this.sumFile = `${file}.sum`;
+    if (!existsSync(file)) return;
     const text = existsSync(this.sumFile) ? readFileSync(this.sumFile, 'latin1') : '';
-    if (/^\d+\n$/.test(text)) this.sum = Number(text);
-  }
-
-  get isKnown(): boolean {
-    return this.sum !== undefined;
+    if (!/^\d[\d ]*\n$/.test(text))
+      throw new Error('the search index was built by another version, or has lost its checksum');
+    [this.sum = 0, ...this.pending] = text.split(' ').map(Number);
   }
 
   get walBytes(): number {
     return statSync(`${this.file}-wal`).size;
   }
 
-  /** Reads the whole file, and throws if it is damaged. If no checksum is known, the file's present one is stored. */
-  verify(): void {
-    const length = Math.ceil(statSync(this.file).size / PAGE_BYTES);
-    const sum = this.sumOf(Array.from({ length }, (_, at) => at + 1));
-    if (this.sum === undefined) this.store(sum);
-    else if (sum !== this.sum) throw new Error("the search index's file is damaged");
+  /** Reads the next `maxBytes` of the file. @returns whether that was its end @throws at the end, if the file is damaged */
+  verify(maxBytes: number): boolean {
+    const { verified } = this;
+    const left = Math.ceil(statSync(this.file).size / PAGE_BYTES) - verified.pages;
+    const length = Math.min(left, Math.ceil(maxBytes / PAGE_BYTES));
+    const sum = this.sumOf(Array.from({ length }, (_, at) => verified.pages + at + 1));
+    verified.sum = (verified.sum + sum) >>> 0;
+    verified.pages += length;
+    if (length === left && verified.sum !== this.sum) throw new Error("the search index's file is damaged");
+    return length === left;
   }
 
-  /** Runs a checkpoint, and updates the checksum. Earlier damage still shows afterwards, even if its page was overwritten. */
+  /**
+   * Runs a checkpoint, which also completes an interrupted one, and updates the checksum. Earlier damage still shows afterwards,
+   * even if its page was overwritten.
+   */
   update(checkpoint: () => void): void {
-    if (this.sum === undefined) return void checkpoint();
     const length = Math.floor((this.walBytes - WAL_HEADER_BYTES) / FRAME_BYTES);
     const frames = Array.from({ length }, (_, at) => WAL_HEADER_BYTES + at * FRAME_BYTES);
     const numbers = readEach(`${this.file}-wal`, frames, 4, (bytes) => bytes.readUInt32BE());
-    const pages = [...new Set(numbers)].filter((page) => page > 0);
-    const others = this.sum - this.sumOf(pages);
-    rmSync(this.sumFile, { force: true });
+    const pages = [...new Set([...this.pending, ...numbers])].filter((page) => page > 0);
+    if (pages.length === 0) return;
+    this.count(pages.slice(this.pending.length), -1);
+    this.store(pages);
     checkpoint();
-    this.store((others + this.sumOf(pages)) >>> 0);
+    clearUnusedSpace(this.file, pages);
+    this.count(pages, 1);
+    this.store([]);
+  }
+
+  /** Adds pages to the sums, or subtracts them. */
+  private count(pages: readonly number[], sign: 1 | -1): void {
+    const { verified } = this;
+    const behind = this.sumOf(pages.filter((page) => page <= verified.pages));
+    const ahead = this.sumOf(pages.filter((page) => page > verified.pages));
+    verified.sum = (verified.sum + sign * behind) >>> 0;
+    this.sum = (this.sum + sign * (behind + ahead)) >>> 0;
   }
 
   /** A page that was never written counts as 0. The factor makes a page count differently in another place. */
   private sumOf(pages: readonly number[]): number {
-    const offsets = pages.map((page) => (page - 1) * PAGE_BYTES);
-    const crcs = readEach(this.file, offsets, PAGE_BYTES, (bytes) => crc32(bytes) ^ EMPTY_PAGE_CRC);
+    const crcs = readEach(this.file, pages.map(offsetOf), PAGE_BYTES, (bytes) => crc32(bytes) ^ EMPTY_PAGE_CRC);
     return pages.reduce((sum, page, at) => (sum + Math.imul(crcs[at] as number, 2 * page + 1)) >>> 0, 0);
   }
 
-  private store(sum: number): void {
-    this.sum = sum;
-    writeFileSync(this.sumFile, `${sum}\n`, { mode: 0o600, flush: true });
+  private store(pending: number[]): void {
+    this.pending = pending;
+    writeFileSync(`${this.sumFile}.new`, `${[this.sum, ...pending].join(' ')}\n`, { mode: 0o600, flush: true });
+    renameSync(`${this.sumFile}.new`, this.sumFile);
   }
 }
 
+/**
+ * Overwrites the space between the cell pointers and the cells of B-tree pages. When SQLite rebalances a tree, it leaves copies of
+ * the moved rows there, even with `secure_delete`. They would outlast the deletion of those rows.
+ */
+function clearUnusedSpace(file: string, pages: readonly number[]): void {
+  withFile(file, (descriptor) => {
+    readEach(file, pages.map(offsetOf), PAGE_BYTES, (bytes, offset) => {
+      const header = HEADER_BYTES[bytes.readUInt8()];
+      if (header === undefined) return;
+      const start = header + 2 * bytes.readUInt16BE(3);
+      const unused = bytes.subarray(start, bytes.readUInt16BE(5));
+      if (unused.compare(EMPTY_PAGE, 0, unused.length) !== 0)
+        writeSync(descriptor, EMPTY_PAGE, 0, unused.length, offset + start);
+    });
+    fsyncSync(descriptor);
+  });
+}
+
+function offsetOf(page: number): number {
+  return (page - 1) * PAGE_BYTES;
+}
+
 /** Reads `length` bytes at each offset. Bytes beyond the end of the file are zeros. */
-function readEach(file: string, offsets: readonly number[], length: number, map: (bytes: Buffer) => number): number[] {
-  const [descriptor, bytes] = [openSync(file, 'r'), Buffer.alloc(length)];
+function readEach<T>(
+  file: string,
+  offsets: readonly number[],
+  length: number,
+  map: (bytes: Buffer, offset: number) => T,
+): T[] {
+  const bytes = Buffer.alloc(length);
+  return withFile(file, (descriptor) =>
+    offsets.map((offset) => map(bytes.fill(0, readSync(descriptor, bytes, 0, length, offset)), offset)),
+  );
+}
+
+function withFile<T>(file: string, use: (descriptor: number) => T): T {
+  const descriptor = openSync(file, 'r+');
   try {
-    return offsets.map((offset) => map(bytes.fill(0, readSync(descriptor, bytes, 0, length, offset))));
+    return use(descriptor);
   } finally {
     closeSync(descriptor);
   }

@@ -1,76 +1,63 @@
 /**
- * The search index, in SQLite (ADR 40). It stores only the words and locations of messages, not their texts.
+ * The search index, in SQLite (ADR 40).
  *
- *   messages     one row per message, keyed by position
- *   positions    finds a message by room and index. Keyed by FTS5 table first, so that adding leaves older pages alone
- *   words_FIRST  FTS5: the words of the messages from position FIRST on, and tokens for room, author, file and link
- *   parts        one row per FTS5 table
- *
- * FTS5 only marks a row as deleted. Its words remain until the table is rewritten, which is why the tables are kept small.
+ *   messages     one row per message, keyed by position. It has the message's words, which FTS5 needs in order to remove them
+ *   words_FIRST  FTS5: which of the messages from position FIRST on have a word, or a token for room, author, file or link
+ *   parts        one row per FTS5 table. Their size bounds the work of a rebuild, and of one step of a search
  */
 import { mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { Database, type JSValue, type Statement } from 'node-sqlite3-wasm';
-import { Digest } from '../../chat/digest';
-import { Erasure, type StoredErasure } from '../../chat/erasure';
-import { ALL_MESSAGE_KINDS, decodeDetails, SEARCHED } from '../../chat/event-kinds';
-import { type ChatEvent, eventsOf, lastPositionOf } from '../../chat/events';
-import { fold } from '../../chat/names';
-import { withoutErased } from '../../chat/scrub';
-import { searchedText, termsOf, wordsOf } from '../../chat/search-words';
-import { blocksIn, runsOf } from '../history/block';
-import { FileChecksum, PAGE_BYTES } from './checksum';
+import type { StoredErasure } from '../../chat/erasure';
+import type { ChatEvent } from '../../chat/events';
+import { termsOf } from '../../chat/search-words';
+import { FileChecksum, MAX_PAGES, PAGE_BYTES } from './checksum';
+import { decode, hashOf, type Row, storedWords } from './rows';
 import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Progress, type SearchHit } from './tasks';
 
 /** The schema version. An index with a different version is rebuilt. */
-const VERSION = 3;
+const VERSION = 4;
 const FILE = 'index.db';
 /** After this time a search returns its partial results, so that other tasks are not starved. */
 const TURN_MS = 200;
-/** While the index catches up, a transaction takes about this many characters. Each commit rewrites pages of all active rooms. */
+/** While the index catches up, a transaction takes about this many characters. Each commit adds to what FTS5 must merge. */
 const TRANSACTION_SIZE = 8 * 1024 * 1024;
+/** A message counts as this many characters more than its words, for its other tokens. */
+const ROW_SIZE = 32;
 /** An edit counts as this many characters more than its text, because it waits in memory for the commit. */
 const EDIT_SIZE = 512;
 /** FTS5 collects words in this much memory before it writes them. With its default of 1 MB, most of its work is merging. */
 const HASH_BYTES = 8 * 1024 * 1024;
 /** A longer write-ahead log is copied to the database file. */
 const WAL_BYTES = 4 * 1024 * 1024;
-const LINK = /(?:https?:\/\/|\bwww\.)\S/i;
+/** Removing words from an FTS5 table costs about this many times as much as adding them. */
+const REMOVAL_COST = 64;
+/** This many consecutive messages of a room share a token, by which an edit finds its message. */
+const GROUP_MESSAGES = 64;
 
 // `secure_delete` overwrites deleted data. WAL mode needs exclusive locking here, because this build has no shared memory.
 // Automatic checkpoints would bypass the checksum.
 const SETTINGS = `
   PRAGMA page_size = ${PAGE_BYTES}; PRAGMA wal_autocheckpoint = 0;
   PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
-  PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY; PRAGMA cache_size = -4000;
-  CREATE TEMP TABLE gone (position INTEGER PRIMARY KEY)`;
+  PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY; PRAGMA cache_size = -4000; PRAGMA max_page_count = ${MAX_PAGES}`;
 const TABLES = `
   CREATE TABLE progress (log_id TEXT, position INTEGER, epoch TEXT, erased INTEGER);
-  CREATE TABLE rooms (id INTEGER PRIMARY KEY, key TEXT);
-  CREATE TABLE messages (position INTEGER PRIMARY KEY, room, message_index, author, nick, time, file);
-  CREATE TABLE positions (part INTEGER, room, message_index, position INTEGER,
-    PRIMARY KEY (part, room, message_index, position)) WITHOUT ROWID;
+  CREATE TABLE rooms (id INTEGER PRIMARY KEY, key TEXT UNIQUE);
+  CREATE TABLE messages (position INTEGER PRIMARY KEY, room, message_index, author, nick, time, file, words);
   CREATE TABLE parts (first INTEGER PRIMARY KEY, size, earliest, latest);
   INSERT INTO progress VALUES ('', 0, '', 0);
   PRAGMA user_version = ${VERSION}`;
-const POSITIONS_IN_ROOM = 'SELECT position FROM positions WHERE part IN (SELECT first FROM parts) AND room = ?';
+/** What FTS5 indexes for a row of `messages`: its words, and tokens for filters, prefixed so that they match no word. */
+const TOKENS = `concat(words, '! #', room, ' #', room, '#', message_index / ${GROUP_MESSAGES}, ' =', author, ' @', nick)`;
 
 export interface DatabaseOptions {
   /** The folder of the index file, or undefined for an in-memory index. */
   readonly folder: string | undefined;
-  /** The approximate number of characters after which a new FTS5 table is started. */
+  /** The approximate number of characters after which a new FTS5 table is started, and of bytes in a step of the check. */
   readonly partSize: number;
   /** The monotonic clock. */
   readonly nowMs: () => number;
-}
-
-/** A message's row in the index. `nick` is a hash of the nick, and `file` is the name of the attached file. */
-interface Row {
-  readonly position: number;
-  readonly room: number;
-  readonly author: number;
-  readonly nick: number;
-  readonly file: string | null;
 }
 
 /** One FTS5 table. `earliest` and `latest` are the time range of its messages. */
@@ -79,6 +66,12 @@ interface Part {
   size: number;
   earliest: number;
   latest: number;
+}
+
+/** The changed messages of one FTS5 table: the tokens that it still has for each position, and their total length. */
+interface Stale {
+  readonly tokens: Map<number, string>;
+  size: number;
 }
 
 export class IndexDatabase {
@@ -126,14 +119,14 @@ function attempt(act: () => void): void {
 class OpenIndex {
   progress: Progress;
   isChecked = false;
-  /** The tables that SQLite has yet to check for damage. That is slow, so it is done only if the file has no checksum. */
-  private readonly unchecked: string[];
   private readonly checksum: FileChecksum | undefined;
   /** The open transaction, which has added the events after the position `after`. */
   private batch: { readonly after: number; readonly edits: ChatEvent[]; size: number } | undefined;
   private readonly db: Database;
   private readonly statements = new Map<string, Statement>();
-  private readonly rooms: Map<string, number>;
+  private readonly stale = new Map<Part, Stale>();
+  /** A cache of room IDs by key. A room that has had no message has ID 0. */
+  private readonly rooms = new Map<string, number>();
   /** The FTS5 tables, ordered by position. */
   private readonly parts: Part[];
 
@@ -148,14 +141,10 @@ class OpenIndex {
       else if (version !== VERSION) throw new Error('the search index was built by another version');
       this.progress =
         this.rows<Progress>('SELECT log_id AS logId, position, epoch, erased FROM progress')[0] ?? NO_PROGRESS;
-      this.rooms = new Map(
-        this.rows<{ id: number; key: string }>('SELECT * FROM rooms').map(({ id, key }) => [key, id]),
-      );
       this.parts = this.rows<Part>('SELECT * FROM parts ORDER BY first');
-      const isEmpty = this.parts.length === 0;
-      this.unchecked =
-        isEmpty || this.checksum?.isKnown ? [] : ['rooms', 'messages', 'positions', ...this.parts.map(tableOf)];
-      if (isEmpty) this.check();
+      // The previous thread may have ended between an erasure and the end of its checkpoint.
+      this.checkpoint();
+      if (version === 0) this.check();
     } catch (error) {
       attempt(() => this.close());
       throw error;
@@ -192,12 +181,7 @@ class OpenIndex {
   }
 
   private check(): void {
-    const table = this.unchecked.pop();
-    const verdict = table === undefined ? 'ok' : this.db.get(`PRAGMA quick_check(${table})`)?.quick_check;
-    if (verdict !== 'ok') throw new Error(`the search index's table ${table} is damaged`);
-    if (this.unchecked.length > 0) return;
-    this.checksum?.verify();
-    this.isChecked = true;
+    this.isChecked = this.checksum?.verify(this.options.partSize) ?? true;
   }
 
   /** Runs `act` and updates the stored progress in one transaction. */
@@ -209,6 +193,8 @@ class OpenIndex {
   }
 
   private commit(): void {
+    for (const [part, stale] of this.stale) this.refresh(part, stale);
+    this.stale.clear();
     const { logId, position, epoch, erased } = this.progress;
     this.execute('UPDATE progress SET log_id = ?, position = ?, epoch = ?, erased = ?', logId, position, epoch, erased);
     this.db.exec('COMMIT');
@@ -216,31 +202,22 @@ class OpenIndex {
   }
 
   private checkpoint(): void {
-    this.checksum?.update(() => this.db.exec('PRAGMA wal_checkpoint(TRUNCATE)'));
+    // The page cache is emptied, or SQLite would write back the unused space that `update` clears.
+    this.checksum?.update(() => this.db.exec('PRAGMA wal_checkpoint(TRUNCATE); PRAGMA shrink_memory'));
   }
 
   // ---- Adding -------------------------------------------------------------------------------------------------------
 
-  /** Inserts messages in position order and applies edits last, because FTS5 is slow when row IDs decrease. */
+  /** Inserts rows into `messages`. The FTS5 tables get them at the commit. */
   private add(task: Extract<IndexTask, { type: 'add' }>): void {
-    const { blocks, after, position: through, epoch, erasures } = task;
+    const { after, position: through, epoch } = task;
     if (after !== this.progress.position) return;
-    const runs = blocksIn(blocks).flatMap((block) =>
-      runsOf(block).filter((run) => SEARCHED.has(run.kind) && lastPositionOf(run) > after && run.position <= through),
-    );
-    const kept = withoutErased(
-      runs,
-      erasures.map((stored) => new Erasure(stored)),
-    );
-    const events = eventsOf(kept)
-      .filter(({ position }) => position > after && position <= through)
-      .sort((a, b) => a.position - b.position);
+    const { rows, edits } = decode(task);
     if (!this.batch) this.db.exec('BEGIN');
     this.batch ??= { after, edits: [], size: 0 };
-    for (const event of events)
-      if (ALL_MESSAGE_KINDS.has(event.kind) && event.kind !== 'deleted' && event.kind !== 'lost')
-        this.batch.size += this.addMessage(event);
-    for (const edit of events.filter(({ kind }) => kind === 'edit')) {
+    this.loadRooms(rows.map(({ room }) => room));
+    for (const row of rows) this.batch.size += this.addMessage(row);
+    for (const edit of edits) {
       this.batch.edits.push(edit);
       this.batch.size += EDIT_SIZE + edit.text.length;
     }
@@ -250,66 +227,57 @@ class OpenIndex {
 
   private commitBatch(): void {
     if (!this.batch) return;
-    const { after, edits } = this.batch;
-    this.parts.forEach(({ first, size, earliest, latest }, at) => {
-      const end = this.parts[at + 1]?.first ?? Number.MAX_SAFE_INTEGER;
-      if (end <= after) return;
-      this.execute('REPLACE INTO parts VALUES (?, ?, ?, ?)', first, size, earliest, latest);
-      // The rows are sorted so that each page is written once, however small the cache is.
-      this.execute(
-        `INSERT OR IGNORE INTO positions SELECT ?, room, message_index, position FROM messages
-         WHERE position >= ? AND position < ? ORDER BY room, message_index`,
-        ...[first, Math.max(first, after + 1), end],
-      );
-    });
+    const { after, edits, size } = this.batch;
+    for (const part of this.parts.filter((one) => this.endOf(one) > after)) {
+      this.execute('REPLACE INTO parts VALUES (?, ?, ?, ?)', part.first, part.size, part.earliest, part.latest);
+      this.fill(part, Math.max(part.first, after + 1));
+      // Small commits leave many B-trees in a table, and a search reads each. They are merged when the table is full.
+      if (part !== this.parts.at(-1) && size < TRANSACTION_SIZE) this.command(part, 'optimize');
+    }
     for (const edit of edits) this.edit(edit);
     this.commit();
     this.batch = undefined;
   }
 
   /** @returns the number of characters indexed */
-  private addMessage({ kind, position, room: key, index, author, nick, time, text, details }: ChatEvent): number {
-    const { file }: { readonly file?: { readonly name: string } } = (details && decodeDetails(kind, details)) || {};
-    const row = { position, room: this.idOf(key), author, nick: hashOf(nick), file: file?.name ?? null };
-    this.execute(
-      'INSERT INTO messages VALUES (?, ?, ?, ?, ?, ?, ?)',
-      position,
-      row.room,
-      index,
-      author,
-      row.nick,
-      time,
-      row.file,
-    );
+  private addMessage({ position, room, index, author, nick, time, file, words }: Row): number {
+    if (this.idOf(room) === 0)
+      this.rooms.set(room, Number(this.statement('INSERT INTO rooms (key) VALUES (?)').run(room).lastInsertRowid));
+    const row = [position, this.idOf(room), index, author, nick, time, file, words];
+    this.execute('INSERT INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?)', ...row);
     const part = this.partFor(position, time);
-    const words = indexed(row, text);
-    this.execute(`INSERT INTO ${tableOf(part)} (rowid, words) VALUES (?, ?)`, position, words);
-    part.size += words.length;
+    part.size += ROW_SIZE + words.length;
     part.earliest = Math.min(part.earliest, time);
     part.latest = Math.max(part.latest, time);
-    return words.length;
+    return ROW_SIZE + words.length;
   }
 
-  /** @returns the table that has the message, if any does */
-  private edit({ room, target = 0, text }: Pick<ChatEvent, 'room' | 'target' | 'text'>): Part | undefined {
-    const [row] = this.rows<Row>(
-      `SELECT * FROM messages WHERE position = (${POSITIONS_IN_ROOM} AND message_index = ?)`,
-      this.idOf(room),
-      target,
-    );
-    const part = row && this.parts.findLast(({ first }) => first <= row.position);
-    if (part) this.execute(`UPDATE ${tableOf(part)} SET words = ? WHERE rowid = ?`, indexed(row, text), row.position);
-    return part;
+  /** Adds the messages in a range of positions to their FTS5 table. */
+  private fill(part: Part, from: number, end = this.endOf(part)): void {
+    const rows = `SELECT position, ${TOKENS} FROM messages WHERE position >= ? AND position < ?`;
+    this.execute(`INSERT INTO ${tableOf(part)} (rowid, tokens) ${rows}`, from, end);
+  }
+
+  private endOf(part: Part): number {
+    return this.parts[this.parts.indexOf(part) + 1]?.first ?? Number.MAX_SAFE_INTEGER;
   }
 
   private idOf(key: string): number {
-    let id = this.rooms.get(key);
-    if (id === undefined) {
-      id = this.rooms.size + 1;
-      this.rooms.set(key, id);
-      this.execute('INSERT INTO rooms VALUES (?, ?)', id, key);
-    }
-    return id;
+    if (!this.rooms.has(key)) this.loadRooms([key]);
+    return this.rooms.get(key) as number;
+  }
+
+  /** Fills the cache of room IDs with one query, which is much faster than one for each room. */
+  private loadRooms(keys: readonly string[]): void {
+    const missing = [...new Set(keys.filter((key) => !this.rooms.has(key)))].sort();
+    if (missing.length === 0) return;
+    const [found] = this.rows<{ pairs: string }>(
+      `SELECT json_group_array(json_array(list.key, rooms.id)) AS pairs
+       FROM json_each(?) AS list CROSS JOIN rooms ON rooms.key = list.value`,
+      JSON.stringify(missing),
+    );
+    const ids = new Map<number, number>(JSON.parse(found?.pairs ?? '[]'));
+    for (const [at, key] of missing.entries()) this.rooms.set(key, ids.get(at) ?? 0);
   }
 
   private partFor(position: number, time: number): Part {
@@ -317,35 +285,104 @@ class OpenIndex {
     if (last && last.size < this.options.partSize) return last;
     const part = { first: position, size: 0, earliest: time, latest: time };
     this.db.exec(`CREATE VIRTUAL TABLE ${tableOf(part)}
-      USING fts5(words, content = '', contentless_delete = 1, tokenize = "ascii tokenchars '#@=!'");
-      INSERT INTO ${tableOf(part)} (${tableOf(part)}, rank) VALUES ('hashsize', ${HASH_BYTES})`);
+      USING fts5(tokens, content = '', columnsize = 0, detail = none, tokenize = "ascii tokenchars '#@=!'");
+      INSERT INTO ${tableOf(part)} (${tableOf(part)}, rank) VALUES ('hashsize', ${HASH_BYTES}), ('secure-delete', 1)`);
     this.parts.push(part);
     return part;
   }
 
-  // ---- Erasing ------------------------------------------------------------------------------------------------------
+  // ---- Editing and erasing ------------------------------------------------------------------------------------------
+
+  private edit({ room, target = 0, text }: Pick<ChatEvent, 'room' | 'target' | 'text'>): void {
+    for (const part of this.parts.toReversed()) {
+      const [row] = this.rows<Pick<Row, 'position' | 'file' | 'words'>>(
+        `SELECT position, file, words FROM ${matchesIn(part)} AND message_index = ?`,
+        ...[`"#${this.idOf(room)}#${Math.floor(target / GROUP_MESSAGES)}"`, target],
+      );
+      if (!row) continue;
+      const words = storedWords(text, row.file);
+      if (words === row.words) return;
+      this.markStale(row.position);
+      return void this.execute('UPDATE messages SET words = ? WHERE position = ?', words, row.position);
+    }
+  }
 
   private erase({ messages, floors, authors, replaced = [] }: StoredErasure): void {
     // The index may not have reached these edits yet.
-    const edited = new Set(replaced.map(({ room, index, text }) => this.edit({ room, target: index, text })));
-    const note = (where: string, ...values: number[]) =>
-      this.execute(`INSERT OR IGNORE INTO gone SELECT position FROM messages WHERE ${where}`, ...values);
-    for (const { position } of messages) note('position = ?', position);
-    for (const { room, to } of floors)
-      note(`position IN (${POSITIONS_IN_ROOM} AND message_index <= ?)`, this.rooms.get(room) ?? 0, to.index);
-    for (const { author, through } of authors) note('author = ? AND position <= ?', author, through);
-    this.parts.forEach((part, at) => {
-      const [table, end] = [tableOf(part), this.parts[at + 1]?.first ?? Number.MAX_SAFE_INTEGER];
-      const inTable = 'SELECT position FROM gone WHERE position >= ? AND position < ?';
-      if (this.execute(`DELETE FROM ${table} WHERE rowid IN (${inTable})`, part.first, end) > 0 || edited.has(part))
-        this.db.exec(`INSERT INTO ${table} (${table}) VALUES ('optimize')`);
-      this.execute(
-        `DELETE FROM positions WHERE part = ? AND (room, message_index, position) IN
-           (SELECT room, message_index, position FROM messages WHERE position IN (${inTable}))`,
-        ...[part.first, part.first, end],
-      );
-    });
-    this.db.exec('DELETE FROM messages WHERE position IN gone; DELETE FROM gone');
+    for (const { room, index, text } of replaced) this.edit({ room, target: index, text });
+    const remove = ({ position }: { readonly position: number }) => {
+      this.markStale(position);
+      this.execute('DELETE FROM messages WHERE position = ?', position);
+    };
+    // Removes the messages with a token, oldest first, until a column that grows with them exceeds `max`.
+    const removeUpTo = (token: string, column: 'position' | 'message_index', max: number) => {
+      for (const part of this.parts) {
+        const [matches, rowid] = [`SELECT position FROM ${matchesIn(part)}`, `${tableOf(part)}.rowid`];
+        const [kept] = this.rows<{ position: number }>(
+          `${matches} AND +${column} > ? ORDER BY ${rowid} LIMIT 1`,
+          token,
+          max,
+        );
+        this.rows<{ position: number }>(
+          `${matches} AND ${rowid} < ?`,
+          token,
+          kept?.position ?? this.endOf(part),
+        ).forEach(remove);
+        if (kept) return;
+      }
+    };
+    messages.forEach(remove);
+    for (const { room, to } of floors) removeUpTo(`"#${this.idOf(room)}"`, 'message_index', to.index);
+    for (const { author, through } of authors) removeUpTo(`"=${author}"`, 'position', through);
+  }
+
+  /** Remembers a message's tokens before its row changes, so that the commit can remove them from the FTS5 table. */
+  private markStale(position: number): void {
+    const part = this.parts.findLast(({ first }) => first <= position);
+    if (!part) return;
+    const stale = this.stale.get(part) ?? { tokens: new Map(), size: 0 };
+    if (stale.tokens.has(position) || isRebuildCheaper(part, stale)) return;
+    const [row] = this.rows<{ tokens: string }>(
+      `SELECT ${TOKENS} AS tokens FROM messages WHERE position = ?`,
+      position,
+    );
+    if (!row) return;
+    stale.tokens.set(position, row.tokens);
+    stale.size += row.tokens.length;
+    this.stale.set(part, stale);
+  }
+
+  /** Makes an FTS5 table agree with `messages` again, leaving no trace of the removed words. */
+  private refresh(part: Part, stale: Stale): void {
+    if (!isRebuildCheaper(part, stale)) {
+      const [table, rows] = [tableOf(part), [...stale.tokens].sort(([a], [b]) => a - b)];
+      for (const row of rows)
+        this.execute(`INSERT INTO ${table} (${table}, rowid, tokens) VALUES ('delete', ?, ?)`, ...row);
+      this.command(part, 'flush');
+      for (const [position] of rows) this.fill(part, position, position + 1);
+      if (!this.hasTrace(table, new Set(rows.flatMap(([, tokens]) => tokens.split(' '))))) return;
+    }
+    this.command(part, 'delete-all');
+    this.fill(part, part.first);
+  }
+
+  /**
+   * FTS5 finds a page by a prefix of its first word, and `secure-delete` keeps that key when it removes the word.
+   * @returns whether a key is a prefix of a removed word, and of no remaining one
+   */
+  private hasTrace(table: string, removed: ReadonlySet<string>): boolean {
+    const isFound = (match: JSValue) => this.rows(`SELECT 1 FROM ${table}(CAST(? AS TEXT)) LIMIT 1`, match).length > 0;
+    const gone = [...removed].filter((word) => word !== '' && !isFound(`"${word}"`));
+    if (gone.length === 0) return false;
+    // A key follows a byte of FTS5's own, and may end within a character.
+    const rows = this.rows<{ key: string }>(`SELECT lower(hex(substr(term, 2))) AS key FROM ${table}_idx`);
+    const keys = new Set(rows.map(({ key }) => key));
+    return gone
+      .map((word) => Buffer.from(word))
+      .some((word) => {
+        const length = 1 + word.findLastIndex((_, at) => keys.has(word.toString('hex', 0, at + 1)));
+        return length > 0 && !isFound(Buffer.from(`"${word.toString('latin1', 0, length)}"*`, 'latin1'));
+      });
   }
 
   // ---- Finding ------------------------------------------------------------------------------------------------------
@@ -353,31 +390,30 @@ class OpenIndex {
   private find(task: Find): IndexResult['found'] {
     const { since, before, limit } = task;
     const until = task.until || Number.MAX_SAFE_INTEGER;
-    const keys = new Map<number, string>();
+    this.loadRooms(task.rooms);
+    const ids = task.rooms.map((key) => this.idOf(key));
     // The filter has one byte for each room ID. From a list, SQLite would build a temporary index in each query.
-    const rooms = new Uint8Array(this.rooms.size);
-    for (const key of task.rooms) {
-      const id = this.rooms.get(key);
-      if (id === undefined) continue;
-      keys.set(id, key);
-      rooms[id - 1] = 1;
-    }
-    const match = matchOf(task, [...keys.keys()]);
+    const rooms = new Uint8Array(1 + ids.reduce((max, id) => Math.max(max, id), 0));
+    for (const id of ids) rooms[id] = 1;
+    const match = matchOf(task, ids);
+    // The FTS5 tables do not store the order of words.
+    const phrases = termsOf(task.text)
+      .filter(({ words }) => words.length > 1)
+      .map(({ words, isPrefix }) => ` ${words.join(' ')}${isPrefix ? '' : ' '}`);
     const endMs = this.options.nowMs() + TURN_MS;
     const places: SearchHit[] = [];
-    for (const part of keys.size === 0 ? [] : this.parts.toReversed()) {
+    for (const part of rooms.length === 1 ? [] : this.parts.toReversed()) {
       if (part.first >= before || part.latest < since || part.earliest >= until) continue;
       const table = tableOf(part);
-      const rows = this.rows<SearchHit & { id: number }>(
-        `SELECT position, room AS id, message_index AS messageIndex FROM ${table} CROSS JOIN messages ON position = ${table}.rowid
-         WHERE ${table} MATCH ? AND ${table}.rowid < CAST(? AS INTEGER) AND time >= ? AND time < ?
-           AND substr(?, room, 1) = x'01'
-         ORDER BY ${table}.rowid DESC LIMIT ?`,
-        ...[match, before, since, until, rooms, limit - places.length],
+      // With a bare parameter as its limit, SQLite would compile the statement again for each search.
+      const rows = this.rows<SearchHit>(
+        `SELECT position, (SELECT key FROM rooms WHERE id = room) AS room, message_index AS messageIndex
+         FROM ${matchesIn(part)} AND ${table}.rowid < CAST(? AS INTEGER) AND time >= ? AND time < ?
+           AND substr(?, messages.room + 1, 1) = x'01' ${'AND instr(words, ?) '.repeat(phrases.length)}
+         ORDER BY ${table}.rowid DESC LIMIT ? + 0`,
+        ...[match, before, since, until, rooms, ...phrases, limit - places.length],
       );
-      places.push(
-        ...rows.map(({ position, id, messageIndex }) => ({ position, room: keys.get(id) as string, messageIndex })),
-      );
+      places.push(...rows);
       if (places.length === limit) return { places, before: places.at(-1)?.position ?? 0 };
       if (part !== this.parts[0] && this.options.nowMs() > endMs) return { places, before: part.first };
     }
@@ -386,9 +422,12 @@ class OpenIndex {
 
   // ---- SQL ----------------------------------------------------------------------------------------------------------
 
-  /** Executes a statement. @returns the number of changed rows */
-  private execute(sql: string, ...values: JSValue[]): number {
-    return this.statement(sql).run(values).changes;
+  private command(part: Part, name: 'flush' | 'optimize' | 'delete-all'): void {
+    this.execute(`INSERT INTO ${tableOf(part)} (${tableOf(part)}) VALUES (?)`, name);
+  }
+
+  private execute(sql: string, ...values: JSValue[]): void {
+    this.statement(sql).run(values);
   }
 
   private rows<Found>(sql: string, ...values: JSValue[]): Found[] {
@@ -414,19 +453,19 @@ function tableOf({ first }: Part): string {
   return `words_${first}`;
 }
 
-function hashOf(nick: string): number {
-  return new Digest().text(fold(nick)).firstWord >>> 1;
+/** SQL for the rows of `messages` that match an FTS5 expression, which is its parameter. */
+function matchesIn(part: Part): string {
+  const table = tableOf(part);
+  return `${table} CROSS JOIN messages ON position = ${table}.rowid WHERE ${table} MATCH ?`;
 }
 
-/** The text that FTS5 indexes for a message: its words, plus tokens for search filters, prefixed so that they match no word. */
-function indexed({ room, author, nick, file }: Row, text: string): string {
-  const marks = `! #${room} =${author} @${nick}${file === null ? '' : ' !file'}${LINK.test(text) ? ' !link' : ''}`;
-  return `${wordsOf(searchedText(text, file ?? undefined)).join(' ')} ${marks}`;
+function isRebuildCheaper(part: Part, stale: Stale): boolean {
+  return stale.size * REMOVAL_COST > part.size;
 }
 
 /** Builds the FTS5 MATCH expression. Words need no escaping, because they never contain quotation marks. */
 function matchOf({ text, from, author, hasFile, hasLink }: Find, rooms: readonly number[]): string {
-  const all = termsOf(text).map(({ words, isPrefix }) => `"${words.join(' ')}"${isPrefix ? '*' : ''}`);
+  const all = termsOf(text).map(({ words, isPrefix }) => `"${words.join('" AND "')}"${isPrefix ? '*' : ''}`);
   const byNick = `"@${hashOf(from)}"`;
   // Imported messages may have a nick but no person (author 0), so match those by nick.
   if (from !== '') all.push(author === 0 ? byNick : `("=${author}" OR (${byNick} AND "=0"))`);

@@ -14,6 +14,8 @@ require(${JSON.stringify(WORKER)});`;
 const LIMITS = { maxOldGenerationSizeMb: 512 };
 /** An idle thread ends after this time, which frees 13 MB. The next task then waits about 0.2 s for a new one. */
 const IDLE_MS = 30_000;
+/** A thread that has indexed this much ends as soon as it has caught up, because WebAssembly's memory never shrinks. */
+const GROWN_BYTES = 8 * 1024 * 1024;
 
 /**
  * Starts the worker thread on demand: for the first task, and again after an idle timeout or a failure.
@@ -23,11 +25,12 @@ export function indexInThread(folder: string | undefined, timers: Timers = syste
   let thread: SearchIndex | undefined;
   /** Resolves when the previous thread has exited. Two threads must not have the index file open at once. */
   let ended = Promise.resolve();
-  let [tasks, cancelRest] = [0, () => {}];
+  let [tasks, addedBytes, cancelRest] = [0, 0, () => {}];
   const end = () => {
     cancelRest();
     if (thread) ended = thread.close();
     thread = undefined;
+    addedBytes = 0;
     return ended;
   };
   return {
@@ -38,7 +41,9 @@ export function indexInThread(folder: string | undefined, timers: Timers = syste
       thread ??= startThread(folder, () => (thread = undefined));
       const result = await thread.run(task);
       tasks -= 1;
-      if (tasks === 0 && thread && folder !== undefined) cancelRest = timers.after(IDLE_MS, end);
+      if (task.type === 'add') addedBytes += task.blocks.length;
+      const isGrown = addedBytes > GROWN_BYTES && task.type === 'add' && !task.hasMore;
+      if (tasks === 0 && thread && folder !== undefined) cancelRest = timers.after(isGrown ? 0 : IDLE_MS, end);
       return result;
     },
     close: () => ended.then(end),

@@ -5,8 +5,8 @@ import { systemClock } from '../../lib/machine';
 import { IndexDatabase } from './database';
 import type { IndexTask } from './tasks';
 
-/** Characters per FTS5 table. Purging deleted text rewrites a whole table (about 1 s), but more tables slow every search. */
-const PART_SIZE = 48 * 1024 * 1024;
+/** Characters per FTS5 table. Erasing many messages rebuilds a whole table, but more tables slow every search. */
+const PART_SIZE = 16 * 1024 * 1024;
 
 const database = new IndexDatabase({ folder: workerData, partSize: PART_SIZE, nowMs: systemClock.monotonicMs });
 

@@ -1,5 +1,5 @@
 /** The index on a real disk: what is left in its files, and what it makes of damaged ones. */
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { Database } from 'node-sqlite3-wasm';
@@ -22,9 +22,15 @@ let folder: string;
 let database: IndexDatabase;
 let nowMs = () => 0;
 
-const open = () => new IndexDatabase({ folder, partSize: 20_000, nowMs: () => nowMs() });
+const open = (partSize = 20_000) => new IndexDatabase({ folder, partSize, nowMs: () => nowMs() });
 
-function add(from: number, to: number, erasures: readonly StoredErasure[] = [], hasMore = false): void {
+function add(
+  from: number,
+  to: number,
+  erasures: readonly StoredErasure[] = [],
+  hasMore = false,
+  textOf = (index: number) => `all ${wordOf(index)}`,
+): void {
   const events = new Events(from - 1);
   for (let index = from; index <= to; index += 1) {
     const who = { session: NO_SESSION, nick: 'ann', author: 1 + (index % 10), seq: index };
@@ -37,7 +43,7 @@ function add(from: number, to: number, erasures: readonly StoredErasure[] = [], 
         time: index,
         room: 'lobby',
         ...who,
-        text: `all ${wordOf(index)}`,
+        text: textOf(index),
       }),
     );
   }
@@ -47,6 +53,18 @@ function add(from: number, to: number, erasures: readonly StoredErasure[] = [], 
 
 function find(text: string, before = 1e9) {
   return database.run({ ...ANYTHING, type: 'find', text, rooms: ['lobby'], author: 0, before, limit: MESSAGES });
+}
+
+function erase(indexes: readonly number[]): void {
+  const messages = indexes.map((index) => ({ room: 'lobby', ...floor(index), by: 1 }));
+  expect(
+    database.run({ type: 'erase', erasure: { ...new Erasure().stored, messages }, round: 9 }).failure,
+  ).toBeUndefined();
+}
+
+function indexesInFiles(): ReadonlySet<number> {
+  const bytes = filesWith(folder, '').map((file) => readFileSync(file, 'latin1'));
+  return new Set(Array.from(bytes.join().matchAll(/q(\d+)q\1q/g), ([, line]) => Number(line)));
 }
 
 /** Copies the files as a kill would leave them now. @returns a function that continues from that copy */
@@ -62,9 +80,9 @@ function kill(): () => void {
 }
 
 function check() {
-  let [result, steps] = [database.run({ type: 'look' }), 0];
-  for (; !result.isChecked; steps += 1) result = database.run({ type: 'check' });
-  return { ...result, steps };
+  let result = database.run({ type: 'look' });
+  while (!result.isChecked) result = database.run({ type: 'check' });
+  return result;
 }
 
 beforeEach(() => {
@@ -88,7 +106,8 @@ test.each<[string, Partial<StoredErasure>, (messageIndex: number) => boolean]>([
   ],
   [
     'what is below a floor',
-    { floors: [{ room: 'lobby', from: floor(0), to: floor(700) }] },
+    // Under retention by count, a floor's position is only a lower bound.
+    { floors: [{ room: 'lobby', from: floor(0), to: { position: 300, index: 700 } }] },
     (messageIndex) => messageIndex <= 700,
   ],
   [
@@ -103,9 +122,7 @@ test.each<[string, Partial<StoredErasure>, (messageIndex: number) => boolean]>([
     (messageIndex) => !isGone(messageIndex),
   );
   expect(find('all').found?.places.map(({ messageIndex }) => messageIndex)).toEqual(left);
-  const bytes = filesWith(folder, '').map((file) => readFileSync(file, 'latin1'));
-  const inFiles = new Set(Array.from(bytes.join().matchAll(/q(\d+)q\1q/g), ([, line]) => Number(line)));
-  expect([...inFiles].filter(isGone)).toEqual([]);
+  expect([...indexesInFiles()].filter(isGone)).toEqual([]);
 });
 
 test('after erasing the earlier text of a message, no file has its words, and the new text is found', () => {
@@ -131,26 +148,83 @@ test('the next process goes on where a killed one was', () => {
 test.each([
   ['a shutdown', () => database.close()],
   ['a kill', () => kill()()],
-])('after %s, the checksum is the only check', (_, restart) => {
+])('after %s, the index passes its check', (_, restart) => {
   database.run({ type: 'erase', erasure: new Erasure().stored, round: 9 });
   add(MESSAGES + 1, MESSAGES + 500);
   restart();
-  expect(check()).toMatchObject({ steps: 1, progress: { position: MESSAGES + 500 } });
+  expect(check()).toMatchObject({ progress: { position: MESSAGES + 500 } });
 });
 
-test('after a kill during a checkpoint, the index is kept, and its tables are checked once', () => {
-  const { exec } = Database.prototype;
-  let restart = () => {};
-  const spy = jest.spyOn(Database.prototype, 'exec').mockImplementation(function (this: Database, sql) {
-    exec.call(this, sql);
-    if (sql.includes('wal_checkpoint')) restart = kill();
+test.each(['before', 'after'])(
+  'an erasure that is killed just %s its checkpoint is completed, and the index is kept',
+  (when) => {
+    const { exec } = Database.prototype;
+    let restart = () => {};
+    const spy = jest.spyOn(Database.prototype, 'exec').mockImplementation(function (this: Database, sql) {
+      if (sql.includes('wal_checkpoint') && when === 'before') restart = kill();
+      exec.call(this, sql);
+      if (sql.includes('wal_checkpoint') && when === 'after') restart = kill();
+    });
+    erase([7]);
+    spy.mockRestore();
+    restart();
+    expect(database.run({ type: 'look' }).progress.erased).toBe(9);
+    expect(filesWith(folder, endOf(7))).toEqual([]);
+    expect(check().progress.position).toBe(MESSAGES);
+  },
+);
+
+test('the check takes steps, between which the index may change', () => {
+  database.close();
+  for (const index of [1, 700, 1400]) {
+    expect(database.run({ type: 'check' }).isChecked).toBe(false);
+    erase([index]);
+  }
+  expect(check().progress.position).toBe(MESSAGES);
+});
+
+describe('in one large table', () => {
+  function fill(count: number, textOf: (index: number) => string): void {
+    database.close();
+    database = open(1e9);
+    database.run({ type: 'clear', progress: NO_PROGRESS });
+    add(1, count, [], false, textOf);
+    database.close();
+  }
+
+  test('erasing a message writes a few pages', () => {
+    fill(MESSAGES, (index) => (index === 7 ? 'all secret' : `all ${index}${'x'.repeat(50)} ${index}${'y'.repeat(50)}`));
+    const { exec } = Database.prototype;
+    let bytes = 0;
+    const spy = jest.spyOn(Database.prototype, 'exec').mockImplementation(function (this: Database, sql) {
+      if (sql.includes('wal_checkpoint')) bytes += statSync(path.join(folder, 'index.db-wal')).size;
+      exec.call(this, sql);
+    });
+    erase([7]);
+    spy.mockRestore();
+    expect(filesWith(folder, 'secret')).toEqual([]);
+    expect(bytes / 4096).toBeLessThan(16);
   });
-  database.close();
-  spy.mockRestore();
-  restart();
-  expect(check().steps).toBeGreaterThan(3);
-  database.close();
-  expect(check()).toMatchObject({ steps: 1, progress: { position: MESSAGES } });
+
+  test('an erased word does not remain as the key of a page', () => {
+    // These words differ only at their ends, so a page's key is its whole first word.
+    fill(MESSAGES, (index) => [...'abcd'].map((last) => `ж${endOf(index)}${last}`).join(' '));
+    const file = readFileSync(path.join(folder, 'index.db'), 'utf8');
+    const keys = Array.from(file.matchAll(/0жq(\d+)q\1q[bcd]/g), ([, index]) => Number(index));
+    expect(keys).not.toEqual([]);
+    erase(keys.slice(0, 1));
+    expect(filesWith(folder, endOf(keys[0] as number))).toEqual([]);
+  });
+
+  test('rows that have moved between pages leave no copies', () => {
+    fill(MESSAGES, (index) => `${wordOf(index)} `.repeat(1 + ((index * index) % 11)));
+    const order = Array.from({ length: MESSAGES }, (_, at) => 1 + ((at * 611) % MESSAGES));
+    for (let end = 250; end < MESSAGES; end += 250) {
+      erase(order.slice(end - 250, end));
+      const left = indexesInFiles();
+      expect(order.slice(0, end).filter((index) => left.has(index))).toEqual([]);
+    }
+  });
 });
 
 test('one letter that changes while the index is open is found after a clean shutdown', () => {

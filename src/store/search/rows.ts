@@ -1,0 +1,63 @@
+/** Turns blocks of the history into the rows that the search index stores. */
+import { Digest } from '../../chat/digest';
+import { Erasure } from '../../chat/erasure';
+import { ALL_MESSAGE_KINDS, decodeDetails, SEARCHED } from '../../chat/event-kinds';
+import { type ChatEvent, eventsOf, lastPositionOf } from '../../chat/events';
+import { fold } from '../../chat/names';
+import { withoutErased } from '../../chat/scrub';
+import { searchedText, spacedWordsOf } from '../../chat/search-words';
+import { blocksIn, runsOf } from '../history/block';
+import type { IndexTask } from './tasks';
+
+const LINK = /(?:https?:\/\/|\bwww\.)\S/i;
+
+export interface Row extends Pick<ChatEvent, 'position' | 'room' | 'index' | 'author' | 'time'> {
+  /** A hash of the nick. */
+  readonly nick: number;
+  /** The name of the attached file. */
+  readonly file: string | null;
+  readonly words: string;
+}
+
+/** @returns the task's messages in position order with their edits applied, and the latest edit of each earlier message */
+export function decode(task: Extract<IndexTask, { type: 'add' }>): { rows: Row[]; edits: ChatEvent[] } {
+  const { after, position: through } = task;
+  const erasures = task.erasures.map((stored) => new Erasure(stored));
+  const rows: Row[] = [];
+  const edits = new Map<string, ChatEvent>();
+  // Blocks are decoded one at a time, so that their events are garbage before the collector has to copy them.
+  for (const block of blocksIn(task.blocks)) {
+    const runs = runsOf(block).filter(
+      (run) => SEARCHED.has(run.kind) && lastPositionOf(run) > after && run.position <= through,
+    );
+    for (const event of eventsOf(withoutErased(runs, erasures))) {
+      const { kind, position, room, target } = event;
+      if (position <= after || position > through) continue;
+      if (kind === 'edit') edits.set(`${target} ${room}`, event);
+      else if (ALL_MESSAGE_KINDS.has(kind) && kind !== 'deleted' && kind !== 'lost') rows.push(rowOf(event));
+    }
+  }
+  for (const [at, row] of edits.size > 0 ? rows.entries() : []) {
+    const key = `${row.index} ${row.room}`;
+    const edit = edits.get(key);
+    if (edit) rows[at] = { ...row, words: storedWords(edit.text, row.file) };
+    edits.delete(key);
+  }
+  return { rows: rows.sort((a, b) => a.position - b.position), edits: [...edits.values()] };
+}
+
+function rowOf({ kind, position, room, index, author, nick, time, text, details }: ChatEvent): Row {
+  const decoded: { readonly file?: { readonly name: string } } = (details && decodeDetails(kind, details)) || {};
+  const file = decoded.file?.name ?? null;
+  return { position, room, index, author, nick: hashOf(nick), time, file, words: storedWords(text, file) };
+}
+
+export function hashOf(nick: string): number {
+  return new Digest().text(fold(nick)).firstWord >>> 1;
+}
+
+/** A message's words and its tokens for `has:`, each between spaces. */
+export function storedWords(text: string, file: string | null): string {
+  const marks = `${file === null ? '' : '!file '}${LINK.test(text) ? '!link ' : ''}`;
+  return spacedWordsOf(searchedText(text, file ?? undefined)) + marks;
+}
