@@ -32,3 +32,24 @@ test('messages that alternate between many rooms are not copied again for each s
   const groups = Array.from({ length: 100 }, () => IN_EACH_ROOM);
   expect(await copiedAfter(groups)).toBeLessThan(2 * groups.flat().length);
 });
+
+test('a server logs its progress while building the index takes long', async () => {
+  const server = new ServerHarness({ snapshotBytes: 1500 });
+  const run = server.index.run.bind(server.index);
+  jest.spyOn(server.index, 'run').mockImplementation((task) => {
+    if (task.type === 'add') server.nowMs += 4000;
+    return run(task);
+  });
+  server.enter(1, 1, 'ann');
+  for (let seq = 2; seq < 1000; seq += 100) {
+    server.submit(1, 1, seq, new Array(100).fill(say('hello to everybody in this room')), seq - 1);
+    server.pass(20);
+    await server.work();
+  }
+  for (let turn = 0; turn < 20; turn += 1) {
+    server.pass(500, 500);
+    await server.work();
+  }
+  const log = server.effects.flatMap((effect) => (effect.type === 'log' ? [effect.text] : []));
+  expect(log.join()).toMatch(/search index: \d\d %.*search index: 100 %/);
+});

@@ -120,7 +120,7 @@ export class Indexer {
     this.isBusy = true;
     this.run(task, () => {
       this.isBusy = false;
-      if (task.type === 'add') this.maybeReport(task.hasMore);
+      if (task.type === 'add' && this.progress?.position === task.position) this.maybeReport(task.hasMore);
     });
   }
 
@@ -129,7 +129,7 @@ export class Indexer {
     const nowMs = context.nowMs();
     this.report ??= { atMs: nowMs + REPORT_MS, isShown: false };
     if (hasMore ? nowMs >= this.report.atMs : this.report.isShown) {
-      const percent = Math.round((100 * (progress?.position ?? 0)) / context.history.position);
+      const percent = hasMore ? Math.floor((100 * (progress?.position ?? 0)) / context.history.position) : 100;
       context.log('info', `building the search index: ${percent} %`);
       this.report = { atMs: nowMs + REPORT_MS, isShown: true };
     }
