@@ -20,7 +20,7 @@ import { withoutWording } from './outcomes';
 import { type EditablePerson, type Person, PersonFacts } from './people';
 import { countMarks, dueFloor } from './retention';
 import { type EditableRoom, isAbandoned, RoomFacts } from './rooms';
-import { SessionFacts } from './sessions';
+import { type EditableSession, SessionFacts } from './sessions';
 import { type ChatImage, SnapshotReader, SnapshotWalk, TABLES } from './snapshot';
 import { ChatState } from './state';
 import type { Table } from './table';
@@ -45,9 +45,9 @@ export class ChatMachine extends ChatState {
     this.epochs = new Epochs(head.epochs);
     this.unerased = new Erasure(head.unerased);
     for (const id of head.ended) this.endedTable.add(id);
-    // The schemas read people and rooms in their editable form, so the state takes them over without a copy.
+    // The schemas read people, sessions and rooms in their editable form, so the state takes them over without a copy.
     for (const person of lists.people) this.insertPerson(person as EditablePerson);
-    for (const session of lists.sessions) this.addSession(session);
+    for (const session of lists.sessions) this.insertSession(session as EditableSession);
     for (const room of lists.rooms) this.insertRoom(room as EditableRoom);
     restoreMembers(lists.people, this.roomsByKey as ReadonlyMap<string, EditableRoom>);
     for (const Class of TABLES) this.table(Class).restore(lists[Class.format.name] ?? [], head[Class.format.name]);
@@ -167,7 +167,9 @@ function restoreMembers(people: readonly Person[], rooms: ReadonlyMap<string, Ed
   for (const person of people) for (const room of person.rooms.keys()) pushTo(byRoom, room, person);
   for (const [room, members] of byRoom) {
     const joins = members.map((person) => ({ key: person.key, from: person.rooms.get(room) as number }));
-    (rooms.get(room) as EditableRoom).members = joins.sort((a, b) => a.from - b.from).map(({ key }) => key);
+    // The references in a snapshot with parts are not checked, and a broken one must not keep all servers from starting.
+    const found = rooms.get(room);
+    if (found) found.members = joins.sort((a, b) => a.from - b.from).map(({ key }) => key);
   }
 }
 

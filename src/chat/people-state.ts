@@ -191,9 +191,13 @@ export abstract class PeopleState extends LogState {
 
   addSession(session: Session): void {
     const added = editableSession(session, this.edition);
-    this.sessionTable.set(session.id, added);
-    addTo(this.sessionsByPerson, session.person, session.id);
+    this.insertSession(added);
     this.edited.sessions.push(added);
+  }
+
+  protected insertSession(session: EditableSession): void {
+    this.sessionTable.set(session.id, session);
+    addTo(this.sessionsByPerson, session.person, session.id);
   }
 
   removeSession(id: SessionId): void {

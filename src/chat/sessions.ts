@@ -2,7 +2,7 @@
  * A session is one client of a person. It survives reconnects, and records which of its commands are in the log. (This is the
  * session table of Ongaro's dissertation, Consensus: Bridging Theory and Practice, section 6.3.)
  */
-import { count, flag, type Of, record, text } from '../lib/schema';
+import { converted, count, flag, type Of, record, text } from '../lib/schema';
 import type { Editable } from './editable';
 import { PersonKey, SessionId } from './ids';
 import { OutcomeList, Outcomes } from './outcomes';
@@ -33,12 +33,17 @@ const facts = {
 /** The fields of a session that are not lists. */
 export const SessionFacts = record(facts);
 
-export const Session = record({
+const SessionFields = record({
   ...facts,
   /** The outcomes of the latest commands. */
   outcomes: Outcomes,
 });
-export type Session = Of<typeof Session>;
+export type Session = Of<typeof SessionFields>;
+export const Session = converted(
+  SessionFields,
+  (session): Session => editableSession(session, 0),
+  (session) => session,
+);
 
 /** A session that may be changed. `ChatState.edit` returns it. */
 export interface EditableSession extends Editable<Omit<Session, 'outcomes'>> {

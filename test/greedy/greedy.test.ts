@@ -13,6 +13,7 @@ import { History } from '../../src/store/history/history';
 import { finish } from '../../src/store/journal/file-tasks';
 import { MemoryDisk } from '../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../src/store/journal/server-storage';
+import { RowWatcher } from '../chat/row-watcher';
 import { ALICE, BOB, code, groupOf, id, LIMITS, say, verdicts, World } from '../chat/world';
 import { keyFor, NOTHING_SEEN } from '../people';
 import { beyondBounds, unboundedFields } from './bounds';
@@ -136,9 +137,11 @@ test('whatever greedy people send, rounds and state stay within their bounds, an
     fc.asyncProperty(fc.noShrink(fc.nat()), async (seed) => {
       const crowd = new Crowd(seededRandom(seed));
       const { state } = crowd.world;
+      const watcher = new RowWatcher();
       for (let round = 1; round <= 150; round += 1) {
         crowd.round();
         if (round % 10 !== 0) continue;
+        watcher.check(state);
         expect(beyondBounds(state)).toEqual([]);
         expect(await readBack(state)).toBe(state.fullDigest());
       }

@@ -11,7 +11,7 @@ import { HistoryError } from '../history/bytes';
 import { checkHistory, type HistoryCheck } from '../history/check';
 import type { Hole } from '../history/damage';
 import { finish } from '../journal/file-tasks';
-import { type Storage, StorageError } from '../journal/storage';
+import { numberOf, type Storage, StorageError } from '../journal/storage';
 import { openStored } from './load';
 import type { Snapshot } from './snapshot-file';
 
@@ -67,6 +67,8 @@ export async function examine(storage: Storage): Promise<Examined> {
   const files = await storage.list('snapshots');
   for (const file of files) {
     const opened = await openStored(storage, file, true);
+    // An abandoned transfer or an interrupted clean-up can leave a snapshot without its parts. No server needs one before its log.
+    if ('bad' in opened && numberOf(file.name) < log.first) continue;
     if ('bad' in opened) problems.push(`${file.name} cannot be used: ${opened.bad}`);
     else {
       latest = opened;

@@ -60,7 +60,11 @@ export async function openStored(storage: Storage, file: KeptFile, isThorough = 
 /** Like `openStored`, but replaces damaged parts with their other copies if necessary. */
 export async function openRepaired(storage: Storage, file: KeptFile): Promise<Snapshot | Bad> {
   const opened = await openStored(storage, file);
-  if (!('bad' in opened)) return opened;
+  return 'bad' in opened && (await repairPartsOf(storage, file)) ? openStored(storage, file) : opened;
+}
+
+/** Replaces the damaged parts of a snapshot with their other copies. @returns whether any was replaced */
+export async function repairPartsOf(storage: Storage, file: KeptFile): Promise<boolean> {
   const parts = await finish(unlessDamaged(partsOf(file)), storage);
-  return parts && (await finish(repairParts(parts), storage)) ? openStored(storage, file) : opened;
+  return finish(repairParts(parts ?? []), storage);
 }

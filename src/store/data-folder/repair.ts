@@ -14,7 +14,7 @@ import type { SegmentInfo } from '../history/segment';
 import { finish } from '../journal/file-tasks';
 import { type Storage, StorageError } from '../journal/storage';
 import { checkSegments, type LostMessages, loadLog, lostMessagesOf } from './examine';
-import { openRepaired } from './load';
+import { openStored, repairPartsOf } from './load';
 import { type Snapshot, snapshotChunks } from './snapshot-file';
 
 export interface Repair {
@@ -40,7 +40,7 @@ interface Start {
 
 /**
  * Plans a repair. It writes nothing, except to replace a damaged part of a snapshot with its intact copy.
- * @returns undefined if nothing else is damaged @throws StorageError if it is beyond repair
+ * @returns undefined if nothing is damaged @throws StorageError if it is beyond repair
  */
 export async function planRepair(storage: Storage): Promise<Repair | undefined> {
   const { log, damage } = await loadLog(storage);
@@ -48,8 +48,10 @@ export async function planRepair(storage: Storage): Promise<Repair | undefined> 
   const files = (await storage.list('snapshots')).toReversed();
   const damaged = new Set<string>();
   const snapshots: (Snapshot | undefined)[] = [];
+  let hasReplaced = false;
   for (const file of files) {
-    const snapshot = await openRepaired(storage, file);
+    if (await repairPartsOf(storage, file)) hasReplaced = true;
+    const snapshot = await openStored(storage, file, true);
     if ('bad' in snapshot) damaged.add(file.name);
     else snapshots.push(snapshot);
   }
@@ -63,7 +65,7 @@ export async function planRepair(storage: Storage): Promise<Repair | undefined> 
     if (damage === undefined && lostIn(check) === 0 && check?.damaged.length === 0) break;
   }
   const [latest, ...others] = starts;
-  if (damage === undefined && damaged.size === 0 && (latest || log.first === 0)) return undefined;
+  if (damage === undefined && damaged.size === 0 && !hasReplaced && (latest || log.first === 0)) return undefined;
   if (!latest)
     throw new StorageError('corrupt', 'no snapshot is intact, and the log alone is not enough; restore a backup');
   const start = others.reduce((best, other) => (isBetter(other, best) ? other : best), latest);

@@ -113,19 +113,19 @@ export function* partsOf(file: KeptFile): Work<readonly KeptFile[]> {
 
 /**
  * Restores the chat from a snapshot.
- * @param isThorough also checks the references between the rows of a snapshot that has parts. A server must not ask for this: it
+ * @param isThorough also checks the hashes of the parts, and the references between their rows. A server must not ask for this: it
  * has to start from every snapshot that `checkSnapshot` accepted
  */
 export function* openSnapshot(file: KeptFile, isThorough = false): Work<Snapshot | Bad> {
   const head = yield* headOf(file);
   if ('bad' in head) return head;
+  for (const { name } of isThorough ? head.parts : [])
+    if (!(yield* call('hasItsHash', name))) return { bad: `${name} is missing or damaged` };
   const read = yield* readChunks(file, head, new SnapshotReader(true, isThorough || head.parts.length === 0));
   if ('bad' in read) return read;
   const chat = new ChatMachine(read.image);
-  // The state has made its own objects of the rows, and the next snapshot must recognize those.
-  const { lists } = chat.beginSnapshot().image;
   const parts = read.ranges.map(({ file: part, list, start, end }) => {
-    return { ...part, list, rows: lists[list]?.slice(start, end) ?? [], isReused: false };
+    return { ...part, list, rows: read.image.lists[list]?.slice(start, end) ?? [], isReused: false };
   });
   return { ...head, file, parts, chat };
 }

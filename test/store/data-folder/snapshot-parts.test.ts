@@ -1,14 +1,22 @@
 import fc from 'fast-check';
+import { withBackup } from '../../../src/backup/folder';
+import { copyStopped } from '../../../src/backup/from-data-folder';
+import { ReadMarkers } from '../../../src/chat/features/read-markers';
 import { FIRST_LIMITS } from '../../../src/chat/limits';
 import { ChatMachine } from '../../../src/chat/machine';
+import { examine } from '../../../src/store/data-folder/examine';
 import { openRepaired, openStored } from '../../../src/store/data-folder/load';
+import { planRepair } from '../../../src/store/data-folder/repair';
 import { checkSnapshot, type Snapshot, snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
 import { type SnapshotPart, writeParts } from '../../../src/store/data-folder/snapshot-parts';
 import { finish } from '../../../src/store/journal/file-tasks';
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
+import { newFolder } from '../../backup/folders';
 import { batchesOf, logs } from '../../chat/snapshot-log';
 import { id, say, World } from '../../chat/world';
+import { keyFor } from '../../people';
+import { STATE } from '../../server/rounds';
 
 function newStore(partBytes: number) {
   const disk = new MemoryDisk();
@@ -88,4 +96,70 @@ test.each([0, 1])('a lost part of copy %d is replaced with its other copy', asyn
   await disk.remove(parts[1]?.name ?? '');
   expect(await openRepaired(storage, file)).toHaveProperty('chat');
   expect(await openStored(storage, file)).toHaveProperty('chat');
+});
+
+test('a part is not reused for rows that a table changed while it restored them', async () => {
+  const { storage, write } = newStore(1);
+  const { file } = await write(crowd(3).world.state);
+  const { restore } = ReadMarkers.prototype;
+  const reordering = jest.spyOn(ReadMarkers.prototype, 'restore').mockImplementation(function (
+    this: ReadMarkers,
+    rows,
+  ) {
+    restore.call(this, rows.toReversed());
+  });
+  const { chat, parts } = (await openStored(storage, file)) as Snapshot;
+  reordering.mockRestore();
+  expect((await write(chat, parts)).file).toEqual((await write(chat)).file);
+});
+
+test('a server starts from a snapshot with a broken reference, because it truncated its log behind it', async () => {
+  const { state } = crowd(1).world;
+  state.editPerson(keyFor(id(1))).rooms.set('nowhere', 1);
+  const { storage, write } = newStore(1);
+  const { file } = await write(state);
+  expect(await openStored(storage, file)).toHaveProperty('chat');
+  expect(await openStored(storage, file, true)).toEqual({ bad: 'person0 is in nowhere, which does not exist' });
+});
+
+/** A stopped server whose log begins at its only snapshot, as after an erasure. It has both copies of each part. */
+async function stopped() {
+  const world = new World();
+  world.open(id(1), 'alice');
+  const { disk, storage, write } = newStore(1);
+  await write(world.state, [], 1);
+  const { file, parts } = await write(world.state);
+  await storage.removeOthers('snapshots', new Set([file.name]));
+  const log = { state: { ...STATE, committed: 1 }, first: 1, accepted: [] };
+  jest.spyOn(storage, 'load').mockResolvedValue(log);
+  return { id: 1, dataDir: 'data', storage, log, disk, world, part: parts[0]?.name ?? '' };
+}
+
+test('a backup of a stopped server uses the other copy of a lost part', async () => {
+  const server = await stopped();
+  await server.disk.remove(server.part);
+  expect(await withBackup(newFolder(), 'write', (backup) => copyStopped(backup, server))).toMatchObject({ round: 1 });
+});
+
+test('a part with the content of another one is found and repaired, although its checksum is right', async () => {
+  const { disk, storage, world, part } = await stopped();
+  world.state.editPerson(keyFor(id(1))).nick = 'alike';
+  const [other] = await finish(
+    writeParts(world.state.beginSnapshot().image, { partBytes: 1, copy: 0, earlier: [] }),
+    storage,
+  );
+  await disk.rename(other?.name ?? '', part);
+  expect((await examine(storage)).problems[0]).toContain(`${part} is missing or damaged`);
+  expect(await planRepair(storage)).toMatchObject({ lost: [] });
+  expect((await examine(storage)).problems).toEqual([]);
+  expect(await planRepair(storage)).toBeUndefined();
+});
+
+test('an obsolete snapshot without its parts, as an abandoned transfer leaves it, is no damage', async () => {
+  const { storage } = await stopped();
+  const { state } = crowd(1).world;
+  const { parts } = await newStore(1).write(state);
+  const head = { round: 0, position: state.position, size: 0, segments: [] };
+  await storage.keep('snapshots', 0, snapshotChunks(head, state.beginSnapshot(), parts));
+  expect((await examine(storage)).problems).toEqual([]);
 });

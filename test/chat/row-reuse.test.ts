@@ -1,0 +1,79 @@
+/** Every change of the state must show as a new row object, or a snapshot would reuse the part that has the old row (ADR 54). */
+import fc from 'fast-check';
+import type { Command } from '../../src/chat/commands';
+import { ChatMachine } from '../../src/chat/machine';
+import { LISTS } from '../../src/chat/snapshot';
+import { programCommands } from './person-commands';
+import { RowWatcher } from './row-watcher';
+import { batchesOf, type Round } from './snapshot-log';
+import { subscriberCommands } from './subscribing';
+import { id, restored, say } from './world';
+
+const room = 'lobby';
+/** How many states take turns to be compared. Each has this many rounds in which it caches no rows. */
+const REFERENCES = 8;
+
+/** Most commands of the general random logs are refused before they reach a table. Most of these succeed. */
+const commands = fc
+  .tuple(fc.integer({ min: 1, max: 4 }), fc.boolean(), fc.constantFrom('ann', 'bob'))
+  .chain(([index, on, nick]) => {
+    const reply: Command = { type: 'say', room, text: `@${nick}`, kind: 'message', target: 1, inRoom: on };
+    const edit: Command = { type: 'edit', room, index, text: `@${nick} @robot` };
+    return fc.constantFrom<readonly Command[]>(
+      [reply],
+      [reply, { type: 'follow', room, index: 1, on }],
+      [edit],
+      [{ type: 'delete', room, index: index + 1 }],
+      [{ type: 'read-thread', room, root: 1, index }],
+      [{ type: 'read', room, index: 4 }],
+      [{ type: 'mark-unread', room, index }],
+      [{ type: on ? 'pin' : 'unpin', room, index: 1 }],
+      [{ type: 'favourite', room, on }],
+      [{ type: 'set-bot-budget', nick: 'robot', own: on }],
+      [{ type: 'upload', secret: String(index).repeat(32), room, bytes: 1, previewBytes: 0 }],
+      [
+        { type: 'direct', nick, text: 'hello', kind: 'message' },
+        { type: 'close-conversation', room: `@${nick}`, index: 1 },
+      ],
+      [
+        { type: 'leave', room, text: '' },
+        { type: 'join', room },
+      ],
+    );
+  });
+const others = fc.oneof(
+  subscriberCommands,
+  programCommands(fc.constant('bob'), fc.constant(room), fc.constant('text')),
+);
+
+function roundOf(session: number, sent: readonly Command[]): Round {
+  return { ms: 1, entries: [{ type: 'does', session: id(session), back: 0, unknown: 2, commands: sent }] };
+}
+
+function logOf(seed: number): readonly Round[] {
+  const drawn = fc.sample(fc.tuple(fc.constantFrom(1, 2), commands, others), { seed, numRuns: 30 });
+  return [
+    roundOf(1, [say(room, '@bob'), say(room, 'text')]),
+    ...drawn.map(([session, sent, other]) => roundOf(session, [...sent, other])),
+    roundOf(1, [{ type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true }]),
+    { ms: 86_400_000, entries: [{ type: 'sweep' }, { type: 'erase' }] },
+  ];
+}
+
+test('no list changes a row in place, keeps a stale one, or restores other rows than were stored', () => {
+  const unchanged = new Set(LISTS.map(({ name }) => name));
+  for (let seed = 1; seed <= 8; seed += 1) {
+    const [state, watcher] = [new ChatMachine(), new RowWatcher()];
+    const references = Array.from({ length: REFERENCES }, () => new ChatMachine());
+    for (const [round, batch] of batchesOf(logOf(seed)).entries()) {
+      for (const one of [state, ...references]) one.apply(round, batch);
+      watcher.check(state);
+      const reference = restored(references[round % REFERENCES] as ChatMachine);
+      references[round % REFERENCES] = reference;
+      expect([seed, round, state.fullDigest()]).toEqual([seed, round, reference.fullDigest()]);
+    }
+    for (const name of watcher.changedLists) unchanged.delete(name);
+  }
+  // A new table needs commands above that change its rows. This one has rows only during an upgrade from 0.2.0.
+  expect([...unchanged]).toEqual(['unscannedRooms']);
+});
