@@ -3,7 +3,6 @@
  * log order, and gets the same state and the same digest.
  */
 
-import { pushTo } from '../lib/multimap';
 import { toRow } from '../lib/schema';
 import { Application } from './application';
 import { applyBatch } from './apply';
@@ -14,11 +13,12 @@ import { Epochs } from './epochs';
 import { Erasure } from './erasure';
 import { ALL_MESSAGE_KINDS, encodeDetails } from './event-kinds';
 import { type Applied, type ChatEvent, type EventRun, Outcome } from './events';
+import type { PersonKey } from './ids';
 import { PresentLimits } from './limits';
 import type { Edited } from './log-state';
 import { withoutWording } from './outcomes';
 import { type EditablePerson, type Person, PersonFacts } from './people';
-import { countMarks, dueFloor } from './retention';
+import { countMarks, dueFloor, isLimited, packMarks } from './retention';
 import { type EditableRoom, isAbandoned, RoomFacts } from './rooms';
 import { SessionFacts } from './sessions';
 import { type ChatImage, SnapshotReader, SnapshotWalk, TABLES } from './snapshot';
@@ -30,11 +30,14 @@ import { isOverdue } from './temporary-accounts';
 const LEADERS_DIFFER_MS = 1000;
 /** The initial value of the hash chain. */
 const EMPTY_CHAIN = new Digest().hex();
+/** How many recently active rooms keep their retention marks as objects, which are quicker to change. */
+export const MAX_UNPACKED_ROOMS = 256;
 const EVENT_RULES = { messageKinds: ALL_MESSAGE_KINDS, encodeDetails };
 
 export class ChatMachine extends ChatState {
   /** A hash chain over the results of all batches, without the texts of events. */
   chain = EMPTY_CHAIN;
+  private readonly unpackedRooms = new Set<string>();
 
   /** @param image the state to start from; by default the empty state before the first round */
   constructor(image?: ChatImage) {
@@ -103,7 +106,19 @@ export class ChatMachine extends ChatState {
     applyBatch(application, batch);
     if (wasLegacy && !this.isLegacy) this.restartChain();
     else this.chain = nextChain(this, application, this.edited);
+    this.packIdleRooms();
     return application;
+  }
+
+  /** Packing does not change how a room is encoded, so it is safe even if a snapshot shares the room. */
+  private packIdleRooms(): void {
+    for (const { key, marks } of this.edited.rooms) if (typeof marks !== 'string') this.unpackedRooms.add(key);
+    for (const key of this.unpackedRooms) {
+      if (this.unpackedRooms.size <= MAX_UNPACKED_ROOMS) return;
+      this.unpackedRooms.delete(key);
+      const room = this.roomsByKey.get(key) as EditableRoom | undefined;
+      if (room && !isLimited(room.retention)) room.marks = packMarks(room.marks);
+    }
   }
 
   /**
@@ -163,10 +178,13 @@ function plainFieldsOf(source: ChatMachine | ChatImage['head']) {
 
 /** Sets the members of each room, in the order of joining. */
 function restoreMembers(people: readonly Person[], rooms: ReadonlyMap<string, EditableRoom>): void {
-  const byRoom = new Map<string, Person[]>();
-  for (const person of people) for (const room of person.rooms.keys()) pushTo(byRoom, room, person);
-  for (const [room, members] of byRoom) {
-    const joins = members.map((person) => ({ key: person.key, from: person.rooms.get(room) as number }));
+  const byRoom = new Map<string, (PersonKey | number)[]>();
+  for (const person of people)
+    for (const [room, from] of person.rooms)
+      if (!byRoom.get(room)?.push(person.key, from)) byRoom.set(room, [person.key, from]);
+  for (const [room, pairs] of byRoom) {
+    const joins = [];
+    for (let at = 0; at < pairs.length; at += 2) joins.push({ key: pairs[at] as PersonKey, from: pairs[at + 1] as number });
     (rooms.get(room) as EditableRoom).members = joins.sort((a, b) => a.from - b.from).map(({ key }) => key);
   }
 }

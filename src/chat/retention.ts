@@ -46,7 +46,7 @@ export type Mark = Of<typeof Mark>;
 export interface RetainedRoom {
   readonly retention: Retention;
   readonly floor: Mark;
-  readonly marks: PackedMarks;
+  readonly marks: Marks;
   readonly messages: number;
   readonly lastPosition: number;
   readonly lastTime: number;
@@ -72,47 +72,41 @@ const SPACING: Retention = { ageMs: 60_000, count: 64, bytes: 16 * 1024 };
 const SHORT_MS = 3_600_000;
 
 /**
- * A room's marks in ascending order. As objects they would be the largest part of the state, so their fields are packed into a
- * string. It is in reverse order and begins with the number of marks, because most events need only that and the newest mark.
+ * A room's marks in ascending order. As objects they would be the largest part of the state, so those of most rooms are packed
+ * into a string. It has the number of marks and then their fields in reverse, because most events need only the newest mark.
  */
-export const PackedMarks = converted(flatListOf(markFields, MAX_MARKS), packFields, unpackFields);
-export type PackedMarks = string;
-export const NO_MARKS = packFields([]);
+export type Marks = readonly Mark[] | string;
+export const Marks = converted(flatListOf(markFields, MAX_MARKS), packFields, fieldsOf);
 
-function packFields(fields: readonly number[]): PackedMarks {
-  return packCounts([...fields, fields.length / Mark.width].reverse());
+function packFields(fields: readonly number[]): Marks {
+  return packCounts(fields.concat(fields.length / Mark.width).reverse());
 }
 
-function unpackFields(marks: PackedMarks, newest = MAX_MARKS): readonly number[] {
-  return unpackCounts(marks.slice(1), newest * Mark.width).reverse();
-}
-
-export function countMarks(marks: PackedMarks): number {
-  return marks.charCodeAt(0);
-}
-
-export function packMarks(marks: readonly Mark[]): PackedMarks {
+function fieldsOf(marks: Marks, newest = MAX_MARKS): readonly number[] {
+  if (typeof marks === 'string') return unpackCounts(marks.slice(1), newest * Mark.width).reverse();
   const fields: number[] = [];
   for (const one of marks) fields.push(one.position, one.index, one.time, one.bytes, one.nextTime, one.nextBytes);
-  return packFields(fields);
+  return fields;
 }
 
-export function unpackMarks(packed: PackedMarks, newest = MAX_MARKS): Mark[] {
-  const fields = unpackFields(packed, newest);
+export function countMarks(marks: Marks): number {
+  return typeof marks === 'string' ? marks.charCodeAt(0) : marks.length;
+}
+
+export function packMarks(marks: Marks): Marks {
+  return packFields(fieldsOf(marks));
+}
+
+/** @param newest how many of the last marks are needed; the result may have more */
+export function unpackMarks(packed: Marks, newest = MAX_MARKS): readonly Mark[] {
+  if (typeof packed !== 'string') return packed;
+  const fields = fieldsOf(packed, newest);
   const marks: Mark[] = [];
   let at = 0;
   const next = () => fields[at++] as number;
   while (at < fields.length)
     marks.push({ position: next(), index: next(), time: next(), bytes: next(), nextTime: next(), nextBytes: next() });
   return marks;
-}
-
-/** The last result of `newestMark`, which consecutive events of a room all need. */
-let cached: { readonly marks: PackedMarks; readonly newest?: Mark | undefined } = { marks: NO_MARKS };
-
-function newestMark(marks: PackedMarks): Mark | undefined {
-  if (cached.marks !== marks) cached = { marks, newest: unpackMarks(marks, 1)[0] };
-  return cached.newest;
 }
 
 export function isLimited({ ageMs, count, bytes }: Retention): boolean {
@@ -130,7 +124,7 @@ export function keepsLess(one: Retention, other: Retention): boolean {
  * @param time of the event @param size the event's bytes @param isNeeded forces a mark
  */
 export function markBefore(room: Growing, time: number, size: number, isNeeded: boolean): void {
-  const last = newestMark(room.marks) ?? room.floor;
+  const last = unpackMarks(room.marks, 1).at(-1) ?? room.floor;
   if (room.lastPosition === last.position) {
     room.floor = endOf(room, time, size);
     return;
@@ -140,7 +134,7 @@ export function markBefore(room: Growing, time: number, size: number, isNeeded: 
   const lastExpired = isLimited(room.retention) ? marks.findLastIndex((mark) => isExpired(room, mark, time)) : 0;
   marks.splice(0, lastExpired);
   while (marks.length > MAX_MARKS) marks.splice(leastUsefulMark(room, marks), 1);
-  room.marks = packMarks(marks);
+  room.marks = marks;
 }
 
 /**

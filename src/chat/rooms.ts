@@ -8,7 +8,7 @@ import { PersonKey } from './ids';
 import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
 import { AUDIT_ROOM, fold, isConversation } from './names';
 import type { Person } from './people';
-import { isLimited, KEEP_ALL, Mark, NO_MARK, NO_MARKS, PackedMarks, Retention } from './retention';
+import { isLimited, KEEP_ALL, Mark, NO_MARK, Marks, unpackMarks, Retention } from './retention';
 
 /**
  * The options that can be turned on in a room. `invite-only`: only invited people can join, and others see neither the room nor
@@ -73,7 +73,7 @@ const RoomFields = record({
   ...facts,
   // These lists are replaced, never mutated, so it is safe to keep a reference to one.
   /** The retention marks: checkpoints up to which the history can be deleted, in ascending order. */
-  marks: PackedMarks,
+  marks: Marks,
   /** Who posted recently, for slow mode. Only release 0.2.0 has slow mode, so this is empty after an upgrade. */
   recentPosts: listOf(RecentPost),
   moderators: listOf(PersonKey),
@@ -130,7 +130,7 @@ export function newRoom(key: string, name: string, log: { readonly position: num
     members: [],
     retention: KEEP_ALL,
     floor: NO_MARK,
-    marks: NO_MARKS,
+    marks: [],
     isDeleted: false,
     formerNames: [],
     pauseMs: 0,
@@ -164,8 +164,9 @@ export function editableRoom(room: Of<typeof RoomFields> & Partial<Room>, editio
     bytes,
     members,
     retention: isLimited(retention) ? retention : KEEP_ALL,
-    floor,
-    marks,
+    floor: floor.position === 0 && floor.nextBytes === 0 ? NO_MARK : floor,
+    // Each periodic clean-up reads the marks of a room that has a retention limit.
+    marks: isLimited(retention) ? unpackMarks(marks) : marks,
     isDeleted: room.isDeleted,
     formerNames: room.formerNames,
     pauseMs,

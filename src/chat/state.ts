@@ -9,7 +9,7 @@ import type { PersonKey } from './ids';
 import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, numberIn, roomName } from './names';
 import { type Membership, ONGOING } from './people';
 import { PeopleState } from './people-state';
-import { type Mark, packMarks, unpackMarks } from './retention';
+import { type Mark, unpackMarks } from './retention';
 import {
   conversationKey,
   conversationNumber,
@@ -50,6 +50,8 @@ export class ChatState extends PeopleState {
   private readonly numberedTable = new Map<PersonKey, Map<number, string | undefined>>();
   /** How many of the existing rooms and conversations each person has created. */
   private readonly foundedTable = new Map<PersonKey, number>();
+  /** A cache for `roomsActiveAfter`: the keys of at least all rooms that have an event after `position`. */
+  private active: { readonly position: number; readonly keys: Set<string> } | undefined;
 
   /** All rooms and conversations by key, in the order of creation. */
   readonly roomsByKey: ReadonlyMap<string, Room> = this.roomTable;
@@ -73,6 +75,7 @@ export class ChatState extends PeopleState {
 
   /** Returns the room for modification in this batch (copy-on-write). References taken from `roomsByKey` earlier may be stale. */
   editRoom(key: string): EditableRoom {
+    this.active?.keys.add(key);
     return this.copyOnWrite(this.roomTable, key, editableRoom, this.edited.rooms);
   }
 
@@ -106,6 +109,7 @@ export class ChatState extends PeopleState {
     invariant(room?.members.length === 0, 'a room must exist and have no members before it is removed');
     this.roomTable.delete(key);
     this.namedRoomTable.delete(key);
+    this.active?.keys.delete(key);
     this.note(`no room ${key}`);
     for (const table of this.tables) table.onRoomRemoved?.(key);
     addCount(this.foundedTable, room.founder, -1);
@@ -124,7 +128,7 @@ export class ChatState extends PeopleState {
     this.unerased.addFloor({ room: room.key, from: room.floor, to: floor });
     for (const table of this.tables) table.onFloorMoved?.(room.key, floor);
     room.floor = floor;
-    room.marks = packMarks(unpackMarks(room.marks).filter(({ position }) => position > floor.position));
+    room.marks = unpackMarks(room.marks).filter(({ position }) => position > floor.position);
   }
 
   /** The old name remains an alias of the room. The new name may be a former name of any room, which then loses that alias. */
@@ -182,6 +186,14 @@ export class ChatState extends PeopleState {
   /** How many of the existing rooms and conversations a person has created. */
   foundedBy(person: PersonKey): number {
     return this.foundedTable.get(person) ?? 0;
+  }
+
+  /** The rooms with an event after this position, unordered. Scans all rooms only at first, and when the position goes back. */
+  roomsActiveAfter(position: number): { readonly rooms: readonly Room[]; readonly scanned: number } {
+    const candidates = this.active && this.active.position <= position ? this.active.keys : this.roomTable;
+    const rooms = Array.from(candidates.keys(), (key) => this.roomTable.get(key) as Room).filter(({ lastPosition }) => lastPosition > position);
+    this.active = { position, keys: new Set(rooms.map(({ key }) => key)) };
+    return { rooms, scanned: candidates.size };
   }
 
   /** The keys of a person's conversations, in the order of creation. */

@@ -50,7 +50,7 @@ export function shareStrings(values: unknown[], pool: Map<string, string>): void
     let shared = pool.get(value);
     if (shared === undefined) {
       // A decoded string may be a slice that keeps kilobytes of its input alive, so it is copied.
-      shared = JSON.parse(JSON.stringify(value)) as string;
+      shared = [value.slice(0, 1), value.slice(1)].join('');
       pool.set(shared, shared);
     }
     values[at] = shared;

@@ -18,6 +18,8 @@
 const MAX_ITEMS = 256 * 1024;
 /** Byte fields below this size are copied. A view would keep alive the whole 8 KiB buffer in which ZeroMQ received them. */
 const MIN_VIEWED = 4096;
+/** V8 turns an object into a slow hash table if more fields than about this are added to it by computed names. */
+const MAX_ADDED_FIELDS = 19;
 /** All empty lists that are read share this one, to save memory. */
 const NO_ITEMS = Object.freeze([]);
 
@@ -284,6 +286,7 @@ function recordWith(fields: Fields, type?: string): Schema<{ readonly [name: str
     width += schema.width;
     return { name, schema, place };
   });
+  const template = parts.length > MAX_ADDED_FIELDS && Object.fromEntries(parts.map(({ name }) => [name, undefined]));
   return {
     width,
     holds: { kind: 'record', fields },
@@ -291,7 +294,7 @@ function recordWith(fields: Fields, type?: string): Schema<{ readonly [name: str
       for (const { name, schema } of parts) schema.write(value[name], row);
     },
     read: (row, at) => {
-      const value: { [name: string]: unknown } = {};
+      const value: { [name: string]: unknown } = template ? { ...template } : {};
       if (type !== undefined) value.type = type;
       for (const { name, schema, place } of parts) value[name] = schema.read(row, at + place, name);
       return value;

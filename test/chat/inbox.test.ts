@@ -35,6 +35,29 @@ test('a flood of mentions and threads displaces only itself', () => {
   expect(restored(state).fullDigest()).toBe(state.fullDigest());
 });
 
+test('rows that a snapshot has seen do not hide later changes', () => {
+  const item = { room: 'lobby', index: 1, position: 1, author: 1, root: 0, addressed: [] };
+  const flags = { isOfBot: false, hasMentions: true, threadOnly: false };
+  const steps: ((world: World, both: number[]) => unknown)[] = [
+    (world) => [undefined, 1, 1, 1].map((target) => post(world, ALICE, '@bob', target)),
+    ({ state }, both) => state.table(Inbox).set({ ...item, ...flags, to: both, late: both }),
+    (world) => world.does(BOB, { type: 'read', room: 'lobby', index: 1 }),
+    (world) => world.does(BOB, { type: 'read-thread', room: 'lobby', root: 1, index: 2 }),
+    ({ state }) => state.table(Threads).onMessageDeleted('lobby', 3),
+    (world) => world.does(BOB, { type: 'leave', room: 'lobby', text: '' }),
+  ];
+  const world = World.withTwo(FIRST_LIMITS);
+  const both = Array.from(world.state.people.values(), ({ number }) => number);
+  const rows = () => [Inbox, Threads].map((Class) => world.state.table<Inbox | Threads>(Class).rows());
+  const changes = steps.map((step) => {
+    const before = rows();
+    step(world, both);
+    return rows().map(([first], at) => first !== before[at]?.[0]).map(Number).join('');
+  });
+  expect(changes).toEqual(['11', '10', '10', '01', '01', '11']);
+  expect(rows()).toMatchObject([[{ to: [both[0]], late: [both[0]] }], [{ readers: [{ person: both[0] }], replies: [{ index: 4 }] }]]);
+});
+
 test('a long thread displaces no mention', () => {
   const world = World.withTwo(FIRST_LIMITS);
   world.open(EVE, 'eve');

@@ -18,6 +18,7 @@ import { UsedKeys } from '../../src/chat/exactly-once';
 import { Locks } from '../../src/chat/features/locks';
 import { Pins } from '../../src/chat/features/pins';
 import { Pushes } from '../../src/chat/features/push';
+import { unpackMarks } from '../../src/chat/retention';
 import { ReadMarkers } from '../../src/chat/features/read-markers';
 import { Settings } from '../../src/chat/features/settings';
 import type { SessionId } from '../../src/chat/ids';
@@ -353,7 +354,7 @@ export function everything(state: ChatMachine) {
       outcomes: [...session.outcomes],
       droppedThrough: session.outcomes.droppedThrough,
     })),
-    rooms: [...roomsByKey.values()].map((room) => ({ ...room, edition: 0 })),
+    rooms: [...roomsByKey.values()].map((room) => ({ ...room, edition: 0, marks: unpackMarks(room.marks) })),
     markers: state.table(ReadMarkers).rows(),
     locks: state.table(Locks).rows(),
     usedKeys: state.table(UsedKeys).rows(),

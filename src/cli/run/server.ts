@@ -40,6 +40,7 @@ import { keygen } from '../maintain/keygen';
 import { fetchReport, votersOf } from '../maintain/status';
 import { securityOf } from '../security';
 import { followServers } from './follow-servers';
+import { limitHeapGrowth } from './heap-growth';
 import { type Running, untilSignal } from './lifetime';
 import { type MonitorFlags, monitor } from './monitor';
 import { exitWithParent } from './supervise';
@@ -53,6 +54,7 @@ export interface ServerFlags extends ConfigFlags, MonitorFlags {
 export async function server(flags: ServerFlags): Promise<number> {
   const config = configOf(flags);
   exitWithParent();
+  limitHeapGrowth();
   return untilSignal(startServer(flags, config), config.limits.process);
 }
 

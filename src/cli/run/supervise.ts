@@ -33,7 +33,7 @@ const END_WITHIN_MS = 10_000;
  */
 const MALLOC_ENV = { MALLOC_ARENA_MAX: '2' };
 /**
- * V8 flags that save memory and garbage collections, compared with Node's defaults. They can only be set when a process starts.
+ * V8 flags that save memory and garbage collections, compared with Node's defaults.
  * - Semi-space: with 4 MB instead of 16 MB, a busy server needs 30 MB less and is as fast.
  * - Growing percent: by default, old objects are collected whenever they have grown by a third. In such small processes
  *   that happens twice a second and takes a third of the time. With 300 percent it takes a twentieth, and 25 MB more

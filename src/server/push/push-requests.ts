@@ -128,8 +128,8 @@ export class PushRequests {
     if (people) this.recheckPaused(people);
     const pushes = chat.table(Pushes);
     const from = Math.max(after, pushes.sender.position);
-    const ranges = people && pushes.size > 0 ? notifyingRanges(chat, from) : [];
-    const lookedAt = (people?.size ?? 0) + (ranges.length > 0 ? chat.roomsByKey.size : 0);
+    const { ranges = [], scanned = 0 } = people && pushes.size > 0 ? notifyingRanges(chat, from) : {};
+    const lookedAt = (people?.size ?? 0) + scanned;
     const { chosen, againMs } = this.choose(people ?? new Set(), unpackBusy(busy));
     const { pageEvents: events, pageBytes: bytes } = options.limits.server;
     const missed = yield* readMissed(history, ranges, from, { events, bytes });

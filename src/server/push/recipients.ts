@@ -49,13 +49,12 @@ export function mayBePushed(
 }
 
 /** The history ranges to scan for notifications: rooms that have a subscriber, and events after position `after`. */
-export function notifyingRanges(chat: ChatState, after: number): readonly Interval[] {
-  const ranges: Interval[] = [];
-  for (const room of after < chat.position ? chat.roomsByKey.values() : []) {
-    if (room.lastPosition > after && listenersOf(room).some((key) => chat.table(Pushes).of(key)))
-      ranges.push({ room: room.key, from: chat.floorOf(room.key) + 1, to: chat.position });
-  }
-  return ranges;
+export function notifyingRanges(chat: ChatState, after: number) {
+  const { rooms, scanned } = chat.roomsActiveAfter(after);
+  const ranges = rooms
+    .filter((room) => listenersOf(room).some((key) => chat.table(Pushes).of(key)))
+    .map(({ key }): Interval => ({ room: key, from: chat.floorOf(key) + 1, to: chat.position }));
+  return { ranges, scanned };
 }
 
 /** Finds the notifications for these events. @returns them, the position scanned `through`, and the number of subscribers examined */

@@ -1,0 +1,22 @@
+/** A server starts with a flag that lets its heap quadruple between full garbage collections. That suits only a small heap. */
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+
+const MAX_PERCENT = 300;
+const MIN_PERCENT = 40;
+/** The heap may grow by about this much, within the two percentages. */
+const GROWTH_BYTES = 96 * 2 ** 20;
+const CHECK_MS = 1000;
+
+const flagOf = (percent: number) => `--heap-growing-percent=${percent}`;
+
+/** Lowers the growth factor as the heap gets larger, unless the operator has started Node with another factor. */
+export function limitHeapGrowth(): void {
+  if (!process.execArgv.includes(flagOf(MAX_PERCENT))) return;
+  let present = MAX_PERCENT;
+  setInterval(() => {
+    const fitting = Math.round((100 * GROWTH_BYTES) / getHeapStatistics().used_heap_size);
+    const percent = Math.max(MIN_PERCENT, Math.min(MAX_PERCENT, fitting));
+    if (percent !== present) setFlagsFromString(flagOf(percent));
+    present = percent;
+  }, CHECK_MS).unref();
+}
