@@ -184,7 +184,8 @@ function restoreMembers(people: readonly Person[], rooms: ReadonlyMap<string, Ed
       if (!byRoom.get(room)?.push(person.key, from)) byRoom.set(room, [person.key, from]);
   for (const [room, pairs] of byRoom) {
     const joins = [];
-    for (let at = 0; at < pairs.length; at += 2) joins.push({ key: pairs[at] as PersonKey, from: pairs[at + 1] as number });
+    for (let at = 0; at < pairs.length; at += 2)
+      joins.push({ key: pairs[at] as PersonKey, from: pairs[at + 1] as number });
     (rooms.get(room) as EditableRoom).members = joins.sort((a, b) => a.from - b.from).map(({ key }) => key);
   }
 }

@@ -8,7 +8,7 @@ import { PersonKey } from './ids';
 import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
 import { AUDIT_ROOM, fold, isConversation } from './names';
 import type { Person } from './people';
-import { isLimited, KEEP_ALL, Mark, NO_MARK, Marks, unpackMarks, Retention } from './retention';
+import { isLimited, KEEP_ALL, Mark, Marks, NO_MARK, Retention, unpackMarks } from './retention';
 
 /**
  * The options that can be turned on in a room. `invite-only`: only invited people can join, and others see neither the room nor

@@ -191,7 +191,9 @@ export class ChatState extends PeopleState {
   /** The rooms with an event after this position, unordered. Scans all rooms only at first, and when the position goes back. */
   roomsActiveAfter(position: number): { readonly rooms: readonly Room[]; readonly scanned: number } {
     const candidates = this.active && this.active.position <= position ? this.active.keys : this.roomTable;
-    const rooms = Array.from(candidates.keys(), (key) => this.roomTable.get(key) as Room).filter(({ lastPosition }) => lastPosition > position);
+    const rooms = Array.from(candidates.keys(), (key) => this.roomTable.get(key) as Room).filter(
+      ({ lastPosition }) => lastPosition > position,
+    );
     this.active = { position, keys: new Set(rooms.map(({ key }) => key)) };
     return { rooms, scanned: candidates.size };
   }

@@ -52,10 +52,16 @@ test('rows that a snapshot has seen do not hide later changes', () => {
   const changes = steps.map((step) => {
     const before = rows();
     step(world, both);
-    return rows().map(([first], at) => first !== before[at]?.[0]).map(Number).join('');
+    return rows()
+      .map(([first], at) => first !== before[at]?.[0])
+      .map(Number)
+      .join('');
   });
   expect(changes).toEqual(['11', '10', '10', '01', '01', '11']);
-  expect(rows()).toMatchObject([[{ to: [both[0]], late: [both[0]] }], [{ readers: [{ person: both[0] }], replies: [{ index: 4 }] }]]);
+  expect(rows()).toMatchObject([
+    [{ to: [both[0]], late: [both[0]] }],
+    [{ readers: [{ person: both[0] }], replies: [{ index: 4 }] }],
+  ]);
 });
 
 test('a long thread displaces no mention', () => {

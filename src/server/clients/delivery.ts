@@ -171,12 +171,11 @@ function readersOf(
   clients: AssignedClients,
 ): readonly AssignedClient[] {
   // A large room's members are not scanned, unless they have changed since the event.
-  const listeners = clients.size < audience.length && audience === chat.roomsByKey.get(room)?.members
-    ? [...clients.all()].filter(({ live, person }) => live && chat.people.get(person)?.rooms.has(room))
-    : liveOf(audience, clients);
-  return listeners.filter(
-    ({ person }) => mayRead(chat, person, room, position) || !chat.people.has(person),
-  );
+  const listeners =
+    clients.size < audience.length && audience === chat.roomsByKey.get(room)?.members
+      ? [...clients.all()].filter(({ live, person }) => live && chat.people.get(person)?.rooms.has(room))
+      : liveOf(audience, clients);
+  return listeners.filter(({ person }) => mayRead(chat, person, room, position) || !chat.people.has(person));
 }
 
 function liveOf(audience: readonly PersonKey[], clients: AssignedClients): readonly AssignedClient[] {
