@@ -53,7 +53,7 @@ test('rows that a snapshot has seen do not hide later changes', () => {
     const before = rows();
     step(world, both);
     return rows()
-      .map(([first], at) => first !== before[at]?.[0])
+      .map((list) => list.some((row) => !before.flat().includes(row)))
       .map(Number)
       .join('');
   });
