@@ -3,29 +3,14 @@
  * just the pages that change. In WAL mode only a checkpoint writes to the file, and the write-ahead log has checksums of its own.
  * The file formats are described at sqlite.org/fileformat.html.
  */
-import {
-  closeSync,
-  existsSync,
-  fsyncSync,
-  openSync,
-  readFileSync,
-  readSync,
-  renameSync,
-  statSync,
-  writeFileSync,
-  writeSync,
-} from 'node:fs';
+import { closeSync, existsSync, openSync, readFileSync, readSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { crc32 } from 'node:zlib';
 
 export const PAGE_BYTES = 4096;
 /** The write-ahead log is a header, followed by frames that begin with a page number. */
 const WAL_HEADER_BYTES = 32;
 const FRAME_BYTES = 24 + PAGE_BYTES;
-const EMPTY_PAGE = Buffer.alloc(PAGE_BYTES);
-const EMPTY_PAGE_CRC = crc32(EMPTY_PAGE);
-/** The header size of a B-tree page, by its first byte. Overflow and free pages begin with 0 or 1, up to `MAX_PAGES`. */
-const HEADER_BYTES: Readonly<Record<number, number>> = { 2: 12, 5: 12, 10: 8, 13: 8 };
-export const MAX_PAGES = 2 ** 25 - 1;
+const EMPTY_PAGE_CRC = crc32(Buffer.alloc(PAGE_BYTES));
 
 export class FileChecksum {
   private sum = 0;
@@ -73,7 +58,6 @@ export class FileChecksum {
     this.count(pages.slice(this.pending.length), -1);
     this.store(pages);
     checkpoint();
-    clearUnusedSpace(this.file, pages);
     this.count(pages, 1);
     this.store([]);
   }
@@ -89,7 +73,8 @@ export class FileChecksum {
 
   /** A page that was never written counts as 0. The factor makes a page count differently in another place. */
   private sumOf(pages: readonly number[]): number {
-    const crcs = readEach(this.file, pages.map(offsetOf), PAGE_BYTES, (bytes) => crc32(bytes) ^ EMPTY_PAGE_CRC);
+    const offsets = pages.map((page) => (page - 1) * PAGE_BYTES);
+    const crcs = readEach(this.file, offsets, PAGE_BYTES, (bytes) => crc32(bytes) ^ EMPTY_PAGE_CRC);
     return pages.reduce((sum, page, at) => (sum + Math.imul(crcs[at] as number, 2 * page + 1)) >>> 0, 0);
   }
 
@@ -100,45 +85,11 @@ export class FileChecksum {
   }
 }
 
-/**
- * Overwrites the space between the cell pointers and the cells of B-tree pages. When SQLite rebalances a tree, it leaves copies of
- * the moved rows there, even with `secure_delete`. They would outlast the deletion of those rows.
- */
-function clearUnusedSpace(file: string, pages: readonly number[]): void {
-  withFile(file, (descriptor) => {
-    readEach(file, pages.map(offsetOf), PAGE_BYTES, (bytes, offset) => {
-      const header = HEADER_BYTES[bytes.readUInt8()];
-      if (header === undefined) return;
-      const start = header + 2 * bytes.readUInt16BE(3);
-      const unused = bytes.subarray(start, bytes.readUInt16BE(5));
-      if (unused.compare(EMPTY_PAGE, 0, unused.length) !== 0)
-        writeSync(descriptor, EMPTY_PAGE, 0, unused.length, offset + start);
-    });
-    fsyncSync(descriptor);
-  });
-}
-
-function offsetOf(page: number): number {
-  return (page - 1) * PAGE_BYTES;
-}
-
 /** Reads `length` bytes at each offset. Bytes beyond the end of the file are zeros. */
-function readEach<T>(
-  file: string,
-  offsets: readonly number[],
-  length: number,
-  map: (bytes: Buffer, offset: number) => T,
-): T[] {
-  const bytes = Buffer.alloc(length);
-  return withFile(file, (descriptor) =>
-    offsets.map((offset) => map(bytes.fill(0, readSync(descriptor, bytes, 0, length, offset)), offset)),
-  );
-}
-
-function withFile<T>(file: string, use: (descriptor: number) => T): T {
-  const descriptor = openSync(file, 'r+');
+function readEach(file: string, offsets: readonly number[], length: number, map: (bytes: Buffer) => number): number[] {
+  const [descriptor, bytes] = [openSync(file, 'r'), Buffer.alloc(length)];
   try {
-    return use(descriptor);
+    return offsets.map((offset) => map(bytes.fill(0, readSync(descriptor, bytes, 0, length, offset))));
   } finally {
     closeSync(descriptor);
   }

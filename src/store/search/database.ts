@@ -11,7 +11,7 @@ import { Database, type JSValue, type Statement } from 'node-sqlite3-wasm';
 import type { StoredErasure } from '../../chat/erasure';
 import type { ChatEvent } from '../../chat/events';
 import { termsOf } from '../../chat/search-words';
-import { FileChecksum, MAX_PAGES, PAGE_BYTES } from './checksum';
+import { FileChecksum, PAGE_BYTES } from './checksum';
 import { decode, hashOf, type Row, storedWords } from './rows';
 import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Progress, type SearchHit } from './tasks';
 
@@ -40,7 +40,7 @@ const GROUP_MESSAGES = 64;
 const SETTINGS = `
   PRAGMA page_size = ${PAGE_BYTES}; PRAGMA wal_autocheckpoint = 0;
   PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
-  PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY; PRAGMA cache_size = -4000; PRAGMA max_page_count = ${MAX_PAGES}`;
+  PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY; PRAGMA cache_size = -4000`;
 const TABLES = `
   CREATE TABLE progress (log_id TEXT, position INTEGER, epoch TEXT, erased INTEGER);
   CREATE TABLE rooms (id INTEGER PRIMARY KEY, key TEXT UNIQUE);
@@ -202,8 +202,7 @@ class OpenIndex {
   }
 
   private checkpoint(): void {
-    // The page cache is emptied, or SQLite would write back the unused space that `update` clears.
-    this.checksum?.update(() => this.db.exec('PRAGMA wal_checkpoint(TRUNCATE); PRAGMA shrink_memory'));
+    this.checksum?.update(() => this.db.exec('PRAGMA wal_checkpoint(TRUNCATE)'));
   }
 
   // ---- Adding -------------------------------------------------------------------------------------------------------
@@ -354,35 +353,15 @@ class OpenIndex {
 
   /** Makes an FTS5 table agree with `messages` again, leaving no trace of the removed words. */
   private refresh(part: Part, stale: Stale): void {
-    if (!isRebuildCheaper(part, stale)) {
-      const [table, rows] = [tableOf(part), [...stale.tokens].sort(([a], [b]) => a - b)];
-      for (const row of rows)
-        this.execute(`INSERT INTO ${table} (${table}, rowid, tokens) VALUES ('delete', ?, ?)`, ...row);
-      this.command(part, 'flush');
-      for (const [position] of rows) this.fill(part, position, position + 1);
-      if (!this.hasTrace(table, new Set(rows.flatMap(([, tokens]) => tokens.split(' '))))) return;
+    if (isRebuildCheaper(part, stale)) {
+      this.command(part, 'delete-all');
+      return void this.fill(part, part.first);
     }
-    this.command(part, 'delete-all');
-    this.fill(part, part.first);
-  }
-
-  /**
-   * FTS5 finds a page by a prefix of its first word, and `secure-delete` keeps that key when it removes the word.
-   * @returns whether a key is a prefix of a removed word, and of no remaining one
-   */
-  private hasTrace(table: string, removed: ReadonlySet<string>): boolean {
-    const isFound = (match: JSValue) => this.rows(`SELECT 1 FROM ${table}(CAST(? AS TEXT)) LIMIT 1`, match).length > 0;
-    const gone = [...removed].filter((word) => word !== '' && !isFound(`"${word}"`));
-    if (gone.length === 0) return false;
-    // A key follows a byte of FTS5's own, and may end within a character.
-    const rows = this.rows<{ key: string }>(`SELECT lower(hex(substr(term, 2))) AS key FROM ${table}_idx`);
-    const keys = new Set(rows.map(({ key }) => key));
-    return gone
-      .map((word) => Buffer.from(word))
-      .some((word) => {
-        const length = 1 + word.findLastIndex((_, at) => keys.has(word.toString('hex', 0, at + 1)));
-        return length > 0 && !isFound(Buffer.from(`"${word.toString('latin1', 0, length)}"*`, 'latin1'));
-      });
+    const [table, rows] = [tableOf(part), [...stale.tokens].sort(([a], [b]) => a - b)];
+    for (const row of rows)
+      this.execute(`INSERT INTO ${table} (${table}, rowid, tokens) VALUES ('delete', ?, ?)`, ...row);
+    this.command(part, 'flush');
+    for (const [position] of rows) this.fill(part, position, position + 1);
   }
 
   // ---- Finding ------------------------------------------------------------------------------------------------------
