@@ -3,6 +3,7 @@
  * log order, and gets the same state and the same digest.
  */
 
+import { pushTo } from '../lib/multimap';
 import { toRow } from '../lib/schema';
 import { Application } from './application';
 import { applyBatch } from './apply';
@@ -13,7 +14,6 @@ import { Epochs } from './epochs';
 import { Erasure } from './erasure';
 import { ALL_MESSAGE_KINDS, encodeDetails } from './event-kinds';
 import { type Applied, type ChatEvent, type EventRun, Outcome } from './events';
-import type { PersonKey } from './ids';
 import { PresentLimits } from './limits';
 import type { Edited } from './log-state';
 import { withoutWording } from './outcomes';
@@ -178,15 +178,13 @@ function plainFieldsOf(source: ChatMachine | ChatImage['head']) {
 
 /** Sets the members of each room, in the order of joining. */
 function restoreMembers(people: readonly Person[], rooms: ReadonlyMap<string, EditableRoom>): void {
-  const byRoom = new Map<string, (PersonKey | number)[]>();
-  for (const person of people)
-    for (const [room, from] of person.rooms)
-      if (!byRoom.get(room)?.push(person.key, from)) byRoom.set(room, [person.key, from]);
-  for (const [room, pairs] of byRoom) {
-    const joins = [];
-    for (let at = 0; at < pairs.length; at += 2)
-      joins.push({ key: pairs[at] as PersonKey, from: pairs[at + 1] as number });
-    (rooms.get(room) as EditableRoom).members = joins.sort((a, b) => a.from - b.from).map(({ key }) => key);
+  const byRoom = new Map<string, Person[]>();
+  for (const person of people) for (const room of person.rooms.keys()) pushTo(byRoom, room, person);
+  for (const [room, members] of byRoom) {
+    // Sorting indexes avoids an object for each membership, which would raise the peak memory of a start.
+    const joins = members.map((person) => person.rooms.get(room) as number);
+    const order = joins.map((_, at) => at).sort((a, b) => (joins[a] as number) - (joins[b] as number));
+    (rooms.get(room) as EditableRoom).members = order.map((at) => (members[at] as Person).key);
   }
 }
 
