@@ -154,7 +154,7 @@ export class VirtualFiles {
   /** The names of files and folders in a folder, ascending. */
   list(folder: string): readonly string[] {
     const start = folder === '' ? 0 : folder.length + 1;
-    const below = [...this.paths(folder), ...this.folders].filter(
+    const below = [...this.files.keys(), ...this.folders].filter(
       (path) => path.length > start && isBelow(path, folder),
     );
     return [...new Set(below.map((path) => path.slice(start).replace(/\/.*/, '')))].sort();
@@ -185,7 +185,7 @@ export class VirtualFiles {
     if (this.folders.delete(from)) this.folders.add(to);
     else this.get(from);
     // A folder takes along all that is below it.
-    const files = this.paths(from).map((path) => [path, to + path.slice(from.length)] as const);
+    const files = this.filesAt(from).map((path) => [path, to + path.slice(from.length)] as const);
     const [before, after] = [
       files.map(([path]): Named => [path, undefined]),
       files.map(([path, next]): Named => [next, this.get(path)]),
@@ -194,7 +194,7 @@ export class VirtualFiles {
   }
 
   remove(path: string): void {
-    for (const one of this.files.has(path) ? [path] : this.paths(path)) this.name([folderOf(path)], [[one, undefined]]);
+    for (const one of this.filesAt(path)) this.name([folderOf(path)], [[one, undefined]]);
     for (const folder of this.folders) if (isBelow(folder, path)) this.folders.delete(folder);
   }
 
@@ -236,6 +236,11 @@ export class VirtualFiles {
     for (const path of copy.folders) if (isBelow(path, folder)) this.folders.add(path);
     for (const [path, file] of copy.files) if (isBelow(path, folder)) this.set([path, file.copy()]);
     this.renamings = [];
+  }
+
+  /** Like `paths`, but without a scan if the path is that of a file. */
+  private filesAt(path: string): readonly string[] {
+    return this.files.has(path) ? [path] : this.paths(path);
   }
 
   private name(unsynced: readonly string[], changes: readonly Named[]): void {
@@ -318,7 +323,7 @@ function folderOf(path: string): string {
 }
 
 function isBelow(path: string, folder: string): boolean {
-  return folder === '' || path === folder || path.startsWith(`${folder}/`);
+  return folder === '' || path === folder || (path[folder.length] === '/' && path.startsWith(folder));
 }
 
 function fail(code: 'ENOENT' | 'EEXIST', path: string): never {

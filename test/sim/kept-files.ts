@@ -56,8 +56,9 @@ export class KeptFiles {
   }
 
   private countPruned(before: readonly SegmentInfo[], after: readonly SegmentInfo[]): void {
+    const kept = new Set(after.map(({ name }) => name));
     for (const segment of before) {
-      if (after.some(({ name }) => name === segment.name)) continue;
+      if (kept.has(segment.name)) continue;
       const isLeft = after.some(({ after }) => after === segment.after);
       this.paths.take(
         isLeft ? 'a segment written again without what was deleted' : 'a segment dropped as all of it was deleted',
