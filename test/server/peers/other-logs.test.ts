@@ -30,6 +30,7 @@ async function restore(cluster: VirtualCluster, ids: readonly number[], messages
       size: 0,
       since: chat.position,
       owed: [],
+      parts: [],
     };
     cluster.kill(id);
     cluster.wipe(id);
