@@ -23,7 +23,6 @@ import { type EditableRoom, isAbandoned, RoomFacts } from './rooms';
 import { SessionFacts } from './sessions';
 import { type ChatImage, SnapshotReader, SnapshotWalk, TABLES } from './snapshot';
 import { ChatState } from './state';
-import type { Table } from './table';
 import { isOverdue } from './temporary-accounts';
 
 /** How far the clocks of two leaders may normally differ, milliseconds. */
@@ -71,23 +70,18 @@ export class ChatMachine extends ChatState {
   }
 
   private image(): ChatImage {
-    const byName = <Value>(of: (table: Table) => Value) =>
-      Object.fromEntries(TABLES.map((Class) => [Class.format.name, of(this.table(Class))]));
-    return {
-      head: {
-        ...byName((table) => table.head?.()),
-        ...plainFieldsOf(this),
-        epochs: [...this.epochs],
-        ended: [...this.endedTable],
-        unerased: this.unerased.stored,
-      },
-      lists: {
-        ...byName((table) => table.rows()),
-        people: [...this.people.values()],
-        sessions: [...this.sessions.values()],
-        rooms: [...this.roomsByKey.values()],
-      },
+    const head = { epochs: [...this.epochs], ended: [...this.endedTable], unerased: this.unerased.stored };
+    const lists = {
+      people: [...this.people.values()],
+      sessions: [...this.sessions.values()],
+      rooms: [...this.roomsByKey.values()],
     };
+    for (const Class of TABLES) {
+      const table = this.table(Class);
+      if (table.head) (head as Record<string, unknown>)[Class.format.name] = table.head();
+      (lists as Record<string, unknown>)[Class.format.name] = table.rows();
+    }
+    return { head: Object.assign(head, plainFieldsOf(this)), lists };
   }
 
   /** Applies the batch of a round. Invalid commands are refused in the outcomes; nothing is thrown. */

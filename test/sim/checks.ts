@@ -10,6 +10,7 @@ import { ALL_MESSAGE_KINDS } from '../../src/chat/event-kinds';
 import { eventsOf } from '../../src/chat/events';
 import type { PersonKey } from '../../src/chat/ids';
 import { ChatMachine } from '../../src/chat/machine';
+import type { ChatImage } from '../../src/chat/snapshot';
 import { type Ballot, compareBallots, generationOf, NO_BALLOT, showBallot } from '../../src/paxos/ballot';
 import { checkReplica } from '../../src/paxos/invariants';
 import { type Change, senderGeneration } from '../../src/paxos/members';
@@ -32,6 +33,7 @@ import type { Rulings } from './member';
 import { RarePaths } from './rare-paths';
 import { Repeats } from './repeats';
 import { Starts } from './starts';
+import { firstDifference, imageOf } from './states';
 import { Violation } from './trace';
 
 /** A server's core, looked into: nobody but the checks does that. */
@@ -125,8 +127,8 @@ export class Checks {
   private readonly repeats = new Repeats();
   /** What admins did, as the record has it. */
   private ruled = 0;
-  private wholeDigest = '';
-  private wholeAt = -1;
+  /** Cached until the next round is chosen. */
+  private referenceImage: ChatImage | undefined;
   /** The members of each generation. */
   private readonly generations: (readonly number[])[];
   made = 0;
@@ -522,6 +524,7 @@ export class Checks {
     }
     this.chosen.push(Uint8Array.from(value));
     this.chosenIn.push(ballot);
+    this.referenceImage = undefined;
     const batch = value.length > 0 ? decodeBatch(value) : undefined;
     if (batch && 'bad' in batch) throw new Violation('one value', `round ${round} does not decode: ${batch.bad}`);
     this.paths.onChosen(round, batch, this.reference);
@@ -617,19 +620,11 @@ export class Checks {
   private look(server: Watched, { replica, applier, context }: Opened): void {
     checkReplica(replica);
     this.made += 1 + checkBounds(server);
-    if (applier.applied === this.chosen.length && context.chat.fullDigest() !== this.whole) {
-      throw new Violation(
-        'equal states',
-        `the whole state of server ${server.id} is another one at ${applier.applied}`,
-      );
-    }
-  }
-
-  /** Of the state after all rounds. */
-  private get whole(): string {
-    if (this.wholeAt !== this.chosen.length) this.wholeDigest = this.reference.fullDigest();
-    this.wholeAt = this.chosen.length;
-    return this.wholeDigest;
+    if (applier.applied !== this.chosen.length) return;
+    this.referenceImage ??= imageOf(this.reference);
+    const section = firstDifference(this.referenceImage, imageOf(context.chat));
+    if (section === undefined) return;
+    throw new Violation('equal states', `server ${server.id} differs in its ${section} after round ${applier.applied}`);
   }
 
   /** A quorum knows what was chosen: each of them holds it, or forgot it and is told before it votes again. */

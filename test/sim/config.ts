@@ -32,7 +32,8 @@ export function configOf(plan: Plan): ClusterConfig {
     storage: plan.storage,
     keys: '',
     access: { ...OPEN_TO_ALL, firstAdmin: personKey(WARDEN.number) },
-    limits: limits(plan),
+    // V8 gives objects built with spreads new hidden classes, which would deoptimize all code that reads a limit in each run.
+    limits: structuredClone(limits(plan)),
   };
 }
 

@@ -204,7 +204,7 @@ export class VirtualFiles {
     return () => {
       this.renamings = this.renamings.flatMap((one) => {
         const unsynced = one.number <= through ? one.unsynced.filter((each) => each !== folder) : one.unsynced;
-        return unsynced.length === 0 ? [] : [{ ...one, unsynced }];
+        return unsynced.length === 0 ? [] : [{ number: one.number, before: one.before, unsynced }];
       });
     };
   }

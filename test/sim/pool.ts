@@ -8,7 +8,7 @@ import type { RunResult } from './simulation';
 import type { Job, JobResult } from './worker';
 
 const LOADER = path.join(__dirname, 'loader.js');
-/** A run takes a second or less. One that takes this long never ends. Milliseconds. */
+/** A run takes a few seconds. One that takes this long never ends. Milliseconds. */
 const ENDLESS_MS = 120_000;
 
 export interface PoolOptions {

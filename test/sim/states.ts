@@ -1,0 +1,46 @@
+/** Compares the whole states of two chats. That is cheaper than comparing their full digests, for which every row is encoded. */
+import type { ChatMachine } from '../../src/chat/machine';
+import { ChatFacts, type ChatImage, LISTS } from '../../src/chat/snapshot';
+import { type Schema, toRow } from '../../src/lib/schema';
+
+/** A view that is valid until the next round. Unlike `beginSnapshot`, this does not affect which objects the state copies. */
+export function imageOf(state: ChatMachine): ChatImage {
+  return (state as unknown as { image(): ChatImage }).image();
+}
+
+/** The name of the first section in which snapshots of the two states would differ. */
+export function firstDifference(a: ChatImage, b: ChatImage): string | undefined {
+  if (!isEncodedAlike(ChatFacts, a.head, b.head)) return 'head';
+  return LISTS.find(({ name, row }) => {
+    const [left = [], right = []] = [a.lists[name], b.lists[name]];
+    return left.length !== right.length || left.some((item, at) => !isEncodedAlike(row, item, right[at]));
+  })?.name;
+}
+
+/** Values that differ in memory may still have the same encoding, for example if one was restored from a snapshot. */
+function isEncodedAlike(schema: Schema<unknown>, a: unknown, b: unknown): boolean {
+  return isEqual(a, b) || isEqual(toRow(schema, a), toRow(schema, b));
+}
+
+/** Deep equality in which the order of a map or set counts. It ignores `edition`, which only serves copy-on-write. */
+function isEqual(a: unknown, b: unknown): boolean {
+  if (a === b) return true;
+  if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return false;
+  if (Array.isArray(a)) {
+    if (!Array.isArray(b) || a.length !== b.length) return false;
+    for (let at = 0; at < a.length; at += 1) if (a[at] !== b[at] && !isEqual(a[at], b[at])) return false;
+    return true;
+  }
+  if (a instanceof Map || a instanceof Set || a instanceof Uint8Array)
+    return Symbol.iterator in b && isEqual([...a], [...(b as Iterable<unknown>)]);
+  let keys = 0;
+  for (const key in a) {
+    keys += 1;
+    const left = a[key as never];
+    const right = b[key as never];
+    if (left === undefined && !(key in b)) return false;
+    if (left !== right && key !== 'edition' && !isEqual(left, right)) return false;
+  }
+  for (const _ in b) keys -= 1;
+  return keys === 0;
+}
