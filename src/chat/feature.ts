@@ -165,8 +165,6 @@ export interface QueryContext {
   readonly device: PersonKey;
   /** The name of the room or person to query; '' for all. */
   readonly name: string;
-  /** The maximum number of rows, for queries whose result may be truncated. */
-  readonly limit: number;
 }
 
 /** Formats milliseconds since the epoch as a date in the reader's time zone, optionally with the time of day. */
@@ -175,6 +173,12 @@ export type DateOf = (time: number, withClock?: boolean) => string;
 export interface QueryDescription<What extends string, Row extends Fields> {
   readonly what: What;
   readonly row: Row;
+  /** Set for a search or a page, which returns at most this many rows. Any other query returns all of its rows. */
+  readonly maxRows?: number;
+  /** The field of free text that becomes `…` if the rows would not fit in a response otherwise. */
+  readonly abridged?: keyof Row & string;
+  /** What to do if there are too many rows for a response. */
+  readonly advice?: string;
   /** @returns the result rows, or an error message */
   answer(context: QueryContext): readonly ValuesOf<Row>[] | string;
   /** How many items the query scans, if that grows with the cluster. They count against the sender's rate limit. */

@@ -13,7 +13,13 @@ export const MAX_NAME_UNITS = 512;
 export const MAX_KEYS = 2000;
 /** The maximum number of commands in one log entry. */
 export const MAX_GROUP_COMMANDS = 4096;
-/** The maximum number of people in one query result. */
+/** The maximum size of a query result. It must fit in one network message, and in a client's queue at the balancer. */
+export const MAX_RESULT_BYTES = 3 * 1024 * 1024;
+/** How many of the best matches a search for people or rooms returns. */
+export const DIRECTORY_ROWS = 500;
+/** A `welcome` names at most this many conversations with unread messages, the newest ones. */
+export const MAX_WELCOME_CONVERSATIONS = 256;
+/** The number of accounts in one page. */
 export const PEOPLE_ROWS = 1000;
 /** How many people one session may watch for presence changes. */
 export const MAX_WATCHED = 100;

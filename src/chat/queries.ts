@@ -1,4 +1,5 @@
 /** The queries of all features, and their answers. */
+
 import { fromWireName, toWireName } from '../lib/legacy-names';
 import {
   converted,
@@ -13,6 +14,8 @@ import {
 } from '../lib/schema';
 import { type DateOf, type MessageList, numbered, type QueryContext, type QueryDescription } from './feature';
 import { FEATURES } from './features';
+import { MAX_RESULT_BYTES } from './limits';
+import { utf8Length } from './text';
 
 type Described = (typeof FEATURES)[number]['queries'][number];
 export type QueryKind = Described['what'];
@@ -51,14 +54,51 @@ export const QueryResult = converted(
   ({ what, rows }) => ({ type: what, rows }),
 );
 
-/** @returns the result or an error message, and how many items the query scanned in addition to its rows */
+/** Why a query has no result. */
+export interface QueryRefusal {
+  readonly code: 'not-found' | 'too-many-rows';
+  readonly message: string;
+}
+
+/**
+ * Answers a query. Clients count and filter the rows, so a result that is too large is refused, and never truncated.
+ * @returns also how many items the query scanned in addition to the rows that it returns
+ */
 export function answerQuery(
   what: QueryKind,
   context: QueryContext,
-): { readonly answer: QueryResult | string; readonly scanned: number } {
-  const { answer, scans } = QUERIES.get(what) as QueryDescription<QueryKind, Fields>;
-  const rows = answer(context);
-  return { answer: typeof rows === 'string' ? rows : ({ what, rows } as QueryResult), scanned: scans?.(context) ?? 0 };
+): { readonly answer: QueryResult | QueryRefusal; readonly scanned: number } {
+  const { answer, scans, abridged, advice } = QUERIES.get(what) as QueryDescription<QueryKind, Fields>;
+  const all = answer(context);
+  const scanned = scans?.(context) ?? 0;
+  if (typeof all === 'string') return { answer: { code: 'not-found', message: all }, scanned };
+  if (fits(all)) return { answer: { what, rows: all } as QueryResult, scanned };
+  const rows: typeof all | undefined = abridged ? all.map((row) => ({ ...row, [abridged]: row[abridged] && '…' })) : undefined;
+  const message = `the list of ${what} has ${all.length} rows, too many to send${advice ? `; ${advice}` : ''}`;
+  return {
+    answer: rows && fits(rows) ? ({ what, rows } as QueryResult) : { code: 'too-many-rows', message },
+    scanned: scanned + all.length,
+  };
+}
+
+function fits(rows: readonly object[]): boolean {
+  let bytes = 0;
+  return rows.every((row) => {
+    bytes += sizeOf(row);
+    return bytes <= MAX_RESULT_BYTES;
+  });
+}
+
+/** An upper bound on the encoded size. Each value counts at least 3 bytes, which keeps a result within the wire's `MAX_VALUES`. */
+function sizeOf(value: unknown): number {
+  if (typeof value === 'string') return 4 + utf8Length(value);
+  if (typeof value === 'number') return value < 2 ** 32 ? 5 : 9;
+  return Object.values(value ?? {}).reduce((sum: number, part) => sum + sizeOf(part), 3);
+}
+
+/** Whether a search or a page is full, so that further rows may exist. */
+export function mayHaveMore({ what, rows }: QueryResult): boolean {
+  return rows.length === QUERIES.get(what)?.maxRows;
 }
 
 /** Formats a query result as human-readable lines. @param name the room or person that was queried */

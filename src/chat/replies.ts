@@ -112,8 +112,8 @@ export function withReply(
   return { count: Math.min((summary?.count ?? 0) + 1, MAX_COUNTED_REPLIES), nicks, lastTime: time, lastIndex: index };
 }
 
-export function formatReplyCount(count: number): string {
-  return count === 1 ? '1 reply' : `${count}${count < MAX_COUNTED_REPLIES ? '' : '+'} replies`;
+export function formatReplyCount(count: number, max = MAX_COUNTED_REPLIES): string {
+  return count === 1 ? '1 reply' : `${count}${count < max ? '' : '+'} replies`;
 }
 
 /** Max replies in one page of a thread. */

@@ -52,8 +52,8 @@ export const MAX_REMEMBERED_POSTS = 4096;
 export const READ_MARKER_MS = 15_000;
 /** Max read markers per batch. Markers count against the rate limit for posts, so a large batch would delay messages. */
 export const READ_MARKERS_AT_ONCE = 64;
-/** Max rooms whose read markers the client remembers. */
-export const MAX_READ_MARKERS = 256;
+/** Max rooms whose read markers the client remembers: more than the rooms and conversations of a `welcome`. */
+export const MAX_READ_MARKERS = 1024;
 /** Max delay before the session's read progress is saved, in milliseconds. New commands are saved at once, before sending. */
 export const SAVE_MS = 5000;
 

@@ -10,6 +10,7 @@ import { lastPositionOf } from '../chat/events';
 import { levelRows } from '../chat/features/notifications';
 import { listOwnRooms } from '../chat/features/read-markers';
 import type { PersonKey, SessionId } from '../chat/ids';
+import { MAX_WELCOME_CONVERSATIONS } from '../chat/limits';
 import { hasDevice } from '../chat/people';
 import { COMMAND_BYTES } from '../chat/work-budget';
 import { invariant } from '../lib/assert';
@@ -159,7 +160,7 @@ export class Applier {
       logId: chat.logId,
       time: chat.time,
       lastSeq: session.lastSeq,
-      rooms: listOwnRooms(chat, session.person),
+      rooms: listOwnRooms(chat, session.person, MAX_WELCOME_CONVERSATIONS),
       person: chat.people.get(session.person)?.number ?? 0,
     });
   }

@@ -1,7 +1,10 @@
 /** What the dialogs of the page ask. access.test.ts says who gets an answer. */
 
 import type { Command } from '../../src/chat/commands';
+import { DIRECTORY_ROWS, MAX_RESULT_BYTES } from '../../src/chat/limits';
 import { answerQuery } from '../../src/chat/queries';
+import type { Room } from '../../src/chat/rooms';
+import { createClientCodec } from '../../src/protocol/wire/client';
 import { keyFor } from '../people';
 import { runQuery } from './queries';
 import { ALICE, BOB, code, id, World } from './world';
@@ -10,6 +13,54 @@ const CAROL = id(0xc);
 const WEEK_MS = 7 * 24 * 3600 * 1000;
 const invite = (nick: string): Command => ({ type: 'invite-person', nick, code: code(nick) });
 const personOf = ({ state }: World, session: string) => state.personOf(keyFor(session));
+
+const CROWD = DIRECTORY_ROWS + 10;
+/** Alice, who is an admin, Bob, and many people who each have one of everything that can be listed. */
+const crowd = World.withTwo({ people: 9999, sessions: 9999, rooms: 9999 }).governedBy(ALICE);
+for (let at = 1; at <= CROWD; at += 1) {
+  const [who, name] = [id(0x1000 + at), at === CROWD ? 'nna' : `anna${at}`];
+  crowd.open(who, name);
+  crowd.does(
+    who,
+    { type: 'join', room: name },
+    { type: 'direct', nick: 'alice', text: 'hello', kind: 'message' },
+    { type: 'lock', name, claim: '', room: name, text: '', leaseMs: 0, wait: false },
+    { type: 'add-bot', nick: `bot${at}`, room: name, renew: false, code: code(`bot${at}`) },
+    invite(`friend${at}`),
+  );
+}
+
+test.each([
+  ['rooms', 1],
+  ['people', 2],
+  ['conversations', 0],
+  ['unread', 1],
+  ['locks', 0],
+  ['bots', 0],
+  ['invitations', 0],
+] as const)('the list of %s is complete', (what, others) => {
+  expect(runQuery(crowd.state, keyFor(ALICE), what)?.length).toBe(CROWD + others);
+});
+
+test('a list that is too large loses its free texts, and is then refused with its length', () => {
+  const { state } = World.withTwo();
+  const lobby = state.roomsByKey.get('lobby') as Room;
+  const listOf = (length: number) => {
+    for (let at = state.roomsByKey.size; at < length; at += 1) {
+      const name = String(at).padStart(128, 'r');
+      state.addRoom({ ...lobby, key: name, name, topic: 't'.repeat(400) });
+    }
+    const { answer } = answerQuery('rooms', { state, person: keyFor(BOB), device: '', name: '' });
+    if ('code' in answer) return answer;
+    expect(createClientCodec('').encodeMessage({ type: 'answer', id: 1, ...answer }).length).toBeLessThan(
+      MAX_RESULT_BYTES,
+    );
+    return [answer.rows.length, answer.rows.at(-1)];
+  };
+  expect(listOf(5000)).toMatchObject([5000, { topic: 't'.repeat(400) }]);
+  expect(listOf(6000)).toMatchObject([6000, { topic: '…' }]);
+  expect(listOf(22_000)).toEqual({ code: 'too-many-rows', message: expect.stringContaining('has 22000 rows') });
+});
 
 test.each(['directory', 'room-directory'] as const)(
   '%s finds a name, however many others have it in theirs',
@@ -20,18 +71,12 @@ test.each(['directory', 'room-directory'] as const)(
       world.join(id(at + 1), name);
     }
     world.join(BOB, 'hanna');
-    const names = (name: string, limit: number) => {
-      const { answer } = answerQuery(what, {
-        state: world.state,
-        person: personOf(world, ALICE),
-        device: '',
-        name,
-        limit,
-      });
-      return typeof answer === 'string' ? answer : answer.rows.map((row) => (row as { name: string }).name);
-    };
-    expect(names('NNA', 1)).toEqual(['nna']);
-    expect(names('ann', 9)).toEqual(what === 'directory' ? ['anna', 'hanna'] : ['hanna', 'anna']);
+    const names = (name: string) => runQuery(world.state, personOf(world, ALICE), what, name)?.map((row) => row.name);
+    expect(names('ann')).toEqual(what === 'directory' ? ['anna', 'hanna'] : ['hanna', 'anna']);
+    expect(runQuery(crowd.state, keyFor(ALICE), what, 'NNA')).toMatchObject({
+      0: { name: 'nna' },
+      length: DIRECTORY_ROWS,
+    });
   },
 );
 

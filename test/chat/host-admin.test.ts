@@ -42,8 +42,8 @@ test('is in no answer to any query, also after a snapshot', () => {
   for (const state of [first, restored(first)])
     for (const what of QUERIES.keys())
       for (const name of ['', 'server-key', HOST_ADMIN_NICK, HOST_ADMIN]) {
-        const { answer } = answerQuery(what, { state, person: keyFor(ALICE), device: keyFor(ALICE), name, limit: 100 });
-        if (typeof answer !== 'string') expect(JSON.stringify(answer)).not.toContain('server-key');
+        const { answer } = answerQuery(what, { state, person: keyFor(ALICE), device: keyFor(ALICE), name });
+        if ('rows' in answer) expect(JSON.stringify(answer)).not.toContain('server-key');
       }
 });
 

@@ -10,14 +10,14 @@ import type { ChatState } from '../../src/chat/state';
 
 /** @returns undefined: the query was refused */
 export function runQuery<What extends QueryKind>(state: ChatState, person: PersonKey, what: What, name = '') {
-  const { answer } = answerQuery(what, { state, person, device: person, name, limit: 500 });
-  return typeof answer === 'string' ? undefined : (answer.rows as readonly RowOf<What>[]);
+  const { answer } = answerQuery(what, { state, person, device: person, name });
+  return 'code' in answer ? undefined : (answer.rows as readonly RowOf<What>[]);
 }
 
 /** The lines of the answer, without its title. */
 export function formattedQuery(state: ChatState, person: PersonKey, what: QueryKind, name = ''): readonly string[] {
-  const { answer } = answerQuery(what, { state, person, device: person, name, limit: 500 });
-  const lines = typeof answer === 'string' ? [] : formatQueryResult(answer, name, String);
+  const { answer } = answerQuery(what, { state, person, device: person, name });
+  const lines = 'code' in answer ? [] : formatQueryResult(answer, name, String);
   return lines.slice(1).map((line) => line.trim());
 }
 

@@ -73,3 +73,9 @@ test('it needs a message that is kept, in a room in which one may post', () => {
   world.sweep(5);
   expect(verdicts(world.does(ALICE, react('x'), react('x', { index: 2 })))).toEqual(['no-such-message', 'ok']);
 });
+
+test("reactions that are not drawn are counted, and one's own are always drawn", () => {
+  const reactions = Array.from({ length: 30 }, (_, author) => ({ emoji: `e${author}`, by: [{ nick: 'n', author }] }));
+  const badges = badgesFor({ ...messageOf(withMessage()), reactions }, [], 28);
+  expect(badges.slice(23).map(({ label }) => label)).toEqual(['e23 1', 'e28 1', '5 more reactions']);
+});

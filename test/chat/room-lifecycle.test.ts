@@ -66,8 +66,7 @@ describe('a renamed room', () => {
     const world = World.withTwo();
     const { position } = world.state;
     const linked = (at: number) =>
-      answerQuery('rooms', { state: world.state, person: keyFor(BOB), device: '', name: `lobby ${at}`, limit: 9 })
-        .answer;
+      answerQuery('rooms', { state: world.state, person: keyFor(BOB), device: '', name: `lobby ${at}` }).answer;
     world.does(ALICE, rename('lobby', 'hall'));
     expect(world.join(BOB, 'lobby')).toMatchObject({ events: [], outcomes: [{ refusal: undefined }] });
     world.does(ALICE, { type: 'join', room: 'lobby', create: true });

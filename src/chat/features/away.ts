@@ -4,7 +4,7 @@ import { firstOf } from '../../lib/first-of';
 import { count, listOf, text } from '../../lib/schema';
 import { command, feature, listed, query, type Result } from '../feature';
 import { HOST_ADMIN, PersonKey } from '../ids';
-import { MAX_NAME_UNITS } from '../limits';
+import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
 import { fold, matches } from '../names';
 import { type Person, PersonState } from '../people';
 import { refuseMuted } from '../preconditions';
@@ -23,14 +23,15 @@ const setAway = command('away', { text }, ({ application, state, person }, { tex
 /** Lists who is online, in the order of account creation. `name` is an optional glob pattern for nicks, with `*` and `?`. */
 const people = query('people', {
   row: PERSON_ROW,
-  answer: ({ state, name, limit }) => {
+  abridged: 'away',
+  advice: 'give a pattern, such as a*',
+  answer: ({ state, name }) => {
     // Truncate the pattern, because the cost of matching grows with its length.
     const mask = fold(name.slice(0, MAX_NAME_UNITS));
     return [...state.people.values()]
       .filter(
         ({ key, nick }) => key !== HOST_ADMIN && state.isOnline(key) && (name === '' || matches(mask, fold(nick))),
       )
-      .slice(0, limit)
       .map(({ key }) => personRow(state, key));
   },
   scans: ({ state }) => state.people.size,
@@ -76,14 +77,15 @@ const whois = query('whois', {
  */
 const directory = query('directory', {
   row: { ...PERSON_ROW, state: PersonState },
-  answer: ({ state, person: viewer, name, limit }) => {
+  maxRows: DIRECTORY_ROWS,
+  answer: ({ state, person: viewer, name }) => {
     const [part, role] = [fold(name.slice(0, MAX_NAME_UNITS)), state.people.get(viewer)?.role];
     const isListed = (key: PersonKey) =>
       role === 'admin' || (role === 'member' ? state.people.get(key)?.state === 'active' : state.isOnline(key));
     const found = state.nicks.holdersWith(part).filter(({ key }) => isListed(key));
     return firstOf(
       found,
-      limit,
+      DIRECTORY_ROWS,
       (a, b) => Number(b.folded === part) - Number(a.folded === part) || (a.folded < b.folded ? -1 : 1),
     ).map(({ key }) => ({
       ...personRow(state, key),

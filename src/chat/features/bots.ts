@@ -232,12 +232,13 @@ const byAge = (a: Person, b: Person) => a.number - b.number;
 function list<const What extends string>(what: What, role: 'bot' | 'webhook') {
   return query(what, {
     row: BOT_ROW,
+    advice: 'list those of one owner with synod people show',
     answer: (context) => {
-      const { state, person, limit } = context;
+      const { state, person } = context;
       return (state.isAdmin(person) ? [...state.people.values()] : ownedBy(state, person))
         .filter((one) => one.role === role && one.state !== 'removed')
         .sort(byAge)
-        .slice(0, limit)
+
         .map((bot) => botRow(context, bot));
     },
     scans: ({ state, person }) => (state.isAdmin(person) ? state.people.size : 0),
@@ -255,13 +256,13 @@ function list<const What extends string>(what: What, role: 'bot' | 'webhook') {
 const owned = query('owned-bots', {
   row: { ...BOT_ROW, role: oneOf(['bot', 'webhook']), ownBudget: flag },
   answer: (context) => {
-    const { state, person, name, limit } = context;
+    const { state, person, name } = context;
     const owner = name === '' ? state.people.get(person) : findPerson(state, name);
     if (owner?.key !== person && !state.isAdmin(person)) return 'only admins may list the bots of somebody else';
     if (!owner) return noSuchPerson(name).message;
     return ownedBy(state, owner.key)
       .toSorted(byAge)
-      .slice(0, limit)
+
       .map((bot) => ({
         ...botRow(context, bot),
         role: bot.role as 'bot' | 'webhook',

@@ -4,7 +4,6 @@
  * (temporary-accounts.ts).
  */
 
-import { firstOf } from '../../lib/first-of';
 import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { invitationsLeft, OwnBudgets, pathToRoot, refuseTreeShare } from '../budgets';
@@ -70,20 +69,21 @@ const uninvite = command('uninvite', { nick: text }, ({ application, state, pers
 /** Lists the sender's unexpired invitation links for other people, newest first; admins get everybody's. `by`: the creator's nick. */
 const openLinks = query('invitations', {
   row: { name: text, by: text, until: count },
-  answer: ({ state, person, limit }) => {
+  advice: '/people list shows who is invited',
+  answer: ({ state, person }) => {
     const all = state.isAdmin(person)
       ? [...state.people.values()]
       : state.linksOf(person).flatMap((key) => state.people.get(key) ?? []);
     const open = all.filter(
       ({ key, code, codeBy, codeUntil }) => code !== '' && codeBy !== key && codeUntil > state.monotonicTime,
     );
-    return firstOf(open, limit, (a, b) => b.codeUntil - a.codeUntil || b.number - a.number).map(
-      ({ nick, codeBy, codeUntil }) => ({
+    return open
+      .sort((a, b) => b.codeUntil - a.codeUntil || b.number - a.number)
+      .map(({ nick, codeBy, codeUntil }) => ({
         name: nick,
         by: codeBy && state.nickOf(codeBy),
         until: state.time + codeUntil - state.monotonicTime,
-      }),
-    );
+      }));
   },
   scans: ({ state, person }) => (state.isAdmin(person) ? state.people.size : 0),
   format: (rows, _, dateOf) =>

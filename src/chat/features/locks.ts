@@ -481,14 +481,15 @@ const CLAIM_ROW = {
 /** Lists the queue of the named lock. Without a name, lists all locks with a claim in a room that the sender may read; admins get all. */
 const list = query('locks', {
   row: CLAIM_ROW,
-  answer: ({ state, person, name, limit }) => {
+  abridged: 'text',
+  advice: 'name a lock',
+  answer: ({ state, person, name }) => {
     const isSeen = (claim: Claim) =>
       claim.person === person || (claim.room !== '' && mayRead(state, person, claim.room));
     const isListed = ({ claims }: Lock) => state.isAdmin(person) || claims.some(isSeen);
     const all = name === '' ? state.table(Locks).rows().filter(isListed) : [lockNamed(state, name)];
     return all
       .flatMap((one) => one.claims.map((claim) => ({ name: one.name, claim })))
-      .slice(0, name === '' ? limit : MAX_QUEUE)
       .map(({ name, claim }) => ({
         name,
         nick: state.nickOf(claim.person),

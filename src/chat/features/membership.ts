@@ -16,7 +16,7 @@ import {
   type Result,
 } from '../feature';
 import type { PersonKey } from '../ids';
-import { MAX_NAME_UNITS } from '../limits';
+import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
 import { AUDIT_ROOM, badRoom, fold, isConversation, roomLabel, roomName } from '../names';
 import { isBot, type Person } from '../people';
 import {
@@ -35,13 +35,8 @@ import {
 import { listenersOf, type Room } from '../rooms';
 import type { ChatState } from '../state';
 import { forget } from '../temporary-accounts';
-import { refuseNote, utf8Length, withReason } from '../text';
+import { refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
-
-/** The maximum size of a member list. It must fit in one network message, and in a client's queue at the balancer. */
-const MAX_MEMBER_LIST_BYTES = 3 * 1024 * 1024;
-/** What a row of a member list counts in addition to its texts. This also keeps a list within the wire's `MAX_VALUES`. */
-const MEMBER_BYTES = 32;
 
 /**
  * Joins a room. `create`: whether to create the room if it does not exist. If omitted, the room is created unless the name is a
@@ -164,37 +159,29 @@ export function formatPerson(row: PersonRow | MemberRow): string {
   return online ? withReason(who, away) : `${who} (offline)`;
 }
 
-function fitsInResponse(rows: readonly MemberRow[]): boolean {
-  const bytes = rows.reduce((sum, { name, away }) => sum + MEMBER_BYTES + utf8Length(name) + utf8Length(away), 0);
-  return bytes <= MAX_MEMBER_LIST_BYTES;
-}
-
 /** The members of a room, in the order of joining; or the people of a conversation. */
 const names = query('names', {
   row: MEMBER_ROW,
+  abridged: 'away',
+  advice: "/whois shows a person's rooms",
   answer: (context) => {
     const room = readableRoom(context);
     if (!room) return noSuchRoom(context.name);
-    const rows = listenersOf(room)
+    return listenersOf(room)
       .filter((key) => context.state.people.has(key))
       .map((key) => memberRow(context.state, key, room.moderators.includes(key), room.speakers.includes(key)));
-    if (fitsInResponse(rows)) return rows;
-    // Clients count the rows, so no member may be left out.
-    const brief = rows.map((row) => ({ ...row, away: row.away && '…' }));
-    if (fitsInResponse(brief)) return brief;
-    return `${roomLabel(context.name)} has ${rows.length} members, too many to list; /whois shows a person's rooms`;
   },
   scans: (context) => readableRoom(context)?.members.length ?? 0,
   format: (rows, name) => listed(`in ${roomLabel(name)}`, rows, formatPerson),
 });
 
 const ROOM_ROW = { name: text, topic: text, members: count, private: flag };
+const ROOM_LIST = { row: ROOM_ROW, abridged: 'topic', advice: 'search for a room by its name' } as const;
 
 /** Query rows for those of the given rooms that the sender may read. */
-function roomRows({ state, person, limit }: QueryContext, all: readonly Room[]): readonly ValuesOf<typeof ROOM_ROW>[] {
+function roomRows({ state, person }: QueryContext, all: readonly Room[]): readonly ValuesOf<typeof ROOM_ROW>[] {
   return all
     .filter(({ key }) => !isConversation(key) && key !== AUDIT_ROOM && mayRead(state, person, key))
-    .slice(0, limit)
     .map(roomRow);
 }
 
@@ -207,7 +194,7 @@ const formatRoom = (row: ValuesOf<typeof ROOM_ROW>) =>
 const isArchived = ({ options }: Room) => options.includes('archived');
 
 const archived = query('archived', {
-  row: ROOM_ROW,
+  ...ROOM_LIST,
   answer: (context) => roomRows(context, [...context.state.roomsByKey.values()].filter(isArchived)),
   scans: ({ state }) => state.roomsByKey.size,
   format: (rows) => listed('archived rooms', rows, formatRoom),
@@ -227,7 +214,7 @@ function roomNamedAt(state: ChatState, name: string, position: number): Room | u
 
 /** The rooms that are not archived, in the order of creation; or the one with that name; or, for `NAME POSITION`, that of a link. */
 const rooms = query('rooms', {
-  row: ROOM_ROW,
+  ...ROOM_LIST,
   answer: (context) => {
     const { state, name } = context;
     const [, linked, position] = /^(\S+) (\d+)$/.exec(name) ?? [];
@@ -247,13 +234,14 @@ const rooms = query('rooms', {
 /** Lists rooms whose current or former name contains `name`: an exact match first, then by member count, and archived rooms last. */
 const roomDirectory = query('room-directory', {
   row: { ...ROOM_ROW, archived: flag },
-  answer: ({ state, person, name, limit }) => {
+  maxRows: DIRECTORY_ROWS,
+  answer: ({ state, person, name }) => {
     const part = fold(name.slice(0, MAX_NAME_UNITS));
     const named = state.roomNamed(part);
     const rank = (room: Room) => (room === named ? 0 : isArchived(room) ? 2 : 1);
     const found = firstOf(
       state.roomsNamedWith(part).filter(({ key }) => mayRead(state, person, key)),
-      limit,
+      DIRECTORY_ROWS,
       (a, b) => rank(a) - rank(b) || b.members.length - a.members.length || (a.name < b.name ? -1 : 1),
     );
     return found.map((room) => ({ ...roomRow(room), archived: isArchived(room) }));

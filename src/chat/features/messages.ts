@@ -69,13 +69,14 @@ const sendTags = command('tags', { room: text, text }, (request, { room: name, t
   return refuseInRoom(application, person.key, room) ?? request.emit(room, { kind: 'tags', text });
 });
 
-/** The latest conversations of the person, in the order of creation. */
+/** The conversations of the person, in the order of creation. */
 const conversations = query('conversations', {
   row: { name: text, messages: count },
-  answer: ({ state, person, limit }) =>
+  advice: 'the inbox has the unread ones',
+  answer: ({ state, person }) =>
     state
       .conversations(person)
-      .slice(-limit)
+
       .map((room) => ({ name: state.nameFor(person, room), messages: state.roomsByKey.get(room)?.messages ?? 0 })),
   format: (rows) => listed('your conversations', rows, ({ name }) => name),
 });

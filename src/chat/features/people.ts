@@ -278,7 +278,9 @@ const erasePerson = adminCommand(
     if (state.people.has(key)) state.editPerson(key).messages = 0;
     state.unerased.addAuthor(number, state.position);
     for (const table of state.tables) table.onPersonErased?.(number);
-    return `erased ${nick} with ${written}`;
+    const untold = state.isLegacy ? 0 : rooms.size - MAX_NOTIFIED_ROOMS;
+    const warning = `; in ${untold} of their conversations, an open window may show them until it is reloaded`;
+    return `erased ${nick} with ${written}${untold > 0 ? warning : ''}`;
   },
 );
 
@@ -464,6 +466,7 @@ const NOT_ADMIN = 'only admins may see account details';
 /** Lists all accounts sorted by nick, one page at a time, starting after the nick in `name`. */
 const accounts = query('accounts', {
   row: ACCOUNT_ROW,
+  maxRows: PEOPLE_ROWS,
   answer: (context) => {
     if (!maySee(context)) return NOT_ADMIN;
     const [{ state }, after] = [context, fold(context.name)];
@@ -486,9 +489,7 @@ const account = query('account', {
     if (!maySee(context)) return NOT_ADMIN;
     const [{ state, name }, person] = [context, findPerson(context.state, context.name)];
     if (!person) return noSuchPerson(name).message;
-    const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key))
-      .sort()
-      .slice(0, PEOPLE_ROWS);
+    const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key)).sort();
     return [
       { ...accountRow(state, person), formerNicks: person.formerNicks, invited, devices: deviceRows(state, person) },
     ];

@@ -1,4 +1,5 @@
 /** Reactions: an emoji or a short word below a message. */
+import { counted } from '../../lib/format';
 import { count, flag, text, textTo, withDefault } from '../../lib/schema';
 import { command, event, feature, type Happened, type Result } from '../feature';
 import { messageIn, notInRoom, refuseInRoom, roomOrConversation } from '../preconditions';
@@ -8,7 +9,7 @@ import { refuseText } from '../text';
 export const MAX_EMOJI_UNITS = 64;
 /** How many reactions one person may have on one message. At the limit, a new reaction replaces one of their earlier ones. */
 const MAX_OF_PERSON = 8;
-/** How many different reactions are shown below a message. */
+/** How many different reactions are shown below a message. The others are counted. */
 const MAX_SHOWN = 24;
 /** How many of the people who reacted are named in a reaction's tooltip. */
 const MAX_NAMED = 10;
@@ -49,17 +50,21 @@ const reaction = event('reaction', {
   onTarget: ({ reactions: before = [] }: Reacted, { nick, author, emoji, on }): Reacted => ({
     reactions: on ? withReaction(before, emoji, { nick, author }) : without(before, emoji, { nick, author }),
   }),
-  badges: ({ reactions: all = [] }: Reacted, reader) =>
-    all
+  badges: ({ reactions: all = [] }: Reacted, reader) => {
+    const badges = all
       .map((one) => ({ ...one, by: one.by.filter((person) => !reader.ignores(person)) }))
       .filter(({ by }) => by.length > 0)
-      .slice(0, MAX_SHOWN)
       .map(({ emoji, by }) => {
         const isOwn = by.some(({ author }) => author === reader.person);
         const named = by.slice(0, MAX_NAMED).map(({ nick }) => nick);
         const title = `${emoji} ${named.join(', ')}${by.length > MAX_NAMED ? ` and ${by.length - MAX_NAMED} more` : ''}`;
         return { label: `${emoji} ${by.length}`, title, isOwn, command: { type: 'react', emoji, on: !isOwn } };
-      }),
+      });
+    // The reader's own reactions are always shown, so that they can be removed.
+    const shown = badges.filter(({ isOwn }, at) => isOwn || at < MAX_SHOWN);
+    const label = counted(badges.length - shown.length, 'more reaction');
+    return shown.length < badges.length ? [...shown, { label, title: label, isOwn: false }] : shown;
+  },
 });
 
 export const reactions = feature({ commands: [react], events: [reaction] });

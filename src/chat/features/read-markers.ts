@@ -14,9 +14,6 @@ import type { Table, TableFormat } from '../table';
 import { mayRead } from '../visibility';
 import { Pushes } from './push';
 
-/** At most this many conversations with unread messages are listed, the newest ones. */
-const MAX_UNREAD = 256;
-
 /** How far a person has read in one room. */
 export const ReadMarker = record({
   /** The room's key. */
@@ -216,8 +213,8 @@ export interface OwnRoom {
   readonly read: number;
 }
 
-/** The rooms that a person is in, plus their conversations that have unread messages. */
-export function listOwnRooms(state: ChatState, key: PersonKey): readonly OwnRoom[] {
+/** The rooms that a person is in, plus the newest `max` of their conversations that have unread messages. */
+export function listOwnRooms(state: ChatState, key: PersonKey, max = Number.POSITIVE_INFINITY): readonly OwnRoom[] {
   const markers = state.table(ReadMarkers).of(key);
   const read = new Map(markers.map(({ room, index }) => [room, index]));
   const stateOf = (room: string) => {
@@ -229,5 +226,5 @@ export function listOwnRooms(state: ChatState, key: PersonKey): readonly OwnRoom
     .conversations(key)
     .map(stateOf)
     .filter((room) => room.read < room.messages);
-  return [...rooms, ...unread.slice(-MAX_UNREAD)];
+  return [...rooms, ...unread.slice(-max)];
 }

@@ -258,9 +258,14 @@ const followed = query('threads', {
     listed(
       'threads that you follow',
       rows,
-      ({ room, root, unread }) => `${roomLabel(room)}, message ${root}: ${unread} unread`,
+      ({ room, root, unread }) => `${roomLabel(room)}, message ${root}: ${formatUnreadReplies(unread)} unread`,
     ),
 });
+
+/** A thread's number of unread replies, with a `+` if counting stopped there. */
+export function formatUnreadReplies(unread: number): string {
+  return `${unread}${unread < MAX_UNREAD_REPLIES ? '' : '+'}`;
+}
 
 export const threads = feature({
   commands: [since(BUDGETS_VERSION, follow), since(BUDGETS_VERSION, readThread)],

@@ -2,7 +2,6 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Command, needsConfirmation } from '../../chat/commands';
-import { PEOPLE_ROWS } from '../../chat/limits';
 import type { RowOf } from '../../chat/queries';
 import type { AnswerEvent, ErasedEvent } from '../../client/session/events';
 import { linkOf, newCode } from '../../client/session/invitations';
@@ -34,9 +33,9 @@ const ERASE_MS = 120_000;
 export function list(flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'reading', async (user) => {
     const all: RowOf<'accounts'>[] = [];
-    for (let got = PEOPLE_ROWS; got === PEOPLE_ROWS; ) {
-      const { rows } = await sendQuery(user, 'accounts', all.at(-1)?.name ?? '');
-      got = rows.length;
+    for (let isDone = false; !isDone; ) {
+      const { rows, more } = await sendQuery(user, 'accounts', all.at(-1)?.name ?? '');
+      isDone = !more;
       all.push(...rows);
     }
     const rows = all.map(({ name, role, state, online, lastUse, inviter }) => {

@@ -1,7 +1,8 @@
 /** How `--plain` and `--json` read and print lines. */
 
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings';
-import { AUDIT_ROOM, roomLabel } from '../../chat/names';
+import { MAX_WELCOME_CONVERSATIONS } from '../../chat/limits';
+import { AUDIT_ROOM, isConversation, roomLabel } from '../../chat/names';
 import type { Action } from '../commands/actions';
 import { helpLines, parseInput, parseJsonInput } from '../commands/input';
 import type { AnswerEvent, ClientEvent } from '../session/events';
@@ -120,7 +121,12 @@ function linesOf(
     case 'cluster':
       return notices(clusterLines(event));
     case 'welcome':
-      return event.nick === nick ? [] : notices([`your username here is ${sanitizeLine(event.nick)}`]);
+      return notices([
+        ...(event.nick === nick ? [] : [`your username here is ${sanitizeLine(event.nick)}`]),
+        ...(event.rooms.filter(isConversation).length < MAX_WELCOME_CONVERSATIONS
+          ? []
+          : [`you have ${MAX_WELCOME_CONVERSATIONS}+ unread conversations; /inbox lists all`]),
+      ]);
     case 'error': // Printed on standard error.
     case 'erased': // The deletion itself was printed already.
     case 'ack':

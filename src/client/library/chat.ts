@@ -207,8 +207,11 @@ export interface Chat extends AsyncIterable<ChatEvent> {
   /** Your rooms in the order of joining, then your direct conversations, the latest first, each with its unread counts. */
   sidebar(): Promise<readonly SidebarRow[]>;
 
-  /** Queries the current state of the chat: `query('names', 'ops')`, `query('rooms')`, `query('locks')`, … */
-  query<What extends QueryKind>(what: What, name?: string): Promise<readonly RowOf<What>[]>;
+  /**
+   * Queries the current state of the chat: `query('names', 'ops')`, `query('rooms')`, `query('locks')`, …
+   * @returns all rows. Only `directory`, `room-directory` and `accounts` may leave some out, and then set `more`
+   */
+  query<What extends QueryKind>(what: What, name?: string): Promise<readonly RowOf<What>[] & { readonly more?: true }>;
 
   /** Shows you as typing in a room for a few seconds. */
   typing(room: string): void;

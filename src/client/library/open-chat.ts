@@ -223,8 +223,8 @@ class OpenChat implements Chat {
   async query<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[]> {
     checkTexts({ name });
     if (!isQueryKind(what)) throw badOption('what', 'the name of a query');
-    const { rows } = await this.request(() => this.session.sendQuery({ type: 'query', what, name }));
-    return rows as readonly RowOf<What>[];
+    const { rows, more } = await this.request(() => this.session.sendQuery({ type: 'query', what, name }));
+    return Object.assign(rows as readonly RowOf<What>[], more && { more });
   }
 
   typing(room: string): void {

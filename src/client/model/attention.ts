@@ -63,9 +63,21 @@ export function announceLevelChange({ current: before }: ChatModel, model: ChatM
 /** The counts to show in a room list, including followed threads; zero for a muted room. `isCapped`: there may be more. */
 export function countsOf(room: RoomModel): Pick<RoomModel, 'unread' | 'mentions'> & { readonly isCapped: boolean } {
   if (room.level === 'muted' || room.isKicked) return { unread: 0, mentions: 0, isCapped: false };
-  const { replies = 0, replyMentions = 0, otherMentions = 0, capped = false, messages = 0 } = room.counted ?? {};
-  const isCapped = capped && room.unread > 0 && (room.readThrough ?? 0) < messages;
-  return { unread: room.unread + replies, mentions: room.mentions + replyMentions + otherMentions, isCapped };
+  const { replies = 0, replyMentions = 0, otherMentions = 0 } = room.counted ?? {};
+  return {
+    unread: room.unread + replies,
+    mentions: room.mentions + replyMentions + otherMentions,
+    isCapped: isCapped(room),
+  };
+}
+
+/** A room's number of unread messages outside of threads, with a `+` if there may be more. */
+export function formatUnread(room: RoomModel): string {
+  return `${room.unread}${isCapped(room) ? '+' : ''}`;
+}
+
+function isCapped({ counted, unread, readThrough = 0 }: RoomModel): boolean {
+  return counted?.capped === true && unread > 0 && readThrough < counted.messages;
 }
 
 // ---- The inbox ----------------------------------------------------------------------------------------------------

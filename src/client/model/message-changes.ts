@@ -52,7 +52,10 @@ export function changeMessages(before: ChatModel, event: RoomEvent): ChatModel {
   const renamed = () => roomsOf(model).find((one) => conversationOf(one) === conversation);
   const room = findRoom(model, event.room) ?? (conversation === undefined ? undefined : renamed());
   if (!changesText(event)) return room ? replaceRoom(model, room, changeTarget(room, event)) : model;
-  const changed = room ? replaceRoom(model, room, changeTexts(room, event, model)) : model;
+  // The erasure of a person applies everywhere, because only a limited number of their rooms get the event.
+  const changed = changeRooms(model, (one) =>
+    one.key === room?.key || event.event === 'erased' ? changeTexts(one, event, model) : one,
+  );
   const { search, inbox } = changed;
   const isUnchanged = (message: MessageEvent) => changeList([message], event)[0] === message;
   return {

@@ -1,7 +1,6 @@
 /** Executes the user's input: posts a message, queries the servers, or changes the model. Pure. */
 
 import type { Command } from '../../chat/commands';
-import { PEOPLE_ROWS } from '../../chat/limits';
 import { findMentions } from '../../chat/mentions';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
 import type { ReplyFields } from '../../chat/replies';
@@ -139,7 +138,7 @@ export function channelConfirmation(model: ChatModel, action: Action): string {
     findMentions(text, () => undefined).everyone !== 'channel'
   )
     return '';
-  const whom = people === 0 || people >= PEOPLE_ROWS ? 'everybody' : `all ${people} people`;
+  const whom = people === 0 ? 'everybody' : `all ${people} people`;
   return `Notify ${whom} in ${roomLabel(room)}? Send the message again to confirm.`;
 }
 

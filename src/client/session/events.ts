@@ -21,7 +21,7 @@ export interface WelcomeEvent {
   /** The user's numeric ID, which appears as `author` in their events. */
   readonly person: number;
   readonly position: number;
-  /** The rooms that the user is in, and direct conversations with unread messages. */
+  /** The rooms that the user is in, and the newest 256 direct conversations with unread messages. `sidebar` lists all. */
   readonly rooms: readonly string[];
 }
 
@@ -287,8 +287,8 @@ export interface ThreadEvent extends Reply {
 /** The user's inbox: unread direct conversations and threads, and the messages that notified them, excluding muted rooms. */
 export interface InboxEvent extends Reply {
   readonly type: 'inbox';
-  /** Direct conversations with unread messages. */
-  readonly conversations: readonly { readonly room: string; readonly unread: number }[];
+  /** Direct conversations with unread messages. `capped`: counting stopped early, so there may be more. */
+  readonly conversations: readonly { readonly room: string; readonly unread: number; readonly capped?: true }[];
   /** The messages that notified the user, oldest first: the unread ones, and the latest that they have read. */
   readonly messages: readonly (MessageEvent & { readonly unread?: true })[];
   /** Followed threads with unread replies, the most recently active first. */
@@ -321,6 +321,8 @@ export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<QueryResul
   readonly name: string;
   /** For a query that lists messages: the current content of the messages that `rows` refers to. */
   readonly messages?: readonly MessageEvent[];
+  /** Set if a search (`directory`, `room-directory`) or a page (`accounts`) is full, so that further rows may exist. */
+  readonly more?: true;
   /** Set if the server pushed this answer without a query, because the result changed. */
   readonly isNews?: true;
   /** The ID of the query. */

@@ -65,7 +65,7 @@ export class Mentions {
       // Replies are listed with their threads.
       const conversations = rows
         .filter(({ unread, replies, level }) => unread > replies && level !== 'muted')
-        .map(({ room, unread, replies }) => ({ room, unread: unread - replies }));
+        .map(({ room, unread, replies, capped }) => ({ room, unread: unread - replies, ...(capped && { capped }) }));
       this.completeInbox(conversations, { origin: options.origin });
     });
   }

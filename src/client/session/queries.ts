@@ -8,7 +8,7 @@
 
 import { changesTarget } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
-import { QUERIES } from '../../chat/queries';
+import { mayHaveMore, QUERIES } from '../../chat/queries';
 import { MAX_THREAD_MESSAGES } from '../../chat/replies';
 import { type ClientLimits, isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
@@ -328,7 +328,8 @@ export class Queries {
         return { type: 'thread', room: name, root, messages, more, moreAfter };
       }
       case 'answer': {
-        return { type: 'answer', what: answer.what, name, rows: answer.rows } as AnswerEvent;
+        const { what, rows } = answer;
+        return { type: 'answer', what, name, rows, ...(mayHaveMore(answer) && { more: true }) } as AnswerEvent;
       }
       case 'why': {
         const { position, round, time, ballot } = answer.agreement;

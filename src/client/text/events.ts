@@ -3,6 +3,7 @@
 import type { Attachment } from '../../chat/attachments';
 import { formatEvent } from '../../chat/event-kinds';
 import type { OwnSettings } from '../../chat/features/settings';
+import { formatUnreadReplies } from '../../chat/features/threads';
 import { isConversation, roomLabel } from '../../chat/names';
 import { formatQueryResult } from '../../chat/queries';
 import { clipped } from '../../chat/text';
@@ -226,6 +227,10 @@ export function datedLine(message: MessageEvent): string {
   return `${dateOf(message.time)} ${messageLine(message)}`;
 }
 
+export function formatUnreadMessages({ unread, capped }: InboxEvent['conversations'][number]): string {
+  return capped ? `${unread}+ unread messages` : counted(unread, 'unread message');
+}
+
 /** The answer to a query, such as `/names`. */
 export function answerLines(answer: AnswerEvent, ignored: Ignored = []): readonly string[] {
   const formatTime = (time: number, withClock = false) => (withClock ? dateTimeOf(time) : dateOf(time));
@@ -243,10 +248,10 @@ export function settingsLines(answer: AnswerEvent<'own-settings'>, before: OwnSe
 export function inboxLines({ conversations, messages, threads }: InboxEvent, ignored: Ignored): readonly string[] {
   const waiting = conversations.filter(({ room }) => !isIgnored(ignored, { nick: room.slice(1) }));
   const rows = [
-    ...waiting.map(({ room, unread }) => `${sanitizeLine(room)}: ${counted(unread, 'unread message')}`),
+    ...waiting.map((one) => `${sanitizeLine(one.room)}: ${formatUnreadMessages(one)}`),
     ...threads.map(
       ({ root, unread }) =>
-        `${whereOf(root)} ${sanitizeLine(quotation(root.index, root, ignored))}: ${unread} unread in the thread`,
+        `${whereOf(root)} ${sanitizeLine(quotation(root.index, root, ignored))}: ${formatUnreadReplies(unread)} unread in the thread`,
     ),
     ...withoutIgnored(ignored, messages).map(
       (message) =>

@@ -1,6 +1,7 @@
 /** Sends the events of a chat session to one IRC client: first the messages that the client missed, and then live events. */
 
 import type { Command } from '../../chat/commands';
+import { MAX_WELCOME_CONVERSATIONS } from '../../chat/limits';
 import { conversationName, fold, isConversation, isGroup, nicksIn } from '../../chat/names';
 import type { ClientEvent, MessageEvent, RoomEvent, WelcomeEvent } from '../../client/session/events';
 import { answerLines, outageText } from '../../client/text/events';
@@ -30,7 +31,8 @@ export class Delivery {
   /** Joins the client to its user's rooms and conversations, and replays missed messages. */
   async restoreRooms(opened: WelcomeEvent): Promise<void> {
     const { connection } = this;
-    const rooms = new Set([...connection.session.state.roomNames, ...opened.rooms.filter(isConversation)]);
+    const unread = opened.rooms.filter(isConversation);
+    const rooms = new Set([...connection.session.state.roomNames, ...unread]);
     const added = [...rooms].filter((room) => !connection.rooms.has(fold(room)));
     const channels = added.filter((room) => !isTwoPersonConversation(room));
     for (const room of added) this.held.set(room, []);
@@ -39,6 +41,8 @@ export class Delivery {
     for (const room of channels) await showRoom(connection, room);
     if (this.held.size > 0) await this.flushReadMarkers();
     for (const [room, events] of this.held) await this.replay(room, events);
+    if (unread.length >= MAX_WELCOME_CONVERSATIONS && !connection.capabilities.has('draft/chathistory'))
+      connection.notice(`these were your newest ${unread.length} unread conversations; reconnect for any others`);
   }
 
   /** Writes the read markers of all the user's connections to this gateway, so that messages they received are not replayed. */

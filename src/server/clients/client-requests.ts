@@ -497,11 +497,10 @@ export class ClientRequests {
   }
 
   private onQuery(client: AssignedClient, { id, what, name }: RequestOf<'query'>, done: Done): void {
-    const { chat: state, options } = this.context;
+    const state = this.context.chat;
     const device = state.sessions.get(client.session)?.device ?? '';
-    const context = { state, person: client.person, device, name, limit: options.limits.server.pageEvents };
-    const { answer, scanned } = answerQuery(what, context);
-    if (typeof answer === 'string') this.sendError(client, id, 'not-found', answer);
+    const { answer, scanned } = answerQuery(what, { state, person: client.person, device, name });
+    if ('code' in answer) this.sendError(client, id, answer.code, answer.message);
     else this.context.sendTo(client, { type: 'answer', id, ...answer });
     done(JSON.stringify(answer).length + SCAN_BYTES * scanned);
   }

@@ -56,13 +56,7 @@ function BotList({ kind, room }: KindProps) {
       </Form>
     );
   return (
-    <List
-      {...{ title, hint }}
-      {...useRows(`${kind}s`, '', true)}
-      filter={`Find a ${kind}`}
-      cut="Only the oldest are listed. You can find the others under People."
-      first={form}
-    >
+    <List {...{ title, hint }} {...useRows(`${kind}s`, '', true)} filter={`Find a ${kind}`} first={form}>
       {(row) => <BotEntry {...{ kind, room, row }} />}
     </List>
   );

@@ -52,13 +52,7 @@ export function Invite() {
           )}
         </Form>
       </Group>
-      <List
-        title="Pending invitations"
-        {...invitations}
-        empty="No pending invitations."
-        filter="Find an invitation"
-        cut="Only the latest invitations are listed. To find an older one, open the person under People."
-      >
+      <List title="Pending invitations" {...invitations} empty="No pending invitations." filter="Find an invitation">
         {({ name: nick, by, until }) => (
           <Entry
             picture={<Avatar nick={nick} />}

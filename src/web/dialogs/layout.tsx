@@ -14,8 +14,6 @@ import { type Rows, useDialogContext } from './queries';
 const PAGE_ROWS = 50;
 /** A list with at most this many rows gets no filter field. */
 export const FEW_ROWS = 8;
-/** The servers truncate most query results at this many rows. */
-const ANSWER_ROWS = 500;
 
 export function Group({ title, hint, children }: RenderableProps<{ title?: string; hint?: string | false }>) {
   return (
@@ -119,8 +117,6 @@ interface ListProps<Row> extends Rows<Row> {
   readonly filter?: string;
   /** The hint shown if the servers may have truncated the result. */
   readonly cut?: string;
-  /** How many rows the servers returned, if that differs from the length of `rows`. Used to detect truncation. */
-  readonly answered?: number | undefined;
   readonly hint?: string;
   /** Content rendered above the rows. */
   readonly first?: ComponentChildren;
@@ -128,7 +124,7 @@ interface ListProps<Row> extends Rows<Row> {
 }
 
 export function List<Row extends { readonly name: string }>(props: ListProps<Row>) {
-  const { rows, refusal, title, empty, filter, cut, answered = rows?.length ?? 0, hint, first, children: draw } = props;
+  const { rows, refusal, title, empty, filter, cut, isCut, hint, first, children: draw } = props;
   const [typed, setTyped] = useState('');
   const [max, setMax] = useState(PAGE_ROWS);
   const part = fold(normalizeName(typed));
@@ -159,7 +155,7 @@ export function List<Row extends { readonly name: string }>(props: ListProps<Row
           </button>
         )}
       </div>
-      {cut && answered >= ANSWER_ROWS && <p class="hint">{cut}</p>}
+      {isCut && <p class="hint">{cut}</p>}
       {hint && <p class="hint">{hint}</p>}
     </section>
   );

@@ -21,7 +21,7 @@ export function Locks() {
   const [typed, setTyped] = useState('');
   const part = typed.trim().toLowerCase();
   const { rows, refusal } = useRows('locks', '', true);
-  // Also look up the typed lock name directly: the list may be truncated, and has only locks visible in the user's rooms.
+  // Also look up the typed lock name directly: the list may be refused as too long, and has only locks visible in the user's rooms.
   const named = useRows('locks', part || undefined, true).rows;
   const bots = useRows('bots', '').rows ?? [];
   const room = useRoomName() ?? '';
@@ -52,11 +52,9 @@ export function Locks() {
       {(typed !== '' || locks.length > FEW_ROWS) && <Filter label="Find a lock" value={typed} onInput={setTyped} />}
       <List
         title="In use"
-        rows={rows && locks}
+        rows={(rows ?? named) && locks}
         refusal={refusal}
-        answered={rows?.length}
         empty={part === '' ? 'Nobody holds a lock.' : 'Nobody holds a lock with that name.'}
-        cut="There may be more. Type the whole name of a lock to see it."
       >
         {({ name, claims }) => {
           const mayWait = me && !claims.some(({ nick, claim }) => nick === me.name && claim === '');

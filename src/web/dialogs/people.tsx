@@ -38,7 +38,7 @@ interface DirectoryProps {
 
 export function Directory({ beside, keeps = () => true, children }: DirectoryProps) {
   const [typed, setTyped] = useState('');
-  const { rows, refusal } = useRows('directory', normalizeName(typed));
+  const { rows, refusal, isCut } = useRows('directory', normalizeName(typed));
   return (
     <>
       <div class="finder">
@@ -48,7 +48,7 @@ export function Directory({ beside, keeps = () => true, children }: DirectoryPro
       <List
         rows={rows?.filter(keeps)}
         refusal={refusal}
-        answered={rows?.length}
+        isCut={isCut}
         empty={typed === '' ? 'There is nobody else.' : 'Nobody has that username.'}
         cut="There are more people. Type part of a username to find them."
       >

@@ -59,9 +59,11 @@ export function useAnswer<Sent extends Query>(
   return query && answer;
 }
 
-/** The result of a list query. Both fields are undefined while it is loading. */
+/** The result of a list query. All fields are undefined while it is loading. */
 export interface Rows<Row> {
   readonly rows?: readonly Row[] | undefined;
+  /** Whether a search may have more matches than these rows. */
+  readonly isCut?: boolean | undefined;
   readonly refusal?: string | undefined;
 }
 
@@ -76,5 +78,5 @@ export function useRows<Kind extends QueryKind>(
 
 export function rowsOf<Kind extends QueryKind>(answer: AnswerEvent | ErrorEvent | undefined): Rows<RowOf<Kind>> {
   if (answer?.type === 'error') return { refusal: formatRefusalMessage(answer.message) };
-  return { rows: answer?.rows as readonly RowOf<Kind>[] | undefined };
+  return { rows: answer?.rows as readonly RowOf<Kind>[] | undefined, isCut: answer?.more };
 }

@@ -63,7 +63,8 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   }
   const { name } = model.current;
   const unread = rooms.reduce((sum, room) => sum + countsOf(room).unread, 0);
-  const title = `${roomLabel(name) || 'No room'}${unread > 0 ? ` (${unread})` : ''} – Synod`;
+  const plus = rooms.some((room) => countsOf(room).isCapped) ? '+' : '';
+  const title = `${roomLabel(name) || 'No room'}${unread > 0 ? ` (${unread}${plus})` : ''} – Synod`;
   if (document.title !== title) document.title = title;
   const nicks = nicksOf(team, model.nick);
   const isThreadAlone = chat.navigation.panel === 'thread' && screenSize() !== 'wide';

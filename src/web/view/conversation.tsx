@@ -4,6 +4,7 @@
  */
 
 import { Component, createRef, type VNode } from 'preact';
+import { formatUnread } from '../../client/model/attention';
 import { andThen, noEffects, type Updated } from '../../client/model/effects';
 import { fetchGap, scrollTo } from '../../client/model/fetch-messages';
 import { answeredBy } from '../../client/model/message-changes';
@@ -267,7 +268,7 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
         {scrolled && (
           <button type="button" class={unread > 0 ? 'to-end primary' : 'to-end'} onClick={this.toEnd}>
             <Icon name="down" />
-            {unread > 0 && `${unread} unread · `}Jump to latest
+            {unread > 0 && `${formatUnread(room)} unread · `}Jump to latest
           </button>
         )}
       </div>

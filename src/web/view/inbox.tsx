@@ -8,7 +8,7 @@ import { countsOf } from '../../client/model/attention';
 import { markEverythingRead } from '../../client/model/read-markers';
 import { findRoom, roomsOf } from '../../client/model/rooms';
 import type { InboxEvent, MessageEvent } from '../../client/session/events';
-import { counted } from '../../lib/format';
+import { formatUnreadMessages } from '../../client/text/events';
 import type { Chat } from '../chat';
 import { focusRoom } from './focus';
 import { Icon } from './icon';
@@ -58,7 +58,9 @@ export function Inbox({ chat }: { chat: Chat }) {
             <li key={item.room}>
               <button type="button" class="card item" onClick={() => open(item.room)}>
                 <RoomName name={item.room} />
-                <small>{counted(findRoom(model, item.room)?.unread || item.unread, 'unread message')}</small>
+                <small>
+                  {formatUnreadMessages({ ...item, unread: findRoom(model, item.room)?.unread || item.unread })}
+                </small>
               </button>
             </li>
           ))}

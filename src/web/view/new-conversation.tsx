@@ -42,6 +42,9 @@ export function NewConversation({ chat }: { chat: Chat }) {
               />
             </label>
           ))}
+          {found.length > MAX_SHOWN && (
+            <p class="empty">There are more people. Type part of a username to find them.</p>
+          )}
         </div>
         <button type="submit" class="primary" disabled={nicks.length === 0}>
           {nicks.length === 0 ? 'Choose one or more people' : `Message ${nicks.join(', ')}`}

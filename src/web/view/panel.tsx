@@ -1,6 +1,7 @@
 /** The frame of a side panel, and the components that the panels' lists share. */
 
 import type { ComponentChildren } from 'preact';
+import { formatUnreadReplies } from '../../chat/features/threads';
 import { shownNick } from '../../client/model/messages';
 import { findRoom } from '../../client/model/rooms';
 import { openFound } from '../../client/model/search';
@@ -102,7 +103,7 @@ export function MessageCard(props: { chat: Chat; message: ListedMessage; newRepl
           <RoomName name={message.room} isPrivate={room?.isPrivate} />
           {newReplies && (
             <b class="count">
-              {newReplies} new {newReplies === 1 ? 'reply' : 'replies'}
+              {formatUnreadReplies(newReplies)} new {newReplies === 1 ? 'reply' : 'replies'}
             </b>
           )}
           {message.unread && <b class="count notifying">new</b>}

@@ -31,6 +31,18 @@ describe('queries', () => {
     expect([eventsIn(effects, 'error'), eventsIn(effects, 'inbox')]).toMatchObject([[{ code: 'bad-answer' }], []]);
   });
 
+  test.each([
+    ['room-directory', 499, undefined],
+    ['room-directory', 500, true],
+    ['rooms', 500, undefined],
+  ] as const)('%s with %i rows has more: %s', (what, length, more) => {
+    const script = new Script().online().sendQuery({ type: 'query', what, name: '' });
+    const rows = Array(length).fill({ name: 'a', topic: '', members: 1, private: false, archived: false });
+    expect(
+      eventsIn(script.says({ type: 'answer', id: 1, what, rows }).look(), 'answer').map((one) => one.more),
+    ).toEqual([more]);
+  });
+
   test('a query does not wait for posts', () => {
     const script = new Script().online().post('a line');
     expect(requestsIn(names(script).look(), 'query')).toHaveLength(1);

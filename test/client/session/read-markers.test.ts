@@ -139,7 +139,7 @@ test('markers of an earlier process are sent, and emit nothing', () => {
 });
 
 test('the number of markers is limited, and so are those sent at one time', () => {
-  const script = online({ limits: { window: 512, queue: 512, resendMs: 600_000 } });
+  const script = online({ limits: { window: 2048, queue: 2048, resendMs: 600_000 } });
   for (let room = 0; room <= MAX_READ_MARKERS; room += 1) script.session.markRead(`room${room}`, 1);
   const turns = Array(MAX_READ_MARKERS / READ_MARKERS_AT_ONCE).fill(READ_MARKERS_AT_ONCE);
   const said = turns.map(() => readIn(script.pass(READ_MARKER_MS).look()));

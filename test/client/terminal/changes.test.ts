@@ -115,8 +115,10 @@ test('a deletion from this window is confirmed', () => {
   expect(rows(story).at(-1)).toMatch(/-- Message deleted$/);
 });
 
-test('all messages of somebody who is erased go', () => {
-  const story = withMessages().hear(roomEvent({ event: 'erased', person: 1, position: 100, index: 4 } as RoomEvent));
+test.each(['lobby', 'other'])('all messages of somebody who is erased go, if %s gets the event', (room) => {
+  const story = withMessages().hear(
+    roomEvent({ event: 'erased', room, person: 1, position: 100, index: 4 } as RoomEvent),
+  );
   expect(rows(story).slice(-3)).toEqual([
     '09:10        bob: a question',
     '09:10      alice: (deleted)',

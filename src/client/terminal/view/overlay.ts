@@ -1,8 +1,9 @@
 /** Rendering and key handling for the panes that cover the messages: help, cluster, inbox, search results and switcher. Pure. */
 
+import { MAX_UNREAD_REPLIES } from '../../../chat/features/threads';
 import { roomLabel } from '../../../chat/names';
 import { formatReplyCount } from '../../../chat/replies';
-import { counted, formatDuration } from '../../../lib/format';
+import { formatDuration } from '../../../lib/format';
 import { isCommand } from '../../commands/input';
 import { type InboxItem, inboxItems, openItem } from '../../model/attention';
 import { noEffects, sendQuery } from '../../model/effects';
@@ -12,7 +13,7 @@ import { closeThread } from '../../model/thread';
 import type { ClusterEvent, StatusEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
 import { clockOf, clockOrDateOf, dateOf, isSameDay } from '../../text/dates';
-import { botMark, formatFound, foundParts } from '../../text/events';
+import { botMark, formatFound, formatUnreadMessages, foundParts } from '../../text/events';
 import { chordOf, type Key } from '../input/keys';
 import { onSwitcherKey, type Switcher, switcherChoices } from '../input/switcher';
 import { withChat } from '../model-adapter';
@@ -219,8 +220,8 @@ function inboxRows(state: WindowState, chosen: number, width: number): readonly 
 function formatItem(item: InboxItem, { chat }: WindowState): string {
   if ('position' in item) return `${clockOrDateOf(item.time, chat.time)}  ${plainQuotation(item.index, item)}`;
   if ('root' in item)
-    return `${formatReplyCount(item.unread)} to ${plainQuotation(item.root.index, item.root, chat.settings.ignored)}`;
-  return counted(item.unread, 'unread message');
+    return `${formatReplyCount(item.unread, MAX_UNREAD_REPLIES)} to ${plainQuotation(item.root.index, item.root, chat.settings.ignored)}`;
+  return formatUnreadMessages(item);
 }
 
 /** Renders one row for each search result, with its matches highlighted, and the number of results below them. */

@@ -3,9 +3,11 @@
  * as many as the pane can show. Pure.
  */
 
+import { formatUnreadReplies } from '../../../chat/features/threads';
 import { formatReplyCount } from '../../../chat/replies';
 import type { Preferences, ThemeName } from '../../../config/preferences';
 import { counted } from '../../../lib/format';
+import { formatUnread } from '../../model/attention';
 import type { Echo } from '../../model/echoes';
 import { answeredBy } from '../../model/message-changes';
 import {
@@ -151,7 +153,7 @@ function belowRow(room: RoomModel, { below, notices }: Scrolled, width: number):
   const count = room.root ? 0 : drawn + missingBelow(room) + echoes.length - notices.length;
   // The count is 0 if all that is off screen is the rest of a partly visible message. A thread has none: it loads page by page.
   const amount = count > 0 ? `${counted(count, 'message')} below` : 'more below';
-  const text = ` ${amount}${unread > 0 ? `, ${unread} new` : ''}: PgDn, Alt-End `;
+  const text = ` ${amount}${unread > 0 ? `, ${formatUnread(room)} new` : ''}: PgDn, Alt-End `;
   return `${SGR.reverse}${truncate(text, width)}${SGR.reset}`;
 }
 
@@ -366,7 +368,9 @@ function threadRows(room: RoomModel, { index, thread }: MessageEvent, pane: Pane
   const unread = pane.unreadThreads.find(({ root }) => root === index)?.unread;
   const when = clockOrDateOf(thread.lastTime, pane.now);
   const nicks = thread.nicks.filter((nick) => !isIgnored(pane.ignored, { nick })).join(', ');
-  const summary = [unread ? `${count}, ${unread} new` : count, when, nicks].filter(Boolean).join(' · ');
+  const summary = [unread ? `${count}, ${formatUnreadReplies(unread)} new` : count, when, nicks]
+    .filter(Boolean)
+    .join(' · ');
   return row(marginOf(pane, pane.glyphs.thread) + summary, unread ? ACCENT_STYLES[pane.theme] : SGR.dim);
 }
 

@@ -1,7 +1,7 @@
 /** Renders the banner and the status line, which report connection problems and missing messages. Pure. */
 
 import { counted } from '../../../lib/format';
-import { countsOf, formatTyping } from '../../model/attention';
+import { countsOf, formatTyping, formatUnread } from '../../model/attention';
 import type { List } from '../../model/list';
 import { isLoggedEntry, messagesBefore, type RoomEntry } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
@@ -91,7 +91,7 @@ function hintsFor(chat: ChatModel): readonly string[] {
   if (chat.covered || chat.thread) return [];
   return [
     highlighted !== undefined && draft === '' && 'Enter opens thread | Ctrl-K more',
-    unread > 0 && !scrolled && chat.focused && `${unread} unread: Alt-N shows, Alt-End clears`,
+    unread > 0 && !scrolled && chat.focused && `${formatUnread(chat.current)} unread: Alt-N shows, Alt-End clears`,
     roomsOf(chat).some((room) => countsOf(room).mentions > 0) && `F4 inbox | ${HINT}`,
   ].filter((hint) => hint !== false);
 }

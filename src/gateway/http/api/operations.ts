@@ -320,7 +320,7 @@ const SESSION_QUERIES = [
   queryOperation('cluster', 'the state of the servers'),
 ];
 
-const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row, messageList }): Operation => {
+const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row, messageList, maxRows }): Operation => {
   // Every query takes its subject in the parameter `name`. Also accept the `--json` client's alias for it, such as `room`.
   const [subject = 'name'] = Object.keys(JSON_FORMS.find(({ type }) => type === what)?.fields ?? {});
   const names = subject === 'name' ? subject : `${subject} (or name)`;
@@ -329,11 +329,15 @@ const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row, messageList 
     name: what,
     summary: `the query ${what} of the chat; ${names} says what is asked about`,
     fields: { [subject]: optional(text), name: optional(text) },
-    result: objectOf({ rows: listOf(record(row)), ...(messageList && { messages: MESSAGES }) }),
+    result: objectOf({
+      rows: listOf(record(row)),
+      ...(messageList && { messages: MESSAGES }),
+      ...(maxRows && { more: optional(flag) }),
+    }),
     async run(caller, values) {
       const name = String(values[subject] ?? values.name ?? '');
-      const { rows, messages } = orThrow(await caller.session.sendQuery({ type: 'query', what, name }));
-      return { rows, messages };
+      const { rows, messages, more } = orThrow(await caller.session.sendQuery({ type: 'query', what, name }));
+      return { rows, messages, more };
     },
   };
 });

@@ -115,7 +115,7 @@ export const RESULTS = {
     indexed: optional(count),
   } satisfies Describes<events.FoundEvent>,
   inbox: {
-    conversations: listOf(record({ room: text, unread: count })),
+    conversations: listOf(record({ room: text, unread: count, capped: optional(flag) })),
     messages: MESSAGES,
     threads: listOf(record({ room: text, root: record(MESSAGE as Fields), unread: count })),
   } satisfies Describes<events.InboxEvent>,

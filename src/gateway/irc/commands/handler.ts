@@ -1,6 +1,7 @@
 /** Types and helpers for the handlers of IRC commands. */
 
 import { conversationName } from '../../../chat/names';
+import type { QueryKind, RowOf } from '../../../chat/queries';
 import type { ErrorEvent } from '../../../client/session/events';
 import type { Connection } from '../connection';
 import type { Tags } from '../message';
@@ -46,6 +47,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
   'missing-role': ERR.CHANOPRIVSNEEDED,
   muted: ERR.CANNOTSENDTOCHAN,
   'text-too-long': ERR.INPUTTOOLONG,
+  'too-many-rows': ERR.TOOMANYMATCHES,
   'bad-text': ERR.NOTEXTTOSEND,
 };
 
@@ -55,6 +57,19 @@ export type Refusal = Pick<ErrorEvent, 'code' | 'message'>;
 /** Sends a chat error as a numeric reply. @param about the command's targets, as the client wrote them */
 export function refuse(reply: Reply, { code, message }: Refusal, ...about: string[]): void {
   reply.numeric(REFUSALS[code] ?? ERR.UNKNOWNERROR, ...about, message);
+}
+
+/** Queries a list for an IRC command. A failure is reported, so that it does not look like an empty list. */
+export async function queryList<What extends QueryKind>(
+  { session }: Connection,
+  reply: Reply,
+  command: string,
+  what: What,
+  name = '',
+): Promise<readonly RowOf<What>[] | undefined> {
+  const answer = await session.sendQuery({ type: 'query', what, name });
+  if (answer.type === 'answer') return answer.rows as readonly RowOf<What>[];
+  if (answer.code !== 'not-found') refuse(reply, answer, command);
 }
 
 /** Splits a comma-separated list, and drops empty items. */

@@ -17,8 +17,8 @@ import { type Call, type Commands, roomOrNickIn } from './handler';
 export const MAX_MESSAGES = 500;
 /** The number of search results if the client gives no limit. */
 const DEFAULT_FOUND = 100;
-/** The maximum number of conversations that CHATHISTORY TARGETS examines. */
-const MAX_TARGETS = 200;
+/** How many rooms CHATHISTORY TARGETS examines at a time. A session refuses queries if too many are pending. */
+const TARGETS_AT_ONCE = 16;
 
 export const HISTORY_COMMANDS: Commands = {
   CHATHISTORY: {
@@ -200,14 +200,17 @@ async function listTargets(connection: Connection, params: readonly string[], re
   if (one === undefined || other === undefined || limit === 0)
     return reply.fail('CHATHISTORY', 'INVALID_PARAMS', 'TARGETS', 'Invalid timestamp or limit');
   const { session } = connection;
-  const found = await session.query('conversations');
-  const rooms = [...connection.rooms.values(), ...(found ?? []).slice(-MAX_TARGETS).map(({ name }) => name)];
-  const latest = await Promise.all(
-    Array.from(new Set(rooms), async (room) => {
-      const { events } = await readEvents(session, room, { after: 0, limit: 1 });
-      return { target: targetOf(room), time: events.findLast(({ type }) => type === 'message')?.time ?? 0 };
-    }),
-  );
+  const found = await session.sendQuery({ type: 'query', what: 'conversations', name: '' });
+  if (found.type === 'error') return reply.fail('CHATHISTORY', 'MESSAGE_ERROR', 'TARGETS', found.message);
+  const conversations = found.what === 'conversations' ? found.rows.map(({ name }) => name) : [];
+  const rooms = [...new Set([...connection.rooms.values(), ...conversations])];
+  const latestIn = async (room: string) => {
+    const { events } = await readEvents(session, room, { after: 0, limit: 1 });
+    return { target: targetOf(room), time: events.findLast(({ type }) => type === 'message')?.time ?? 0 };
+  };
+  const latest = [];
+  while (rooms.length > 0 && !connection.isGone)
+    latest.push(...(await Promise.all(rooms.splice(0, TARGETS_AT_ONCE).map(latestIn))));
   const lines = latest
     .filter(({ time }) => time > Math.min(one, other) && time < Math.max(one, other))
     .sort((a, b) => a.time - b.time)

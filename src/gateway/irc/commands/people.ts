@@ -10,7 +10,7 @@ import { ERR, RPL } from '../numerics';
 import { targetOf } from '../relay';
 import type { Reply } from '../reply';
 import { plain } from '../text';
-import { type Call, type Commands, listOf, refuse, roomIn } from './handler';
+import { type Call, type Commands, listOf, queryList, refuse, roomIn, targetsIn } from './handler';
 import { prefixOf } from './rooms';
 
 /** How many nicks one command may name. */
@@ -37,11 +37,10 @@ export const PEOPLE_COMMANDS: Commands = {
 // ---- WHO ----------------------------------------------------------------------------------------------------------
 
 async function who(connection: Connection, { params: [mask = '*', requested = ''], reply }: Call): Promise<void> {
-  const { session } = connection;
   const room = roomIn(mask);
   const found = await (room === undefined
-    ? session.query('people', mask === '*' ? '' : mask)
-    : session.query('names', room));
+    ? queryList(connection, reply, 'WHO', 'people', mask === '*' ? '' : mask)
+    : queryList(connection, reply, 'WHO', 'names', room));
   const [, fields, token = '0'] = /^%([a-z]+)(?:,(\d{1,3}))?$/i.exec(requested) ?? [];
   for (const row of found ?? []) {
     connection.cache.setAnonymous(whoOf(row), row.anonymous);
@@ -79,7 +78,7 @@ function whoFields(connection: Connection, row: PersonRow | MemberRow, room: str
 // ---- One person ---------------------------------------------------------------------------------------------------
 
 async function whois(connection: Connection, { params, reply }: Call): Promise<void> {
-  for (const nick of listOf(params.at(-1)).slice(0, MAX_NICKS)) {
+  for (const nick of targetsIn(reply, params.at(-1) ?? '', MAX_NICKS)) {
     const [found] = (await connection.session.query('whois', nick)) ?? [];
     if (found) sendWhois(connection, found, reply);
     else reply.numeric(ERR.NOSUCHNICK, nick, 'Nobody has this nick');
@@ -173,7 +172,7 @@ async function findOnline(connection: Connection, nick: string) {
 
 async function userHost(connection: Connection, { params, reply }: Call): Promise<void> {
   const found: string[] = [];
-  for (const nick of params.slice(0, MAX_NICKS)) {
+  for (const nick of targetsIn(reply, params.join(), MAX_NICKS)) {
     const state = await findOnline(connection, nick);
     if (state) found.push(connection.cache.sourceOf(state).replace('!', state.isAway ? '=-' : '=+'));
   }

@@ -19,7 +19,7 @@ import { ERR, RPL } from '../numerics';
 import { MODES, targetOf } from '../relay';
 import type { Reply } from '../reply';
 import { plain } from '../text';
-import { type Call, type Commands, listOf, type Refusal, refuse, roomIn, targetsIn } from './handler';
+import { type Call, type Commands, listOf, queryList, type Refusal, refuse, roomIn, targetsIn } from './handler';
 import { sendReadMarker } from './history';
 
 /** How many rooms one command may name. */
@@ -51,7 +51,10 @@ export const ROOM_COMMANDS: Commands = {
 
 /** Sends a room's topic, member list and read marker, as after a JOIN. */
 export async function showRoom(connection: Connection, room: string, reply = connection.unlabeled): Promise<void> {
-  const [found, rows] = await Promise.all([connection.session.query('rooms', room), fetchMembers(connection, room)]);
+  const [found, rows] = await Promise.all([
+    connection.session.query('rooms', room),
+    fetchMembers(connection, room, reply),
+  ]);
   const target = targetOf(room);
   const text = found?.[0]?.topic ?? '';
   if (text !== '') sendTopic(connection, target, text, reply);
@@ -61,8 +64,9 @@ export async function showRoom(connection: Connection, room: string, reply = con
 }
 
 /** Queries the members of a room, and stores them in the cache that all connections share. */
-async function fetchMembers({ session, cache }: Connection, room: string): Promise<readonly MemberRow[]> {
-  const rows = await session.query('names', room);
+async function fetchMembers(connection: Connection, room: string, reply: Reply): Promise<readonly MemberRow[]> {
+  const { cache } = connection;
+  const rows = await queryList(connection, reply, 'NAMES', 'names', room);
   // Do not cache the members of a direct conversation: a name such as `@bob` means a different conversation for each user.
   if (!rows || isConversation(room)) return rows ?? [];
   const nicks = rows.map(({ name }) => name);
@@ -153,14 +157,19 @@ async function part(connection: Connection, { params: [targets = '', text = ''],
 }
 
 async function names(connection: Connection, { params: [targets = ''], reply }: Call): Promise<void> {
-  const { session } = connection;
-  const all = targets === '' ? await session.query('rooms') : undefined;
+  const all = targets === '' ? await queryList(connection, reply, 'NAMES', 'rooms') : undefined;
   const listed = all ? all.slice(0, MAX_LISTED).map(({ name }) => `#${name}`) : targetsIn(reply, targets, MAX_ROOMS);
   for (const target of listed) {
     const room = roomIn(target);
-    const members = room && (await session.query('names', room));
+    const members = room && (await queryList(connection, reply, 'NAMES', 'names', room));
     if (members) sendNames(connection, target, members, reply);
   }
+  if (all && all.length > MAX_LISTED)
+    reply.numeric(
+      ERR.TOOMANYMATCHES,
+      'NAMES',
+      `Only ${MAX_LISTED} of ${all.length} rooms are shown; use LIST, or name a room`,
+    );
   reply.numeric(RPL.ENDOFNAMES, targets || '*', 'End of /NAMES');
 }
 
@@ -180,7 +189,7 @@ async function topic(connection: Connection, { params, reply }: Call): Promise<v
 }
 
 async function list(connection: Connection, { params: [wanted = ''], reply }: Call): Promise<void> {
-  const found = await connection.session.query('rooms');
+  const found = await queryList(connection, reply, 'LIST', 'rooms');
   const filters = listOf(wanted);
   for (const { name, topic: text, members: count } of found ?? []) {
     const fits = filters.length === 0 || filters.some((filter) => isListed(filter, fold(`#${name}`), count));

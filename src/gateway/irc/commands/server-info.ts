@@ -6,7 +6,7 @@ import { hexOf, toDate } from '../../../lib/format';
 import { whoOf } from '../cache';
 import type { Connection } from '../connection';
 import { ERR, RPL } from '../numerics';
-import type { Call, Commands } from './handler';
+import { type Call, type Commands, queryList } from './handler';
 import { MAX_MESSAGES } from './history';
 import { MAX_TARGETS } from './messages';
 import { MAX_ROOMS } from './rooms';
@@ -104,8 +104,10 @@ function showMotd({ server }: Connection, { reply }: Pick<Call, 'reply'>): void 
 }
 
 async function countUsers(connection: Connection, { reply }: Call): Promise<void> {
-  const { session, gateway, cache } = connection;
-  const [rows = [], rooms = []] = await Promise.all([session.query('people'), session.query('rooms')]);
+  const { gateway, cache } = connection;
+  const rows = await queryList(connection, reply, 'LUSERS', 'people');
+  const rooms = await queryList(connection, reply, 'LUSERS', 'rooms');
+  if (!rows || !rooms) return;
   const total = rows.length;
   const max = Math.max(cache.maxUsers, total);
   cache.maxUsers = max;
