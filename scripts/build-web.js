@@ -59,7 +59,7 @@ function rulesIn(node) {
   if (ts.isClassDeclaration(node) && node.members.some(({ name }) => name?.text === 'format')) return [node.members];
   const name = ts.isCallExpression(node) && node.expression.text;
   if (name === 'command' || name === 'adminCommand') return [node.arguments[2]];
-  if (name === 'query') return [node.arguments[1].properties.find(({ name }) => name.text === 'answer').initializer];
+  if (name === 'query') return [node.arguments[1].properties.find(({ name }) => name?.text === 'answer').initializer];
   const found = [];
   node.forEachChild((child) => void found.push(...rulesIn(child)));
   return found;

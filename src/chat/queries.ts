@@ -73,7 +73,9 @@ export function answerQuery(
   const scanned = scans?.(context) ?? 0;
   if (typeof all === 'string') return { answer: { code: 'not-found', message: all }, scanned };
   if (fits(all)) return { answer: { what, rows: all } as QueryResult, scanned };
-  const rows: typeof all | undefined = abridged ? all.map((row) => ({ ...row, [abridged]: row[abridged] && '…' })) : undefined;
+  const rows: typeof all | undefined = abridged
+    ? all.map((row) => ({ ...row, [abridged]: row[abridged] && '…' }))
+    : undefined;
   const message = `the list of ${what} has ${all.length} rows, too many to send${advice ? `; ${advice}` : ''}`;
   return {
     answer: rows && fits(rows) ? ({ what, rows } as QueryResult) : { code: 'too-many-rows', message },

@@ -118,3 +118,11 @@ export function formatReplyCount(count: number, max = MAX_COUNTED_REPLIES): stri
 
 /** Max replies in one page of a thread. */
 export const MAX_THREAD_MESSAGES = 200;
+
+/** Unread replies are counted up to this number in each thread. */
+export const MAX_UNREAD_REPLIES = 1000;
+
+/** A thread's number of unread replies, with a `+` if counting stopped there. */
+export function formatUnreadReplies(unread: number): string {
+  return `${unread}${unread < MAX_UNREAD_REPLIES ? '' : '+'}`;
+}

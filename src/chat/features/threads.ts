@@ -11,6 +11,7 @@ import { roomLabel } from '../names';
 import { levelOf } from '../notification-levels';
 import { isBot, type Person } from '../people';
 import { noSuchMessage, notInRoom, roomOrConversation } from '../preconditions';
+import { formatUnreadReplies, MAX_UNREAD_REPLIES } from '../replies';
 import type { Mark } from '../retention';
 import { maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
@@ -21,8 +22,6 @@ import { Settings } from './settings';
 
 /** How many threads are remembered for one person. Beyond that, an eighth of them is dropped, read ones first. */
 export const MAX_THREADS_OF_ONE = 256;
-/** Unread replies are counted up to this number in each thread. */
-export const MAX_UNREAD_REPLIES = 1000;
 const DAY_MS = 24 * 3600 * 1000;
 /** A thread leaves the state when it has been quiet for this long, or for `UNREAD_QUIET_MS` if it has unread replies. */
 export const QUIET_MS = 90 * DAY_MS;
@@ -261,11 +260,6 @@ const followed = query('threads', {
       ({ room, root, unread }) => `${roomLabel(room)}, message ${root}: ${formatUnreadReplies(unread)} unread`,
     ),
 });
-
-/** A thread's number of unread replies, with a `+` if counting stopped there. */
-export function formatUnreadReplies(unread: number): string {
-  return `${unread}${unread < MAX_UNREAD_REPLIES ? '' : '+'}`;
-}
 
 export const threads = feature({
   commands: [since(BUDGETS_VERSION, follow), since(BUDGETS_VERSION, readThread)],

@@ -3,9 +3,9 @@
 import type { Attachment } from '../../chat/attachments';
 import { formatEvent } from '../../chat/event-kinds';
 import type { OwnSettings } from '../../chat/features/settings';
-import { formatUnreadReplies } from '../../chat/features/threads';
 import { isConversation, roomLabel } from '../../chat/names';
 import { formatQueryResult } from '../../chat/queries';
+import { formatUnreadReplies } from '../../chat/replies';
 import { clipped } from '../../chat/text';
 import { counted, formatBytes } from '../../lib/format';
 import type {

@@ -415,3 +415,11 @@ test('/clear marks everything as read', () => {
       .some(({ type }) => type === 'query');
   expect([queriesMessages('M-1'), queriesMessages('pageup')]).toEqual([false, true]);
 });
+
+test('the inbox says where counting has stopped', () => {
+  const story = Story.online({ columns: 80, rows: 14 }).press('f4');
+  const conversations = [{ room: '@bob', unread: 999, capped: true }] as const;
+  const threads = [{ room: 'lobby', root: message({ index: 1 }), unread: 1000 }];
+  story.hear({ type: 'inbox', conversations, messages: [], threads });
+  expect(rows(story).join()).toMatch(/999\+ unread messages.*1000\+ replies/);
+});

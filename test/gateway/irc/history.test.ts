@@ -1,4 +1,5 @@
 /** Which messages each kind of CHATHISTORY selects. */
+import { ChatSession } from '../../../src/client/session/chat-session';
 import { runs, withGateway } from '../test-gateway';
 
 test('a range is named by ids or by times, and its limit counts from its first end', () =>
@@ -38,4 +39,22 @@ test('TARGETS lists a group conversation once', () =>
     await ann.does(...enter('ann'), `JOIN ${group}`, `PRIVMSG ${group} :hello`);
     const lines = await ann.does('CHATHISTORY TARGETS timestamp=2000-01-01 timestamp=2200-01-01 9');
     expect(lines.filter((line) => line.includes(group))).toHaveLength(1);
+  }));
+
+test('TARGETS examines more conversations than a session may have queries, and a refused list is reported', () =>
+  withGateway(async (gateway, enter) => {
+    for (const nick of ['bob', 'cy']) await gateway.client().does(...enter(nick));
+    const ann = gateway.client();
+    await ann.does(...enter('ann'), `PRIVMSG bob${runs},cy${runs} :hello`);
+    const nicks = [`bob${runs}`, ...Array.from({ length: 260 }, (_, at) => `gone${at}`), `cy${runs}`];
+    const rows = nicks.map((nick) => ({ name: `@${nick}`, messages: 1 }));
+    const query = jest.spyOn(ChatSession.prototype, 'sendQuery');
+    query.mockResolvedValueOnce({ type: 'answer', what: 'conversations', name: '', rows });
+    const lines = await ann.does('CHATHISTORY TARGETS timestamp=2000-01-01 timestamp=2200-01-01 9');
+    expect(lines.filter((line) => /TARGETS (bob|cy)/.test(line))).toHaveLength(2);
+    for (const command of ['LIST', 'NAMES', 'WHO', 'LUSERS']) {
+      query.mockResolvedValueOnce({ type: 'error', code: 'too-many-rows', message: 'too many' });
+      expect((await ann.does(command))[0]).toContain(` 416 ann${runs} ${command} :too many`);
+    }
+    query.mockRestore();
   }));

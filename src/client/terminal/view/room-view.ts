@@ -3,8 +3,7 @@
  * as many as the pane can show. Pure.
  */
 
-import { formatUnreadReplies } from '../../../chat/features/threads';
-import { formatReplyCount } from '../../../chat/replies';
+import { formatReplyCount, formatUnreadReplies } from '../../../chat/replies';
 import type { Preferences, ThemeName } from '../../../config/preferences';
 import { counted } from '../../../lib/format';
 import { formatUnread } from '../../model/attention';
