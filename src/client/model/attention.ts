@@ -94,7 +94,7 @@ export function onInbox(model: ChatModel, { conversations, messages: found, thre
     return unread && isReadWithRoom && one.index <= (room?.readThrough ?? 0) ? message : one;
   });
   const waiting = conversations
-    .map(({ room, unread }) => ({ room, unread: findRoom(model, room)?.unread ?? unread }))
+    .map((one) => ({ ...one, unread: findRoom(model, one.room)?.unread ?? one.unread }))
     .filter(({ unread }) => unread > 0);
   // A thread that an ignored person began is listed by its replies instead.
   const shown = threads.filter(({ root }) => !isIgnored(model.settings.ignored, root));
