@@ -168,7 +168,9 @@ export class NewChat {
     }
     for (const person of state.people.keys()) {
       for (const { room } of state.memberships(person)) {
-        state.table(ReadMarkers).advance(person, { room, index: state.editRoom(room).messages });
+        const index = state.editRoom(room).messages;
+        // A new state still follows the rules of 0.2.0, under which `advance` would drop all but 256 markers of a person.
+        if (index > 0) state.table(ReadMarkers).set(person, { room, index });
       }
     }
     return state;

@@ -1,6 +1,8 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import fc from 'fast-check';
+import { restored } from '../../chat/world';
+import { runQuery } from '../../chat/queries';
 import { withBackup } from '../../../src/backup/folder';
 import { Catalogue, JSON_LINES } from '../../../src/backup/import/catalogue';
 import { linesOf, Sorter } from '../../../src/backup/import/files';
@@ -377,4 +379,12 @@ test('a line may be longer than what is read at once, but not endless', () => {
   writeFileSync(file, lines.join('\n'));
   expect([...linesOf(file)]).toEqual(lines);
   expect(() => [...linesOf(file, 1000)]).toThrow('has a line of more than 1000 bytes');
+});
+
+test('imported messages count as read, however many conversations somebody has', async () => {
+  const message = { type: 'message', nick: 'ann', time: '2020-01-01T00:00:00Z', text: 'x' };
+  const messages = Array.from({ length: 260 }, (_, at) => ({ ...message, room: ['ann', `p${at}`] }));
+  const { chat } = await imported({ all: jsonl({ type: 'synod', version: 1 }, ...messages, { type: 'end' }) }, 'ann');
+  const ann = chat.personNamed('ann')?.key ?? '';
+  expect([chat.conversations(ann).length, runQuery(restored(chat), ann, 'unread')]).toEqual([260, []]);
 });
