@@ -1,5 +1,6 @@
 /** Measures one build, with that build's own data format, servers and client. Runs as a child of main.ts, and sends it each figure. */
 import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, renameSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChatSession } from '../../src/client/session/chat-session';
@@ -12,14 +13,15 @@ import type { BenchCluster } from '../lib/cluster';
 import { endWith, progress } from '../lib/command';
 import { quantile } from '../lib/figures';
 import { cpuMsOf, isBusy, residentMbOf, sizeMbOf, writtenBytesOf } from '../lib/usage';
-import { generate, LOBBY, MB, PAGE, QUIET_ROOM, RARE_WORD, type Size, say, THREAD_ROOM } from './generate';
+import { DEAD_ROOM, generate, LOBBY, MB, PAGE, QUIET_ROOM, RARE_WORD, type Size, say, THREAD_ROOM } from './generate';
 
-export type Settings = Size & { readonly uploadMb: number };
+export type Settings = Size & { readonly uploadMb: number; readonly data?: string | undefined };
 export type Figure = readonly [name: string, value: number];
 
 /** The room of everything that is posted during the measurement. */
 const LIVE_ROOM = 'live';
 const MENTIONS = 20;
+const SIDEBAR_VERSION = 18;
 const QUERY_TURNS = 21;
 const POST_EVERY_MS = 10;
 const USUAL_MS = 3000;
@@ -40,8 +42,14 @@ endWith(run());
 async function run(): Promise<void> {
   cluster = await build.BenchCluster.create({ servers: 3, storage: 'disk' });
   try {
-    const folder = path.join(cluster.folder, 'generated');
-    await generate(await Filling.begin(build, cluster.config, folder), settings, cluster.firstKey);
+    const { data = cluster.folder, messages, people, rooms, filesMb } = settings;
+    const folder = path.resolve(data, `generated-${messages}-${people}-${rooms}-${filesMb}`);
+    if (!existsSync(folder)) {
+      const unfinished = path.join(cluster.folder, 'generating');
+      mkdirSync(data, { recursive: true });
+      await generate(await Filling.begin(build, cluster.config, unfinished), settings, cluster.firstKey);
+      renameSync(unfinished, folder);
+    }
     // The folder has a snapshot already, so `fill` only gives its files to the servers.
     await build.fill(cluster.config, { folder, messages: 0, size: 0, rooms: 0, progress });
     await Promise.race([measure(), cluster.broken]);
@@ -96,22 +104,26 @@ async function measureQueries(reader: ChatSession): Promise<void> {
     ['search in all rooms', 1, { type: 'search', room: '', text: RARE_WORD, before: 0, limit: 20 }],
     ['opening a busy room', PAGE, { type: 'history', room: LOBBY, before: 0, limit: PAGE }],
     ['opening a quiet room', PAGE, { type: 'history', room: QUIET_ROOM, before: 0, limit: PAGE }],
+    ['opening a long dead room', PAGE, { type: 'history', room: DEAD_ROOM, before: 0, limit: PAGE }],
     ['opening a thread', PAGE, { type: 'thread', room: THREAD_ROOM, index: 1 }],
     ['opening the inbox', MENTIONS, { type: 'inbox' }],
+    ['opening the sidebar', 1, { type: 'sidebar', room: '' }],
   ] as const satisfies readonly (readonly [string, number, Query])[];
   for (const [name, expected, query] of queries) {
+    if (query.type === 'sidebar' && build.PROTOCOL_VERSION < SIDEBAR_VERSION) continue;
     const times: number[] = [];
     while (times.length < QUERY_TURNS) {
       const ms = await timeOf(async () => {
         const answer = await done(reader.sendQuery(query));
         if (answer.type === 'found' && answer.indexed !== undefined) throw new Error('the search index is incomplete');
-        if (answer.messages.length < expected)
-          throw new Error(`${name} gave ${answer.messages.length} of ${expected} messages`);
+        const { length } = answer.type === 'sidebar' ? answer.rows : answer.messages;
+        if (length < expected) throw new Error(`${name} gave ${length} of ${expected} results`);
       });
       times.push(ms);
       // Without a pause, the rate limit on reading would be measured.
       await sleep(2 * ms + 30);
     }
+    report(`${name}: first ms`, times[0] as number);
     report(`${name}: p50 ms`, quantile(Float64Array.from(times).sort(), 0.5));
   }
 }

@@ -23,6 +23,7 @@ import { Settings } from '../../src/chat/features/settings';
 import type { SessionId } from '../../src/chat/ids';
 import { ChatMachine } from '../../src/chat/machine';
 import { ANONYMOUS_MS } from '../../src/chat/people';
+import { unpackMarks } from '../../src/chat/retention';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { resolveTexts } from '../../src/server/clients/resolve';
 import { keyFor, NOTHING_SEEN } from '../people';
@@ -353,7 +354,7 @@ export function everything(state: ChatMachine) {
       outcomes: [...session.outcomes],
       droppedThrough: session.outcomes.droppedThrough,
     })),
-    rooms: [...roomsByKey.values()].map((room) => ({ ...room, edition: 0 })),
+    rooms: [...roomsByKey.values()].map((room) => ({ ...room, edition: 0, marks: unpackMarks(room.marks) })),
     markers: state.table(ReadMarkers).rows(),
     locks: state.table(Locks).rows(),
     usedKeys: state.table(UsedKeys).rows(),
