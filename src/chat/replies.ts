@@ -112,9 +112,17 @@ export function withReply(
   return { count: Math.min((summary?.count ?? 0) + 1, MAX_COUNTED_REPLIES), nicks, lastTime: time, lastIndex: index };
 }
 
-export function formatReplyCount(count: number): string {
-  return count === 1 ? '1 reply' : `${count}${count < MAX_COUNTED_REPLIES ? '' : '+'} replies`;
+export function formatReplyCount(count: number, max = MAX_COUNTED_REPLIES): string {
+  return count === 1 ? '1 reply' : `${count}${count < max ? '' : '+'} replies`;
 }
 
 /** Max replies in one page of a thread. */
 export const MAX_THREAD_MESSAGES = 200;
+
+/** Unread replies are counted up to this number in each thread. */
+export const MAX_UNREAD_REPLIES = 1000;
+
+/** A thread's number of unread replies, with a `+` if counting stopped there. */
+export function formatUnreadReplies(unread: number): string {
+  return `${unread}${unread < MAX_UNREAD_REPLIES ? '' : '+'}`;
+}

@@ -12,8 +12,8 @@ import { nickName, roomName, skeletonOf } from '../../../src/chat/names';
 import { refuseText } from '../../../src/chat/text';
 import { mayRead } from '../../../src/chat/visibility';
 import { translateRecord } from '../../../src/lib/legacy-names';
-import { listInvited } from '../../chat/queries';
-import { ALICE, BOB, code, id, say, verdicts, World } from '../../chat/world';
+import { listInvited, runQuery } from '../../chat/queries';
+import { ALICE, BOB, code, id, restored, say, verdicts, World } from '../../chat/world';
 import { keyFor } from '../../people';
 import { backupOf, exported, newFolder } from '../folders';
 import { imported, jsonl, me, OPTIONS } from './imported';
@@ -377,4 +377,12 @@ test('a line may be longer than what is read at once, but not endless', () => {
   writeFileSync(file, lines.join('\n'));
   expect([...linesOf(file)]).toEqual(lines);
   expect(() => [...linesOf(file, 1000)]).toThrow('has a line of more than 1000 bytes');
+});
+
+test('imported messages count as read, however many conversations somebody has', async () => {
+  const message = { type: 'message', nick: 'ann', time: '2020-01-01T00:00:00Z', text: 'x' };
+  const messages = Array.from({ length: 260 }, (_, at) => ({ ...message, room: ['ann', `p${at}`] }));
+  const { chat } = await imported({ all: jsonl({ type: 'synod', version: 1 }, ...messages, { type: 'end' }) }, 'ann');
+  const ann = chat.personNamed('ann')?.key ?? '';
+  expect([chat.conversations(ann).length, runQuery(restored(chat), ann, 'unread')]).toEqual([260, []]);
 });
