@@ -3,6 +3,7 @@
  * log order, and gets the same state and the same digest.
  */
 
+import { pushTo } from '../lib/multimap';
 import { toRow } from '../lib/schema';
 import { Application } from './application';
 import { applyBatch } from './apply';
@@ -13,7 +14,6 @@ import { Epochs } from './epochs';
 import { Erasure } from './erasure';
 import { ALL_MESSAGE_KINDS, encodeDetails } from './event-kinds';
 import { type Applied, type ChatEvent, type EventRun, Outcome } from './events';
-import type { PersonKey } from './ids';
 import { PresentLimits } from './limits';
 import type { Edited } from './log-state';
 import { withoutWording } from './outcomes';
@@ -23,7 +23,6 @@ import { type EditableRoom, isAbandoned, RoomFacts } from './rooms';
 import { type EditableSession, SessionFacts } from './sessions';
 import { type ChatImage, SnapshotReader, SnapshotWalk, TABLES } from './snapshot';
 import { ChatState } from './state';
-import type { Table } from './table';
 import { isOverdue } from './temporary-accounts';
 
 /** How far the clocks of two leaders may normally differ, milliseconds. */
@@ -74,23 +73,18 @@ export class ChatMachine extends ChatState {
   }
 
   private image(): ChatImage {
-    const byName = <Value>(of: (table: Table) => Value) =>
-      Object.fromEntries(TABLES.map((Class) => [Class.format.name, of(this.table(Class))]));
-    return {
-      head: {
-        ...byName((table) => table.head?.()),
-        ...plainFieldsOf(this),
-        epochs: [...this.epochs],
-        ended: [...this.endedTable],
-        unerased: this.unerased.stored,
-      },
-      lists: {
-        ...byName((table) => table.rows()),
-        people: [...this.people.values()],
-        sessions: [...this.sessions.values()],
-        rooms: [...this.roomsByKey.values()],
-      },
+    const head = { epochs: [...this.epochs], ended: [...this.endedTable], unerased: this.unerased.stored };
+    const lists = {
+      people: [...this.people.values()],
+      sessions: [...this.sessions.values()],
+      rooms: [...this.roomsByKey.values()],
     };
+    for (const Class of TABLES) {
+      const table = this.table(Class);
+      if (table.head) (head as Record<string, unknown>)[Class.format.name] = table.head();
+      (lists as Record<string, unknown>)[Class.format.name] = table.rows();
+    }
+    return { head: Object.assign(head, plainFieldsOf(this)), lists };
   }
 
   /** Applies the batch of a round. Invalid commands are refused in the outcomes; nothing is thrown. */
@@ -178,17 +172,15 @@ function plainFieldsOf(source: ChatMachine | ChatImage['head']) {
 
 /** Sets the members of each room, in the order of joining. */
 function restoreMembers(people: readonly Person[], rooms: ReadonlyMap<string, EditableRoom>): void {
-  const byRoom = new Map<string, (PersonKey | number)[]>();
-  for (const person of people)
-    for (const [room, from] of person.rooms)
-      if (!byRoom.get(room)?.push(person.key, from)) byRoom.set(room, [person.key, from]);
-  for (const [room, pairs] of byRoom) {
-    const joins = [];
-    for (let at = 0; at < pairs.length; at += 2)
-      joins.push({ key: pairs[at] as PersonKey, from: pairs[at + 1] as number });
+  const byRoom = new Map<string, Person[]>();
+  for (const person of people) for (const room of person.rooms.keys()) pushTo(byRoom, room, person);
+  for (const [room, members] of byRoom) {
+    // Sorting indexes avoids an object for each membership, which would raise the peak memory of a start.
+    const joins = members.map((person) => person.rooms.get(room) as number);
+    const order = joins.map((_, at) => at).sort((a, b) => (joins[a] as number) - (joins[b] as number));
     // The references in a snapshot with parts are not checked, and a broken one must not keep all servers from starting.
     const found = rooms.get(room);
-    if (found) found.members = joins.sort((a, b) => a.from - b.from).map(({ key }) => key);
+    if (found) found.members = order.map((at) => (members[at] as Person).key);
   }
 }
 
