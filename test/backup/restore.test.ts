@@ -3,6 +3,7 @@ import path from 'node:path';
 import { withBackup } from '../../src/backup/folder';
 import { restoreServer } from '../../src/backup/restore';
 import { Locks } from '../../src/chat/features/locks';
+import { type Marks, unpackMarks } from '../../src/chat/retention';
 import { restore as restoreCommand } from '../../src/cli/data/backup';
 import { init } from '../../src/cli/run/init';
 import { examine } from '../../src/store/data-folder/examine';
@@ -47,7 +48,8 @@ test('a restored folder is intact, has the people and rooms, and nothing of the 
   // The devices were last used when their sessions ended, and the messages of these count for their people.
   for (const who of [ALICE, BOB]) world.does(who, { type: 'close' });
   for (const list of ['people', 'roomsByKey'] as const) {
-    const facts = (all: Iterable<object> = []) => [...all].map((one) => ({ ...one, edition: 0 }));
+    const facts = (all: Iterable<{ key: string; marks?: Marks }> = []) =>
+      [...all].map((one) => ({ ...one, edition: 0, marks: unpackMarks(one.marks ?? []) }));
     expect(facts(snapshot?.chat[list].values())).toEqual(facts(world.state[list].values()));
   }
 });

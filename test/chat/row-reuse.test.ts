@@ -17,11 +17,14 @@ const REFERENCES = 8;
 const commands = fc
   .tuple(fc.integer({ min: 1, max: 4 }), fc.boolean(), fc.constantFrom('ann', 'bob'))
   .chain(([index, on, nick]) => {
-    const reply: Command = { type: 'say', room, text: `@${nick}`, kind: 'message', target: 1, inRoom: on };
-    const edit: Command = { type: 'edit', room, index, text: `@${nick} @robot` };
+    const reply: Command = { type: 'say', room, text: `@${nick} @channel`, kind: 'message', target: 1, inRoom: on };
+    const edit: Command = { type: 'edit', room, index, text: on ? '@ann @bob' : 'text' };
     return fc.constantFrom<readonly Command[]>(
       [reply],
-      [reply, { type: 'follow', room, index: 1, on }],
+      [
+        { ...reply, text: 'text' },
+        { type: 'follow', room, index: 1, on },
+      ],
       [edit],
       [{ type: 'delete', room, index: index + 1 }],
       [{ type: 'read-thread', room, root: 1, index }],

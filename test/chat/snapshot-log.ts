@@ -298,7 +298,10 @@ function nextOf(
     const found = { room: state.resolveRoom(person?.key ?? '', room) ?? '', index, position: 1 };
     return { ...found, author: person?.number ?? 0, isText: true, isDeleted: false };
   });
-  const resolved = resolveTexts(state, person?.key ?? '', group);
+  const edited = { position: 1, root: 0, threadOnly: false, everyone: undefined, named: [], reply: [] } as const;
+  const resolved = resolveTexts(state, person?.key ?? '', group).map((one) =>
+    one.post.isEdit ? { ...one, edited } : one,
+  );
   if (resolved.length > 0) return { type: 'resolved', group, messages, erasedAt: state.lastErasure.round, resolved };
   return messages.length > 0 ? { type: 'checked', group, messages, erasedAt: state.lastErasure.round } : group;
 }
