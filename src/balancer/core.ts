@@ -207,6 +207,10 @@ export class Balancer {
     else if (server && frame.type === 'leaving') {
       this.serverLifecycle.onGone(server, frame.differs ? 'differs' : 'leaving', nowMs);
     } else if (server && frame.type === 'unassign') this.onUnassign(server, frame.assignment);
+    else if (server && frame.type === 'refund') {
+      const client = this.clients.ofAssignment(frame.assignment);
+      if (client?.server === server.id) this.frameLimiter.refund(client.peer, frame.bytes, nowMs);
+    }
     return this.out.take();
   }
 

@@ -178,6 +178,11 @@ export class FrameLimiter {
     return 'tell';
   }
 
+  /** Gives back what so many bytes of payload were charged. The frames that carried them still count. */
+  refund(peer: PeerKey, payloadBytes: number, nowMs: number): void {
+    this.limitedPeer(peer, nowMs).frames.giveBack(Math.floor(payloadBytes / this.limits.frameBytes));
+  }
+
   private limitedPeer(peer: PeerKey, nowMs: number): LimitedPeer {
     if (nowMs - this.sinceMs >= this.fillsInMs) {
       // If two refill periods have passed, all token buckets are full again, so those in `fresh` can be dropped too.

@@ -83,8 +83,6 @@ export interface ServerContext {
   readonly view: () => ReplicaView;
   /** Whether this server refuses new Paxos rounds for now, because too much history is waiting to be written to its disk. */
   readonly isOverloaded: () => boolean;
-  /** Whether this server holds back its clients' posts until its disk catches up. */
-  readonly isFarBehind: () => boolean;
   /** This server's free disk space in bytes, if known. */
   readonly freeBytes: () => number | undefined;
   readonly state: () => ServerStatus['state'];

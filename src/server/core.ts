@@ -22,7 +22,7 @@ import type { Change } from '../paxos/members';
 import { Replica } from '../paxos/replica';
 import { changeIn, encodeBatch, encodeEntry } from '../protocol/wire/batch';
 import type { ClientRequest } from '../protocol/wire/client';
-import type { Assignment, ToServerFrame } from '../protocol/wire/frames';
+import { type Assignment, OLDEST_VERSION, type ToServerFrame } from '../protocol/wire/frames';
 import type { MemberReport, MessageOfServer, ServerStatus } from '../protocol/wire/peer';
 import type { StoredServer } from '../store/data-folder/load';
 import { historyOf, type Snapshot } from '../store/data-folder/snapshot-file';
@@ -164,7 +164,6 @@ export class ServerCore {
       propose: (commands) => this.propose(commands),
       view: () => this.replica.view(),
       isOverloaded: () => this.checkpoints.isOverloaded,
-      isFarBehind: () => this.checkpoints.isFarBehind,
       freeBytes: () => this.uploads.freeOn(options.id),
       state: () => ownState(this.replica.view(), this.restoring.permille, this.housekeeping.serving()),
       differing: () => [...new Set([...this.divergence.differing, ...this.logs.forked])].sort((a, b) => a - b),
@@ -173,7 +172,7 @@ export class ServerCore {
     };
     this.checkpoints = new Checkpoints(this.context, stored.snapshot);
     this.indexer = new Indexer(this.context, () => this.housekeeping.serving());
-    this.uploads = new Uploads(this.context);
+    this.uploads = new Uploads(this.context, this.checkpoints);
     this.eraser = new Eraser(this.context, this.checkpoints, this.indexer, stored);
     this.presence = new PresenceUpdates(this.context);
     const pushes = new PushRequests(this.context);
@@ -323,10 +322,11 @@ export class ServerCore {
     return this.take();
   }
 
-  /** A routing frame from a balancer, other than `data`. */
-  onBalancer(frame: ToServerFrame, balancer = 0): readonly ServerEffect[] {
+  /** A routing frame from a balancer, other than `data`. @param version with a `beat`, the balancer's newest protocol version */
+  onBalancer(frame: ToServerFrame, balancer = 0, version = OLDEST_VERSION): readonly ServerEffect[] {
     switch (frame.type) {
       case 'beat':
+        this.uploads.refunding[balancer] = version > OLDEST_VERSION;
         this.balancers.onBeat(balancer, frame.instance, this.nowMs());
         break;
       case 'assign':

@@ -415,7 +415,7 @@ class ServerProcess implements RunningServer {
     const frame = route && frames.length === 2 ? decodeToServer(route) : undefined;
     if (!frame || !payload) this.onBadInput(name, 'it cannot be decoded');
     if (!frame || !payload) return [];
-    if (frame.type !== 'data') return this.core.onBalancer(frame, at);
+    if (frame.type !== 'data') return this.core.onBalancer(frame, at, payload[0]);
     const request = this.clientCodec.decodeRequest(payload);
     if ('bad' in request) this.onBadInput('a client', request.bad);
     return this.core.onClient(assignmentOf(at, frame.assignment), request);

@@ -51,6 +51,15 @@ describe('a client that sends too fast', () => {
     expect(passed).toHaveLength(Math.floor((framesAtOnce - 1) / 10));
   });
 
+  test('gets back what its own server refunds', () => {
+    const world = World.open();
+    const client = world.join('alice');
+    answered(world, client, framesAtOnce);
+    for (const id of [1, 2, 3])
+      world.fromServer(world.server(id), { type: 'refund', assignment: client.assignment, bytes: 7 * frameBytes });
+    expect(answered(world, client, 100)).toBe(7);
+  });
+
   test('makes the balancer pause now and then, and others do not', () => {
     const world = World.open();
     const client = world.join('alice');

@@ -83,6 +83,7 @@ export class Client {
       post: (command, id) => this.post(command, id),
       sendQuery: (query, then) => this.queryQuietly(query, then),
       emit: options.onEvent,
+      nowMs: () => machine.clock.monotonicMs(),
       randomBytes: (count) => machine.randomBytes(count),
     });
     this.codec = codecOf(options.cluster);

@@ -282,12 +282,14 @@ export class Queries {
     return entry;
   }
 
-  /** Sends queries whose preceding commands have finished, up to `maxInFlight`. Cluster status queries are always sent. */
+  /** Sends queries whose preceding commands have finished, up to `maxInFlight`. Status queries and chunks do not count. */
   private sendNext(): void {
     let sent = 0;
     for (const entry of this.pending.values()) {
-      if (entry.query.type !== 'cluster') {
-        if (sent === this.maxInFlight || entry.after > this.settledThrough) continue;
+      const { type } = entry.query;
+      if (type !== 'cluster' && entry.after > this.settledThrough) continue;
+      if (type !== 'cluster' && type !== 'chunk') {
+        if (sent === this.maxInFlight) continue;
         sent += 1;
       }
       if (!entry.isSent) entry.isSent = this.session.send(entry.query);

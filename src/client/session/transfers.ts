@@ -36,6 +36,8 @@ export interface TransferClient {
   post(command: Command, id: string): void;
   sendQuery(query: QuietQuery, then: (answer: QueryReply | ErrorEvent) => void): void;
   emit(event: ClientEvent): void;
+  /** The time on a monotonic clock. */
+  nowMs(): number;
   randomBytes(count: number): Uint8Array;
 }
 
@@ -48,8 +50,13 @@ interface Upload {
   isPosted: boolean;
 }
 
-/** Max chunks in flight. Kept low to leave room for the session's other queries. */
-const WINDOW = 3;
+/**
+ * Max chunks in flight. The window is wide only while a chunk is acknowledged within `QUICK_MS`, because on a slow connection
+ * the session's posts and pings wait behind the chunks.
+ */
+const NARROW_WINDOW = 3;
+const WIDE_WINDOW = 8;
+const QUICK_MS = 250;
 const ID_PREFIX = 'transfer ';
 
 /** The error with which a transfer fails. */
@@ -160,24 +167,29 @@ export class Transfers {
     const { chunkBytes, previewBytes } = await send(0, new Uint8Array(0));
     const fileChunks = Math.ceil(file.bytes / chunkBytes);
     const all = fileChunks + (previewBytes > 0 ? 1 : 0);
-    const open: { readonly bytes: Uint8Array; answer: ReturnType<typeof send> }[] = [];
+    let window = NARROW_WINDOW;
+    const open: { readonly bytes: Uint8Array; readonly sentMs: number; answer: ReturnType<typeof send> }[] = [];
     for (let stored = 0; stored < all && !upload.isCancelled; ) {
-      for (let at = stored + open.length; open.length < WINDOW && at < all; at += 1) {
+      for (let at = stored + open.length; open.length < window && at < all; at += 1) {
         const bytes =
           at === fileChunks ? (file.preview as Uint8Array) : await readPart(file, at * chunkBytes, chunkBytes);
-        open.push({ bytes, answer: send(at + 1, bytes) });
+        open.push({ bytes, sentMs: this.client.nowMs(), answer: send(at + 1, bytes) });
       }
       const [first] = open as [(typeof open)[number]];
       let { chunks } = await first.answer;
-      // The reply does not count this chunk as stored, perhaps because an earlier chunk was still pending. Resend it and recheck.
-      if (chunks <= stored) ({ chunks } = await send(stored + 1, first.bytes));
+      // The reply does not count this chunk as stored, perhaps because an earlier one was lost. The later ones were then refused too.
+      if (chunks <= stored) {
+        await Promise.all(open.map(({ answer }) => answer));
+        for (const [at, one] of open.entries()) one.answer = send(stored + at + 1, one.bytes);
+        ({ chunks } = await first.answer);
+      }
+      window = this.client.nowMs() - first.sentMs < QUICK_MS ? WIDE_WINDOW : NARROW_WINDOW;
       if (chunks < stored)
         throw new TransferError(
           'no-such-file',
           'the cluster was restored from an older copy during the upload; send the file again',
         );
-      if (chunks === stored) first.answer = send(stored + 1, first.bytes);
-      else {
+      if (chunks > stored) {
         open.shift();
         stored += 1;
         if (!upload.isCancelled) this.emitProgress(upload, Math.min(file.bytes, stored * chunkBytes));

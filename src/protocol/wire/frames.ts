@@ -169,6 +169,8 @@ export const FromServer = union(
   typed('unassign', { assignment: Assignment }),
   /** Asks the balancer to move this server's clients: it is shutting down, or its history differs from the majority's. */
   typed('leaving', { differs: flag }),
+  /** The server has taken so many bytes of file chunks from this client. It paces those itself, so they leave the rate limit. */
+  typed('refund', { assignment: Assignment, bytes: count }),
 );
 
 /** From a server to the balancer. */
@@ -193,7 +195,8 @@ export const REFUSAL_TEXTS: Readonly<Record<RefuseReason, string>> = {
 export const ToServer = union(
   /**
    * The balancer's heartbeat. `instance` changes when the balancer restarts or the server registers again. A change tells the
-   * server that its earlier client assignments are no longer valid.
+   * server that its earlier client assignments are no longer valid. Since version 18, the payload is one byte: the balancer's
+   * newest protocol version.
    */
   typed('beat', { instance: Instance, connected: count, needed: count }),
   typed('assign', { assignment: Assignment }),

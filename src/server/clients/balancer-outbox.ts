@@ -21,9 +21,9 @@ export class BalancerOutbox {
   }
 
   toBalancer(frame: ServerFrame, named: number | undefined): void {
-    const isUnassign = frame.type === 'unassign';
-    const only = isUnassign ? balancerOf(frame.assignment) : named;
-    const route = encodeServer(isUnassign ? { ...frame, assignment: onWire(frame.assignment) } : frame);
+    const isOfClient = 'assignment' in frame;
+    const only = isOfClient ? balancerOf(frame.assignment) : named;
+    const route = encodeServer(isOfClient ? { ...frame, assignment: onWire(frame.assignment) } : frame);
     for (const at of this.balancers.keys()) {
       if (only === undefined || only === at) pushTo(this.queued, at, [route, NO_PAYLOAD]);
     }

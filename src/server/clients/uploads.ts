@@ -1,7 +1,7 @@
 /**
- * Proposes the chunks of uploaded files to the log (ADR 39). Posts have priority: this server has one chunk in flight at a time
- * and queues the rest. While people post, each invitation tree (or person without one) may upload two maximum-size files at full
- * speed, and then `SUSTAINED_BYTES_PER_SEC`. A lost chunk is not acknowledged, so its client resends it.
+ * Proposes the chunks of uploaded files to the log (ADR 39). Posts have priority: this server has one small batch of chunks in
+ * flight and queues the rest, so uploads slow down as the cluster gets busy. Invitation trees (or people without one) take turns.
+ * A lost chunk is not acknowledged, so its client resends it.
  */
 import { isExempt } from '../../chat/budgets';
 import { lengthOfChunk, NO_UPLOAD, uploadOf } from '../../chat/features/uploads';
@@ -9,7 +9,8 @@ import { formatBytes } from '../../lib/format';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
 import type { ServerContext } from '../context';
-import type { AssignedClient } from './assigned';
+import type { Checkpoints } from '../disk/checkpoints';
+import { type AssignedClient, balancerOf } from './assigned';
 import { type Payer, payerFor, TREE_RATE_FACTOR, TreeRate } from './invitation-tree-rate';
 
 type ChunkRequest = Extract<ClientRequest, { readonly type: 'chunk' }>;
@@ -20,32 +21,56 @@ interface Waiting {
   readonly entry: Uint8Array;
   readonly payer: Payer;
   readonly untilMs: number;
-  readonly done: (bytes: number) => void;
+  /** Lets the session's next chunk in; undefined if it did not have to wait for this one. */
+  readonly release: (() => void) | undefined;
 }
 
+/** Consecutive chunks of one client's file, which are proposed together. */
+interface Flight {
+  readonly chunks: readonly Waiting[];
+  readonly last: Waiting;
+  readonly sinceMs: number;
+}
+
+/** The most chunks in flight. More would save rounds, but delay the posts behind them. */
+const FLIGHT_CHUNKS = Number(process.env.FC ?? 3);
+/** Beyond this many queued chunks of one person, further ones wait in the query queue. */
+const QUEUED_CHUNKS = 8;
 /**
- * Each uploaded byte counts as this many against the rate limit. This keeps uploads below the rate at which the balancer
- * drops a client's messages.
+ * Each byte that the balancer does not refund counts as this many against the rate limit of queries. This keeps a client below the
+ * rate at which the balancer drops its frames.
  */
 const BYTE_COST = 4;
 /** For how long a server's report of its free disk space stays valid, milliseconds. */
 const DISK_REPORT_TTL_MS = 10_000;
-/** Rate limit for long uploads. Every server writes each byte twice, so endless full-speed uploads would slow everybody's posts. */
-const SUSTAINED_BYTES_PER_SEC = 1024 * 1024;
+/**
+ * While people post, the chunks of one invitation tree may be in flight for this long in each second, after a burst. Endless
+ * uploads at full speed would delay every post.
+ */
+export const UPLOAD_MS_PER_SEC = 125;
+export const UPLOAD_BURST_MS = 10_000;
 /** Uploads are rate limited only within this time after a post, milliseconds. */
 const AFTER_POST_MS = 1000;
 
+/** Whether a chunk is the one that its client sends right after `before`. */
+function follows(before: Waiting, { client, request }: Pick<Waiting, 'client' | 'request'>): boolean {
+  return client === before.client && request.file === before.request.file && request.index === before.request.index + 1;
+}
+
 export class Uploads {
-  private proposed: Waiting | undefined;
+  private flight: Flight | undefined;
   private waiting: readonly Waiting[] = [];
-  private readonly rate: TreeRate;
+  private readonly rate = new TreeRate(UPLOAD_MS_PER_SEC / TREE_RATE_FACTOR, UPLOAD_BURST_MS / TREE_RATE_FACTOR);
+  /** By the index of a balancer, whether it understands `refund`. That of 0.2.0 does not. */
+  readonly refunding: boolean[] = [];
   /** The post counter's last seen value, and when it last changed. */
   private lastPost = { posts: 0, atMs: Number.NEGATIVE_INFINITY };
   private readonly disks = new Map<number, { readonly freeBytes: number; readonly atMs: number }>();
 
-  constructor(private readonly context: ServerContext) {
-    this.rate = new TreeRate(SUSTAINED_BYTES_PER_SEC / TREE_RATE_FACTOR, context.options.limits.chat.fileBytes);
-  }
+  constructor(
+    private readonly context: ServerContext,
+    private readonly checkpoints: Pick<Checkpoints, 'isBehind'>,
+  ) {}
 
   /** The free disk space of this or another server, in bytes; undefined if there is no recent report. */
   freeOn(server: number): number | undefined {
@@ -61,8 +86,9 @@ export class Uploads {
   onChunk(client: AssignedClient, request: ChunkRequest, done: (bytes: number) => void): void {
     const { index, bytes } = request;
     const [file, answer] = [this.fileOf(client, request), this.answerTo(client, request)];
-    const isNext = file && index === file.chunks + 1 && bytes.length > 0 && bytes.length === lengthOfChunk(file, index);
-    if (!isNext || answer.type === 'error') {
+    const queued = [...(this.flight?.chunks ?? []), ...this.waiting];
+    const isNext = file && index > file.chunks && (index === file.chunks + 1 || queued.some((one) => follows(one, { client, request })));
+    if (!isNext || bytes.length === 0 || bytes.length !== lengthOfChunk(file, index) || answer.type === 'error') {
       this.context.sendTo(client, answer);
       return done(BYTE_COST * bytes.length);
     }
@@ -71,41 +97,63 @@ export class Uploads {
     const { chat } = this.context;
     const { key, root = key } = payerFor(chat, client.person);
     const payer = { key, root: isExempt(chat, client.person) ? undefined : root };
-    this.waiting = [...this.waiting, { client, request, entry, payer, untilMs, done }];
-    this.proposeNext();
+    const release = () => done(this.isRefunded(client) ? 0 : BYTE_COST * bytes.length);
+    const isFull = queued.filter((one) => one.payer.key === key).length >= QUEUED_CHUNKS;
+    this.waiting = [...this.waiting, { client, request, entry, payer, untilMs, release: isFull ? release : undefined }];
+    if (!isFull) release();
   }
 
-  /** Acknowledges the chunk in flight if it is committed, drops chunks that have timed out, and proposes the next one. */
+  /** Ends the flight if it is committed or has timed out, and starts the next one. Call this after every event. */
   settle(): void {
     const { posts } = this.context.counters;
     if (posts !== this.lastPost.posts) this.lastPost = { posts, atMs: this.context.nowMs() };
-    const { proposed } = this;
-    if (proposed && (this.isStored(proposed) || this.context.nowMs() >= proposed.untilMs)) {
-      this.proposed = undefined;
-      this.finish(proposed);
-    }
-    for (let [first] = this.waiting; first && this.context.nowMs() >= first.untilMs; [first] = this.waiting) {
-      this.waiting = this.waiting.slice(1);
-      this.finish(first);
-    }
-    this.proposeNext();
+    if (this.flight && this.isOver(this.flight.last)) this.endFlight(this.flight);
+    if (this.flight || this.waiting.length === 0) return;
+    const over = this.waiting.filter((one) => this.isOver(one));
+    this.waiting = this.waiting.filter((one) => !over.includes(one));
+    for (const chunk of over) this.finish(chunk);
+    if (!this.checkpoints.isBehind) this.startFlight();
   }
 
-  /** Proposes the chunk in flight. Call this again after a leader change, which may have lost the proposal. */
+  /** Proposes the chunks in flight. Call this again after a leader change, which may have lost the proposal. */
   propose(): void {
-    if (this.proposed && !this.context.isFarBehind()) this.context.propose([this.proposed.entry]);
+    if (this.flight && !this.checkpoints.isBehind) this.context.propose(this.flight.chunks.map(({ entry }) => entry));
   }
 
-  private proposeNext(): void {
-    if (this.proposed || this.waiting.length === 0) return;
+  private startFlight(): void {
     const nowMs = this.context.nowMs();
-    const next = this.waiting.find(({ payer }) => this.rate.waitMs(payer, nowMs) === 0);
-    if (!next) return;
-    this.rate.cleanUp(nowMs);
-    if (nowMs - this.lastPost.atMs < AFTER_POST_MS) this.rate.charge(next.payer, next.request.bytes.length, nowMs);
-    this.waiting = this.waiting.filter((one) => one !== next);
-    this.proposed = next;
+    const first = this.waiting.find(
+      ({ client, request, payer }) =>
+        this.rate.waitMs(payer, nowMs) === 0 && this.fileOf(client, request)?.chunks === request.index - 1,
+    );
+    if (!first) return;
+    const chunks = [first];
+    for (const one of this.waiting) if (chunks.length < FLIGHT_CHUNKS && follows(chunks.at(-1) as Waiting, one)) chunks.push(one);
+    this.waiting = this.waiting.filter((one) => !chunks.includes(one));
+    this.flight = { chunks, last: chunks.at(-1) as Waiting, sinceMs: nowMs };
     this.propose();
+  }
+
+  private endFlight({ chunks, last: { client, payer }, sinceMs }: Flight): void {
+    const nowMs = this.context.nowMs();
+    this.flight = undefined;
+    this.rate.cleanUp(nowMs);
+    if (nowMs - this.lastPost.atMs < AFTER_POST_MS) this.rate.charge(payer, nowMs - sinceMs, nowMs);
+    // Other invitation trees go first, then the other people of this one.
+    const rank = ({ payer: { root, key } }: Waiting) => Number(root === payer.root) + Number(key === payer.key);
+    this.waiting = this.waiting.toSorted((a, b) => rank(a) - rank(b));
+    const bytes = chunks.reduce((sum, { request }) => sum + request.bytes.length, 0);
+    const frame = { type: 'refund', assignment: client.assignment, bytes } as const;
+    if (this.isRefunded(client)) this.context.send({ type: 'toBalancer', frame });
+    for (const chunk of chunks) this.finish(chunk);
+  }
+
+  private isRefunded({ assignment }: AssignedClient): boolean {
+    return this.refunding[balancerOf(assignment)] ?? false;
+  }
+
+  private isOver(chunk: Waiting): boolean {
+    return this.isStored(chunk) || this.context.nowMs() >= chunk.untilMs;
   }
 
   /** Whether the chunk is committed. Also true if its upload no longer exists. */
@@ -114,10 +162,10 @@ export class Uploads {
   }
 
   private finish(chunk: Waiting): void {
-    const { client, request, done } = chunk;
+    const { client, request, release } = chunk;
     if (this.isStored(chunk) && this.context.clients.get(client.assignment) === client)
       this.context.sendTo(client, this.answerTo(client, request));
-    done(BYTE_COST * request.bytes.length);
+    release?.();
   }
 
   private fileOf({ person }: AssignedClient, { file }: ChunkRequest) {

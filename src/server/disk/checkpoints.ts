@@ -106,6 +106,11 @@ export class Checkpoints {
     return this.kept.at(-1);
   }
 
+  /** Whether checkpoints lag by half the threshold of `isFarBehind`. Uploads then wait, so that posts do not have to. */
+  get isBehind(): boolean {
+    return this.areTooMany(2 * this.due.filter(({ isFull }) => isFull).length);
+  }
+
   /** Whether checkpoints lag so far behind the log that this server must hold back its clients' posts (backpressure). */
   get isFarBehind(): boolean {
     return this.due.length > KEPT_SNAPSHOTS && this.areTooMany(this.due.filter(({ isFull }) => isFull).length);

@@ -130,13 +130,14 @@ export class KeptFiles {
       const kind = kindOf(this.checked(name));
       const received = this.received.get(name);
       this.received.delete(name);
-      const names = (await this.disk.list(kind)).map((each) => `${kind}/${each}`);
-      const path = [name + PART, name].find((each) => names.includes(each));
-      if (path === undefined) return false;
+      const part = await this.openIfExists(name + PART);
+      const opened = part ?? (await this.openIfExists(name));
+      if (!opened) return false;
+      const path = part ? name + PART : name;
       // A file that already has its final name is durable, unless a concurrent `keep` has just renamed it. Skipping the sync for
       // such files speeds up a restore.
       const isDurable = path === name && this.making.size === 0;
-      const isWhole = await using(await this.disk.open(path, false), async (file) => {
+      const isWhole = await using(opened, async (file) => {
         if ((await file.size()) !== bytes) return false;
         const isKnown = path !== name && received?.bytes === bytes;
         const hash = isKnown ? hashText(received.hash) : await hashOf(file, bytes);
@@ -167,6 +168,10 @@ export class KeptFiles {
   protected async stop(): Promise<void> {
     this.isStopping = true;
     await Promise.allSettled(this.running);
+  }
+
+  private openIfExists(path: string): Promise<DiskFile | undefined> {
+    return this.disk.open(path, false).catch((error) => (errorCode(error) === 'ENOENT' ? undefined : Promise.reject(error)));
   }
 
   private hashRange(name: string, offset: number, range: Uint8Array): void {

@@ -12,6 +12,7 @@ async function outcomeOf(onChunk: (index: number) => number): Promise<ClientEven
         then({ type: 'stored', id: 1, chunks, chunkBytes: 1, previewBytes: 0 });
       },
       emit: (event) => event.type !== 'upload' && resolve(event),
+      nowMs: () => 0,
       randomBytes: (count) => new Uint8Array(count),
     });
     transfers.upload({ room: 'lobby', name: 'file', bytes: 6, read: async () => Uint8Array.of(1) }, 'own');
@@ -31,4 +32,38 @@ test('answers to chunks that overtook an earlier one do not end the upload', asy
 
 test('an upload ends if the servers have fewer chunks than they had', async () => {
   expect(await outcomeOf((index) => (index < 4 ? index : 1))).toMatchObject({ type: 'error', code: 'no-such-file' });
+});
+
+test('after a lost chunk, only those in flight are sent twice', async () => {
+  let chunks = 0;
+  const sent: number[] = [];
+  await outcomeOf((index) => {
+    if (sent.push(index) !== 2 && index === chunks + 1) chunks += 1;
+    return chunks;
+  });
+  expect(sent).toEqual([0, 1, 2, 3, 1, 2, 3, 4, 5, 6]);
+});
+
+test.each([
+  [10, 8],
+  [1000, 3],
+])('if chunks are acknowledged after %d ms, %d are in flight', async (delayMs, window) => {
+  let nowMs = 0;
+  const unanswered: (() => void)[] = [];
+  const transfers: Transfers = new Transfers({
+    post: (_, id) => transfers.take({ type: 'ack', id } as ClientEvent),
+    sendQuery: (query, then) => {
+      const chunks = query.type === 'chunk' ? query.index : 0;
+      unanswered.push(() => then({ type: 'stored', id: 1, chunks, chunkBytes: 1, previewBytes: 0 }));
+    },
+    emit() {},
+    nowMs: () => nowMs,
+    randomBytes: (count) => new Uint8Array(count),
+  });
+  transfers.upload({ room: 'lobby', name: 'file', bytes: 99, read: async () => Uint8Array.of(1) }, 'own');
+  for (; nowMs < 5 * delayMs; nowMs += delayMs) {
+    for (const answer of unanswered.splice(0)) answer();
+    await new Promise(setImmediate);
+  }
+  expect(unanswered).toHaveLength(window);
 });

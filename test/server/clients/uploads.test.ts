@@ -1,13 +1,15 @@
 /** Chunks of files at a server. */
 import { idOfSecret } from '../../../src/chat/attachments';
+import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
+import { UPLOAD_BURST_MS, UPLOAD_MS_PER_SEC } from '../../../src/server/clients/uploads';
 import { LIMITS, ServerHarness, say } from '../harness';
 
 const CHUNK = LIMITS.chat.fileChunkBytes;
 const CONTENT = Buffer.from(Array.from({ length: 2 * CHUNK + 10 }, (_, at) => at % 251));
 const secretOf = (who: number) => String(who).repeat(32);
 
-function uploading(people: readonly number[], chat = LIMITS.chat): ServerHarness {
-  const server = new ServerHarness({}, undefined, undefined, undefined, undefined, chat);
+function uploading(people: readonly number[], chat = LIMITS.chat, limits = {}): ServerHarness {
+  const server = new ServerHarness(limits, undefined, undefined, undefined, undefined, chat);
   for (const who of people) {
     server.enter(who, who, `nick${who}`);
     server.submit(who, who, 2, [
@@ -22,7 +24,7 @@ function send(server: ServerHarness, who: number, index: number): void {
   server.request(who, { type: 'chunk', id: index, file: idOfSecret(secretOf(who)), index, bytes });
 }
 
-test('one chunk is on its way at a time, so a post overtakes those that wait', () => {
+test('the chunks of one file are on their way at a time, so a post overtakes those that wait', () => {
   const server = uploading([1, 2, 3, 4]);
   server.diskWorks = false;
   server.told.length = 0;
@@ -76,34 +78,94 @@ test('a disk that is nearly full refuses a file before its first byte, and takes
   expect(server.acked(1, 1).at(-1)).toMatchObject({ firstSeq: 3 });
 });
 
+/** Person 1 has begun a file of 1,000 chunks, and person 2 another. The disk syncs only in `step`. */
+function longUploads({ chunkBytes = 64, version = PROTOCOL_VERSION, limits = {} } = {}) {
+  const server = uploading([1, 2], { ...LIMITS.chat, fileChunkBytes: chunkBytes, fileBytes: 1000 * CHUNK }, limits);
+  server.core.onBalancer({ type: 'beat', instance: 'b', connected: 1, needed: 1 }, 0, version);
+  for (const who of [1, 2])
+    server.submit(who, who, 3, [{ type: 'upload', secret: secretOf(who + 2), room: '', bytes: 1000 * chunkBytes, previewBytes: 0 }]);
+  server.diskWorks = false;
+  const stored = (who: number) => server.toldTo(who, 'stored').at(-1)?.chunks ?? 0;
+  const sendChunk = (who: number, index: number) =>
+    server.request(who, { type: 'chunk', id: index, file: idOfSecret(secretOf(who + 2)), index, bytes: new Uint8Array(chunkBytes) });
+  let sent = 0;
+  /** Keeps so many chunks of person 1 unanswered. */
+  const fill = (window: number) => {
+    while (sent < stored(1) + window) sendChunk(1, ++sent);
+  };
+  const step = (ms = 20) => {
+    server.pass(ms, ms / 2);
+    server.sync();
+  };
+  const refunded = () =>
+    server.effects.flatMap((one) => (one.type === 'toBalancer' && one.frame.type === 'refund' ? one.frame.bytes / chunkBytes : []));
+  return { server, stored, sendChunk, fill, step, refunded };
+}
+
+test('waiting chunks share a round, people take turns, and only proposed chunks are refunded', () => {
+  const { server, stored, sendChunk, fill, step, refunded } = longUploads();
+  fill(12);
+  for (const index of [1, 1, 2, 9]) sendChunk(2, index);
+  step();
+  step();
+  expect([stored(1), stored(2)]).toEqual([1, 2]);
+  for (let round = 0; round < 5; round += 1) step();
+  expect(refunded()).toEqual([1, 2, 3, 3, 2, 3]);
+  expect([1, 2].map((who) => server.toldTo(who, 'stored').length)).toEqual([12, 4]);
+});
+
+test.each([
+  [PROTOCOL_VERSION, true],
+  [17, false],
+])('behind a balancer of version %d, an upload may exceed the rate limit of frames: %s', (version, isFaster) => {
+  const { stored, fill, step, refunded } = longUploads({ chunkBytes: CHUNK, version });
+  for (let ms = 0; ms < 300; ms += 10) {
+    fill(8);
+    step(10);
+  }
+  const allowed = 0.3 * LIMITS.balancer.framesPerSec * LIMITS.balancer.frameBytes;
+  expect([stored(1) * CHUNK > allowed, refunded().length > 0]).toEqual([isFaster, isFaster]);
+});
+
+test('when the history is written too slowly, uploads wait and posts do not', async () => {
+  const limits = { snapshotBytes: 4 * CHUNK, waitingBytes: 16 * CHUNK };
+  const { server, stored, fill, step } = longUploads({ chunkBytes: CHUNK, limits });
+  for (let round = 0; round < 10; round += 1) {
+    fill(8);
+    step();
+  }
+  server.submit(2, 2, 4, [say('hello')]);
+  step();
+  expect(server.acked(2, 2).at(-1)).toMatchObject({ firstSeq: 4 });
+  const before = stored(1);
+  await server.work();
+  step();
+  expect(stored(1)).toBeGreaterThan(before);
+});
+
 test('while people post, uploads that go on and on are slowed, and those of somebody else are not', () => {
-  const chunks = 40;
-  const server = uploading([1, 2], { ...LIMITS.chat, fileBytes: chunks * CHUNK });
-  const bytes = new Uint8Array(CHUNK);
-  const secrets = [...'abcdef'].map((letter) => letter.repeat(32));
-  server.submit(
-    1,
-    1,
-    3,
-    secrets.map((secret) => ({ type: 'upload', secret, room: '', bytes: chunks * CHUNK, previewBytes: 0 })),
-  );
-  const stored = (who: number) => server.toldTo(who, 'stored').length;
-  let [sent, posts] = [0, 0];
-  /** @returns how many chunks were stored in that time */
+  const { server, stored, sendChunk, fill, step } = longUploads();
+  const roundMs = UPLOAD_MS_PER_SEC;
+  let posts = 0;
+  /** @returns the share of that time in which a chunk was in flight */
   const sendFor = (ms: number, isTalking: boolean) => {
     const before = stored(1);
-    for (let passed = 0; passed < ms; passed += 20) {
-      if (isTalking && passed % 500 === 0) server.submit(2, 2, 3 + posts++, [say('hello')]);
-      const file = idOfSecret(secrets[Math.floor(sent / chunks)] as string);
-      if (sent === stored(1)) server.request(1, { type: 'chunk', id: 1, file, index: 1 + (sent++ % chunks), bytes });
-      server.pass(20);
-      server.effects.length = 0;
+    for (let passed = 0; passed < ms; passed += roundMs) {
+      fill(1);
+      if (isTalking && passed % 500 === 0) server.submit(2, 2, 4 + posts++, [say('hello')]);
+      server.pass(40, 20);
+      server.nowMs += roundMs - 40;
+      server.sync();
+      server.perform(server.core.tick());
     }
-    return stored(1) - before;
+    return ((stored(1) - before) * roundMs) / ms;
   };
-  while (sendFor(1000, true) > 20) expect(sent).toBeLessThan(4 * chunks);
-  expect([sent > 2 * chunks, sendFor(1000, true)]).toEqual([true, 16]);
-  send(server, 2, 1);
-  server.pass(20);
+  expect(sendFor(UPLOAD_BURST_MS, false)).toBe(1);
+  expect(sendFor(UPLOAD_BURST_MS, true)).toBeGreaterThan(0.9);
+  sendFor(4000, true);
+  expect(sendFor(8000, true)).toBeCloseTo(UPLOAD_MS_PER_SEC / 1000, 1);
+  sendChunk(2, 1);
+  step();
+  step();
   expect(stored(2)).toBe(1);
 });
