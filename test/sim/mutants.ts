@@ -292,8 +292,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('restores-without-the-first-segment', {
     path: 'src/server/peers/restoring.ts',
-    from: 'for (const { name } of snapshot.segments) job.missing.add(name);\n        this.fetching.add(snapshot.segments);',
-    to: 'for (const { name } of snapshot.segments.slice(1)) job.missing.add(name);\n        this.fetching.add(snapshot.segments.slice(1));',
+    from: 'const lacking = snapshot.segments.filter(',
+    to: 'const lacking = snapshot.segments.slice(1).filter(',
   }),
   mutant('the-time-goes-back', {
     path: 'src/chat/machine.ts',

@@ -32,8 +32,8 @@ interface Flight {
   readonly sinceMs: number;
 }
 
-/** The most chunks in flight. More would save rounds, but delay the posts behind them. */
-const FLIGHT_CHUNKS = Number(process.env.FC ?? 3);
+/** The most chunks in flight. Three fit in one round by default. More would only delay the posts behind them. */
+const FLIGHT_CHUNKS = 3;
 /** Beyond this many queued chunks of one person, further ones wait in the query queue. */
 const QUEUED_CHUNKS = 8;
 /**

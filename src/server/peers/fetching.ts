@@ -13,6 +13,8 @@ const SILENCE_TIMEOUTS = 6;
 const STALL_TIMEOUTS = 6;
 /** A file can be corrupted in transit, so a peer's copy counts as damaged only after this many hash mismatches. */
 const MAX_WRONG_COPIES = 4;
+/** No chunk is requested while this many wait for the disk, which may be slower than the network. */
+export const MAX_UNWRITTEN_CHUNKS = 16;
 
 /** The download of one file. */
 interface Transfer {
@@ -46,6 +48,7 @@ export class Fetching {
   private wantedBytes = 0;
   private fetchedBytes = 0;
   private refused = 0;
+  private unwritten = 0;
 
   /**
    * @param sources the peers and their backoff state, shared with other requesters
@@ -97,6 +100,7 @@ export class Fetching {
       transfer.offset += bytes.length;
       transfer.progressAtMs = this.context.nowMs();
       transfer.writing += 1;
+      this.unwritten += 1;
       // Request the next chunks while this one is written.
       this.start();
       this.sendRequests();
@@ -104,7 +108,9 @@ export class Fetching {
         () => call('receive', name, offset, bytes),
         () => {
           transfer.writing -= 1;
+          this.unwritten -= 1;
           this.finish(transfer);
+          this.sendRequests();
         },
       );
     }
@@ -208,6 +214,7 @@ export class Fetching {
 
   /** Requests the next chunk of each file whose peer is not in backoff. */
   private sendRequests(): void {
+    if (this.unwritten >= MAX_UNWRITTEN_CHUNKS) return;
     const nowMs = this.context.nowMs();
     for (const transfer of this.transfers) {
       const { file, offset, requestedAtMs, writing, without, wrong, silent } = transfer;

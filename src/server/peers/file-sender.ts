@@ -20,8 +20,9 @@ export class FileSender {
   private reading = false;
   /** No further chunk is read before this time, on the monotonic clock. */
   private freeAtMs = 0;
-  /** The chat's event count when the last chunk was read. Its growth shows whether people are posting. */
+  /** The counts of events and posts when the last chunk was read. Events alone do not show that people post: uploads add them too. */
   private position = 0;
+  private posts = 0;
 
   constructor(
     private readonly context: ServerContext,
@@ -50,8 +51,9 @@ export class FileSender {
     const startedAtMs = this.context.nowMs();
     const newEvents = this.context.chat.position - this.position;
     // Do not throttle under very heavy posting: the peer must receive data faster than it is posted, or it never catches up.
-    const isBusy = newEvents > 0 && newEvents <= restorePauseEvents;
+    const isBusy = this.context.counters.posts > this.posts && newEvents <= restorePauseEvents;
     this.position = this.context.chat.position;
+    this.posts = this.context.counters.posts;
     this.reading = true;
     const length = Math.max(0, Math.min(isBusy ? transferChunkBytes / 2 : transferChunkBytes, file.bytes - offset));
     this.context.files.runOnce(

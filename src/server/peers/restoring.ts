@@ -215,8 +215,10 @@ export class Restoring {
         }
         job.snapshot = snapshot;
         job.missing.clear();
-        for (const { name } of snapshot.segments) job.missing.add(name);
-        this.fetching.add(snapshot.segments);
+        // Most segments came with the previous snapshot. While they were hashed again, this snapshot could become outdated too.
+        const lacking = snapshot.segments.filter(({ name }) => !this.fetched.has(name) || this.damaged.has(name));
+        for (const { name } of lacking) job.missing.add(name);
+        this.fetching.add(lacking);
         if (job.missing.size === 0) this.findSnapshot(job);
       },
     );

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { FetchChunk, FileChunk, FileInfo } from '../../../src/protocol/wire/peer';
 import type { ServerContext, ServerEffect } from '../../../src/server/context';
 import { FileWork } from '../../../src/server/disk/file-work';
-import { Fetching, Sources } from '../../../src/server/peers/fetching';
+import { Fetching, MAX_UNWRITTEN_CHUNKS, Sources } from '../../../src/server/peers/fetching';
 import { executeTask } from '../../../src/store/journal/file-tasks';
 import { LIMITS } from '../harness';
 import { storageOn } from '../storage';
@@ -57,7 +57,9 @@ async function setUp(files: readonly PeerFile[], peers: readonly Peer[]) {
     ({ name }) => fetched.push(name),
     ({ name }, isCertain) => gone.push(isCertain ? name : `${name}?`),
   );
+  const disk = { isStuck: false };
   const perform = async (effect: ServerEffect) => {
+    if (disk.isStuck && effect.type === 'files' && effect.task.call === 'receive') return;
     if (effect.type === 'files') work.onResult(effect.id, await executeTask(effect.task, storage));
     if (effect.type === 'log') logs.push(effect.text);
     if (effect.type !== 'request' || effect.message.type !== 'FetchChunk') return;
@@ -75,7 +77,7 @@ async function setUp(files: readonly PeerFile[], peers: readonly Peer[]) {
     }
   };
   fetching.add(files);
-  return { fetching, storage, fetched, gone, requested, logs, pass };
+  return { fetching, disk, storage, fetched, gone, requested, logs, pass };
 }
 
 const FILES = [1, 2, 3, 4, 5].map((number) => fileOf(number, 950));
@@ -90,6 +92,13 @@ test('several files come at the same time, each from one peer', async () => {
   const givers = NAMES.map((name) => new Set(requested.filter((one) => one.name === name).map(({ to }) => to)).size);
   expect(givers).toEqual([1, 1, 1, 1, 1]);
   expect(new Set(requested.slice(0, 2).map(({ to }) => to)).size).toBe(2);
+});
+
+test('chunks do not pile up in memory while the disk is stuck', async () => {
+  const { disk, requested, pass } = await setUp(FILES, [honest]);
+  disk.isStuck = true;
+  await pass(1000);
+  expect(requested).toHaveLength(MAX_UNWRITTEN_CHUNKS);
 });
 
 test.each([

@@ -18,6 +18,7 @@ interface Peers {
   readonly files: Storage;
   /** Their latest snapshot. */
   readonly file: KeptFile;
+  readonly onComplete?: (name: string) => void;
   readonly isSilent?: (peer: number, name: string) => boolean;
 }
 
@@ -40,15 +41,16 @@ async function logOf(
   const restoring = new Restoring(context, {} as Checkpoints);
   const logs: string[] = [];
   const perform = async (effect: ServerEffect) => {
+    if (effect.type === 'files' && effect.task.call === 'complete') peers.onComplete?.(effect.task.args[0].name);
     if (effect.type === 'files') files.onResult(effect.id, await executeTask(effect.task, own));
     if (effect.type === 'log') logs.push(effect.text);
     if (effect.type !== 'request') return;
     const { to, message } = effect;
     if (message.type === 'FindSnapshot') {
-      restoring.onLatestSnapshot(to, { type: 'LatestSnapshot', round: 9, logFrom: 9, file: peers.file });
+      restoring.onLatestSnapshot(to, { type: 'LatestSnapshot', round: 9, logFrom: 10, file: peers.file });
     } else if (message.type === 'FetchChunk' && !peers.isSilent?.(to, message.name)) {
       const { name, offset } = message;
-      const bytes = name === peers.file.name ? await peers.files.readRange(name, offset, 1000) : new Uint8Array(0);
+      const bytes = await peers.files.readRange(name, offset, 1000).catch(() => new Uint8Array(0));
       restoring.fetching.onChunk(to, { type: 'FileChunk', name, offset, bytes, waitMs: 0 });
     }
   };
@@ -88,4 +90,24 @@ test('a segment that the peers have replaced is not given up while a silent one 
   const history = new History([needed, replaced], 4);
   const logs = await logOf({ files, file, isSilent }, 100, repairBoth, { chat, history });
   expect(logs.filter((text) => !text.endsWith('fetching it from another server'))).toEqual([]);
+});
+
+test('if the peers move on to another snapshot, the segments that have arrived are not hashed again', async () => {
+  const { chat } = played(roundsOf(9));
+  const files = memoryStorage();
+  const segment = { ...(await files.keep('history', 0, [Buffer.from('events')])), after: 0, through: chat.position };
+  const head = { round: 9, position: chat.position, segments: [segment] };
+  const keep = (size: number) => files.keep('snapshots', 9, snapshotChunks({ ...head, size }, chat.beginSnapshot()));
+  const [file, later] = [await keep(1), await keep(2)];
+  const checked: string[] = [];
+  const onComplete = (name: string) => {
+    checked.push(name);
+    peers.file = later;
+  };
+  const peers = { files, file, onComplete };
+  const restored = jest.fn();
+  await logOf(peers, 1, (restoring) => restoring.start(2), { chat, restored });
+  expect(restored).toHaveBeenCalledTimes(1);
+  // Each file is looked for on the disk, and checked when it has arrived.
+  expect(checked).toEqual([file, file, segment, segment, later, later].map(({ name }) => name));
 });
