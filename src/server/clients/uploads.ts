@@ -87,7 +87,10 @@ export class Uploads {
     const { index, bytes } = request;
     const [file, answer] = [this.fileOf(client, request), this.answerTo(client, request)];
     const queued = [...(this.flight?.chunks ?? []), ...this.waiting];
-    const isNext = file && index > file.chunks && (index === file.chunks + 1 || queued.some((one) => follows(one, { client, request })));
+    const isNext =
+      file &&
+      index > file.chunks &&
+      (index === file.chunks + 1 || queued.some((one) => follows(one, { client, request })));
     if (!isNext || bytes.length === 0 || bytes.length !== lengthOfChunk(file, index) || answer.type === 'error') {
       this.context.sendTo(client, answer);
       return done(BYTE_COST * bytes.length);
@@ -128,7 +131,8 @@ export class Uploads {
     );
     if (!first) return;
     const chunks = [first];
-    for (const one of this.waiting) if (chunks.length < FLIGHT_CHUNKS && follows(chunks.at(-1) as Waiting, one)) chunks.push(one);
+    for (const one of this.waiting)
+      if (chunks.length < FLIGHT_CHUNKS && follows(chunks.at(-1) as Waiting, one)) chunks.push(one);
     this.waiting = this.waiting.filter((one) => !chunks.includes(one));
     this.flight = { chunks, last: chunks.at(-1) as Waiting, sinceMs: nowMs };
     this.propose();

@@ -175,7 +175,9 @@ export class KeptFiles {
   }
 
   private openIfExists(path: string): Promise<DiskFile | undefined> {
-    return this.disk.open(path, false).catch((error) => (errorCode(error) === 'ENOENT' ? undefined : Promise.reject(error)));
+    return this.disk
+      .open(path, false)
+      .catch((error) => (errorCode(error) === 'ENOENT' ? undefined : Promise.reject(error)));
   }
 
   private hashRange(name: string, offset: number, range: Uint8Array): void {

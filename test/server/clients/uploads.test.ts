@@ -83,11 +83,19 @@ function longUploads({ chunkBytes = 64, version = PROTOCOL_VERSION, limits = {} 
   const server = uploading([1, 2], { ...LIMITS.chat, fileChunkBytes: chunkBytes, fileBytes: 1000 * CHUNK }, limits);
   server.core.onBalancer({ type: 'beat', instance: 'b', connected: 1, needed: 1 }, 0, version);
   for (const who of [1, 2])
-    server.submit(who, who, 3, [{ type: 'upload', secret: secretOf(who + 2), room: '', bytes: 1000 * chunkBytes, previewBytes: 0 }]);
+    server.submit(who, who, 3, [
+      { type: 'upload', secret: secretOf(who + 2), room: '', bytes: 1000 * chunkBytes, previewBytes: 0 },
+    ]);
   server.diskWorks = false;
   const stored = (who: number) => server.toldTo(who, 'stored').at(-1)?.chunks ?? 0;
   const sendChunk = (who: number, index: number) =>
-    server.request(who, { type: 'chunk', id: index, file: idOfSecret(secretOf(who + 2)), index, bytes: new Uint8Array(chunkBytes) });
+    server.request(who, {
+      type: 'chunk',
+      id: index,
+      file: idOfSecret(secretOf(who + 2)),
+      index,
+      bytes: new Uint8Array(chunkBytes),
+    });
   let sent = 0;
   /** Keeps so many chunks of person 1 unanswered. */
   const fill = (window: number) => {
@@ -98,7 +106,9 @@ function longUploads({ chunkBytes = 64, version = PROTOCOL_VERSION, limits = {} 
     server.sync();
   };
   const refunded = () =>
-    server.effects.flatMap((one) => (one.type === 'toBalancer' && one.frame.type === 'refund' ? one.frame.bytes / chunkBytes : []));
+    server.effects.flatMap((one) =>
+      one.type === 'toBalancer' && one.frame.type === 'refund' ? one.frame.bytes / chunkBytes : [],
+    );
   return { server, stored, sendChunk, fill, step, refunded };
 }
 
