@@ -56,8 +56,8 @@ export class Client {
   private isDisposed = false;
   private codec: ClientCodec;
   private flushing = false;
-  /** The `invited` events to emit once their commands are acknowledged, by command ID. */
-  private readonly invitations = new Map<string, InvitedEvent>();
+  /** Builds the `invited` events to emit once their commands are acknowledged, by command ID. */
+  private readonly invitations = new Map<string, () => InvitedEvent>();
   private invitationCount = 0;
   /** Why the last attempt to save the session failed; '' if it did not. */
   private saveError = '';
@@ -127,9 +127,13 @@ export class Client {
     const { type: what } = invitation;
     this.invitationCount += 1;
     const id = origin.id || `invitation ${this.invitationCount}`;
-    const [code, nick] = [newCode(what, machine), 'nick' in invitation ? invitation.nick : this.state.nick];
-    const form = formOf(what, baseLink?.() ?? '', { join: code, nick, room });
-    this.invitations.set(id, { type: 'invited', what, nick, code, ...form, id });
+    const code = newCode(what, machine);
+    this.invitations.set(id, () => {
+      // The user's nick is read only now, because until the session is open it is just the one that the client asks for.
+      const nick = 'nick' in invitation ? invitation.nick : this.state.nick;
+      const form = formOf(what, baseLink?.() ?? '', { join: code, nick, room });
+      return { type: 'invited', what, nick, code, ...form, id };
+    });
     this.post({ ...invitation, code: hashOfCode(code) }, id, origin.line);
   }
 
@@ -248,7 +252,7 @@ export class Client {
     if (this.invitations.size === 0 || (event.type !== 'ack' && event.type !== 'error')) return event;
     const invited = this.invitations.get(event.id ?? '');
     this.invitations.delete(event.id ?? '');
-    return invited && event.type === 'ack' ? invited : event;
+    return invited && event.type === 'ack' ? invited() : event;
   }
 
   /** If the session cannot be saved, the client reports one error and continues. */

@@ -125,3 +125,11 @@ test.each(['lobby', 'other'])('all messages of somebody who is erased go, if %s 
     '09:10        bob: other',
   ]);
 });
+
+test('what a page leaves out is shown, but not in place of an event that is loaded', () => {
+  const at = { position: 100, index: 4 };
+  const messages = [message({ index: 4, text: 'other', incomplete: true }), roomEvent({ event: 'omitted', ...at })];
+  const shown = (story: Story) => rows(story.hear({ type: 'history', room: 'lobby', messages, more: true })).join();
+  expect(shown(withMessages())).toMatch(/other.*some reactions.*some earlier joins/);
+  expect(shown(withMessages().hear(roomEvent({ event: 'topic', text: 'plans', ...at })))).toContain('topic: plans');
+});

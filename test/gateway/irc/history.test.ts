@@ -1,5 +1,6 @@
 /** Which messages each kind of CHATHISTORY selects. */
 import { ChatSession } from '../../../src/client/session/chat-session';
+import { MAX_ROOMS } from '../../../src/gateway/irc/commands/rooms';
 import { runs, withGateway } from '../test-gateway';
 
 test('a range is named by ids or by times, and its limit counts from its first end', () =>
@@ -57,4 +58,14 @@ test('TARGETS examines more conversations than a session may have queries, and a
       expect((await ann.does(command))[0]).toContain(` 416 ann${runs} ${command} :too many`);
     }
     query.mockRestore();
+  }));
+
+test('LIST takes a limited number of filters, because each is tried on every room', () =>
+  withGateway(async (gateway, enter, room) => {
+    const ann = gateway.client();
+    await ann.does(...enter('ann'));
+    const numerics = async (others: number) =>
+      (await ann.does(`LIST ${'x,'.repeat(others)}${room.toUpperCase()}`)).map((line) => line.split(' ')[1]);
+    expect(await numerics(MAX_ROOMS - 1)).toEqual(['322', '323']);
+    expect(await numerics(MAX_ROOMS)).toEqual(['407', '323']);
   }));

@@ -190,19 +190,20 @@ async function topic(connection: Connection, { params, reply }: Call): Promise<v
 
 async function list(connection: Connection, { params: [wanted = ''], reply }: Call): Promise<void> {
   const found = await queryList(connection, reply, 'LIST', 'rooms');
-  const filters = listOf(wanted);
+  const filters = targetsIn(reply, wanted, MAX_ROOMS).map(fold);
   for (const { name, topic: text, members: count } of found ?? []) {
-    const fits = filters.length === 0 || filters.some((filter) => isListed(filter, fold(`#${name}`), count));
+    const folded = fold(`#${name}`);
+    const fits = filters.length === 0 || filters.some((filter) => isListed(filter, folded, count));
     if (fits) reply.numeric(RPL.LIST, `#${name}`, String(count), text);
   }
   reply.numeric(RPL.LISTEND, 'End of /LIST');
 }
 
-/** Applies a LIST filter: `>5` and `<5` compare the member count, `#mask` matches the name, and `!#mask` excludes it. */
+/** Applies a case-folded LIST filter: `>5` and `<5` compare the member count, `#mask` matches the name, and `!#mask` excludes it. */
 function isListed(filter: string, name: string, people: number): boolean {
   if (/^[<>]\d+$/.test(filter))
     return filter.startsWith('>') ? people > Number(filter.slice(1)) : people < Number(filter.slice(1));
-  return filter.startsWith('!') ? !matches(fold(filter.slice(1)), name) : matches(fold(filter), name);
+  return filter.startsWith('!') ? !matches(filter.slice(1), name) : matches(filter, name);
 }
 
 async function kick(connection: Connection, { params, reply }: Call): Promise<void> {

@@ -84,7 +84,7 @@ function isupportTokens({ gateway, uploadToken }: Connection): readonly string[]
     `TOPICLEN=${topicBytes}`,
     `AWAYLEN=${topicBytes}`,
     `KICKLEN=${topicBytes}`,
-    `TARGMAX=PRIVMSG:${MAX_TARGETS},NOTICE:${MAX_TARGETS},TAGMSG:${MAX_TARGETS},JOIN:${MAX_ROOMS},PART:${MAX_ROOMS},KICK:${MAX_ROOMS},NAMES:${MAX_ROOMS},MONITOR:`,
+    `TARGMAX=PRIVMSG:${MAX_TARGETS},NOTICE:${MAX_TARGETS},TAGMSG:${MAX_TARGETS},JOIN:${MAX_ROOMS},PART:${MAX_ROOMS},KICK:${MAX_ROOMS},NAMES:${MAX_ROOMS},LIST:${MAX_ROOMS},MONITOR:`,
     'ELIST=MNU',
     'SAFELIST',
     'UTF8ONLY',
