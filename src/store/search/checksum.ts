@@ -62,7 +62,7 @@ export class FileChecksum {
     this.store([]);
   }
 
-  /** Adds pages to the sums, or subtracts them. */
+  /** Adds pages to the checksum, or subtracts them. Pages that `verify` has already read change its running sum too. */
   private count(pages: readonly number[], sign: 1 | -1): void {
     const { verified } = this;
     const behind = this.sumOf(pages.filter((page) => page <= verified.pages));
@@ -71,7 +71,7 @@ export class FileChecksum {
     this.sum = (this.sum + sign * (behind + ahead)) >>> 0;
   }
 
-  /** A page that was never written counts as 0. The factor makes a page count differently in another place. */
+  /** A page that was never written counts as 0. Each CRC is weighted by its page number, so that swapped pages change the sum. */
   private sumOf(pages: readonly number[]): number {
     const offsets = pages.map((page) => (page - 1) * PAGE_BYTES);
     const crcs = readEach(this.file, offsets, PAGE_BYTES, (bytes) => crc32(bytes) ^ EMPTY_PAGE_CRC);

@@ -3,7 +3,7 @@
  *
  *   messages     one row per message, keyed by position. It has the message's words, which FTS5 needs in order to remove them
  *   words_FIRST  FTS5: which of the messages from position FIRST on have a word, or a token for room, author, file or link
- *   parts        one row per FTS5 table. Their size bounds the work of a rebuild, and of one step of a search
+ *   parts        one row per FTS5 table. The tables are kept small, so that rebuilding or searching one is quick
  */
 import { mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
@@ -22,7 +22,7 @@ const FILE = 'index.db';
 const TURN_MS = 200;
 /** While the index catches up, a transaction takes about this many characters. Each commit adds to what FTS5 must merge. */
 const TRANSACTION_SIZE = 8 * 1024 * 1024;
-/** A message counts as this many characters more than its words, for its other tokens. */
+/** The approximate length of a message's filter tokens (see `TOKENS`), in characters. */
 const ROW_SIZE = 32;
 /** An edit counts as this many characters more than its text, because it waits in memory for the commit. */
 const EDIT_SIZE = 512;
@@ -41,6 +41,9 @@ const SETTINGS = `
   PRAGMA page_size = ${PAGE_BYTES}; PRAGMA wal_autocheckpoint = 0;
   PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
   PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY; PRAGMA cache_size = -4000`;
+// FTS5 must merge its B-trees in one go (`crisismerge`), never in steps (`automerge`). A half-merged B-tree keeps the keys of the
+// pages that it has given up. Those keys are words, and `secure-delete` does not remove them.
+const FTS_SETTINGS = `('hashsize', ${HASH_BYTES}), ('secure-delete', 1), ('automerge', 0), ('crisismerge', 4)`;
 const TABLES = `
   CREATE TABLE progress (log_id TEXT, position INTEGER, epoch TEXT, erased INTEGER);
   CREATE TABLE rooms (id INTEGER PRIMARY KEY, key TEXT UNIQUE);
@@ -48,13 +51,16 @@ const TABLES = `
   CREATE TABLE parts (first INTEGER PRIMARY KEY, size, earliest, latest);
   INSERT INTO progress VALUES ('', 0, '', 0);
   PRAGMA user_version = ${VERSION}`;
-/** What FTS5 indexes for a row of `messages`: its words, and tokens for filters, prefixed so that they match no word. */
+/**
+ * What FTS5 indexes for a row of `messages`: its words, and the filter tokens `!` (every message), `#ROOM`, `#ROOM#GROUP`, `=AUTHOR`
+ * and `@NICK`. No word contains these signs, so a user cannot type a token.
+ */
 const TOKENS = `concat(words, '! #', room, ' #', room, '#', message_index / ${GROUP_MESSAGES}, ' =', author, ' @', nick)`;
 
 export interface DatabaseOptions {
   /** The folder of the index file, or undefined for an in-memory index. */
   readonly folder: string | undefined;
-  /** The approximate number of characters after which a new FTS5 table is started, and of bytes in a step of the check. */
+  /** The approximate number of characters in a full FTS5 table. Also the number of bytes that one `check` task reads. */
   readonly partSize: number;
   /** The monotonic clock. */
   readonly nowMs: () => number;
@@ -68,7 +74,7 @@ interface Part {
   latest: number;
 }
 
-/** The changed messages of one FTS5 table: the tokens that it still has for each position, and their total length. */
+/** The outdated tokens in one FTS5 table, by the position of their edited or deleted message, and their total length. */
 interface Stale {
   readonly tokens: Map<number, string>;
   size: number;
@@ -142,7 +148,7 @@ class OpenIndex {
       this.progress =
         this.rows<Progress>('SELECT log_id AS logId, position, epoch, erased FROM progress')[0] ?? NO_PROGRESS;
       this.parts = this.rows<Part>('SELECT * FROM parts ORDER BY first');
-      // The previous thread may have ended between an erasure and the end of its checkpoint.
+      // If the previous thread ended just after committing an erasure, the erased words are in the files until this checkpoint.
       this.checkpoint();
       if (version === 0) this.check();
     } catch (error) {
@@ -285,7 +291,7 @@ class OpenIndex {
     const part = { first: position, size: 0, earliest: time, latest: time };
     this.db.exec(`CREATE VIRTUAL TABLE ${tableOf(part)}
       USING fts5(tokens, content = '', columnsize = 0, detail = none, tokenize = "ascii tokenchars '#@=!'");
-      INSERT INTO ${tableOf(part)} (${tableOf(part)}, rank) VALUES ('hashsize', ${HASH_BYTES}), ('secure-delete', 1)`);
+      INSERT INTO ${tableOf(part)} (${tableOf(part)}, rank) VALUES ${FTS_SETTINGS}`);
     this.parts.push(part);
     return part;
   }
@@ -313,7 +319,8 @@ class OpenIndex {
       this.markStale(position);
       this.execute('DELETE FROM messages WHERE position = ?', position);
     };
-    // Removes the messages with a token, oldest first, until a column that grows with them exceeds `max`.
+    // Removes the messages that have `token` and whose `column` is at most `max`. Among the messages with that token, `column`
+    // must increase with the position, because the scan stops at the first message to keep.
     const removeUpTo = (token: string, column: 'position' | 'message_index', max: number) => {
       for (const part of this.parts) {
         const [matches, rowid] = [`SELECT position FROM ${matchesIn(part)}`, `${tableOf(part)}.rowid`];
@@ -375,7 +382,7 @@ class OpenIndex {
     const rooms = new Uint8Array(1 + ids.reduce((max, id) => Math.max(max, id), 0));
     for (const id of ids) rooms[id] = 1;
     const match = matchOf(task, ids);
-    // The FTS5 tables do not store the order of words.
+    // The FTS5 tables do not store the order of words, so phrases are matched against `messages.words`.
     const phrases = termsOf(task.text)
       .filter(({ words }) => words.length > 1)
       .map(({ words, isPrefix }) => ` ${words.join(' ')}${isPrefix ? '' : ' '}`);
@@ -384,7 +391,7 @@ class OpenIndex {
     for (const part of rooms.length === 1 ? [] : this.parts.toReversed()) {
       if (part.first >= before || part.latest < since || part.earliest >= until) continue;
       const table = tableOf(part);
-      // With a bare parameter as its limit, SQLite would compile the statement again for each search.
+      // Without the `+ 0` after LIMIT, SQLite would compile the statement again for each search.
       const rows = this.rows<SearchHit>(
         `SELECT position, (SELECT key FROM rooms WHERE id = room) AS room, message_index AS messageIndex
          FROM ${matchesIn(part)} AND ${table}.rowid < CAST(? AS INTEGER) AND time >= ? AND time < ?

@@ -216,6 +216,23 @@ describe('in one large table', () => {
     expect(filesWith(folder, endOf(keys[0] as number))).toEqual([]);
   });
 
+  test('an erased word does not remain as the key of a page that FTS5 has merged', () => {
+    // With tiny pages most words are keys, and these few messages are too many for one step of an incremental merge.
+    const { exec } = Database.prototype;
+    const spy = jest.spyOn(Database.prototype, 'exec').mockImplementation(function (this: Database, sql) {
+      exec.call(this, sql);
+      if (sql.includes('USING fts5')) exec.call(this, "INSERT INTO words_1 (words_1, rank) VALUES ('pgsz', 32)");
+    });
+    const textOf = (index: number) => [...'abcdefgh'].map((last) => endOf(index) + last).join(' ');
+    fill(200, textOf);
+    spy.mockRestore();
+    for (let step = 0; step < 12; step += 1) {
+      add(201 + 20 * step, 220 + 20 * step, [], false, textOf);
+      erase([100 + step]);
+      expect(filesWith(folder, endOf(100 + step))).toEqual([]);
+    }
+  });
+
   test('rows that have moved between pages leave no copies', () => {
     fill(MESSAGES, (index) => `${wordOf(index)} `.repeat(1 + ((index * index) % 11)));
     const order = Array.from({ length: MESSAGES }, (_, at) => 1 + ((at * 611) % MESSAGES));
