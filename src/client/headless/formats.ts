@@ -100,7 +100,7 @@ function linesOf(
     case 'history':
       if (event.room === AUDIT_ROOM) return notices(auditLines(event));
       return withoutIgnored(ignored, event.messages)
-        .filter((message) => message.type === 'message')
+        .filter((message) => message.type === 'message' || message.event === 'omitted')
         .flatMap((message) => dated(message.time, logLine(message, ignored)));
     case 'status':
       return notices([`${event.state}: ${sanitizeLine(event.reason)}`]);

@@ -20,13 +20,14 @@ import { findRoom, roomsOf } from './rooms';
 export interface Completion {
   /** The completion menu; undefined while it is closed. */
   readonly menu: Menu | undefined;
-  /** All rooms of the cluster, as the server last listed them. */
-  readonly allRooms: readonly string[];
+  /** The rooms that the server last found, and the text that it searched their names for. */
+  readonly foundRooms: readonly string[];
+  readonly foundFor: string;
   /** The draft as it was when the room list was requested. The answer updates the menu only if the draft is unchanged. */
   readonly completing: string;
 }
 
-export const NO_COMPLETION: Completion = { menu: undefined, allRooms: [], completing: '' };
+export const NO_COMPLETION: Completion = { menu: undefined, foundRooms: [], foundFor: '', completing: '' };
 
 export interface Menu extends Typed {
   readonly candidates: readonly Candidate[];
@@ -53,16 +54,17 @@ const MIN_EMOJI_LETTERS = 2;
 /** How many recent timeline entries are scanned to rank nicks. Recent speakers come first, as a reply to them is likely. */
 const RECENT_MESSAGES = 200;
 
-/** The ID of the query for the list of all rooms. */
+/** The ID of the query for rooms to join. */
 const ROOMS_ID = 'rooms to complete';
-export const QUERY_ALL_ROOMS: Effect = sendQuery({ type: 'query', what: 'rooms', name: '' }, ROOMS_ID);
+export const searchRooms = (name: string): Effect =>
+  sendQuery({ type: 'query', what: 'room-directory', name }, ROOMS_ID);
 
 /** Matches while somebody types the name of a room to join. */
 const JOINING = /^\/join +\S*$/i;
 
 /** For commands with completable arguments: a pattern for the text before the cursor, and the candidates that it offers. */
 const ARGUMENTS: readonly (readonly [before: RegExp, words: (model: ChatModel) => readonly string[]])[] = [
-  [JOINING, (model) => [...model.allRooms.filter((name) => !findRoom(model, name)), ...roomNames(model)]],
+  [JOINING, (model) => [...model.foundRooms.filter((name) => !findRoom(model, name)), ...roomNames(model)]],
   [/^\/(leave|names) +\S*$/i, roomNames],
   [/^\/help +\S*$/i, () => COMMANDS.map(({ name }) => name)],
   [/^\/set +\S*$/i, ({ preferenceNames }) => preferenceNames],
@@ -84,7 +86,8 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (model: ChatModel) =
 /** Opens the menu, or selects its next candidate. @param by -1 selects the previous candidate */
 export function complete(model: ChatModel, by: -1 | 1 = 1): Updated {
   const { menu } = model;
-  if (!menu) return queryRooms(model, openMenu(model));
+  if (!menu)
+    return isJoining(model) && model.connection.state === 'online' ? completeRoom(model) : noEffects(openMenu(model));
   const { length } = menu.candidates;
   return noEffects(choose(model, { ...menu, at: (menu.at + length + by) % length }));
 }
@@ -95,19 +98,25 @@ export function cancelCompletion(model: ChatModel): ChatModel {
   return menu ? setDraft(model, menu.before + menu.after, menu.before.length) : model;
 }
 
-/** Requests the list of all rooms when completing `/join`, which also offers rooms that the client has not seen yet. */
-function queryRooms(before: ChatModel, model: ChatModel): Updated {
-  if (!isJoining(before) || model.connection.state !== 'online') return noEffects(model);
+/** Searches the server's rooms when completing `/join`, which also offers rooms that the client has not seen yet. */
+function completeRoom(before: ChatModel): Updated {
+  const word = lastWord(typedIn(before).before);
+  // The result of a search for other text may hold only one of several matches, which would be accepted at once.
+  const model = openMenu(word.includes(before.foundFor) ? before : { ...before, foundRooms: [] });
   const completing = model.current.draft;
-  return { model: { ...model, completing }, effects: [QUERY_ALL_ROOMS] };
+  return { model: { ...model, completing }, effects: [searchRooms(word)] };
 }
 
 /** Stores the room list, and refreshes the menu if the draft is unchanged. @returns undefined for answers to other queries */
-export function onAllRooms(model: ChatModel, { what, rows, id }: AnswerEvent): ChatModel | undefined {
-  if (id !== ROOMS_ID || what !== 'rooms') return undefined;
-  const known = { ...model, allRooms: rows.map(({ name }) => name) };
+export function onFoundRooms(model: ChatModel, { what, name, rows, id }: AnswerEvent): ChatModel | undefined {
+  if (id !== ROOMS_ID || what !== 'room-directory') return undefined;
+  const known = { ...model, foundRooms: joinableNames(rows), foundFor: name };
   const typed = cancelCompletion(known);
   return model.current.draft === model.completing && isJoining(typed) ? openMenu(typed) : known;
+}
+
+export function joinableNames(rows: AnswerEvent<'room-directory'>['rows']): readonly string[] {
+  return rows.flatMap(({ name, archived }) => (archived ? [] : name));
 }
 
 function isJoining(model: ChatModel): boolean {

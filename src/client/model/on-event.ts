@@ -16,7 +16,7 @@ import { clusterLines, whyLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
 import { announceLevelChange, onAbsent, onInbox, onLevels, onTyping } from './attention';
-import { onAllRooms } from './completion';
+import { onFoundRooms } from './completion';
 import { onStatus } from './connection';
 import { leaveRoom, setDraft } from './drafts';
 import { addEcho, afterPostUpdate, failEcho, roomOfPost } from './echoes';
@@ -129,7 +129,7 @@ function forgetLogs(model: ChatModel): ChatModel {
     position: 0,
     alarm: undefined,
     settings: DEFAULT_SETTINGS,
-    allRooms: [],
+    foundRooms: [],
     destination: undefined,
     search: undefined,
     inbox: undefined,
@@ -207,7 +207,7 @@ function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
     // If the server pushed the notification levels (`isNews`), report only a change. If the user asked for them, print them all.
     return event.isNews ? announceLevelChange(model, next) : notice(next, answerLines(event).join('\n'));
   }
-  const completed = onAllRooms(model, event);
+  const completed = onFoundRooms(model, event);
   if (completed) return completed;
   const text = answerLines(event).join('\n');
   const isTopic = event.what === 'rooms' && event.name !== '';

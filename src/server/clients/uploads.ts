@@ -49,6 +49,8 @@ const DISK_REPORT_TTL_MS = 10_000;
  */
 export const UPLOAD_MS_PER_SEC = 125;
 export const UPLOAD_BURST_MS = 10_000;
+/** The rate limit always allows this many full chunks (1 MB) a second: a distant cluster's long rounds are mostly idle time. */
+const MIN_CHUNKS_PER_SEC = 16;
 /** Uploads are rate limited only within this time after a post, milliseconds. */
 const AFTER_POST_MS = 1000;
 
@@ -134,7 +136,9 @@ export class Uploads {
     for (const one of this.waiting)
       if (chunks.length < FLIGHT_CHUNKS && follows(chunks.at(-1) as Waiting, one)) chunks.push(one);
     this.waiting = this.waiting.filter((one) => !chunks.includes(one));
-    this.flight = { chunks, last: chunks.at(-1) as Waiting, sinceMs: nowMs };
+    // The timeout starts again, or chunks that waited long would be committed without an acknowledgement.
+    const untilMs = nowMs + this.context.options.limits.server.retryMs;
+    this.flight = { chunks, last: { ...(chunks.at(-1) as Waiting), untilMs }, sinceMs: nowMs };
     this.propose();
   }
 
@@ -142,11 +146,12 @@ export class Uploads {
     const nowMs = this.context.nowMs();
     this.flight = undefined;
     this.rate.cleanUp(nowMs);
-    if (nowMs - this.lastPost.atMs < AFTER_POST_MS) this.rate.charge(payer, nowMs - sinceMs, nowMs);
+    const bytes = chunks.reduce((sum, { request }) => sum + request.bytes.length, 0);
+    const maxMs = (UPLOAD_MS_PER_SEC * bytes) / (MIN_CHUNKS_PER_SEC * this.context.chat.limits.fileChunkBytes);
+    if (nowMs - this.lastPost.atMs < AFTER_POST_MS) this.rate.charge(payer, Math.min(nowMs - sinceMs, maxMs), nowMs);
     // Other invitation trees go first, then the other people of this one.
     const rank = ({ payer: { root, key } }: Waiting) => Number(root === payer.root) + Number(key === payer.key);
     this.waiting = this.waiting.toSorted((a, b) => rank(a) - rank(b));
-    const bytes = chunks.reduce((sum, { request }) => sum + request.bytes.length, 0);
     const frame = { type: 'refund', assignment: client.assignment, bytes } as const;
     if (this.isRefunded(client)) this.context.send({ type: 'toBalancer', frame });
     for (const chunk of chunks) this.finish(chunk);

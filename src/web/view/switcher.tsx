@@ -4,7 +4,7 @@ import type { ComponentChildren, ComponentProps } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import { countsOf } from '../../client/model/attention';
-import { QUERY_ALL_ROOMS } from '../../client/model/completion';
+import { joinableNames, searchRooms } from '../../client/model/completion';
 import { markEverythingRead } from '../../client/model/read-markers';
 import type { Person } from '../../client/model/room';
 import { findRoom, NO_ROOM } from '../../client/model/rooms';
@@ -12,6 +12,7 @@ import { startSearch } from '../../client/model/search';
 import { fuzzyFilter } from '../../client/text/fuzzy';
 import type { Chat } from '../chat';
 import { dialogChoice } from '../dialogs/catalog';
+import { rowsOf, useAnswer } from '../dialogs/queries';
 import { focusSoon } from './focus';
 import { Icon } from './icon';
 import type { Choice } from './menu';
@@ -32,8 +33,7 @@ interface Target {
 
 export function Switcher({ chat }: { chat: Chat }) {
   const [{ typed, selected }, setState] = useState({ typed: '', selected: 0 });
-  const targets = matchingTargets(chat, typed.trim(), usePeople(chat, typed));
-  useLayoutEffect(() => chat.execute(QUERY_ALL_ROOMS), []);
+  const targets = matchingTargets(chat, typed.trim(), allTargets(chat, usePeople(chat, typed), useRooms(chat, typed)));
 
   const choose = (target: Target | undefined) => {
     chat.navigation.close();
@@ -83,10 +83,18 @@ export function Switcher({ chat }: { chat: Chat }) {
   );
 }
 
+/** The names of the largest rooms, which scattered letters can match too, and of those that the servers find for the typed text. */
+function useRooms(chat: Chat, typed: string): readonly string[] {
+  useLayoutEffect(() => chat.execute(searchRooms('')), []);
+  const query = { type: 'query', what: 'room-directory', name: typed.trim().replace(/^#/, '') } as const;
+  const { rows = [] } = rowsOf<'room-directory'>(useAnswer({ chat, actionsDone: 0 }, query.name ? query : undefined));
+  return [...new Set([...chat.model.foundRooms, ...joinableNames(rows)])];
+}
+
 /** The entries that match the typed text, best match first. */
-function matchingTargets(chat: Chat, typed: string, people: readonly Person[]): readonly Target[] {
+function matchingTargets(chat: Chat, typed: string, all: readonly Target[]): readonly Target[] {
   const part = fold(typed);
-  const best = fuzzyFilter(allTargets(chat, people), typed, ({ name }) => name).slice(0, MAX_SHOWN);
+  const best = fuzzyFilter(all, typed, ({ name }) => name).slice(0, MAX_SHOWN);
   if (typed === '') return best;
   const search = () => {
     chat.act((model) => startSearch(model, typed));
@@ -109,7 +117,7 @@ function roomTarget(chat: Chat, room: ComponentProps<typeof RoomName>, note?: Co
 }
 
 /** All entries. Open rooms come first, in this order: those with unread messages, the previous one, the rest, the current one. */
-function allTargets(chat: Chat, known: readonly Person[]): readonly Target[] {
+function allTargets(chat: Chat, known: readonly Person[], rooms: readonly string[]): readonly Target[] {
   const { model, navigation } = chat;
   const rank = ({ key, unread, level }: typeof model.current) =>
     key === model.current.key ? 3 : unread > 0 && level !== 'muted' ? 0 : key === model.previous ? 1 : 2;
@@ -119,7 +127,7 @@ function allTargets(chat: Chat, known: readonly Person[]): readonly Target[] {
   const people = known
     .filter(({ nick }) => !findRoom(model, `@${nick}`))
     .map((person) => roomTarget(chat, { name: `@${person.nick}`, presence: presenceOf(person) }));
-  const others = model.allRooms
+  const others = rooms
     .filter((name) => !findRoom(model, name))
     .map((name) => roomTarget(chat, { name }, <small>Join</small>));
   const { name } = model.current;

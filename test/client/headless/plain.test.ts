@@ -48,6 +48,11 @@ test.each<[string, ClientEvent, string]>([
     { type: 'history', room: 'lobby', messages: [message({ text: 'old' }), roomEvent({})], more: false },
     '09:10 #lobby <bob> old\n',
   ],
+  [
+    'a page from which the server left out events',
+    { type: 'history', room: 'lobby', messages: [roomEvent({ event: 'omitted' })], more: false },
+    '09:10 #lobby some earlier joins and other events are not shown\n',
+  ],
 ])('%s', (_, event, expected) => {
   expect(shown(event)).toBe(expected);
 });

@@ -107,20 +107,38 @@ test('Esc restores the draft, any other key accepts the candidate', () => {
 });
 
 describe('rooms that are not open', () => {
-  const ROOMS = { type: 'query', what: 'rooms', name: '' } as const;
-  const rows = ['lobby', 'dev', 'ops', 'ops-2'].map((name) => ({ name, topic: '', members: 1, private: false }));
+  const ROOMS = { type: 'query', what: 'room-directory', name: 'o' } as const;
+  const rows = ['lobby', 'dev', 'ops', 'ops-2', 'old'].map((name) => ({
+    name,
+    topic: '',
+    members: 1,
+    private: false,
+    archived: name === 'old',
+  }));
 
   test('are fetched, and offered together with the open ones', () => {
     const story = among().effects() && among().type('/join o').press('tab');
     expect(story.effects().at(-1)).toEqual({ type: 'query', query: ROOMS, id: 'rooms to complete' });
-    story.hear({ type: 'answer', what: 'rooms', name: '', rows, id: 'rooms to complete' });
+    story.hear({ type: 'answer', what: 'room-directory', name: 'o', rows, id: 'rooms to complete' });
     expect(candidates(story)).toEqual(['ops', 'ops-2']);
     expect(typed(story.press('tab'))).toBe('/join ops-2 |');
     expect(story.effects()).toEqual([]);
   });
 
+  test('are not taken from a narrower search, whose only match would be accepted at once', () => {
+    const story = among();
+    story.hear({
+      type: 'answer',
+      what: 'room-directory',
+      name: 'ops-',
+      rows: rows.slice(3, 4),
+      id: 'rooms to complete',
+    });
+    expect(typed(story.type('/join o').press('tab'))).toBe('/join o|');
+  });
+
   test('do not replace what was chosen or typed meanwhile, and are not printed', () => {
-    const answer = { type: 'answer', what: 'rooms', name: '', rows, id: 'rooms to complete' } as const;
+    const answer = { type: 'answer', what: 'room-directory', name: 'o', rows, id: 'rooms to complete' } as const;
     const chosen = among()
       .hear(roomEvent({ room: 'den', nick: 'alice', session: OWN, index: 1 }))
       .press('M-1');

@@ -78,13 +78,19 @@ test('a disk that is nearly full refuses a file before its first byte, and takes
   expect(server.acked(1, 1).at(-1)).toMatchObject({ firstSeq: 3 });
 });
 
-/** Person 1 has begun a file of 1,000 chunks, and person 2 another. The disk syncs only in `step`. */
+/** Person 1 has begun a long file, and person 2 another. The disk syncs only in `step`. */
 function longUploads({ chunkBytes = 64, version = PROTOCOL_VERSION, limits = {} } = {}) {
   const server = uploading([1, 2], { ...LIMITS.chat, fileChunkBytes: chunkBytes, fileBytes: 1000 * CHUNK }, limits);
   server.core.onBalancer({ type: 'beat', instance: 'b', connected: 1, needed: 1 }, 0, version);
   for (const who of [1, 2])
     server.submit(who, who, 3, [
-      { type: 'upload', secret: secretOf(who + 2), room: '', bytes: 1000 * chunkBytes, previewBytes: 0 },
+      {
+        type: 'upload',
+        secret: secretOf(who + 2),
+        room: '',
+        bytes: Math.min(10_000 * chunkBytes, 1000 * CHUNK),
+        previewBytes: 0,
+      },
     ]);
   server.diskWorks = false;
   const stored = (who: number) => server.toldTo(who, 'stored').at(-1)?.chunks ?? 0;
@@ -99,7 +105,8 @@ function longUploads({ chunkBytes = 64, version = PROTOCOL_VERSION, limits = {} 
   let sent = 0;
   /** Keeps so many chunks of person 1 unanswered. */
   const fill = (window: number) => {
-    while (sent < stored(1) + window) sendChunk(1, ++sent);
+    const last = stored(1) + window;
+    while (sent < last) sendChunk(1, ++sent);
   };
   const step = (ms = 20) => {
     server.pass(ms, ms / 2);
@@ -153,29 +160,43 @@ test('when the history is written too slowly, uploads wait and posts do not', as
   expect(stored(1)).toBeGreaterThan(before);
 });
 
-test('while people post, uploads that go on and on are slowed, and those of somebody else are not', () => {
-  const { server, stored, sendChunk, fill, step } = longUploads();
-  const roundMs = UPLOAD_MS_PER_SEC;
-  let posts = 0;
-  /** @returns the share of that time in which a chunk was in flight */
-  const sendFor = (ms: number, isTalking: boolean) => {
-    const before = stored(1);
-    for (let passed = 0; passed < ms; passed += roundMs) {
-      fill(1);
-      if (isTalking && passed % 500 === 0) server.submit(2, 2, 4 + posts++, [say('hello')]);
-      server.pass(40, 20);
-      server.nowMs += roundMs - 40;
-      server.sync();
-      server.perform(server.core.tick());
-    }
-    return ((stored(1) - before) * roundMs) / ms;
-  };
-  expect(sendFor(UPLOAD_BURST_MS, false)).toBe(1);
-  expect(sendFor(UPLOAD_BURST_MS, true)).toBeGreaterThan(0.9);
-  sendFor(4000, true);
-  expect(sendFor(8000, true)).toBeCloseTo(UPLOAD_MS_PER_SEC / 1000, 1);
-  sendChunk(2, 1);
-  step();
-  step();
-  expect(stored(2)).toBe(1);
+test('a chunk that waited long for its turn still has the full time to be committed', () => {
+  const { server, stored, sendChunk, step } = longUploads();
+  for (const who of [1, 2]) sendChunk(who, 1);
+  step(LIMITS.server.retryMs - 20);
+  step(80);
+  expect([stored(1), stored(2), server.toldTo(2, 'error')]).toEqual([1, 1, []]);
 });
+
+test.each([
+  [20, (3 * UPLOAD_MS_PER_SEC) / 20],
+  [80, 16],
+])(
+  'while people post, with rounds of %d ms, only an endless upload is slowed, to %d chunks a second',
+  (roundMs, slowed) => {
+    const { server, stored, sendChunk, fill, step } = longUploads();
+    let posts = 0;
+    /** @returns the chunks stored per second */
+    const sendFor = (ms: number, isTalking: boolean) => {
+      const before = stored(1);
+      for (let passed = 0; passed < ms; passed += roundMs) {
+        fill(8);
+        if (isTalking && passed % 800 === 0) server.submit(2, 2, 4 + posts++, [say('hello')]);
+        step(roundMs);
+        // `stored` scans all recorded messages.
+        server.told.splice(0, server.told.length - 20);
+      }
+      return (1000 * (stored(1) - before)) / ms;
+    };
+    const full = 3000 / roundMs;
+    const burstMs = (1000 * (UPLOAD_BURST_MS / UPLOAD_MS_PER_SEC) * slowed) / (full - slowed);
+    expect(sendFor(burstMs / 5, false) / full).toBeCloseTo(1, 1);
+    expect(sendFor(burstMs, true) / full).toBeGreaterThan(0.9);
+    sendFor(4000, true);
+    expect(sendFor(8000, true) / slowed).toBeCloseTo(1, 1);
+    sendChunk(2, 1);
+    step();
+    step();
+    expect(stored(2)).toBe(1);
+  },
+);

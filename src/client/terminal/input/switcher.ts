@@ -4,6 +4,7 @@ import { MAX_NAME_UNITS } from '../../../chat/limits';
 import { fold, isConversation, roomLabel } from '../../../chat/names';
 import { post } from '../../commands/actions';
 import { countsOf } from '../../model/attention';
+import { joinableNames } from '../../model/completion';
 import { noEffects, sendQuery, type Updated } from '../../model/effects';
 import type { ChatModel } from '../../model/model';
 import type { RoomModel } from '../../model/room';
@@ -69,7 +70,7 @@ export function onLookup(state: WindowState, event: ClientEvent): WindowUpdated 
 
 function namesIn(event: ClientEvent): readonly string[] {
   if (event.type !== 'answer') return [];
-  if (event.what === 'room-directory') return event.rows.flatMap(({ name, archived }) => (archived ? [] : name));
+  if (event.what === 'room-directory') return joinableNames(event.rows);
   return event.what === 'directory'
     ? event.rows.flatMap(({ name, state }) => (state === 'active' ? `@${name}` : []))
     : [];
