@@ -193,7 +193,7 @@ test.each([
     expect(sendFor(burstMs / 5, false) / full).toBeCloseTo(1, 1);
     expect(sendFor(burstMs, true) / full).toBeGreaterThan(0.9);
     sendFor(4000, true);
-    expect(sendFor(8000, true) / slowed).toBeCloseTo(1, 1);
+    expect(sendFor(4000, true) / slowed).toBeCloseTo(1, 1);
     sendChunk(2, 1);
     step();
     step();
