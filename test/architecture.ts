@@ -138,7 +138,6 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   'gateway/push': {
     lib: 'all',
-    gateway: ['bounded-map'],
     client: ['session/', 'text/notifications'],
     chat: ['events'],
     'protocol/wire': ['pushes'],

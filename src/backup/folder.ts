@@ -122,7 +122,7 @@ export class Backup {
     throw refusal('has messages that the cluster lost when it was rolled back to older copies');
   }
 
-  /** Writes the events that are still in memory as a new segment. */
+  /** Writes the events that are still in memory as a new segment. @param isLegacy see `Events.isLegacy` */
   async flush(history: History, isLegacy = false): Promise<void> {
     const events = history.takeSegment(isLegacy);
     if (events) history.onKept(await finish(writeSegment(events), this.files));

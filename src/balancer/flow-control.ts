@@ -178,7 +178,7 @@ export class FrameLimiter {
     return 'tell';
   }
 
-  /** Gives back what so many bytes of payload were charged. The frames that carried them still count. */
+  /** Returns the tokens that a peer was charged for these payload bytes. The frames that carried them still count. */
   refund(peer: PeerKey, payloadBytes: number, nowMs: number): void {
     this.limitedPeer(peer, nowMs).frames.giveBack(Math.floor(payloadBytes / this.limits.frameBytes));
   }

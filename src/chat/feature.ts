@@ -177,7 +177,7 @@ export interface QueryDescription<What extends string, Row extends Fields> {
   readonly maxRows?: number;
   /** The field of free text that becomes `…` if the rows would not fit in a response otherwise. */
   readonly abridged?: keyof Row & string;
-  /** What to do if there are too many rows for a response. */
+  /** What the user can do instead, for the message of a `too-many-rows` error. */
   readonly advice?: string;
   /** @returns the result rows, or an error message */
   answer(context: QueryContext): readonly ValuesOf<Row>[] | string;

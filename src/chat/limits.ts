@@ -19,7 +19,7 @@ export const MAX_RESULT_BYTES = 3 * 1024 * 1024;
 export const DIRECTORY_ROWS = 500;
 /** A `welcome` names at most this many conversations with unread messages, the newest ones. */
 export const MAX_WELCOME_CONVERSATIONS = 256;
-/** The number of accounts in one page. */
+/** The number of rows in one page of the `accounts` query. */
 export const PEOPLE_ROWS = 1000;
 /** How many people one session may watch for presence changes. */
 export const MAX_WATCHED = 100;

@@ -36,6 +36,7 @@ const EVENT_RULES = { messageKinds: ALL_MESSAGE_KINDS, encodeDetails };
 export class ChatMachine extends ChatState {
   /** A hash chain over the results of all batches, without the texts of events. */
   chain = EMPTY_CHAIN;
+  /** The keys of the rooms whose retention marks a batch has left unpacked, oldest first. */
   private readonly unpackedRooms = new Set<string>();
 
   /** @param image the state to start from; by default the empty state before the first round */
@@ -104,7 +105,7 @@ export class ChatMachine extends ChatState {
     return application;
   }
 
-  /** Packing does not change how a room is encoded, so it is safe even if a snapshot shares the room. */
+  /** Packs the retention marks of idle rooms. Their encoding stays the same, so a snapshot may share such a room. */
   private packIdleRooms(): void {
     for (const { key, marks } of this.edited.rooms) if (typeof marks !== 'string') this.unpackedRooms.add(key);
     for (const key of this.unpackedRooms) {

@@ -83,6 +83,7 @@ export abstract class PeopleState extends LogState {
     return added;
   }
 
+  /** Puts a person into the table and its indexes, without copying them or recording a change. */
   protected insertPerson(person: EditablePerson): void {
     const { key, code, codeBy, inviter } = person;
     this.personTable.set(key, person);

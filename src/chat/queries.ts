@@ -62,7 +62,7 @@ export interface QueryRefusal {
 
 /**
  * Answers a query. Clients count and filter the rows, so a result that is too large is refused, and never truncated.
- * @returns also how many items the query scanned in addition to the rows that it returns
+ * @returns the result or refusal, and how many items the query scanned in addition to the rows that it returns
  */
 export function answerQuery(
   what: QueryKind,
@@ -72,30 +72,30 @@ export function answerQuery(
   const all = answer(context);
   const scanned = scans?.(context) ?? 0;
   if (typeof all === 'string') return { answer: { code: 'not-found', message: all }, scanned };
-  if (fits(all)) return { answer: { what, rows: all } as QueryResult, scanned };
+  if (fitsInResponse(all)) return { answer: { what, rows: all } as QueryResult, scanned };
   const rows: typeof all | undefined = abridged
     ? all.map((row) => ({ ...row, [abridged]: row[abridged] && '…' }))
     : undefined;
   const message = `the list of ${what} has ${all.length} rows, too many to send${advice ? `; ${advice}` : ''}`;
   return {
-    answer: rows && fits(rows) ? ({ what, rows } as QueryResult) : { code: 'too-many-rows', message },
+    answer: rows && fitsInResponse(rows) ? ({ what, rows } as QueryResult) : { code: 'too-many-rows', message },
     scanned: scanned + all.length,
   };
 }
 
-function fits(rows: readonly object[]): boolean {
+function fitsInResponse(rows: readonly object[]): boolean {
   let bytes = 0;
   return rows.every((row) => {
-    bytes += sizeOf(row);
+    bytes += maxEncodedBytes(row);
     return bytes <= MAX_RESULT_BYTES;
   });
 }
 
 /** An upper bound on the encoded size. Each value counts at least 3 bytes, which keeps a result within the wire's `MAX_VALUES`. */
-function sizeOf(value: unknown): number {
+function maxEncodedBytes(value: unknown): number {
   if (typeof value === 'string') return 4 + utf8Length(value);
   if (typeof value === 'number') return value < 2 ** 32 ? 5 : 9;
-  return Object.values(value ?? {}).reduce((sum: number, part) => sum + sizeOf(part), 3);
+  return Object.values(value ?? {}).reduce((sum: number, part) => sum + maxEncodedBytes(part), 3);
 }
 
 /** Whether a search or a page is full, so that further rows may exist. */

@@ -92,7 +92,7 @@ export interface Room extends Of<typeof RoomFields> {
   readonly members: readonly PersonKey[];
 }
 
-const NOBODY: readonly PersonKey[] = [];
+const NO_MEMBERS: readonly PersonKey[] = [];
 
 /** A room as stored in a snapshot. Its members are rebuilt from the people's room lists. */
 export const StoredRoom = converted(
@@ -150,7 +150,7 @@ export function shareOf({ key, role }: Person, room: string): string {
 
 /** A copy that can be changed. Copied field by field, which is much faster (see `editableSession`). */
 export function editableRoom(room: Of<typeof RoomFields> & Partial<Room>, edition: number): EditableRoom {
-  const { key, name, topic, messages, lastPosition, lastTime, bytes, members = NOBODY, retention, floor } = room;
+  const { key, name, topic, messages, lastPosition, lastTime, bytes, members = NO_MEMBERS, retention, floor } = room;
   const { marks, pauseMs, recentPosts, moderators, quiet, options, speakers, invited, founder, since } = room;
   return {
     key,
@@ -163,6 +163,7 @@ export function editableRoom(room: Of<typeof RoomFields> & Partial<Room>, editio
     lastTime,
     bytes,
     members,
+    // Rooms with the default values share one object, to save memory.
     retention: isLimited(retention) ? retention : KEEP_ALL,
     floor: floor.position === 0 && floor.nextBytes === 0 ? NO_MARK : floor,
     // Each periodic clean-up reads the marks of a room that has a retention limit.

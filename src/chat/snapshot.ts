@@ -165,8 +165,9 @@ export class SnapshotReader {
   private chunks = 0;
   private ended = false;
   private head: ChatFacts | undefined;
-  /** How many items each list should have, and how many were read. */
+  /** How many items each list should have. */
   private expected: readonly number[] = [];
+  /** How many items were read or skipped, by the name of their list. */
   readonly found = new Map<string, number>();
   private readonly lists = Object.fromEntries(LISTS.map(({ name }) => [name, [] as unknown[]]));
   private readonly consistency = new Consistency();

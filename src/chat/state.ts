@@ -46,7 +46,7 @@ export class ChatState extends PeopleState {
   private readonly autoJoinTable = new Set<string>();
   /** The conversations of each person, in the order of creation. An index of `roomTable`. */
   private readonly conversationTable = new Map<PersonKey, string[]>();
-  /** A cache of each person's conversations by number. Numbers are hashes; one that two of them share leads to undefined. */
+  /** A cache of each person's conversations by number. Numbers are hashes, and a collision maps to undefined. */
   private readonly numberedTable = new Map<PersonKey, Map<number, string | undefined>>();
   /** How many of the existing rooms and conversations each person has created. */
   private readonly foundedTable = new Map<PersonKey, number>();
@@ -92,11 +92,11 @@ export class ChatState extends PeopleState {
     if (!isConversation(room.key)) return void this.namedRoomTable.add(room.key);
     for (const person of listenersOf(room)) {
       pushTo(this.conversationTable, person, room.key);
-      this.numberConversation(person, room.key);
+      this.cacheConversationNumber(person, room.key);
     }
   }
 
-  private numberConversation(person: PersonKey, key: string): void {
+  private cacheConversationNumber(person: PersonKey, key: string): void {
     const numbered = this.numberedTable.get(person);
     if (!numbered) return;
     const number = conversationNumber(key);
@@ -226,7 +226,7 @@ export class ChatState extends PeopleState {
     if (number !== undefined) {
       if (!this.numberedTable.has(person) && this.conversationTable.has(person)) {
         this.numberedTable.set(person, new Map());
-        for (const key of this.conversations(person)) this.numberConversation(person, key);
+        for (const key of this.conversations(person)) this.cacheConversationNumber(person, key);
       }
       return this.numberedTable.get(person)?.get(number);
     }

@@ -3,7 +3,7 @@
 /** A UTF-16 unit holds one digit in this base. Its highest bit says that another digit follows. */
 const BASE = 0x8000;
 
-/** Packs up to some thousand whole numbers into a string, which has far less overhead than a typed array. */
+/** Packs up to a few thousand non-negative integers into a string, which has far less overhead than a typed array. */
 export function packCounts(counts: readonly number[]): string {
   const units: number[] = [];
   for (let rest of counts) {

@@ -18,7 +18,7 @@
 const MAX_ITEMS = 256 * 1024;
 /** Byte fields below this size are copied. A view would keep alive the whole 8 KiB buffer in which ZeroMQ received them. */
 const MIN_VIEWED = 4096;
-/** V8 turns an object into a slow hash table if more fields than about this are added to it by computed names. */
+/** V8 turns an object into a slow hash table if more than about this many fields are added to it by computed names. */
 const MAX_ADDED_FIELDS = 19;
 /** All empty lists that are read share this one, to save memory. */
 const NO_ITEMS = Object.freeze([]);

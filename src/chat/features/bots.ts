@@ -238,7 +238,6 @@ function list<const What extends string>(what: What, role: 'bot' | 'webhook') {
       return (state.isAdmin(person) ? [...state.people.values()] : ownedBy(state, person))
         .filter((one) => one.role === role && one.state !== 'removed')
         .sort(byAge)
-
         .map((bot) => botRow(context, bot));
     },
     scans: ({ state, person }) => (state.isAdmin(person) ? state.people.size : 0),
@@ -262,7 +261,6 @@ const owned = query('owned-bots', {
     if (!owner) return noSuchPerson(name).message;
     return ownedBy(state, owner.key)
       .toSorted(byAge)
-
       .map((bot) => ({
         ...botRow(context, bot),
         role: bot.role as 'bot' | 'webhook',

@@ -49,6 +49,7 @@ const StoredItem = record({
 type StoredItem = Of<typeof StoredItem>;
 type Item = Omit<StoredItem, 'to' | 'late'>;
 
+/** A message in the inboxes of its recipients. It keeps its snapshot row, so that an unchanged row is not encoded again. */
 interface Entry {
   row: StoredItem;
   /** The recipients, if the entry has changed since the last snapshot. Then `to` and `late` of `row` are out of date. */
@@ -100,15 +101,15 @@ export class Inbox implements Table<StoredItem> {
     this.insert(row);
     this.state.note(`inbox ${row.position} ${row.to.length}`);
     for (const person of row.to)
-      if (this.itemsOf(person || row.room).size % TRIM_STEP === 0) this.trim(person, row.room);
+      if (this.entriesOf(person || row.room).size % TRIM_STEP === 0) this.trim(person, row.room);
   }
 
   /** The messages that notified a person, in one room or in all, except those of people whom they ignore. Unordered. */
   of({ key, number, rooms }: Person, room?: string): readonly Item[] {
-    const own = this.itemsOf(number);
+    const own = this.entriesOf(number);
     const found = [...own].map(({ row }) => row).filter((item) => room === undefined || item.room === room);
     for (const one of room === undefined ? rooms.keys() : [room])
-      for (const entry of this.itemsOf(one))
+      for (const entry of this.entriesOf(one))
         if (entry.row.position > (rooms.get(one) ?? ONGOING) && entry.row.author !== number && !own.has(entry))
           found.push(entry.row);
     const { ignored } = this.state.table(Settings).of(key);
@@ -116,7 +117,7 @@ export class Inbox implements Table<StoredItem> {
   }
 
   onRoomRead({ number }: Person, room: string, index: number): void {
-    for (const entry of this.itemsOf(number)) {
+    for (const entry of this.entriesOf(number)) {
       const { row, late } = entry;
       if (!late || row.room !== room || row.index > index || !late.delete(number)) continue;
       entry.to ??= new Set(row.to);
@@ -126,24 +127,24 @@ export class Inbox implements Table<StoredItem> {
 
   onRoomLeft(key: PersonKey, room: string): void {
     const { number } = this.state.people.get(key) as Person;
-    for (const item of this.itemsOf(number)) if (item.row.room === room) this.remove(item, [number]);
+    for (const entry of this.entriesOf(number)) if (entry.row.room === room) this.remove(entry, [number]);
   }
 
   onPersonRemoved({ number }: Person): void {
-    for (const item of this.itemsOf(number)) this.remove(item, [number]);
+    for (const entry of this.entriesOf(number)) this.remove(entry, [number]);
   }
 
   onPersonErased(author: number): void {
-    for (const item of this.all()) if (item.row.author === author) this.remove(item);
+    for (const entry of this.all()) if (entry.row.author === author) this.remove(entry);
   }
 
   onMessageDeleted(room: string, index: number): void {
-    const item = this.get(room, index);
-    if (item) this.remove(item);
+    const entry = this.get(room, index);
+    if (entry) this.remove(entry);
   }
 
   onFloorMoved(room: string, floor: Pick<Mark, 'index'>): void {
-    for (const item of this.byRoom.get(room)?.values() ?? []) if (item.row.index <= floor.index) this.remove(item);
+    for (const entry of this.byRoom.get(room)?.values() ?? []) if (entry.row.index <= floor.index) this.remove(entry);
   }
 
   onRoomRemoved(room: string): void {
@@ -151,23 +152,23 @@ export class Inbox implements Table<StoredItem> {
   }
 
   private all(): readonly Entry[] {
-    return [...this.byRoom.values()].flatMap((items) => [...items.values()]);
+    return [...this.byRoom.values()].flatMap((entries) => [...entries.values()]);
   }
 
-  private itemsOf(recipient: number | string): ReadonlySet<Entry> {
+  private entriesOf(recipient: number | string): ReadonlySet<Entry> {
     return this.byRecipient.get(recipient) ?? new Set();
   }
 
   private insert(row: StoredItem): void {
-    const item = { row, to: undefined, late: row.late.length > 0 ? new Set(row.late) : undefined };
-    this.byRoom.set(row.room, (this.byRoom.get(row.room) ?? new Map()).set(row.index, item));
-    for (const person of row.to) addTo(this.byRecipient, person || row.room, item);
+    const entry = { row, to: undefined, late: row.late.length > 0 ? new Set(row.late) : undefined };
+    this.byRoom.set(row.room, (this.byRoom.get(row.room) ?? new Map()).set(row.index, entry));
+    for (const person of row.to) addTo(this.byRecipient, person || row.room, entry);
   }
 
   /** Drops old read messages. A full inbox also loses unread ones. */
   private trim(recipient: number, room: string): void {
     const person = this.state.personNumbered(recipient);
-    const items = [...this.itemsOf(recipient || room)].map(({ row }) => row).sort((a, b) => a.position - b.position);
+    const items = [...this.entriesOf(recipient || room)].map(({ row }) => row).sort((a, b) => a.position - b.position);
     const read = new Set(items.filter((item) => person && hasRead(this.state, person, item)));
     const old = [...read].slice(0, -MAX_READ);
     const excess = items.length - old.length + TRIM_STEP - (person ? MAX_INBOX : MAX_CHANNEL_MENTIONS);
@@ -178,12 +179,12 @@ export class Inbox implements Table<StoredItem> {
     for (const item of [...old, ...evicted]) this.remove(this.get(item.room, item.index) as Entry, [recipient]);
   }
 
-  private remove(item: Entry, recipients?: readonly number[]): void {
-    item.to ??= new Set(item.row.to);
-    const [{ room, index }, to] = [item.row, item.to];
+  private remove(entry: Entry, recipients?: readonly number[]): void {
+    entry.to ??= new Set(entry.row.to);
+    const [{ room, index }, to] = [entry.row, entry.to];
     for (const person of recipients ?? to) {
       to.delete(person);
-      removeFrom(this.byRecipient, person || room, item);
+      removeFrom(this.byRecipient, person || room, entry);
     }
     if (to.size === 0) this.byRoom.get(room)?.delete(index);
     if (this.byRoom.get(room)?.size === 0) this.byRoom.delete(room);
@@ -211,10 +212,10 @@ export function hasRead(
   { key, number }: Person,
   { room, index }: Pick<Item, 'room' | 'index'>,
 ): boolean {
-  const item = state.table(Inbox).get(room, index);
-  if (item?.late?.has(number)) return false;
-  const reader = item && state.table(Threads).get(room, item.row.root)?.readers.get(number);
-  if (reader && item.row.threadOnly && (reader.on || index <= reader.read)) return index <= reader.read;
+  const entry = state.table(Inbox).get(room, index);
+  if (entry?.late?.has(number)) return false;
+  const reader = entry && state.table(Threads).get(room, entry.row.root)?.readers.get(number);
+  if (reader && entry.row.threadOnly && (reader.on || index <= reader.read)) return index <= reader.read;
   return index <= (state.table(ReadMarkers).indexOf(key, room) ?? 0);
 }
 

@@ -76,7 +76,6 @@ const conversations = query('conversations', {
   answer: ({ state, person }) =>
     state
       .conversations(person)
-
       .map((room) => ({ name: state.nameFor(person, room), messages: state.roomsByKey.get(room)?.messages ?? 0 })),
   format: (rows) => listed('your conversations', rows, ({ name }) => name),
 });

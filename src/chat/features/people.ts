@@ -278,9 +278,9 @@ const erasePerson = adminCommand(
     if (state.people.has(key)) state.editPerson(key).messages = 0;
     state.unerased.addAuthor(number, state.position);
     for (const table of state.tables) table.onPersonErased?.(number);
-    const untold = state.isLegacy ? 0 : rooms.size - MAX_NOTIFIED_ROOMS;
-    const warning = `; in ${untold} of their conversations, an open window may show them until it is reloaded`;
-    return `erased ${nick} with ${written}${untold > 0 ? warning : ''}`;
+    const unnotified = state.isLegacy ? 0 : rooms.size - MAX_NOTIFIED_ROOMS;
+    const warning = `; in ${unnotified} of their conversations, an open window may show them until it is reloaded`;
+    return `erased ${nick} with ${written}${unnotified > 0 ? warning : ''}`;
   },
 );
 

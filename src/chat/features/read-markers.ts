@@ -28,7 +28,7 @@ export const MARKERS_PER_ROW = 256;
 /** The maximum number of read markers in the cluster, in 0.2.0 compatibility mode. */
 export const LEGACY_MAX_MARKERS = 200_000;
 
-/** How far one person has read in each room. */
+/** How far one person has read in each room. In `markers`, room keys and indexes alternate. */
 const MarkersOf = record({ key: PersonKey, markers: flatListOf({ room: text, index: count }) });
 type MarkersOf = Of<typeof MarkersOf>;
 
@@ -50,10 +50,11 @@ function formatOf(name: string, what: string): TableFormat<MarkersOf> {
   };
 }
 
-/** One person's markers, in at least one of two forms. Only people who were active since the last snapshot have the larger one. */
+/** One person's markers, as snapshot rows, as a map, or both. */
 interface OwnMarkers {
   /** Empty if a marker has changed since the last snapshot. */
   rows: readonly MarkersOf[];
+  /** Built on first use and dropped at each snapshot, because it takes more memory than the rows. */
   byRoom: Map<string, number> | undefined;
 }
 

@@ -1,6 +1,7 @@
 /** A server starts with a flag that lets its heap quadruple between full garbage collections. That suits only a small heap. */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
+/** Must equal the value in `NODE_FLAGS` (supervise.ts), or the growth is never limited. */
 const MAX_PERCENT = 300;
 const MIN_PERCENT = 40;
 /** The heap may grow by about this much, within the two percentages. */

@@ -37,7 +37,8 @@ const MALLOC_ENV = { MALLOC_ARENA_MAX: '2' };
  * - Semi-space: with 4 MB instead of 16 MB, a busy server needs 30 MB less and is as fast.
  * - Growing percent: by default, old objects are collected whenever they have grown by a third. In such small processes
  *   that happens twice a second and takes a third of the time. With 300 percent it takes a twentieth, and 25 MB more
- *   memory. Message buffers count as old objects, so long messages benefit most.
+ *   memory. Message buffers count as old objects, so long messages benefit most. A server with a large heap
+ *   lowers the percentage (heap-growth.ts).
  */
 const NODE_FLAGS = ['--max-semi-space-size=4', '--heap-growing-percent=300'];
 /**

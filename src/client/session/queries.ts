@@ -282,7 +282,7 @@ export class Queries {
     return entry;
   }
 
-  /** Sends queries whose preceding commands have finished, up to `maxInFlight`. Status queries and chunks do not count. */
+  /** Sends queries whose preceding commands have finished, up to `maxInFlight`. Status queries and file chunks do not count. */
   private sendNext(): void {
     let sent = 0;
     for (const entry of this.pending.values()) {

@@ -169,7 +169,7 @@ export const FromServer = union(
   typed('unassign', { assignment: Assignment }),
   /** Asks the balancer to move this server's clients: it is shutting down, or its history differs from the majority's. */
   typed('leaving', { differs: flag }),
-  /** The server has taken so many bytes of file chunks from this client. It paces those itself, so they leave the rate limit. */
+  /** Exempts `bytes` of accepted file chunks from this client's rate limit, because the server paces uploads itself. */
   typed('refund', { assignment: Assignment, bytes: count }),
 );
 

@@ -170,7 +170,7 @@ function readersOf(
   chat: ChatState,
   clients: AssignedClients,
 ): readonly AssignedClient[] {
-  // A large room's members are not scanned, unless they have changed since the event.
+  // Scan this server's clients if they are fewer than the room's members, unless the members have changed since the event.
   const listeners =
     clients.size < audience.length && audience === chat.roomsByKey.get(room)?.members
       ? [...clients.all()].filter(({ live, person }) => live && chat.people.get(person)?.rooms.has(room))

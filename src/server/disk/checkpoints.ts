@@ -263,8 +263,8 @@ export class Checkpoints {
     if (owed.length + rewritten.replacements.length > 0) this.rewrittenAt = round;
     const { walk } = checkpoint;
     // Snapshots are skipped in pairs, so that the two that are kept still use different copies of their parts.
-    const isBehind = this.due.length > (this.skipped % PART_COPIES === 0 ? KEPT_SNAPSHOTS : 1);
-    if (!walk || (isBehind && this.skipped < MAX_SKIPPED)) this.skipped += 1;
+    const shouldSkip = this.due.length > (this.skipped % PART_COPIES === 0 ? KEPT_SNAPSHOTS : 1);
+    if (!walk || (shouldSkip && this.skipped < MAX_SKIPPED)) this.skipped += 1;
     else {
       const segments = history.segments.filter(({ through }) => through <= position);
       const undone = owed.filter((erasure) => !rewritten.done.includes(erasure));

@@ -9,6 +9,7 @@ import type { ServerContext } from '../context';
 
 export class Preload {
   private history: History | undefined;
+  /** The segments of `history` that are not loaded yet. */
   private left: SegmentInfo[] = [];
   private isRunning = false;
 

@@ -67,7 +67,8 @@ export async function examine(storage: Storage): Promise<Examined> {
   const files = await storage.list('snapshots');
   for (const file of files) {
     const opened = await openStored(storage, file, true);
-    // An abandoned transfer or an interrupted clean-up can leave a snapshot without its parts. No server needs one before its log.
+    // An abandoned transfer or an interrupted clean-up can leave a snapshot without its parts. That is harmless if the snapshot
+    // is older than the log's first round, because a server cannot start from it anyway.
     if ('bad' in opened && numberOf(file.name) < log.first) continue;
     if ('bad' in opened) problems.push(`${file.name} cannot be used: ${opened.bad}`);
     else {

@@ -15,7 +15,7 @@ import { type KeptFile, numberOf, withNumber } from '../journal/storage';
 /** A part can exist in this many copies, which differ only in the number in their names. */
 export const PART_COPIES = 2;
 /** The smallest and the largest part, as multiples of `partBytes`. The last row may exceed the maximum. */
-const [MIN_SHARE, MAX_SHARE] = [1 / 2, 4];
+const [MIN_FACTOR, MAX_FACTOR] = [1 / 2, 4];
 
 export interface SnapshotPart extends KeptFile {
   readonly list: string;
@@ -75,7 +75,10 @@ export function* repairParts(parts: readonly KeptFile[]): Work<boolean> {
   return hasReplaced;
 }
 
-/** Checks the file first, because the log is truncated on the strength of it. @returns undefined if it is missing or damaged */
+/**
+ * Reuses a copy of an unchanged part. Its checksum is verified, because the new snapshot allows the log to be truncated.
+ * @returns undefined if that copy is missing or damaged
+ */
 function* reuse(part: SnapshotPart, copy: number): Work<SnapshotPart | undefined> {
   const name = withNumber(part.name, copy);
   return (yield* call('hasItsChecksum', name)) ? { ...part, name, isReused: true } : undefined;
@@ -89,10 +92,10 @@ function encodePart(schema: Schema<unknown>, rows: readonly unknown[], start: nu
     const row = values.slice(-schema.width);
     const rowBytes = sizeOf(row);
     bytes += rowBytes;
-    if (bytes < MIN_SHARE * partBytes) continue;
+    if (bytes < MIN_FACTOR * partBytes) continue;
     // A row is a boundary with a probability in proportion to its size, so that the parts of all lists have similar sizes.
     const isBoundary = new Digest().row(row).firstWord / 2 ** 32 < rowBytes / partBytes;
-    if (isBoundary || bytes >= MAX_SHARE * partBytes) return values;
+    if (isBoundary || bytes >= MAX_FACTOR * partBytes) return values;
   }
   return undefined;
 }

@@ -19,7 +19,7 @@ const MAX_FRAGMENT_BYTES = 2048;
 export class History {
   /** A cache of the segments whose directories are loaded, by name. See also server/disk/preload.ts. */
   private readonly opened = new Map<string, Segment>();
-  /** A cache of the segments that have a key, by its hash. It is valid for one list of segments. */
+  /** A cache of which segments hold a room or index, by the hash of its key. It is valid for one list of segments. */
   private located = { segments: [] as readonly SegmentInfo[], byHash: new Map<number, readonly SegmentInfo[]>() };
   /** A cache of recently read blocks. A page of a quiet room or a slow thread takes a few bytes from each of many files. */
   private readonly fragments = new Map<string, readonly Block[]>();
@@ -55,7 +55,7 @@ export class History {
     return [...this.segments, ...this.unwritten];
   }
 
-  /** The sources that may have events of the key with this hash after a position, in order. */
+  /** The sources that may have events of a room or index after a position, in order. @param hash of its key */
   sourcesWith(hash: number, after = -1): History['sources'] {
     const { segments, opened } = this;
     if (this.located.segments !== segments) this.located = { segments, byHash: new Map() };
@@ -99,6 +99,7 @@ export class History {
 
   /**
    * Seals the events since the previous boundary, to be written as a segment. Several sealed batches may be waiting.
+   * @param isLegacy see `Events.isLegacy`
    * @returns undefined if there are no such events
    */
   takeSegment(isLegacy = false): Events | undefined {

@@ -14,7 +14,7 @@ import {
   gapsFor,
   INDEXED_MESSAGES,
   indexKey,
-  isListed,
+  isInThreadList,
   MAX_INDEXED,
   maskOf,
   messagesIn,
@@ -251,7 +251,9 @@ export function* readPageWithLater(history: History, query: PageQuery): Work<Pag
   const excess = later.sort((a, b) => (b.target ?? 0) - (a.target ?? 0) || b.position - a.position)[MAX_LATER];
   from = Math.max(from, Math.min(to, (excess?.target ?? 0) + 1));
   later = later.filter(({ target = 0 }) => target >= from);
-  if (later.length > MAX_LATER) later = [...later.filter((run) => !isListed(run)), ...later.filter(isListed)];
+  // Replies that their thread also lists are dropped first, because that loses nothing.
+  if (later.length > MAX_LATER)
+    later = [...later.filter((run) => !isInThreadList(run)), ...later.filter(isInThreadList)];
   const kept = [...later.slice(0, MAX_LATER), ...gapsFor(later.slice(MAX_LATER))];
   const shorter = from > first.index && { ...lastMessages(page.runs, { ...query, limit: to - from + 1 }), more: true };
   return {

@@ -35,7 +35,7 @@ import { ByteReader, ByteWriter, HistoryError } from './bytes';
 import {
   asReply,
   indexKey,
-  isListed,
+  isInThreadList,
   isTargetIndex,
   TargetIndex,
   type Targets,
@@ -67,7 +67,7 @@ export type SegmentInfo = Of<typeof SegmentInfo>;
 
 /** One room's events within a segment file or an in-memory batch. They are read one chunk at a time. */
 export interface RoomPart {
-  /** Identifies the part's content. Only parts of files have an ID, because a batch still changes. */
+  /** A cache key that begins with the file's name and a space. An in-memory batch has none, because it still changes. */
   readonly id?: string;
   readonly chunks: number;
   /** The last chunk that begins at or before `position`, or 0 if there is none. */
@@ -270,7 +270,7 @@ export class Events {
   private addToIndexes(run: EventRun): void {
     const { room, target = 0 } = run;
     this.eventsOf(indexKey(room, target), true).index?.add(run);
-    if (isListed(run)) this.write({ ...run, room: threadKey(room, target), index: 0 });
+    if (isInThreadList(run)) this.write({ ...run, room: threadKey(room, target), index: 0 });
   }
 
   private write(run: EventRun): void {

@@ -76,7 +76,7 @@ export function targetsOf(runs: readonly EventRun[]): Targets {
   return targets;
 }
 
-/** The author of events that the history makes up itself. */
+/** The author of placeholder events: `lost`, `incomplete` and `omitted`. */
 export const NOBODY = { session: '0'.repeat(16), nick: '*', author: 0 };
 const NOTICE = { ...NOBODY, seq: 0, texts: Texts.of(['']), details: undefined };
 type EventPlace = Pick<EventRun, 'room' | 'index' | 'position' | 'round' | 'time' | 'target'>;
@@ -87,13 +87,15 @@ export function gapAt(place: EventPlace): EventRun {
 }
 
 /** Whether an event is also in the list of a thread, so that leaving it out of an index loses nothing. */
-export function isListed(run: EventRun): boolean {
+export function isInThreadList(run: EventRun): boolean {
   return run.kind === 'reply' && replyIn(run).isListed === true;
 }
 
 /** One `incomplete` event for each message that is affected by leaving out these events. */
 export function gapsFor(dropped: readonly EventRun[]): readonly EventRun[] {
-  return [...new Map(dropped.filter((run) => !isListed(run)).map((run) => [run.target, run])).values()].map(gapAt);
+  return [...new Map(dropped.filter((run) => !isInThreadList(run)).map((run) => [run.target, run])).values()].map(
+    gapAt,
+  );
 }
 
 /** An in-memory index of the edits, reactions and replies to one range of a room's messages. */
@@ -123,7 +125,7 @@ export class TargetIndex {
     const events = this.byAuthor.get(author) ?? [];
     events.push(entry);
     const oldest = events.length > MAX_OF_AUTHOR && events.shift();
-    if (oldest && !isListed(oldest)) this.evicted.set(oldest.target, oldest);
+    if (oldest && !isInThreadList(oldest)) this.evicted.set(oldest.target, oldest);
     this.byAuthor.set(author, events);
   }
 }

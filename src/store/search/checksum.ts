@@ -55,15 +55,15 @@ export class FileChecksum {
     const numbers = readEach(`${this.file}-wal`, frames, 4, (bytes) => bytes.readUInt32BE());
     const pages = [...new Set([...this.pending, ...numbers])].filter((page) => page > 0);
     if (pages.length === 0) return;
-    this.count(pages.slice(this.pending.length), -1);
+    this.adjustSum(pages.slice(this.pending.length), -1);
     this.store(pages);
     checkpoint();
-    this.count(pages, 1);
+    this.adjustSum(pages, 1);
     this.store([]);
   }
 
   /** Adds pages to the checksum, or subtracts them. Pages that `verify` has already read change its running sum too. */
-  private count(pages: readonly number[], sign: 1 | -1): void {
+  private adjustSum(pages: readonly number[], sign: 1 | -1): void {
     const { verified } = this;
     const behind = this.sumOf(pages.filter((page) => page <= verified.pages));
     const ahead = this.sumOf(pages.filter((page) => page > verified.pages));

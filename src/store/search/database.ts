@@ -12,7 +12,7 @@ import type { StoredErasure } from '../../chat/erasure';
 import type { ChatEvent } from '../../chat/events';
 import { termsOf } from '../../chat/search-words';
 import { FileChecksum, PAGE_BYTES } from './checksum';
-import { decode, hashOf, type Row, storedWords } from './rows';
+import { decodeRows, hashOfNick, type Row, storedWords } from './rows';
 import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Progress, type SearchHit } from './tasks';
 
 /** The schema version. An index with a different version is rebuilt. */
@@ -42,7 +42,7 @@ const SETTINGS = `
   PRAGMA locking_mode = EXCLUSIVE; PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;
   PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY; PRAGMA cache_size = -4000`;
 // FTS5 must merge its B-trees in one go (`crisismerge`), never in steps (`automerge`). A half-merged B-tree keeps the keys of the
-// pages that it has given up. Those keys are words, and `secure-delete` does not remove them.
+// pages that were merged away. Those keys are words, and `secure-delete` does not remove them.
 const FTS_SETTINGS = `('hashsize', ${HASH_BYTES}), ('secure-delete', 1), ('automerge', 0), ('crisismerge', 4)`;
 const TABLES = `
   CREATE TABLE progress (log_id TEXT, position INTEGER, epoch TEXT, erased INTEGER);
@@ -217,7 +217,7 @@ class OpenIndex {
   private add(task: Extract<IndexTask, { type: 'add' }>): void {
     const { after, position: through, epoch } = task;
     if (after !== this.progress.position) return;
-    const { rows, edits } = decode(task);
+    const { rows, edits } = decodeRows(task);
     if (!this.batch) this.db.exec('BEGIN');
     this.batch ??= { after, edits: [], size: 0 };
     this.loadRooms(rows.map(({ room }) => room));
@@ -452,7 +452,7 @@ function isRebuildCheaper(part: Part, stale: Stale): boolean {
 /** Builds the FTS5 MATCH expression. Words need no escaping, because they never contain quotation marks. */
 function matchOf({ text, from, author, hasFile, hasLink }: Find, rooms: readonly number[]): string {
   const all = termsOf(text).map(({ words, isPrefix }) => `"${words.join('" AND "')}"${isPrefix ? '*' : ''}`);
-  const byNick = `"@${hashOf(from)}"`;
+  const byNick = `"@${hashOfNick(from)}"`;
   // Imported messages may have a nick but no person (author 0), so match those by nick.
   if (from !== '') all.push(author === 0 ? byNick : `("=${author}" OR (${byNick} AND "=0"))`);
   if (rooms.length === 1) all.push(`"#${rooms[0]}"`);

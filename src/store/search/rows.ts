@@ -20,7 +20,7 @@ export interface Row extends Pick<ChatEvent, 'position' | 'room' | 'index' | 'au
 }
 
 /** @returns the task's messages in position order with their edits applied, and the latest edit of each earlier message */
-export function decode(task: Extract<IndexTask, { type: 'add' }>): { rows: Row[]; edits: ChatEvent[] } {
+export function decodeRows(task: Extract<IndexTask, { type: 'add' }>): { rows: Row[]; edits: ChatEvent[] } {
   const { after, position: through } = task;
   const erasures = task.erasures.map((stored) => new Erasure(stored));
   const rows: Row[] = [];
@@ -49,10 +49,10 @@ export function decode(task: Extract<IndexTask, { type: 'add' }>): { rows: Row[]
 function rowOf({ kind, position, room, index, author, nick, time, text, details }: ChatEvent): Row {
   const decoded: { readonly file?: { readonly name: string } } = (details && decodeDetails(kind, details)) || {};
   const file = decoded.file?.name ?? null;
-  return { position, room, index, author, nick: hashOf(nick), time, file, words: storedWords(text, file) };
+  return { position, room, index, author, nick: hashOfNick(nick), time, file, words: storedWords(text, file) };
 }
 
-export function hashOf(nick: string): number {
+export function hashOfNick(nick: string): number {
   return new Digest().text(fold(nick)).firstWord >>> 1;
 }
 

@@ -116,7 +116,7 @@ interface ListProps<Row> extends Rows<Row> {
   /** The label of the name filter. The filter appears only if this is set and the list is long. */
   readonly filter?: string;
   /** The hint shown if the servers may have truncated the result. */
-  readonly cut?: string;
+  readonly moreHint?: string;
   readonly hint?: string;
   /** Content rendered above the rows. */
   readonly first?: ComponentChildren;
@@ -124,7 +124,7 @@ interface ListProps<Row> extends Rows<Row> {
 }
 
 export function List<Row extends { readonly name: string }>(props: ListProps<Row>) {
-  const { rows, refusal, title, empty, filter, cut, isCut, hint, first, children: draw } = props;
+  const { rows, refusal, title, empty, filter, moreHint, hasMore, hint, first, children: draw } = props;
   const [typed, setTyped] = useState('');
   const [max, setMax] = useState(PAGE_ROWS);
   const part = fold(normalizeName(typed));
@@ -155,7 +155,7 @@ export function List<Row extends { readonly name: string }>(props: ListProps<Row
           </button>
         )}
       </div>
-      {isCut && <p class="hint">{cut}</p>}
+      {hasMore && <p class="hint">{moreHint}</p>}
       {hint && <p class="hint">{hint}</p>}
     </section>
   );

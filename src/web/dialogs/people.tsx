@@ -38,7 +38,7 @@ interface DirectoryProps {
 
 export function Directory({ beside, keeps = () => true, children }: DirectoryProps) {
   const [typed, setTyped] = useState('');
-  const { rows, refusal, isCut } = useRows('directory', normalizeName(typed));
+  const { rows, refusal, hasMore } = useRows('directory', normalizeName(typed));
   return (
     <>
       <div class="finder">
@@ -48,9 +48,9 @@ export function Directory({ beside, keeps = () => true, children }: DirectoryPro
       <List
         rows={rows?.filter(keeps)}
         refusal={refusal}
-        isCut={isCut}
+        hasMore={hasMore}
         empty={typed === '' ? 'There is nobody else.' : 'Nobody has that username.'}
-        cut="There are more people. Type part of a username to find them."
+        moreHint="There are more people. Type part of a username to find them."
       >
         {children}
       </List>

@@ -63,7 +63,7 @@ export function useAnswer<Sent extends Query>(
 export interface Rows<Row> {
   readonly rows?: readonly Row[] | undefined;
   /** Whether a search may have more matches than these rows. */
-  readonly isCut?: boolean | undefined;
+  readonly hasMore?: boolean | undefined;
   readonly refusal?: string | undefined;
 }
 
@@ -78,5 +78,5 @@ export function useRows<Kind extends QueryKind>(
 
 export function rowsOf<Kind extends QueryKind>(answer: AnswerEvent | ErrorEvent | undefined): Rows<RowOf<Kind>> {
   if (answer?.type === 'error') return { refusal: formatRefusalMessage(answer.message) };
-  return { rows: answer?.rows as readonly RowOf<Kind>[] | undefined, isCut: answer?.more };
+  return { rows: answer?.rows as readonly RowOf<Kind>[] | undefined, hasMore: answer?.more };
 }

@@ -41,7 +41,7 @@ export function Rooms() {
         <Filter label="Find a room" value={typed} onInput={setTyped} focusOnMount />
         <DialogButton chat={chat} to="new-room" class="primary" />
       </div>
-      <List {...rooms} empty="No rooms found." cut="There are more rooms. Type part of a name to find them.">
+      <List {...rooms} empty="No rooms found." moreHint="There are more rooms. Type part of a name to find them.">
         {(room) => (
           <Entry
             icon={room.private ? 'lock' : 'hash'}
