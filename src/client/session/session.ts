@@ -629,6 +629,8 @@ export class ClientSession {
         if (message.code === 'not-open') return this.open();
         if (message.id === 0 && message.code === 'bad-request' && this.queries.failTooNew()) return;
         if (message.id === 0 && this.posts.replaceTooNew(message.code, this.nowMs)) return;
+        // A group that arrived twice is refused twice, perhaps after its replacement was acknowledged.
+        if (message.code === 'upgrading' && message.seq > 0) return;
         this.queries.onError(message);
         return this.outages.onProgress();
       case 'slowed':

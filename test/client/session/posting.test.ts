@@ -158,6 +158,14 @@ describe('posting', () => {
     expect(eventsIn(script.acks(2, 1, 8).look(), 'ack')).toMatchObject([{ id: 'b', seq: 2 }]);
   });
 
+  test('a late `upgrading` for a reply that was posted in its older form is no error', () => {
+    const error = { type: 'error', id: 0, seq: 1, code: 'upgrading', message: 'no' } as const;
+    const script = new Script().online();
+    script.command({ type: 'say', room: 'lobby', kind: 'message', text: 'a', target: 1 }, 'a').flush();
+    const effects = script.says(error).acks(1, 1, 8).says(error).look();
+    expect([eventsIn(effects, 'ack').length, eventsIn(effects, 'error')]).toEqual([1, []]);
+  });
+
   describe.each(['upgrading', 'bad-request'])('a new command that a server rejects with %s', (code) => {
     const error = { type: 'error', id: 0, seq: 0, code, message: 'no' } as const;
     const rejected = () => {
