@@ -34,7 +34,7 @@ interface Flight {
 
 /** The most chunks in flight. Three fit in one round by default. More would only delay the posts behind them. */
 const FLIGHT_CHUNKS = 3;
-/** Beyond this many queued chunks of one person, further ones wait in the query queue. */
+/** Once a person has this many file chunks queued here, their further requests are held back (query-queue.ts). */
 const QUEUED_CHUNKS = 8;
 /**
  * Each byte that the balancer does not refund counts as this many against the rate limit of queries. This keeps a client below the

@@ -255,7 +255,7 @@ export class Checkpoints {
     if (this.due[0] !== checkpoint) return;
     const later = this.due.slice(1).map(({ erasure }) => erasure);
     const owed = history.owed.filter((erasure) => !later.includes(erasure));
-    // 0.2.0 merges all segments after `since` at every checkpoint, and must get the same files.
+    // During a rolling upgrade, the files must equal those of a 0.2.0 server, which merges all partly filled segments every time.
     const start = checkpoint.isFull || checkpoint.isLegacy ? since : startOfMerge(history, since, position);
     const rewritten = yield* rewrite(history, owed, start, position);
     if (this.due[0] !== checkpoint) return;

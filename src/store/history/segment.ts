@@ -158,7 +158,7 @@ export class Segment {
     return this.hashAt(this.firstWith(hash)) === hash;
   }
 
-  /** Reads the index chunks that hold long edits, so that readers of other messages can skip them (`TargetCache`). */
+  /** Records in `TargetCache` which messages each large chunk of edits refers to, so that readers can skip irrelevant ones. */
   *loadTargets(): Work<void> {
     for (let chunk = 0; chunk < this.chunks; chunk += 1) {
       const lastRoom = (this.startOf(chunk + 1) - 1) >>> 1;

@@ -91,7 +91,7 @@ export function isInThreadList(run: EventRun): boolean {
   return run.kind === 'reply' && replyIn(run).isListed === true;
 }
 
-/** One `incomplete` event for each message that is affected by leaving out these events. */
+/** Marks each message whose reactions or replies are in `dropped` with one `incomplete` event, so that readers are told. */
 export function gapsFor(dropped: readonly EventRun[]): readonly EventRun[] {
   return [...new Map(dropped.filter((run) => !isInThreadList(run)).map((run) => [run.target, run])).values()].map(
     gapAt,
