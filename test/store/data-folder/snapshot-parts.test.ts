@@ -72,6 +72,7 @@ test('a snapshot writes only the parts that changed, and none after a restart', 
   world.does(sessions[20] as string, { type: 'close' });
   const { file, written } = await write(world.state, first.parts);
   expect(written.length).toBeLessThan(10);
+  expect((await write(world.state)).file).toEqual(file);
   const { chat, parts } = (await openStored(storage, file)) as Snapshot;
   expect((await write(chat, parts)).written).toEqual([]);
 });
