@@ -29,6 +29,8 @@ const UNUSED = {
 /** Nor do they use these of its rules. In its lists, each name comes before its function. */
 const UNUSED_RULES =
   /(\[\s*"(?:table|code|hr|reference|html_block|l?heading|linkify|replacements|smartquotes|image|autolink|html_inline|entity)",\s*)[\w$.]+/g;
+/** The parser's HTML renderer. The web app draws the tokens itself. */
+const RENDERER = /\/\/#region src\/renderer\.ts.*?\/\/#endregion/s;
 const withoutUnused = {
   name: 'without what is unused',
   setup: (build) => {
@@ -36,7 +38,7 @@ const withoutUnused = {
     build.onResolve({ filter }, ({ path: name }) => ({ path: name, namespace: 'unused' }));
     build.onLoad({ filter, namespace: 'unused' }, ({ path: name }) => ({ contents: UNUSED[name] }));
     build.onLoad({ filter: /markdown-it\.mjs$/ }, ({ path: file }) => ({
-      contents: readFileSync(file, 'utf8').replace(UNUSED_RULES, '$1undefined'),
+      contents: readFileSync(file, 'utf8').replace(UNUSED_RULES, '$1undefined').replace(RENDERER, 'class Renderer {}'),
     }));
   },
 };
@@ -45,7 +47,7 @@ const withoutUnused = {
 const withoutRules = {
   name: 'without the rules of the chat',
   setup: (build) =>
-    build.onLoad({ filter: /src\/chat\/features\/[\w-]+\.ts$/ }, ({ path: file }) => {
+    build.onLoad({ filter: /src\/chat\/[\w/-]+\.ts$/ }, ({ path: file }) => {
       let contents = readFileSync(file, 'utf8');
       const rules = rulesIn(ts.createSourceFile(file, contents, ts.ScriptTarget.Latest));
       for (const rule of rules.reverse())
@@ -54,12 +56,16 @@ const withoutRules = {
     }),
 };
 
-/** The `apply` of each command, the `answer` of each query and the list of members of each table, in the order of the text. */
+/** The `apply` of each command, the `answer` and `scans` of each query and the list of members of each table, in the order of the text. */
 function rulesIn(node) {
   if (ts.isClassDeclaration(node) && node.members.some(({ name }) => name?.text === 'format')) return [node.members];
   const name = ts.isCallExpression(node) && node.expression.text;
-  if (name === 'command' || name === 'adminCommand') return [node.arguments[2]];
-  if (name === 'query') return [node.arguments[1].properties.find(({ name }) => name?.text === 'answer').initializer];
+  if (/^(\w+C|c)ommand$/.test(name) && node.arguments.length === 3 && ts.isArrowFunction(node.arguments[2]))
+    return [node.arguments[2]];
+  if (name === 'query')
+    return node.arguments[1].properties.flatMap(({ name, initializer }) =>
+      initializer && ['answer', 'scans'].includes(name.text) ? [initializer] : [],
+    );
   const found = [];
   node.forEachChild((child) => void found.push(...rulesIn(child)));
   return found;
