@@ -37,7 +37,6 @@ const RETIRED: readonly Retired[] = [
   { words: 'questions?', use: 'query or request', only: (_, file) => file !== 'src/cli/maintain/prompt.ts' },
   { words: 'asks?|(un)?asked|asking', use: 'query or request' },
   { words: 'steady', use: 'monotonic' },
-  { words: 'guests?', use: 'anonymous user' },
   { words: 'appoint(s|ed)?', use: 'set moderator' },
   { words: 'most', use: 'max', except: /\bat most\b/i },
   { words: 'least', use: 'min', except: /^least(Occupied|Useful)|\bat least\b/i },
@@ -129,7 +128,7 @@ test.each([
   ['src/web/a.tsx', 'const a = <IRCSheet />;', 'dialog'],
   ['src/chat/a.ts', 'const { lastLine } = room;', 'message'],
   ['src/client/a.ts', 'interface Answer {}', 'a name that says what the type is'],
-  ['test/e2e/guests.test.ts', '', 'anonymous user'],
+  ['test/e2e/doors.test.ts', '', 'gateway'],
   ['docs/a.md', 'Text\n\n## The witness file', 'last-write marker'],
 ])('a retired word in %s is found: %j', (file, text, use) => {
   expect(problemsOf(file, () => text)).toEqual([expect.stringContaining(`; use ${use}`)]);

@@ -27,6 +27,7 @@ import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
 import { applyActive, applySenderCommand, isSenderCommand } from './features/push';
 import { applyChunk } from './features/uploads';
+import { GUEST_COMMANDS, NOT_FOR_GUESTS } from './guest-rights';
 import { HOST_ADMIN_COMMANDS, NOT_A_MEMBER } from './host-admin';
 import { HOST_ADMIN } from './ids';
 import { endSlowMode } from './legacy-slow-mode';
@@ -304,6 +305,7 @@ function applyCommand(
     if (one.type === 'say')
       return applyMessages(application, session, { ...one, type: 'messages', texts: Texts.of([one.text]) })[0]?.refusal;
     if (person.role === 'webhook' && !isForWebhooks(state, one)) return ONLY_POSTS;
+    if (person.role === 'guest' && !GUEST_COMMANDS.has(one.type)) return NOT_FOR_GUESTS;
     return (FEATURE_COMMANDS.get(one.type) as CommandDescription<string, Fields, boolean>).apply(request, one);
   };
   const run = (one: PlainCommand): Result => {

@@ -271,6 +271,10 @@ export abstract class PeopleState extends LogState {
     return this.people.get(key)?.role === 'webhook';
   }
 
+  isGuest(key: PersonKey): boolean {
+    return this.people.get(key)?.role === 'guest';
+  }
+
   isAdmin(key: PersonKey): boolean {
     return this.adminTable.has(key) || key === HOST_ADMIN;
   }

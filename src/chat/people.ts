@@ -12,8 +12,8 @@ import { Level } from './notification-levels';
 import type { Refusal } from './refusals';
 import { clipped } from './text';
 
-/** The kind of account. An anonymous user's account is deleted a minute after they leave. For bots and webhooks, see features/bots.ts. */
-export const Role = oneOf(['admin', 'member', 'anonymous', 'bot', 'webhook']);
+/** The kind of account. An anonymous user's account is deleted a minute after they leave. See also features/bots.ts and guests.ts. */
+export const Role = oneOf(['admin', 'member', 'anonymous', 'bot', 'webhook', 'guest']);
 export type Role = Of<typeof Role>;
 
 /** `invited`: has never had a device. `removed`: removed from the chat by an admin, which an admin can undo. */

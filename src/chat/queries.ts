@@ -14,6 +14,7 @@ import {
 } from '../lib/schema';
 import { type DateOf, type MessageList, numbered, type QueryContext, type QueryDescription } from './feature';
 import { FEATURES } from './features';
+import { GUEST_QUERIES, NOT_FOR_GUESTS } from './guest-rights';
 import { MAX_RESULT_BYTES } from './limits';
 import { utf8Length } from './text';
 
@@ -68,6 +69,8 @@ export function answerQuery(
   what: QueryKind,
   context: QueryContext,
 ): { readonly answer: QueryResult | QueryRefusal; readonly scanned: number } {
+  if (context.state.isGuest(context.person) && !GUEST_QUERIES.has(what))
+    return { answer: { code: 'not-found', message: NOT_FOR_GUESTS.message }, scanned: 0 };
   const { answer, scans, abridged, advice } = QUERIES.get(what) as QueryDescription<QueryKind, Fields>;
   const all = answer(context);
   const scanned = scans?.(context) ?? 0;

@@ -13,7 +13,7 @@ import type { ChatState } from './state';
  *
  * | room          | who may read it                                                          |
  * | ------------- | ------------------------------------------------------------------------ |
- * | public        | everybody; a bot only if it was added                                    |
+ * | public        | everybody; a bot or a guest only if they were added                      |
  * | private       | its members; a bot only if its owner is one too, or is an admin          |
  * | conversation  | its participants                                                         |
  * | the audit log | admins                                                                   |
@@ -34,7 +34,27 @@ export function mayRead(state: ChatState, key: PersonKey, room: string, position
   const found = state.roomsByKey.get(room);
   if (!found || found.isDeleted) return false;
   if (reader && isBot(reader)) return reader.rooms.has(room) && mayOwnerRead(state, reader, found);
-  return !found.options.includes('invite-only') || reader?.rooms.has(room) === true;
+  return reader?.rooms.has(room) || (reader?.role !== 'guest' && !found.options.includes('invite-only'));
+}
+
+/** Whether `viewer` may know that a person exists. A guest sees only the people in their own rooms and conversations. */
+export function maySee(state: ChatState, viewer: PersonKey, person: PersonKey): boolean {
+  const guest = state.people.get(viewer);
+  if (guest?.role !== 'guest' || viewer === person) return true;
+  const other = state.people.get(person);
+  if (!other) return false;
+  // Lists call this for everybody, so each check walks the shorter of two collections.
+  for (const room of (guest.rooms.size < other.rooms.size ? guest : other).rooms.keys())
+    if (guest.rooms.has(room) && other.rooms.has(room)) return true;
+  const [own, theirs] = [state.conversations(viewer), state.conversations(person)];
+  const [shorter, partner] = own.length < theirs.length ? [own, person] : [theirs, viewer];
+  return shorter.some((key) => key.includes(partner) && conversationOf(key).includes(partner));
+}
+
+/** The person with this nick, if `viewer` may see them. */
+export function visiblePerson(state: ChatState, viewer: PersonKey, nick: string): Person | undefined {
+  const person = state.personNamed(nick);
+  return person && maySee(state, viewer, person.key) ? person : undefined;
 }
 
 /** Whether the owner of a bot is allowed to see what the bot reads in a room. An admin is, because admins may join any room. */

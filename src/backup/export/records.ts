@@ -59,7 +59,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     nick: name,
     otherNicks: z.array(name).optional(),
     key: key.optional(),
-    role: z.enum(['admin', 'member', 'bot', 'webhook']).optional(),
+    role: z.enum(['admin', 'member', 'guest', 'bot', 'webhook']).optional(),
     removed: z.boolean().optional(),
     muted: z.string().optional(),
     devices: z

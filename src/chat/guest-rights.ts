@@ -1,0 +1,24 @@
+/**
+ * The commands and queries that guests may use. Everything else is refused before its handler runs, so a new feature is closed to
+ * guests until it is listed here. What is listed must check rooms with `mayRead` and people with `maySee`, and treat hidden ones
+ * exactly like those that do not exist. test/chat/guests.test.ts checks that.
+ */
+import type { Refusal } from './refusals';
+
+export const NOT_FOR_GUESTS: Refusal = { code: 'not-allowed', message: 'guests cannot do that; ask a member' };
+
+/** Posting in a room needs no entry. `nick` is left out, because its refusal would reveal who has an account. */
+export const GUEST_COMMANDS: ReadonlySet<string> = new Set([
+  ...['direct', 'tags', 'edit', 'delete', 'react', 'pin', 'unpin', 'topic', 'upload', 'cancel-upload', 'share'],
+  ...['join', 'leave', 'close', 'depart', 'away'],
+  ...['read', 'mark-unread', 'close-conversation', 'follow', 'read-thread', 'add-consumer', 'remove-consumer'],
+  ...['level', 'favourite', 'keyword', 'ignore', 'pause', 'quiet-hours', 'subscribe', 'unsubscribe'],
+  ...['invite', 'add-password', 'add-token', 'remove-device'],
+]);
+
+export const GUEST_QUERIES: ReadonlySet<string> = new Set([
+  ...['rooms', 'archived', 'room-directory', 'options', 'settings', 'pins', 'similar'],
+  ...['names', 'people', 'whois', 'directory', 'absent'],
+  ...['conversations', 'markers', 'unread', 'notifications', 'threads', 'consumers'],
+  ...['levels', 'own-settings', 'devices', 'push'],
+]);
