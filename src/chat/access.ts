@@ -1,5 +1,5 @@
 /** The access rules from the configuration: who may enter the chat. Roles are not here; they belong to people (people.ts). */
-import { flag, listOf, type Of, oneOf, optional, record } from '../lib/schema';
+import { count, flag, listOf, type Of, oneOf, optional, record, textTo } from '../lib/schema';
 import { PersonKey } from './ids';
 import { MAX_KEYS } from './limits';
 
@@ -29,4 +29,25 @@ export function sameRules(one: AccessRules, other: AccessRules): boolean {
     one.anonymousUsers === other.anonymousUsers &&
     one.unlimited.join() === other.unlimited.join()
   );
+}
+
+export const MAX_ISSUER_UNITS = 256;
+export const ISSUER = textTo(MAX_ISSUER_UNITS);
+
+/** What the servers enforce of the configuration of single sign-on. */
+export const SignInRules = record({
+  /** The only identity provider for which gateways may vouch; '' for none. */
+  issuer: ISSUER,
+  /** Whether it is the only way in for members. */
+  isRequired: flag,
+  /** Whether the provider may make admins. */
+  hasAdminGroup: flag,
+  checkIntervalMs: count,
+});
+export type SignInRules = Of<typeof SignInRules>;
+
+export const NO_SIGN_IN: SignInRules = { issuer: '', isRequired: false, hasAdminGroup: false, checkIntervalMs: 0 };
+
+export function sameSignInRules(one: SignInRules, other: SignInRules): boolean {
+  return (Object.keys(one) as (keyof SignInRules)[]).every((name) => one[name] === other[name]);
 }

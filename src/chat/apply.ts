@@ -21,7 +21,7 @@ import {
 } from './commands';
 import type { Outcome } from './events';
 import { applyAdvance, applyOnce } from './exactly-once';
-import type { CommandDescription, Result } from './feature';
+import { type CommandDescription, isFromGateway, type Result } from './feature';
 import { applyExpire } from './features/locks';
 import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
@@ -255,6 +255,9 @@ function applyNewCommand(
     for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, SESSION_GONE);
   } else if (!state.people.has(session.person)) {
     if (isSenderCommand(command)) return addOutcome(1, position, applySenderCommand(application, id, command));
+    const { applyForGateway } = FEATURE_COMMANDS.get(command.type) as CommandDescription<string, Fields, boolean>;
+    if (applyForGateway && isFromGateway({ state, ...session }))
+      return addOutcome(1, position, applyForGateway(application, command));
     const isEnd = command.type === 'close';
     for (let left = countOf(command) - repeated; left > 0; left -= 1)
       addOutcome(1, position, isEnd ? undefined : NO_ACCOUNT);

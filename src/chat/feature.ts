@@ -4,7 +4,7 @@
  */
 import { invariant } from '../lib/assert';
 import { type Fields, type Typed, type TypedSchema, typed, type ValuesOf } from '../lib/schema';
-import type { Request } from './application';
+import type { Application, Request } from './application';
 import type { PersonKey } from './ids';
 import type { Refusal } from './refusals';
 import type { ChatState, TableClass } from './state';
@@ -49,6 +49,8 @@ export interface CommandDescription<Type extends string, Described extends Field
   /** The protocol version that introduced the command. */
   readonly since?: number;
   apply(request: Request, command: ValuesOf<Described>): Result;
+  /** Runs instead of `apply` if a gateway has sent the command with its own key. */
+  applyForGateway?(application: Application, command: ValuesOf<Described>): Result;
 }
 
 /** @param apply annotate its return type as `Result`, or type inference becomes circular */
@@ -58,6 +60,21 @@ export function command<const Type extends string, const Described extends Field
   apply: (request: Request, command: ValuesOf<Described>) => Result,
 ): CommandDescription<Type, Described, true> {
   return { ...typed(type, fields), type, fields, isPublic: true, apply };
+}
+
+/** Declares a command that only a gateway may send, in a session that it has opened with `people.gatewayKey`. */
+export function gatewayCommand<const Type extends string, const Described extends Fields>(
+  type: Type,
+  fields: Described,
+  applyForGateway: (application: Application, command: ValuesOf<Described>) => Result,
+): CommandDescription<Type, Described, false> {
+  const refused = command(type, fields, (): Result => ({ code: 'not-allowed', message: 'only a gateway may do that' }));
+  return { ...internal(refused), applyForGateway };
+}
+
+/** Whether a query or a session is a gateway's own. */
+export function isFromGateway({ state, person, device }: Omit<QueryContext, 'name'>): boolean {
+  return device === state.access.gatewayKey && !state.people.has(person);
 }
 
 /** Hides a command from the public API, because the client must prepare it first, for example by generating a secret. */

@@ -15,6 +15,8 @@ export const MAX_KEYS = 2000;
 export const MAX_GROUP_COMMANDS = 4096;
 /** The maximum size of a query result. It must fit in one network message, and in a client's queue at the balancer. */
 export const MAX_RESULT_BYTES = 3 * 1024 * 1024;
+/** The maximum length of an identity provider's refresh token after encryption. */
+export const MAX_SEALED_TOKEN_UNITS = 8192;
 /** How many of the best matches a search for people or rooms returns. */
 export const DIRECTORY_ROWS = 500;
 /** A `welcome` names at most this many conversations with unread messages, the newest ones. */

@@ -16,6 +16,7 @@ import {
   NOT_INVITED,
   otherPerson,
 } from './credentials';
+import { refuseOtherSignIn } from './identity-state';
 import { isReader, type PersonKey, syntheticKey, withoutCommand } from './ids';
 import { nickName } from './names';
 import { refuseNick } from './nicks';
@@ -24,6 +25,7 @@ import { refuseNewPerson } from './preconditions';
 import type { Refusal } from './refusals';
 import { newSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
+import { refuseAccess } from './visibility';
 
 /** The length of the prefix of `Open.assignment` that identifies the server process to which the client is connected. */
 const PROCESS_CHARS = 8;
@@ -56,7 +58,7 @@ export function applyOpen(application: Application, open: Open): void {
   }
   const identity = identify(state, open);
   if ('code' in identity) return refuse(identity);
-  const refusal = refuseAdmission(application, open, identity);
+  const refusal = refuseByProvider(state, open, identity) ?? refuseAdmission(application, open, identity);
   if (refusal) return refuse(refusal);
   const known = state.sessions.get(id);
   const person = known?.person ?? admit(application, open, identity);
@@ -87,6 +89,16 @@ function hasSeenMore({ sessions, epochs, position }: ChatState, open: Open): boo
 /** Whether this device opened the session. Guards against an attacker who brute-forces the session ID of another device. */
 function isOpenedBySameDevice(session: Session | undefined, { key }: Open): session is Session {
   return session?.device === key;
+}
+
+/** Refuses a suspended person, and a newcomer who must use single sign-on. An admin's link works, so that a server's key always helps. */
+function refuseByProvider(state: ChatState, open: Open, identity: Identity): Refusal | undefined {
+  if (identity.kind === 'reader') return undefined;
+  if (identity.kind === 'new')
+    return state.isFirstAdmin(open.key) ? undefined : refuseOtherSignIn(state, identity.role);
+  const { person } = identity;
+  if (person.state === 'invited' && person.role === 'member') return refuseOtherSignIn(state, person.role);
+  return refuseAccess(state, person);
 }
 
 function refuseAdmission(application: Application, open: Open, identity: Identity): Refusal | undefined {

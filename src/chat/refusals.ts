@@ -55,6 +55,7 @@ export const RefusalCode = oneOf([
   'nick-needed',
   'too-many-keys',
   'needs-confirmation',
+  'suspended',
 ]);
 export type RefusalCode = Of<typeof RefusalCode>;
 

@@ -2,9 +2,12 @@
  * Read permissions. Every read path calls `mayRead`: history, search, queries, live delivery, replay, push and files. Threads,
  * the inbox, event streams, consumers and IRC are built on those.
  */
+
+import { Identities } from './identity-state';
 import type { PersonKey } from './ids';
 import { AUDIT_ROOM, isConversation } from './names';
 import { isBot, type Membership, type Person, wasMember } from './people';
+import type { Refusal } from './refusals';
 import { conversationOf, type Room } from './rooms';
 import type { ChatState } from './state';
 
@@ -18,7 +21,7 @@ import type { ChatState } from './state';
  * | conversation  | its participants                                                         |
  * | the audit log | admins                                                                   |
  *
- * A webhook reads nothing, and neither does somebody who was removed.
+ * A webhook reads nothing, and neither does somebody who was removed or is suspended.
  *
  * @param key may also stand for a session without a person, which reads public rooms
  * @param room the key of a room or conversation
@@ -27,7 +30,7 @@ import type { ChatState } from './state';
  */
 export function mayRead(state: ChatState, key: PersonKey, room: string, position?: number): boolean {
   const reader = state.people.get(key);
-  if (reader?.role === 'webhook' || reader?.state === 'removed') return false;
+  if (reader?.role === 'webhook' || (reader && refuseAccess(state, reader))) return false;
   if (room === AUDIT_ROOM) return state.isAdmin(key);
   if (isConversation(room)) return conversationOf(room).includes(key);
   if (reader && position !== undefined && wasMember(reader, room, position)) return true;
@@ -55,6 +58,22 @@ export function maySee(state: ChatState, viewer: PersonKey, person: PersonKey): 
 export function visiblePerson(state: ChatState, viewer: PersonKey, nick: string): Person | undefined {
   const person = state.personNamed(nick);
   return person && maySee(state, viewer, person.key) ? person : undefined;
+}
+
+/** Why an account may not use the chat now, whatever credential it shows. A suspension covers the person's bots, but not their webhooks. */
+export function refuseAccess(state: ChatState, person: Person): Refusal | undefined {
+  if (person.state === 'removed')
+    return { code: 'removed', message: `an admin has removed ${person.nick} from this chat` };
+  const key = person.role === 'bot' ? person.inviter : person.key;
+  if (!state.table(Identities).isSuspended(key)) return undefined;
+  const advice = 'to get access again, sign in with it in the web app';
+  return { code: 'suspended', message: `the identity provider no longer confirms ${state.nickOf(key)}; ${advice}` };
+}
+
+/** Whether this account exists, was not removed, and is not suspended. */
+export function hasAccess(state: ChatState, key: PersonKey): boolean {
+  const person = state.people.get(key);
+  return person !== undefined && !refuseAccess(state, person);
 }
 
 /** Whether the owner of a bot is allowed to see what the bot reads in a room. An admin is, because admins may join any room. */

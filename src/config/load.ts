@@ -9,7 +9,7 @@ import { brokenRelations } from './conflicts';
 import { parseJson } from './json';
 import { limitsOf } from './limits';
 import { ConfigError, type KeyPath, showPath, showProblem, showUnknownKey } from './problems';
-import { BALANCERS, type ClusterConfig, type ClusterFile, clusterSchema } from './schema';
+import { BALANCERS, type ClusterConfig, type ClusterFile, clusterSchema, type OidcConfig } from './schema';
 
 /** The size limit for a configuration file, far above any real one. */
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -56,10 +56,29 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     storage: written.storage,
     keys: path.resolve(folder, written.keys),
     access: { mode: written.access, firstAdmin: undefined, ...people },
+    signIn: written.signIn && signInOf(file, written.signIn.oidc),
     url: written.url,
     gateway: gateway && { ...gateway, tlsCert: absolute(gateway.tlsCert), tlsKey: absolute(gateway.tlsKey) },
     firstNick,
     limits: limitsOf(written.timeouts, written.limits),
+  };
+}
+
+function signInOf(file: string, oidc: OidcConfig): ClusterConfig['signIn'] {
+  const { issuer, domains, groups, anyone, required, adminGroup, checkIntervalMs } = oidc;
+  if (anyone === Boolean(domains ?? groups)) {
+    const choices = 'either with "domains", "groups" or both, or with "anyone": true for everybody at that issuer';
+    throw new ConfigError([`${file}: signIn.oidc: say who may join, ${choices}`]);
+  }
+  return {
+    oidc: { ...oidc, clientSecretFile: path.resolve(path.dirname(file), oidc.clientSecretFile) },
+    // A slash at the end does not make it another issuer, whose people would all be strangers.
+    rules: {
+      issuer: issuer.replace(/\/$/, ''),
+      isRequired: required,
+      hasAdminGroup: adminGroup !== undefined,
+      checkIntervalMs,
+    },
   };
 }
 

@@ -1,7 +1,7 @@
 /** What a configuration file may contain, and the checked configuration that the program uses. */
 import { isIPv4, isIPv6 } from 'node:net';
 import * as z from 'zod';
-import { ACCESS_MODES, type AccessRules } from '../chat/access';
+import { ACCESS_MODES, type AccessRules, MAX_ISSUER_UNITS, type SignInRules } from '../chat/access';
 import { A_NETWORK, isNetwork } from '../lib/networks';
 import { isKeyText } from '../lib/signer';
 import { LIMIT_SETTINGS, type Limits, type Setting, TIMEOUT_SETTINGS } from './limits';
@@ -121,6 +121,37 @@ const gateway = object('an object', {
   tlsKey: file,
 });
 
+const AN_ISSUER = { error: 'an address like https://id.example.org; http only on localhost' };
+const A_TEXT = { error: 'a text of 1 to 256 characters' };
+const TEXTS = { error: 'a list of at least one text' };
+const A_DOMAIN = { error: 'a domain like example.org' };
+const shortText = z.string(A_TEXT).min(1, A_TEXT).max(256, A_TEXT);
+const listOf = (item: z.ZodString) => z.array(item, TEXTS).min(1, TEXTS).optional();
+/** A suspension takes up to three checks, and must follow within an hour. */
+const MAX_CHECK_INTERVAL_MS = 15 * 60_000;
+
+/** Single sign-on. docs/reference/settings.md explains the keys. */
+const oidc = object('an object with issuer, clientId and clientSecretFile', {
+  issuer: z.string(AN_ISSUER).max(MAX_ISSUER_UNITS, AN_ISSUER).refine(isWebAppUrl, AN_ISSUER),
+  clientId: shortText,
+  clientSecretFile: file.unwrap(),
+  name: shortText.optional(),
+  domains: listOf(z.string(A_DOMAIN).regex(/^[\w-]+(\.[\w-]+)*$/, A_DOMAIN)),
+  groups: listOf(shortText),
+  anyone: flag,
+  adminGroup: shortText.optional(),
+  required: flag,
+  scopes: listOf(shortText),
+  groupsClaim: shortText.default('groups'),
+  checkIntervalMs: wholeNumber(100, MAX_CHECK_INTERVAL_MS, ' of milliseconds').default(MAX_CHECK_INTERVAL_MS),
+});
+export type OidcConfig = Readonly<z.output<typeof oidc>>;
+
+/** Where the identity provider sends the browser back to. @param url of the web app */
+export function redirectUriOf(url: string): string {
+  return `${url.replace(/\/*(#.*)?$/, '')}/sign-in/callback`;
+}
+
 const server = object('an object with id, pub, rep and dataDir', {
   id: wholeNumber(1, MAX_ID),
   /** The address at which peers subscribe to this server's broadcasts. */
@@ -180,6 +211,7 @@ export const clusterSchema = object('an object with cluster, servers and balance
   url: z.string(A_URL).refine(isWebAppUrl, A_URL).optional(),
   gateway: gateway.optional(),
   people: people.prefault({}),
+  signIn: object('an object with oidc', { oidc }).optional(),
   timeouts: section(TIMEOUT_SETTINGS).prefault({}),
   limits: section(LIMIT_SETTINGS).prefault({}),
 }).refine(({ servers, founders }) => founders !== undefined || CLUSTER_SIZES.includes(servers.length), {
@@ -220,6 +252,8 @@ export interface ClusterConfig {
   /** The folder with the list of public keys and the secret keys of this host. An absolute path. */
   readonly keys: string;
   readonly access: AccessRules;
+  /** Single sign-on: `oidc` for gateways, with an absolute path to the secret, and `rules` for servers. */
+  readonly signIn?: { readonly oidc: OidcConfig; readonly rules: SignInRules } | undefined;
   /** The public URL of the web app. Invitation links begin with it. */
   readonly url?: string | undefined;
   /** The options of the gateway that `synod run` starts. Its file paths are absolute. */

@@ -4,6 +4,7 @@ import { away } from './away';
 import { bots } from './bots';
 import { consumers } from './consumers';
 import { devices } from './devices';
+import { identities } from './identities';
 import { inbox } from './inbox';
 import { invitations } from './invitations';
 import { locks } from './locks';
@@ -52,4 +53,5 @@ export const FEATURES = [
   inbox,
   threads,
   settings,
+  identities,
 ] as const;

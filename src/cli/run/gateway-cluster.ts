@@ -1,5 +1,6 @@
 /** Creates the gateway's services that use the cluster: IRC, the web app, the HTTP API and push notifications. */
 
+import type { SessionHooks } from '../../client/session/chat-session';
 import { Client } from '../../client/session/client';
 import {
   gatewayKeyOf,
@@ -12,6 +13,7 @@ import {
 import { DEFAULT_URL } from '../../config/keys/invitation-link';
 import { Authenticator } from '../../gateway/authenticator';
 import { type ClusterConnection, connectOver } from '../../gateway/cluster-connection';
+import { GatewaySession } from '../../gateway/gateway-session';
 import { webService } from '../../gateway/http/web-connection';
 import { ircMessage } from '../../gateway/irc/push-message';
 import { ircService } from '../../gateway/irc/service';
@@ -37,6 +39,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const name = flags.name ?? `${cluster || 'chat'}.synod`;
   const secret = secretOf(flags);
   const pushes = pushSenderOf(connection, secret, url, name);
+  const gatewaySession = new GatewaySession(connectAsGateway(connection, secret));
   const irc = ircService({
     ...(flags.webPort !== undefined && { uploadUrl: new URL('upload/', url).href }),
     name,
@@ -60,7 +63,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     /** Handles HTTP requests on the web port; undefined without --web-port. */
     onRequest: http?.handle,
     hasBalancer: () => connection.sharedConnection.isUp,
-    close: () => Promise.all([http?.close(), pushes.close()]),
+    close: () => Promise.all([http?.close(), pushes.close()]).then(() => gatewaySession.close()),
   };
 }
 
@@ -78,14 +81,18 @@ export function secretOf(flags: GatewayFlags): Uint8Array {
   return readGatewaySecret(file);
 }
 
+function connectAsGateway(connection: ClusterConnection, secret: Uint8Array) {
+  const visit = { signer: gatewaySigner(secret), nick: '', device: 'gateway', history: 0, visit: 'reading' } as const;
+  return (hooks: SessionHooks) => new Client({ ...connection, ...visit, ...hooks });
+}
+
 function pushSenderOf(connection: ClusterConnection, secret: Uint8Array, url: string, server: string): PushSender {
   const { publicKey, privateKey } = vapidKeysOf(secret);
   const { origin } = new URL(url || DEFAULT_URL);
-  const visit = { signer: gatewaySigner(secret), nick: '', device: 'gateway', history: 0, visit: 'reading' } as const;
   const deliver: Deliver = async (...push) =>
     (await import('../../gateway/push/deliver')).deliver({ publicKey, privateKey, origin }, ...push);
   return new PushSender({
-    connect: (hooks) => new Client({ ...connection, ...visit, ...hooks }),
+    connect: connectAsGateway(connection, secret),
     gatewayKey: gatewayKeyOf(secret),
     vapid: publicKey,
     write: (push) => (push.form === 'web' ? webMessage(push) : ircMessage(push, server)),

@@ -7,7 +7,7 @@ import { keyOfSeed, signerOfKey } from '../../lib/secret-keys';
 import { keyText, type Signer } from '../../lib/signer';
 import { fileProblem } from '../../lib/system-errors';
 import { ConfigError } from '../problems';
-import type { ClusterConfig } from '../schema';
+import type { ClusterConfig, OidcConfig } from '../schema';
 import { createSecretFile, requireOwnerOnly, textOf } from './text-file';
 
 const SECRET_BYTES = 32;
@@ -58,6 +58,19 @@ export function vapidKeysOf(secret: Uint8Array): { readonly publicKey: string; r
   const curve = createECDH('prime256v1');
   curve.setPrivateKey(key);
   return { publicKey: curve.getPublicKey('base64url'), privateKey: key.toString('base64url') };
+}
+
+/** The key with which gateways encrypt pending sign-ins and refresh tokens. */
+export function signInKeyOf(secret: Uint8Array): Uint8Array {
+  return derived(secret, 'synod single sign-on');
+}
+
+/** Reads the secret of the chat's client at the identity provider. Only gateways need it. @throws ConfigError */
+export function readClientSecret({ clientSecretFile: file }: OidcConfig): string {
+  const remedy = 'put the client secret from the identity provider into it';
+  const secret = textOf(file, remedy).trim();
+  if (secret === '') throw new ConfigError([`${file}: is empty; ${remedy}`]);
+  return secret;
 }
 
 function derived(secret: Uint8Array, purpose: string): Buffer {

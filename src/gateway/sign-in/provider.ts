@@ -1,0 +1,168 @@
+/** The OpenID Connect client. It hides how providers differ, and keeps nothing but the provider's metadata. */
+import * as client from 'openid-client';
+import type { CheckResult } from '../../chat/identity-policy';
+import type { OidcConfig } from '../../config/schema';
+import type { Clock } from '../../lib/machine';
+import { type Claims, isInGroups, isInRequiredGroups } from './claims';
+
+const TIMEOUT_SECONDS = 10;
+/** A token this close to its expiry may have expired by the provider's clock. */
+const EXPIRY_MARGIN_MS = 60_000;
+
+/** What is needed to ask the provider about a person later. */
+export interface Grant {
+  readonly subject: string;
+  readonly refreshToken: string;
+  /** Milliseconds since the epoch; undefined if the provider does not say. */
+  readonly expiresAt: number | undefined;
+}
+
+/** The values that tie the provider's answer to one sign-in. */
+export interface Binding {
+  readonly state: string;
+  readonly nonce: string;
+  readonly verifier: string;
+}
+
+export interface Checked {
+  readonly result: CheckResult;
+  /** Set if the provider has renewed the token. */
+  readonly grant?: Grant;
+  readonly inAdminGroup?: boolean | undefined;
+  /** For the log: why the provider could not be asked. */
+  readonly problem?: string;
+}
+
+type Tokens = client.TokenEndpointResponse & client.TokenEndpointResponseHelpers;
+
+/** The methods throw the errors of openid-client, which may contain tokens: show them only with `describeError`. */
+export class Provider {
+  private constructor(
+    private readonly config: OidcConfig,
+    private readonly server: client.Configuration,
+    private readonly clock: Clock,
+  ) {}
+
+  /** Fetches the provider's metadata, which also shows that it can be reached. */
+  static async discover(config: OidcConfig, secret: string, clock: Clock): Promise<Provider> {
+    const authenticate: client.ClientAuth = (server, ...request) => {
+      const takesPost = server.token_endpoint_auth_methods_supported?.includes('client_secret_post') ?? true;
+      return (takesPost ? client.ClientSecretPost : client.ClientSecretBasic)(secret)(server, ...request);
+    };
+    const execute = config.issuer.startsWith('http:') ? [client.allowInsecureRequests] : [];
+    const options = { execute, timeout: TIMEOUT_SECONDS };
+    const server = await client.discovery(new URL(config.issuer), config.clientId, {}, authenticate, options);
+    return new Provider(config, server, clock);
+  }
+
+  /** Keycloak refuses a scope that it does not know, so optional scopes are requested only if the provider lists them. */
+  get scopes(): readonly string[] {
+    const { scopes, groups, adminGroup } = this.config;
+    const optional = ['offline_access', ...(groups || adminGroup ? ['groups'] : [])];
+    const supported = optional.filter((one) => this.server.serverMetadata().scopes_supported?.includes(one));
+    return [...new Set(['openid', ...(scopes ?? ['email', 'profile', ...supported])])];
+  }
+
+  /**
+   * Keycloak ends the browser's session if `offline_access` is requested where the password is typed. So the browser first visits
+   * it without that scope. The second visit shows no page.
+   */
+  get needsTwoVisits(): boolean {
+    const endpoint = this.server.serverMetadata().authorization_endpoint;
+    return endpoint?.endsWith('/protocol/openid-connect/auth') === true && this.scopes.includes('offline_access');
+  }
+
+  async authorizationUrl(redirectUri: string, binding: Binding, isFirstOfTwo: boolean): Promise<string> {
+    const scopes = this.scopes.filter((one) => !isFirstOfTwo || one !== 'offline_access');
+    return client.buildAuthorizationUrl(this.server, {
+      redirect_uri: redirectUri,
+      scope: scopes.join(' '),
+      state: binding.state,
+      nonce: binding.nonce,
+      code_challenge: await client.calculatePKCECodeChallenge(binding.verifier),
+      code_challenge_method: 'S256',
+      // The standard grants `offline_access` only together with this prompt.
+      ...(scopes.includes('offline_access') && { prompt: 'consent' }),
+    }).href;
+  }
+
+  /** Redeems the code in the provider's answer. @param callback the public redirect URI with the answer as its query */
+  async signIn(callback: URL, { state, nonce, verifier }: Binding) {
+    const checks = { expectedState: state, expectedNonce: nonce, pkceCodeVerifier: verifier };
+    const tokens = await client.authorizationCodeGrant(this.server, callback, checks);
+    const subject = (tokens.claims() as client.IDToken).sub;
+    return { subject, claims: await this.claimsOf(tokens, subject), grant: this.grantOf(tokens, subject) };
+  }
+
+  /** Asks whether a person may still sign in. Providers differ in whether the refresh or userinfo tells. Never throws. */
+  async check(before: Grant): Promise<Checked> {
+    const { subject, refreshToken, expiresAt } = before;
+    let tokens: Tokens;
+    try {
+      tokens = await client.refreshTokenGrant(this.server, refreshToken);
+    } catch (error) {
+      const status = statusOf(error);
+      if (status === 0 || (status >= 500 && status !== 503)) return { result: 'lost', problem: describeError(error) };
+      if (status === 400 && expiresAt !== undefined && expiresAt - EXPIRY_MARGIN_MS < this.clock.wallMs())
+        return { result: 'expired' };
+      if (!(error instanceof client.ResponseBodyError) || error.error !== 'invalid_grant')
+        return { result: 'failed', problem: describeError(error) };
+      return { result: expiresAt === undefined ? 'invalid' : 'revoked' };
+    }
+    const grant = this.grantOf(tokens, subject) ?? before;
+    try {
+      const claims = await this.claimsOf(tokens, subject);
+      // A missing claim means "no groups", unless it may belong in an ID token that the provider does not send at a refresh.
+      if (!tokens.id_token && !(this.config.groupsClaim in claims)) return { result: 'confirmed', grant };
+      const result = isInRequiredGroups(this.config, claims) ? 'confirmed' : 'denied';
+      return { result, grant, inAdminGroup: isInGroups(this.config, claims, [this.config.adminGroup]) };
+    } catch (error) {
+      if (isRefusalOfPerson(error)) return { result: 'denied', grant };
+      return { result: 'confirmed', grant, problem: describeError(error) };
+    }
+  }
+
+  /** Merges the ID token and userinfo, because neither is complete at every provider. */
+  private async claimsOf(tokens: Tokens, subject: string): Promise<Claims> {
+    const signed: Claims = tokens.claims() ?? {};
+    if (!this.server.serverMetadata().userinfo_endpoint) return signed;
+    const fetched: Claims = await client.fetchUserInfo(this.server, tokens.access_token, subject);
+    // `email_verified` is about the address beside it, so it must not be combined with a different one.
+    const differs = fetched.email !== undefined && fetched.email !== signed.email;
+    return { ...signed, ...(differs && { email_verified: false }), ...fetched };
+  }
+
+  private grantOf({ refresh_token: refreshToken, refresh_expires_in: seconds }: Tokens, subject: string) {
+    if (!refreshToken) return undefined;
+    const stated = typeof seconds === 'number' && seconds > 0 && this.clock.wallMs() + 1000 * seconds;
+    return { subject, refreshToken, expiresAt: stated || expiryInside(refreshToken) } satisfies Grant;
+  }
+}
+
+/** The expiry of a refresh token that is a JWT, as Gitea's are. */
+function expiryInside(token: string): number | undefined {
+  const seconds = /"exp":\s*(\d+)/.exec(Buffer.from(token.split('.')[1] ?? '', 'base64url').toString())?.[1];
+  return 1000 * Number(seconds) || undefined;
+}
+
+/** Whether userinfo has refused an access token that was just issued. */
+function isRefusalOfPerson(error: unknown): boolean {
+  return statusOf(error) === 401 || statusOf(error) === 403;
+}
+
+/** The HTTP status of the provider's error response; 0 if there was none. */
+function statusOf(error: unknown): number {
+  const { status, cause } = error as { status?: number; cause?: { status?: number } };
+  const found = status ?? cause?.status ?? 0;
+  return found >= 300 ? found : 0;
+}
+
+/** One line without tokens or secrets. The provider's own description is left out, because it may quote them. */
+export function describeError(thrown: unknown): string {
+  const { message, error, cause } = thrown as Error & { error?: unknown };
+  if (error === 'invalid_client' || error === 'unauthorized_client' || statusOf(thrown) === 401)
+    return "it refuses the chat's client; an admin must check clientId and the client secret";
+  if (typeof error === 'string') return `it answered ${/^\w{1,40}$/.test(error) ? error : 'with an error'}`;
+  if (statusOf(thrown) > 0) return `it answered with HTTP status ${statusOf(thrown)}`;
+  return cause instanceof Error && cause.message !== '' ? cause.message : message;
+}
