@@ -231,7 +231,7 @@ function madeOf(...lists: readonly string[]): RegExp {
 export const NAME_CHARACTERS = madeOf(COMMON, ...Object.values(SCRIPTS));
 
 /** Matches texts that every version of Node normalizes and folds alike: characters of names, their parts, ASCII. */
-const STABLE = madeOf('0-7f', READ, COMMON, ...Object.values(SCRIPTS));
+export const STABLE = madeOf('0-7f', READ, COMMON, ...Object.values(SCRIPTS));
 
 const SCRIPT_SETS = /* @__PURE__ */ [...COMBINED_SCRIPTS, ...Object.keys(SCRIPTS).map((code) => [code])].map((codes) =>
   madeOf(COMMON, ...codes.map((code) => SCRIPTS[code] as string)),

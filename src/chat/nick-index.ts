@@ -21,10 +21,14 @@ export class Nicks {
     return this.holders.get(fold(nick))?.key;
   }
 
-  /** The people whose case-folded nick contains this text, each with that folded nick. Unordered. */
-  holdersWith(part: string): readonly { readonly folded: string; readonly key: PersonKey }[] {
+  /** The people whose case-folded nick contains this text, and those in `also`, each with their folded nick. Unordered. */
+  holdersWith(
+    part: string,
+    also?: ReadonlySet<PersonKey>,
+  ): readonly { readonly folded: string; readonly key: PersonKey }[] {
     const found = [];
-    for (const [folded, { key }] of this.holders) if (folded.includes(part)) found.push({ folded, key });
+    for (const [folded, { key }] of this.holders)
+      if (folded.includes(part) || also?.has(key)) found.push({ folded, key });
     return found;
   }
 
@@ -33,6 +37,12 @@ export class Nicks {
     // Sorted, so that a state restored from a snapshot reports the same conflict.
     const alike = skeletonsOf(nick).flatMap((skeleton) => [...(this.bySkeleton.get(skeleton) ?? [])].sort());
     return alike.map((folded) => this.holders.get(folded) as Holder).find((holder) => holder.key !== key);
+  }
+
+  /** Whether the nick of anybody but this person has this skeleton. */
+  hasOtherLike(skeleton: string, key: PersonKey): boolean {
+    for (const folded of this.bySkeleton.get(skeleton) ?? []) if (this.holders.get(folded)?.key !== key) return true;
+    return false;
   }
 
   add({ nick, key }: Holder): void {

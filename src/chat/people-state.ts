@@ -116,9 +116,15 @@ export abstract class PeopleState extends LogState {
     this.nicks.remove(person.nick);
     person.nick = nick;
     this.nicks.add(person);
+    this.onPersonChanged(person);
+  }
+
+  onPersonChanged(person: Person): void {
+    for (const table of this.tables) table.onPersonChanged?.(person);
   }
 
   setRights(person: EditablePerson, role: Role, state = person.state): void {
+    if (role !== person.role || state !== person.state) this.onPersonChanged(person);
     person.role = role;
     person.state = state;
     this.onRights(person);

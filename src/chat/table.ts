@@ -32,6 +32,8 @@ export interface Table<Row = unknown> {
   /** A person has read a room up to the message `index`, perhaps not for the first time. */
   onRoomRead?(person: Person, room: string, index: number): void;
   onDevicesRevoked?(person: PersonKey, devices: readonly PersonKey[]): void;
+  /** A person's nick, role or time zone has changed, or they have joined. Only for data outside the replicated state. */
+  onPersonChanged?(person: Person): void;
   /** A member, bot or webhook was removed from the chat. The account stays in the state, and can be recovered. */
   onPersonRemoved?(person: Person): void;
   /** A temporary account (an anonymous user, or an invitee who never joined) was deleted from the state. */

@@ -24,6 +24,7 @@ import type { AssignedClient } from './clients/assigned';
 import { deliveriesOf, messagesOf } from './clients/delivery';
 import { payerFor } from './clients/invitation-tree-rate';
 import type { PresenceUpdates } from './clients/presence-updates';
+import type { ProfileUpdates } from './clients/profile-updates';
 import { sendChangedSettings, sendSettings } from './clients/settings-updates';
 import { sendSidebarChanges } from './clients/sidebar';
 import type { ServerContext } from './context';
@@ -39,6 +40,7 @@ export class Applier {
     private readonly context: ServerContext,
     private readonly checkpoints: Checkpoints,
     private readonly presence: PresenceUpdates,
+    private readonly profiles: ProfileUpdates,
     private readonly indexer: Indexer,
     private readonly pushes: PushRequests,
     public applied: number,
@@ -98,6 +100,7 @@ export class Applier {
     }
     sendSidebarChanges(this.context, result);
     this.presence.onChanged(result.changed);
+    this.profiles.onApplied();
     this.pushes.onApplied(result);
     for (const person of result.newLevels) this.sendLevels(person);
     sendChangedSettings(this.context, result);

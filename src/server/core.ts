@@ -35,6 +35,7 @@ import { ClientRequests } from './clients/client-requests';
 import { payerFor } from './clients/invitation-tree-rate';
 import { Pending } from './clients/pending';
 import { PresenceUpdates } from './clients/presence-updates';
+import { ProfileUpdates } from './clients/profile-updates';
 import { QueryQueue } from './clients/query-queue';
 import { RateLimiter } from './clients/rate-limiter';
 import { Openings } from './clients/session-opening';
@@ -89,6 +90,7 @@ export class ServerCore {
   private readonly fileSender: FileSender;
   private readonly restoring: Restoring;
   private readonly presence: PresenceUpdates;
+  private readonly profiles: ProfileUpdates;
   private readonly typing: TypingUpdates;
   private readonly applier: Applier;
   private readonly openings: Openings;
@@ -174,10 +176,19 @@ export class ServerCore {
     this.indexer = new Indexer(this.context, () => this.housekeeping.serving());
     this.uploads = new Uploads(this.context, this.checkpoints);
     this.eraser = new Eraser(this.context, this.checkpoints, this.indexer, stored);
+    this.profiles = new ProfileUpdates(this.context);
     this.presence = new PresenceUpdates(this.context);
     const pushes = new PushRequests(this.context);
     const applied = stored.snapshot?.round ?? 0;
-    this.applier = new Applier(this.context, this.checkpoints, this.presence, this.indexer, pushes, applied);
+    this.applier = new Applier(
+      this.context,
+      this.checkpoints,
+      this.presence,
+      this.profiles,
+      this.indexer,
+      pushes,
+      applied,
+    );
     this.typing = new TypingUpdates(this.context);
     this.openings = new Openings(this.context);
     this.requests = new ClientRequests(this.context, this.openings, this.typing, this.uploads, this.indexer, pushes);
@@ -374,6 +385,7 @@ export class ServerCore {
     this.divergence.tick(this.applier.applied, this.restoring.active);
     this.openings.tick();
     this.presence.tick(this.nowMs());
+    this.profiles.tick(this.nowMs());
     this.typing.tick(this.nowMs());
     this.context.queries.tick(this.nowMs());
     this.restoring.tick();

@@ -31,6 +31,7 @@ const commands = fc
       [{ type: 'read', room, index: 4 }],
       [{ type: 'mark-unread', room, index }],
       [{ type: on ? 'pin' : 'unpin', room, index: 1 }],
+      [{ type: 'set-profile', name: on ? nick : '', who: '' }],
       [{ type: 'favourite', room, on }],
       [{ type: 'set-bot-budget', nick: 'robot', own: on }],
       [{ type: 'upload', secret: String(index).repeat(32), room, bytes: 1, previewBytes: 0 }],

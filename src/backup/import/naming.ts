@@ -1,6 +1,7 @@
 /** Gives each imported person, author and room a valid, unique name that is as close as possible to the original. Pure. */
-import { type ChatLimits, MAX_NAME_UNITS } from '../../chat/limits';
-import { NAME_CHARACTERS, nickName, roomName } from '../../chat/names';
+import type { ChatLimits } from '../../chat/limits';
+import { nickName, roomName } from '../../chat/names';
+import { stemOf, withSuffix } from '../../chat/usernames';
 import { shown } from '../export/records';
 import type { Origin } from './catalogue';
 
@@ -29,9 +30,9 @@ export class Naming {
 
   /** The first of `name`, `name-2`, … that is valid and free. */
   give(what: What, { id, name: written }: Named, isFree: (name: string) => boolean): string {
-    const stem = this.stemOf(what, written);
+    const stem = stemOf(written, this.limits, (name) => this.validName(what, name));
     for (let number = 1; ; number = Math.max(number, this.numbers.get(what + stem) ?? 1) + 1) {
-      const name = this.validName(what, this.numbered(stem, number));
+      const name = this.validName(what, withSuffix(stem, number, this.limits));
       if (name === undefined || !isFree(name)) continue;
       if (number > 1) this.numbers.set(what + stem, number);
       // In a Slack export, only the ID distinguishes entries with the same name, so include it in the report.
@@ -39,26 +40,6 @@ export class Naming {
       if (name !== written) this.report(`the ${what} ${shown(written)}${from} becomes ${name}`);
       return name;
     }
-  }
-
-  /** Derives a base name that is valid as it is or with a suffix such as `-2`. A reserved nick is valid only with the suffix. */
-  private stemOf(what: What, written: string): string {
-    const madeOf = (allowed: RegExp) =>
-      [...written.slice(0, MAX_NAME_UNITS).normalize('NFKC')]
-        .map((one) => (allowed.test(one) ? one : ' '))
-        .join('')
-        .replace(/^[ ._-]+/, '')
-        .trimEnd()
-        .replace(/ +/g, '-');
-    const isUsable = (stem: string) => [1, 2].some((number) => this.validName(what, this.numbered(stem, number)));
-    return this.validName(what, written) ?? [madeOf(NAME_CHARACTERS), madeOf(/[\w.-]/)].find(isUsable) ?? 'unnamed';
-  }
-
-  private numbered(stem: string, number: number): string {
-    const suffix = number === 1 ? '' : `-${number}`;
-    // A nick must not mix digits of different scripts, so replace non-ASCII digits before appending the suffix.
-    const letters = [...(number === 1 ? stem : stem.replace(/(?!\d)\p{Nd}\p{M}*/gu, '0'))];
-    return letters.slice(0, this.limits.nameChars - suffix.length).join('') + suffix;
   }
 
   private validName(what: What, name: string): string | undefined {

@@ -2,15 +2,16 @@
 
 import { firstOf } from '../../lib/first-of';
 import { count, listOf, text } from '../../lib/schema';
-import { command, feature, listed, query, type Result } from '../feature';
+import { command, feature, listed, query, type Result, since } from '../feature';
 import { HOST_ADMIN, PersonKey } from '../ids';
-import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
+import { BUDGETS_VERSION, DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
 import { fold, matches } from '../names';
 import { type Person, PersonState } from '../people';
 import { refuseMuted } from '../preconditions';
 import { excerpt, refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
 import { formatPerson, PERSON_ROW, personRow } from './membership';
+import { formatProfiles, PROFILE_ROW, Profiles, profileRow } from './profiles';
 
 /** Sets the away text. An empty text clears the away status. */
 const setAway = command('away', { text }, ({ application, state, person }, { text }): Result => {
@@ -72,7 +73,7 @@ const whois = query('whois', {
 });
 
 /**
- * Lists everybody whose nick contains `name`, sorted by nick, with an exact match first. Anonymous users and bots see only people
+ * Lists everybody whose nick or display name contains `name`, sorted by nick, with an exact match first. Anonymous users and bots see only people
  * who are online. Admins also see people who have not joined yet or were removed.
  */
 const directory = query('directory', {
@@ -82,7 +83,9 @@ const directory = query('directory', {
     const [part, role] = [fold(name.slice(0, MAX_NAME_UNITS)), state.people.get(viewer)?.role];
     const isListed = (key: PersonKey) =>
       role === 'admin' || (role === 'member' ? state.people.get(key)?.state === 'active' : state.isOnline(key));
-    const found = state.nicks.holdersWith(part).filter(({ key }) => isListed(key));
+    const found = state.nicks
+      .holdersWith(part, state.table(Profiles).namedLike(name))
+      .filter(({ key }) => isListed(key));
     return firstOf(
       found,
       DIRECTORY_ROWS,
@@ -96,4 +99,21 @@ const directory = query('directory', {
   format: (rows) => listed('people', rows, formatPerson),
 });
 
-export const away = feature({ commands: [setAway], queries: [people, whois, directory] });
+/** Like `directory`, but returns profiles. */
+const findProfiles = query('find-profiles', {
+  row: PROFILE_ROW,
+  maxRows: DIRECTORY_ROWS,
+  answer: (context) => {
+    const [{ state }, rows] = [context, directory.answer(context)];
+    return typeof rows === 'string'
+      ? rows
+      : rows.map(({ person }) => profileRow(state, state.personNumbered(person) as Person));
+  },
+  scans: ({ state }) => state.people.size,
+  format: formatProfiles,
+});
+
+export const away = feature({
+  commands: [setAway],
+  queries: [people, whois, directory, since(BUDGETS_VERSION, findProfiles)],
+});

@@ -15,6 +15,7 @@ import { nicks } from './nicks';
 import { notifications } from './notifications';
 import { people } from './people';
 import { pins } from './pins';
+import { profiles } from './profiles';
 import { push } from './push';
 import { reactions } from './reactions';
 import { readMarkers } from './read-markers';
@@ -52,4 +53,5 @@ export const FEATURES = [
   inbox,
   threads,
   settings,
+  profiles,
 ] as const;

@@ -256,7 +256,7 @@ export const membership = feature({
   commands: [join, leave, internal(close), internal(depart)],
   events: [
     event('join', {
-      details: { anonymous: optional(flag), bot: optional(flag) },
+      details: { anonymous: optional(flag), bot: optional(flag), displayName: optional(text) },
       format: ({ nick, anonymous, bot }) =>
         `${nick} has joined${anonymous ? ' as an anonymous user' : bot ? ' as a bot' : ''}`,
     }),

@@ -26,7 +26,14 @@ const tags = optional(textTo(MAX_TAGS_BYTES));
 /** The index of the message replied to, even a deleted one. An invalid index is refused, or ignored if IRC `tags` are set. */
 const target = WireTarget;
 /** Extra fields of a message. `edited` marks a stored message returned with its latest text, and `bot` a bot or webhook post. */
-const DETAILS = { tags, edited: optional(flag), bot: optional(flag), ...REPLY_DETAILS, ...MENTION_DETAILS };
+const DETAILS = {
+  tags,
+  displayName: optional(text),
+  edited: optional(flag),
+  bot: optional(flag),
+  ...REPLY_DETAILS,
+  ...MENTION_DETAILS,
+};
 
 /** The client-side form of a message to a room. On the wire, consecutive ones are batched into one command. */
 export const Say = typedPost('say', { room: text, text, kind: MessageKind, tags, target });

@@ -40,7 +40,7 @@ export const MAX_IGNORED = 200;
 export const MAX_PAUSE_MINUTES = 90 * 24 * 60;
 
 const TIME_OF_DAY = /^([01]\d|2[0-3]):[0-5]\d$/;
-const TimeZone = textTo(64);
+export const TimeZone = textTo(64);
 
 /** The fields that the table and the query have in common. */
 const COMMON_FIELDS = {
@@ -49,7 +49,7 @@ const COMMON_FIELDS = {
   pausedUntil: count,
   /** The daily period without notifications, such as 22:00 to 07:00. It includes `from`, but not `to`. */
   quietHours: optional(record({ from: textTo(5), to: textTo(5) })),
-  /** The IANA time zone of the quiet hours; '' without them. */
+  /** The person's IANA time zone, for their quiet hours and their profile; '' if it is not set. */
   timeZone: TimeZone,
 };
 
@@ -223,14 +223,23 @@ const quietHours = command(
   'quiet-hours',
   { from: withDefault(text, ''), to: withDefault(text, ''), timeZone: withDefault(TimeZone, '') },
   (request, { from, to, timeZone }): Result => {
-    if (from === '' && to === '') return save(request, { quietHours: undefined, timeZone: '' });
+    if (from === '' && to === '') return save(request, { quietHours: undefined });
     if (!TIME_OF_DAY.test(from) || !TIME_OF_DAY.test(to) || from === to)
       return { code: 'bad-text', message: 'quiet hours need two different times, such as 22:00 and 07:00' };
-    if (!/^[\w/+-]+$/.test(timeZone))
-      return { code: 'bad-text', message: 'quiet hours need a time zone, such as Europe/Paris' };
-    return save(request, { quietHours: { from, to }, timeZone });
+    const before = request.state.table(Settings).of(request.person.key).timeZone;
+    const zone = timeZone || before;
+    if (zone !== before) request.state.onPersonChanged(request.person);
+    return refuseTimeZone(zone, true) ?? save(request, { quietHours: { from, to }, timeZone: zone });
   },
 );
+
+export function refuseTimeZone(timeZone: string, hasQuietHours: boolean): Refusal | undefined {
+  if (timeZone === '' ? !hasQuietHours : /^[\w/+-]+$/.test(timeZone)) return undefined;
+  return {
+    code: 'bad-text',
+    message: `${hasQuietHours ? 'quiet hours need' : 'give'} a time zone, such as Europe/Paris`,
+  };
+}
 
 // ---- The query ----------------------------------------------------------------------------------------------------
 

@@ -6,6 +6,7 @@
 import type { OwnSettings } from '../../chat/features/settings';
 import type { PreferenceName, Preferences } from '../../config/preferences';
 import type { UploadEvent } from '../session/events';
+import type { ProfileLookup } from '../session/profiles';
 import type { Attention } from './attention';
 import type { Completion } from './completion';
 import type { Connection } from './connection';
@@ -33,6 +34,8 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   readonly previous: string;
   /** The settings that all devices of the person share. */
   readonly settings: OwnSettings;
+  /** People's names, photos and guest marks. Undefined until the session is open. */
+  readonly profiles?: ProfileLookup | undefined;
   /** The settings of this device. */
   readonly preferences: Preferences;
   /** The names of the preferences that this UI (terminal or web app) supports. */

@@ -2,6 +2,7 @@
 
 import { urlOfFile } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
+import type { Profile } from '../../chat/features/profiles';
 import { Alarm, freshRandom, type Machine } from '../../lib/machine';
 import { memoizeLast } from '../../lib/memoize';
 import type { ClientTransport, Dealer, Frames } from '../../protocol/transport/transport';
@@ -10,8 +11,9 @@ import { type ClientFrame, decodeToClient, encodeClient } from '../../protocol/w
 import { hashOfCode, SALT_BYTES } from '../../protocol/wire/proof';
 import { balancerKeyOf, connectBalancers, type SharedConnection } from './balancers';
 import type { SessionEffect } from './effects';
-import { type ClientEvent, type InvitedEvent, NO_ORIGIN } from './events';
+import { type ClientEvent, type InvitedEvent, isOtherLog, NO_ORIGIN } from './events';
 import { formOf, type Invitation, newCode } from './invitations';
+import { ProfileCache, type ProfileLookup } from './profiles';
 import type { Queries, Query } from './queries';
 import type { Outbox, SavedSession } from './saved-session';
 import { ClientSession, type SessionOptions } from './session';
@@ -32,6 +34,8 @@ export interface ConnectOptions
   /** A connection that this client shares with others. */
   readonly sharedConnection?: SharedConnection;
   readonly onEvent: (event: ClientEvent) => void;
+  /** For a UI: receives the cache of profiles once the session is open, and after each change. */
+  readonly onProfiles?: (profiles: ProfileLookup) => void;
   /** The web app's URL with the cluster's connection details. Without it, invitations are bare codes and files have no `url`. */
   readonly baseLink?: () => string;
   /** Saves the session for the next process. Without it, unconfirmed posts are lost when this process ends. */
@@ -51,6 +55,7 @@ export type SessionState = {
 export class Client {
   readonly transfers: Transfers;
   private readonly session: ClientSession;
+  private readonly profiles: ProfileCache | undefined;
   private readonly dealer: Dealer;
   private readonly alarm: Alarm;
   private isDisposed = false;
@@ -75,6 +80,7 @@ export class Client {
       ...options,
       random: freshRandom(machine),
       newSalt,
+      onMissed: () => this.profiles && machine.timers.soon(() => this.profiles?.refresh()),
       balancerKey,
       isOnSharedConnection: !!options.sharedConnection,
     });
@@ -86,6 +92,17 @@ export class Client {
       nowMs: () => machine.clock.monotonicMs(),
       randomBytes: (count) => machine.randomBytes(count),
     });
+    this.profiles =
+      options.onProfiles &&
+      new ProfileCache({
+        fetch: (what, name, then) =>
+          this.isDisposed ||
+          this.queryQuietly({ type: 'query', what, name }, (answer) =>
+            then(answer.type === 'answer' ? (answer.rows as Profile[]) : []),
+          ),
+        soon: (task) => machine.timers.soon(task),
+        onChange: options.onProfiles,
+      });
     this.codec = codecOf(options.cluster);
     this.dealer = connectBalancers(
       options,
@@ -228,6 +245,11 @@ export class Client {
   }
 
   private emit(event: ClientEvent): void {
+    if (this.profiles) {
+      if (event.type === 'answer' && event.what === 'profiles' && event.isNews) return this.profiles.add(event.rows);
+      if (event.type === 'welcome') this.profiles.refresh();
+      if (event.type === 'error' && isOtherLog(event.code)) this.profiles.refresh(true);
+    }
     if (!this.transfers.take(event)) this.options.onEvent(this.withUrls(this.asInvited(event)));
   }
 

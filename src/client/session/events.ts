@@ -53,6 +53,8 @@ export interface MessageEvent extends MessageMarks, MentionDetails {
   readonly nick: string;
   /** For a message from the history: the author's current nick, if it has changed. */
   readonly nickNow?: string;
+  /** The author's current display name, if they have one. It ends with ` (@nick)` if it looks like somebody else's. */
+  readonly displayName?: string | undefined;
   /** The author's numeric ID, stable across nick changes. Missing if the message was imported without an account. */
   readonly author?: number | undefined;
   readonly text: string;

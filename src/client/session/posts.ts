@@ -431,7 +431,7 @@ export function refusalOf(command: Command, textBytes: number): Refusal | undefi
   }
   // IRC users send passwords to services such as NickServ. Refuse here, as even a command that servers refuse stays in the log.
   if (command.type === 'direct' && nicksIn(`@${command.nick}`).some(isService)) return NO_SERVICES;
-  if (command.type === 'quiet-hours' && command.timeZone && !isTimeZone(command.timeZone))
+  if ('timeZone' in command && command.timeZone && !isTimeZone(command.timeZone))
     return { code: 'bad-text', message: 'there is no such time zone; use a name such as Europe/Paris' };
   for (const text of textsIn(command)) {
     if (isLongerThan(text, textBytes)) {

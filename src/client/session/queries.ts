@@ -191,8 +191,8 @@ export class Queries {
     });
   }
 
-  /** Sends a query for a file transfer or push notifications. @param then receives the answer or error; no event is emitted */
-  queryQuietly(query: QuietQuery, then: (answer: QueryReply | ErrorEvent) => void): void {
+  /** Sends a query on the client's own behalf. @param then receives the answer or error; no event is emitted */
+  queryQuietly(query: SingleQuery, then: (answer: QueryReply | ErrorEvent) => void): void {
     const onError = (code: string, message: string) => then({ type: 'error', code, message });
     const refusal = this.refusalOf(query);
     if (refusal) onError(refusal.code, refusal.message);
@@ -208,7 +208,7 @@ export class Queries {
   }
 
   onAnswer(answer: QueryReply): void {
-    if (answer.id === 0 && answer.type === 'answer' && (answer.what === 'levels' || answer.what === 'own-settings')) {
+    if (answer.id === 0 && answer.type === 'answer') {
       this.hasSettings ||= answer.what === 'own-settings';
       const { what, rows } = answer;
       return this.out.emit({ type: 'answer', what, name: '', rows, isNews: true } as AnswerEvent);

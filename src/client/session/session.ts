@@ -63,6 +63,8 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly after?: number | undefined;
   /** For a gateway that sends push notifications: called when it should fetch the due notifications again. */
   readonly onPushesDue?: () => void;
+  /** Called when a message from the server was lost or late. Reading the log does not bring back a change of a profile. */
+  readonly onMissed?: () => void;
 }
 
 /** The time between two ticks while the session waits for something. */
@@ -421,7 +423,10 @@ export class ClientSession {
           const order = this.connection.onPayload(frame.number, nowMs);
           if (order === 'gap') this.reader.onMissed(nowMs);
           this.onMessage(message, order);
-          if (order === 'gap' || order === 'late') this.queries.onMissed();
+          if (order === 'gap' || order === 'late') {
+            this.queries.onMissed();
+            this.options.onMissed?.();
+          }
         }
         break;
     }

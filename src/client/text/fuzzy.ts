@@ -1,5 +1,7 @@
 /** Fuzzy matching of names, for the switchers. It ignores case and accents. */
 
+import { simplify } from '../../chat/display-names';
+
 /** The items whose name contains the typed characters in order, best match first. Equally good matches keep their order. */
 export function fuzzyFilter<Item>(items: readonly Item[], typed: string, nameOf: (item: Item) => string): Item[] {
   const wanted = simplify(typed);
@@ -8,10 +10,6 @@ export function fuzzyFilter<Item>(items: readonly Item[], typed: string, nameOf:
     .filter(({ rank }) => rank >= 0)
     .sort((a, b) => a.rank - b.rank)
     .map(({ item }) => item);
-}
-
-function simplify(text: string): string {
-  return text.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase().trim();
 }
 
 /** How well a name matches: 0 is best, and -1 is no match. */

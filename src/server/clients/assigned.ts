@@ -43,6 +43,8 @@ export interface AssignedClient {
   watched: readonly string[];
   /** Whether the client has subscribed to changes of its sidebar. */
   watchesSidebar: boolean;
+  /** Whether the client has queried profiles, and so receives their changes. */
+  watchesProfiles: boolean;
   /** The sequence number of the last message sent to the client. */
   sent: number;
 }
@@ -81,6 +83,7 @@ export class AssignedClients {
       live: false,
       watched: [],
       watchesSidebar: false,
+      watchesProfiles: false,
       sent: 0,
     });
   }
@@ -152,6 +155,7 @@ export class AssignedClients {
     client.live = false;
     client.watched = [];
     client.watchesSidebar = false;
+    client.watchesProfiles = false;
   }
 
   all(): IterableIterator<AssignedClient> {

@@ -499,6 +499,7 @@ export class ClientRequests {
   private onQuery(client: AssignedClient, { id, what, name }: RequestOf<'query'>, done: Done): void {
     const state = this.context.chat;
     const device = state.sessions.get(client.session)?.device ?? '';
+    client.watchesProfiles ||= what === 'profiles';
     const { answer, scanned } = answerQuery(what, { state, person: client.person, device, name });
     if ('code' in answer) this.sendError(client, id, answer.code, answer.message);
     else this.context.sendTo(client, { type: 'answer', id, ...answer });

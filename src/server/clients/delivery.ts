@@ -3,11 +3,12 @@
  * client receives its events in position order: in one message, or in one per room if that is cheaper.
  */
 
-import { ALL_MESSAGE_KINDS } from '../../chat/event-kinds';
+import { ALL_MESSAGE_KINDS, isPostedMessage } from '../../chat/event-kinds';
 import type { Applied, EventRun, Outcome } from '../../chat/events';
+import { Profiles } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
 import { isConversation } from '../../chat/names';
-import { hasNotified } from '../../chat/notified';
+import { hasNotified, storedDetails } from '../../chat/notified';
 import { detailsFor, reasonFor } from '../../chat/notify';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
@@ -23,6 +24,8 @@ const MESSAGE_COST = 4;
 const PART_BYTES = 16 * 1024;
 /** The approximate size of a run without its texts and details. */
 const RUN_BYTES = 128;
+/** A round with more runs is sent in parts, because the round's budget does not cover the display names that `viewOf` adds. */
+const MAX_UNSPLIT_RUNS = 4096;
 
 /** Events, and the clients that get them. */
 export interface Delivery {
@@ -33,7 +36,8 @@ export interface Delivery {
 /** The deliveries of an applied round to the live clients assigned to this server. */
 export function deliveriesOf(applied: Applied, chat: ChatState, clients: AssignedClients): readonly Delivery[] {
   const shared = sharedDeliveries(applied, chat, clients);
-  return (applied.runs.some(hasNotified) ? splitByReason(shared, chat) : shared).map(({ clients, runs }) => ({
+  const isSplit = applied.runs.length > MAX_UNSPLIT_RUNS || applied.runs.some(hasNotified);
+  return (isSplit ? splitByReason(shared, chat) : shared).map(({ clients, runs }) => ({
     clients,
     runs: runs.map((run) => viewOf(run, clients[0]?.person ?? '', chat)),
   }));
@@ -96,12 +100,20 @@ export function messagesOf(outcomes: readonly Outcome[]): readonly ServerMessage
 /** Events as `reader` sees them: a room has its name at the time, and a direct conversation is named after the other members. */
 export function viewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireRun {
   const room = chat.nameFor(reader, run.room, run.position);
-  const details = hasNotified(run) ? detailsFor(run, chat.people.get(reader)) : run.details;
+  const details = withDisplayName(run, hasNotified(run) ? detailsFor(run, chat.people.get(reader)) : run.details, chat);
   // A room's display name usually equals its key, so the events can be sent without a copy.
   if (room === run.room && details === run.details) return run;
   const { kind, position, round, time, index, session, nick, author, seq, texts, target } = run;
   const conversation = isConversation(room) ? conversationNumber(run.room) : undefined;
   return { kind, position, round, time, room, index, session, nick, author, seq, texts, target, details, conversation };
+}
+
+/** Adds the author's current display name to the details of a message or a join. The history does not store it (ADR 57). */
+function withDisplayName(run: EventRun, details: string | undefined, chat: ChatState): string | undefined {
+  const author = chat.personNumbered(run.author);
+  const isNamed = author && (isPostedMessage(run) || (run.kind === 'join' && run.nick === author.nick));
+  const displayName = isNamed && chat.table(Profiles).displayNameOf(author);
+  return displayName ? JSON.stringify({ ...storedDetails({ details }), displayName }) : details;
 }
 
 /** Like `viewOf`, but with the current names of the room and the author. For events read from the history. */

@@ -111,6 +111,7 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   keyword: 'add a word that notifies you; on: false removes it',
   ignore: 'ignore somebody; on: false ends that',
   pause: 'pause your notifications; 0 minutes resumes them',
+  'set-profile': 'set your display name, title or time zone; with `who`, those of your bot or, as an admin, of anybody',
   'quiet-hours': 'pause your notifications each day, such as from 22:00 to 07:00; without times, end that',
   retain: 'set how much of a room is kept, such as "30d, 10MB"; older messages are deleted at once',
   invite: 'invite somebody into a room',

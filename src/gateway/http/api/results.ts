@@ -38,6 +38,7 @@ const COMMON = {
 const MESSAGE: Describes<events.FoundMessage & events.InboxEvent['messages'][number], never> = {
   type: oneOf(['message']),
   ...COMMON,
+  displayName: optional(text),
   round: count,
   seq: count,
   action: optional(flag),

@@ -1,0 +1,229 @@
+/**
+ * Profiles: a person's display name, title, photo and time zone (ADR 57). A change emits no event, so the history holds none of
+ * it, and erasing a person only has to drop a row.
+ */
+
+import { addTo, removeFrom } from '../../lib/multimap';
+import {
+  count,
+  flag,
+  type Of,
+  optional,
+  record,
+  SchemaError,
+  text,
+  textTo,
+  type ValuesOf,
+  withDefault,
+} from '../../lib/schema';
+import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS, simplify, skeletonsOfName } from '../display-names';
+import { command, feature, listed, query, type Result, since } from '../feature';
+import { PersonKey } from '../ids';
+import { BUDGETS_VERSION, MAX_NAME_UNITS } from '../limits';
+import { skeletonsOf } from '../names';
+import { findPresent } from '../nicks';
+import type { Person } from '../people';
+import { mayManageBot, noSuchRoom, readableRoom, refuseMuted, requireAdmin } from '../preconditions';
+import type { ChatState } from '../state';
+import type { Table, TableFormat } from '../table';
+import { withReason } from '../text';
+import { Pushes } from './push';
+import { refuseTimeZone, Settings, TimeZone } from './settings';
+
+/** A field is '' if it is not set. The time zone is stored in `Settings`, because quiet hours use it too. */
+const StoredProfile = record({
+  key: PersonKey,
+  name: textTo(MAX_PROFILE_UNITS),
+  title: textTo(MAX_PROFILE_UNITS),
+  photo: textTo(64),
+});
+type StoredProfile = Of<typeof StoredProfile>;
+type ProfileFields = Omit<StoredProfile, 'key'>;
+const EMPTY: ProfileFields = { name: '', title: '', photo: '' };
+
+export class Profiles implements Table<StoredProfile> {
+  static readonly format: TableFormat<StoredProfile> = {
+    name: 'profiles',
+    row: StoredProfile,
+    since: BUDGETS_VERSION,
+    check({ key }, snapshot) {
+      snapshot.once('person with a profile', key);
+      if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has a profile of a person who does not exist');
+    },
+  };
+
+  /** The people whose `profileRow` may have changed in the last round. Not part of the replicated state. */
+  readonly changed = new Set<PersonKey>();
+  private readonly table = new Map<PersonKey, StoredProfile>();
+  // Two indexes of the names. Applying a round must not use them, as they depend on the Unicode version.
+  private readonly forms = new Map<PersonKey, { readonly simple: string; readonly skeletons: readonly string[] }>();
+  private readonly bySkeleton = new Map<string, Set<PersonKey>>();
+
+  constructor(private readonly state: ChatState) {}
+
+  rows(): readonly StoredProfile[] {
+    return [...this.table.values()];
+  }
+
+  restore(rows: readonly StoredProfile[]): void {
+    for (const row of rows) {
+      this.table.set(row.key, row);
+      this.index(row.key, row.name);
+    }
+  }
+
+  of(key: PersonKey): ProfileFields {
+    return this.table.get(key) ?? EMPTY;
+  }
+
+  /** Changes the given fields. It accepts any text, such as an identity provider's: of an e-mail address, the first part stays. */
+  set(key: PersonKey, change: { readonly [Field in keyof ProfileFields]?: string | undefined }): void {
+    const before = this.of(key);
+    const name = cleanProfileText((change.name ?? before.name).split(AT_SIGN, 1).join());
+    const row = {
+      key,
+      name,
+      title: cleanProfileText(change.title ?? before.title),
+      photo: change.photo ?? before.photo,
+    };
+    if (row.name || row.title || row.photo) this.table.set(key, row);
+    else this.table.delete(key);
+    if (name !== before.name) this.index(key, name);
+    this.changed.add(key);
+    this.state.note(`profile ${JSON.stringify(row)}`);
+  }
+
+  /**
+   * The name to show for a person; '' if they have none. It ends with the nick, as in `Bob Okafor (@bob)`, if it could be taken for
+   * somebody else's name or nick. For non-members it always does, or they could find out who is in the chat by trying names.
+   */
+  displayNameOf({ key, nick, role }: Person): string {
+    const { skeletons } = this.forms.get(key) ?? {};
+    if (!skeletons) return '';
+    const isOwn = (one: string) => this.bySkeleton.get(one)?.size === 1 && !this.state.nicks.hasOtherLike(one, key);
+    const isDistinct = (role === 'member' || role === 'admin') && skeletons.length > 0 && skeletons.every(isOwn);
+    return this.of(key).name + (isDistinct ? '' : ` (@${nick})`);
+  }
+
+  /** The people whose name contains each word of a text, ignoring case and accents. */
+  namedLike(text: string): ReadonlySet<PersonKey> {
+    const words = simplify(text.slice(0, MAX_PROFILE_UNITS)).split(/[ -]/);
+    const found = new Set<PersonKey>();
+    for (const [key, { simple }] of this.forms) if (words.every((word) => simple.includes(word))) found.add(key);
+    return found;
+  }
+
+  private index(key: PersonKey, name: string): void {
+    const [before, skeletons] = [this.forms.get(key)?.skeletons ?? [], skeletonsOfName(name)];
+    for (const one of before) removeFrom(this.bySkeleton, one, key);
+    this.touchNamesakes([...before, ...skeletons]);
+    for (const one of skeletons) addTo(this.bySkeleton, one, key);
+    if (name === '') this.forms.delete(key);
+    else this.forms.set(key, { simple: simplify(name), skeletons });
+  }
+
+  /** Reports the people who gain or lose their only lookalike. Names that several people share are shown with nicks anyway. */
+  private touchNamesakes(skeletons: readonly string[]): void {
+    for (const keys of skeletons.map((one) => this.bySkeleton.get(one)))
+      if (keys?.size === 1) for (const key of keys) this.changed.add(key);
+  }
+
+  onRoundStart(): void {
+    if (this.changed.size > 0) this.changed.clear();
+  }
+
+  onPersonChanged({ key, nick, formerNicks }: Person): void {
+    this.changed.add(key);
+    if (this.forms.size > 0) this.touchNamesakes([nick, ...formerNicks.slice(-1)].flatMap(skeletonsOf));
+  }
+
+  onPersonErased(number: number): void {
+    this.onPersonForgotten(this.state.personNumbered(number)?.key ?? '');
+  }
+
+  onPersonForgotten(key: PersonKey): void {
+    if (this.table.has(key)) this.set(key, EMPTY);
+    this.changed.add(key);
+  }
+}
+
+/** Changes the given fields; '' clears one. With `who`, an admin changes somebody else's profile, or an owner that of a bot. */
+const setProfile = command(
+  'set-profile',
+  { name: optional(text), title: optional(text), timeZone: optional(TimeZone), who: withDefault(text, '') },
+  ({ application, state, person, author }, { name, title, timeZone, who }): Result => {
+    const found = who === '' ? person : findPresent(state, who);
+    const isOwn = 'key' in found && (found.key === person.key || mayManageBot(state, person, found));
+    const denied = isOwn
+      ? refuseMuted(state, person.key)
+      : requireAdmin(state, person.key, 'change the profiles of others');
+    if (denied) return denied;
+    if (!('key' in found)) return found;
+    if (found.role === 'anonymous') return { code: 'not-allowed', message: 'anonymous users have no profile' };
+    if ([name, title].some((one = '') => one.length > MAX_PROFILE_UNITS))
+      return { code: 'text-too-long', message: `a name or title can have at most ${MAX_PROFILE_UNITS} characters` };
+    if (AT_SIGN.test(name ?? '')) return { code: 'bad-text', message: 'a name cannot contain @' };
+    const settings = state.table(Settings);
+    if (timeZone !== undefined && timeZone !== settings.of(found.key).timeZone) {
+      const refusal = refuseTimeZone(timeZone, settings.of(found.key).quietHours !== undefined);
+      if (refusal) return refusal;
+      settings.set(found.key, { timeZone });
+      state.table(Pushes).touch(found.key);
+    }
+    state.table(Profiles).set(found.key, { name, title });
+    // The audit room is never erased, so it must not quote the profile.
+    if (!isOwn) application.audit(author, `changed the profile of ${found.nick}`);
+  },
+);
+
+/** What clients know about a person. `name` is as the person entered it, and `displayName` as `displayNameOf` shows it. */
+export const PROFILE_ROW = {
+  nick: text,
+  person: count,
+  name: text,
+  displayName: text,
+  title: text,
+  timeZone: text,
+  photo: text,
+  guest: flag,
+};
+export type Profile = ValuesOf<typeof PROFILE_ROW>;
+
+export function profileRow(state: ChatState, person: Person): Profile {
+  const [{ key, nick, number, role }, profiles] = [person, state.table(Profiles)];
+  const [{ name, title, photo }, { timeZone }] = [profiles.of(key), state.table(Settings).of(key)];
+  const displayName = profiles.displayNameOf(person);
+  return { nick, person: number, name, displayName, title, timeZone, photo, guest: (role as string) === 'guest' };
+}
+
+export function formatProfiles(rows: readonly Profile[]): readonly string[] {
+  return listed('profiles', rows, ({ nick, name, title, timeZone }) =>
+    withReason(nick, [name, title, timeZone].filter(Boolean).join(' · ')),
+  );
+}
+
+/**
+ * The profiles of the people with these nicks (`bob,carol`), of a room's members (`#lobby`), or the sender's own (''). After this
+ * query, the server also sends the session each profile that changes (server/clients/profile-updates.ts).
+ */
+const list = query('profiles', {
+  row: PROFILE_ROW,
+  abridged: 'title',
+  advice: 'ask for people by their usernames',
+  answer: (context) => {
+    const { state, person, name } = context;
+    if (name.length > MAX_NAME_UNITS) return `a list of usernames can have at most ${MAX_NAME_UNITS} characters`;
+    const named = name.split(',').map((nick) => (name === '' ? person : state.nicks.holderOf(nick)));
+    const keys = name.startsWith('#') ? readableRoom(context)?.members : [...new Set(named)];
+    return (
+      keys?.flatMap((key = '') => state.people.get(key) ?? []).map((one) => profileRow(state, one)) ?? noSuchRoom(name)
+    );
+  },
+  format: formatProfiles,
+});
+
+export const profiles = feature({
+  commands: [since(BUDGETS_VERSION, setProfile)],
+  queries: [since(BUDGETS_VERSION, list)],
+  tables: [Profiles],
+});

@@ -1,0 +1,85 @@
+/**
+ * A read-through cache of profiles (ADR 57). A view looks up the people that it draws. The cache fetches those that it lacks, in
+ * batches, and then has the view drawn again. So a client fetches what it shows, however many people the chat has.
+ */
+
+import type { Profile } from '../../chat/features/profiles';
+import { MAX_NAME_UNITS } from '../../chat/limits';
+import { fold } from '../../chat/names';
+
+/** A view of the cache. Each change gives a new object, so comparing two shows whether to draw again. */
+export interface ProfileLookup {
+  /** A person's profile; undefined until it is fetched. @param person their number, if known: nicks can change owners */
+  of(nick: string, person?: number): Profile | undefined;
+  /** The cached profiles by case-folded nick. @param text also fetches those whose name or nick contains this text */
+  search(text?: string): ReadonlyMap<string, Profile>;
+}
+
+export interface ProfileSource {
+  /** @param then receives no rows if the query fails */
+  fetch(what: 'profiles' | 'find-profiles', name: string, then: (rows: readonly Profile[]) => void): void;
+  soon(task: () => void): void;
+  onChange(profiles: ProfileLookup): void;
+}
+
+export class ProfileCache {
+  private readonly byNick = new Map<string, Profile>();
+  private readonly byNumber = new Map<number, Profile>();
+  /** The nicks, and the searches with a leading `?`, that were requested since the last `refresh`. */
+  private readonly requested = new Set<string>();
+  private waiting: string[] = [];
+  private isFetching = false;
+
+  constructor(private readonly source: ProfileSource) {}
+
+  /** Call when changes may have been missed. Profiles are shown until they are fetched again, unless the log was replaced. */
+  refresh(isOtherLog = false): void {
+    this.requested.clear();
+    this.waiting = [];
+    if (isOtherLog) for (const map of [this.byNick, this.byNumber]) map.clear();
+    this.add([]);
+  }
+
+  add(rows: readonly Profile[]): void {
+    const { byNick, byNumber } = this;
+    for (const row of rows) {
+      const former = fold(byNumber.get(row.person)?.nick ?? '');
+      if (byNick.get(former)?.person === row.person) byNick.delete(former);
+      byNick.set(fold(row.nick), row);
+      byNumber.set(row.person, row);
+    }
+    this.source.onChange({
+      of: (nick, person) => {
+        const found = person === undefined ? byNick.get(fold(nick)) : byNumber.get(person);
+        this.request(fold(found?.nick ?? nick));
+        return found;
+      },
+      search: (text) => {
+        if (text) this.request(`?${text}`);
+        return byNick;
+      },
+    });
+  }
+
+  private request(key: string): void {
+    if (key === '' || key.length > MAX_NAME_UNITS || this.requested.has(key)) return;
+    this.requested.add(key);
+    if (this.waiting.push(key) === 1) this.source.soon(() => this.fetchNext());
+  }
+
+  /** Sends one query at a time. The latest requests come first, because they are the ones on screen. */
+  private fetchNext(): void {
+    const { waiting } = this;
+    let name = this.isFetching ? undefined : waiting.pop();
+    if (name === undefined) return;
+    const fits = (list: string) => list.length <= MAX_NAME_UNITS && !list.includes('?');
+    while (waiting.length > 0 && fits(`${name},${waiting.at(-1)}`)) name += `,${waiting.pop()}`;
+    const isSearch = name.startsWith('?');
+    this.isFetching = true;
+    this.source.fetch(isSearch ? 'find-profiles' : 'profiles', name.slice(Number(isSearch)), (rows) => {
+      this.isFetching = false;
+      if (rows.length > 0) this.add(rows);
+      this.fetchNext();
+    });
+  }
+}
