@@ -95,7 +95,7 @@ describe('a rule sees what breaks it', () => {
     [
       'client/session/session.ts',
       `import { apply } from '../../chat/apply';`,
-      'client may import only names, commands, ids, text, events, event-kinds, queries, limits, digest, log-id, epochs, erasure, scrub, replies, sidebar-row, refusals, cluster, notification-levels, attachments, mentions, search-query, search-words, features/settings, quiet-hours of chat',
+      'client may import only names, commands, ids, text, events, event-kinds, queries, limits, digest, log-id, epochs, erasure, scrub, replies, sidebar-row, refusals, cluster, notification-levels, attachments, mentions, search-query, search-words, features/settings, quiet-hours, display-names, usernames, features/profiles of chat',
     ],
     [
       'client/session/session.ts',

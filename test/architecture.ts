@@ -39,6 +39,9 @@ const WHAT_IS_SAID: readonly string[] = [
   'search-words',
   'features/settings',
   'quiet-hours',
+  'display-names',
+  'usernames',
+  'features/profiles',
 ];
 const NAMES_AND_SAID: readonly string[] = ['names', ...WHAT_IS_SAID];
 

@@ -10,7 +10,7 @@ export const NOT_FOR_GUESTS: Refusal = { code: 'not-allowed', message: 'guests c
 /** Posting in a room needs no entry. `nick` is left out, because its refusal would reveal who has an account. */
 export const GUEST_COMMANDS: ReadonlySet<string> = new Set([
   ...['direct', 'tags', 'edit', 'delete', 'react', 'pin', 'unpin', 'topic', 'upload', 'cancel-upload', 'share'],
-  ...['join', 'leave', 'close', 'depart', 'away'],
+  ...['join', 'leave', 'close', 'depart', 'away', 'set-profile'],
   ...['read', 'mark-unread', 'close-conversation', 'follow', 'read-thread', 'add-consumer', 'remove-consumer'],
   ...['level', 'favourite', 'keyword', 'ignore', 'pause', 'quiet-hours', 'subscribe', 'unsubscribe'],
   ...['invite', 'add-password', 'add-token', 'remove-device'],
@@ -18,7 +18,7 @@ export const GUEST_COMMANDS: ReadonlySet<string> = new Set([
 
 export const GUEST_QUERIES: ReadonlySet<string> = new Set([
   ...['rooms', 'archived', 'room-directory', 'options', 'settings', 'pins', 'similar'],
-  ...['names', 'people', 'whois', 'directory', 'absent'],
+  ...['names', 'people', 'whois', 'directory', 'absent', 'profiles', 'find-profiles'],
   ...['conversations', 'markers', 'unread', 'notifications', 'threads', 'consumers'],
   ...['levels', 'own-settings', 'devices', 'push'],
 ]);

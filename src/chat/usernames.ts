@@ -1,6 +1,6 @@
 /** Derives valid nicks and room names from arbitrary text, with the same result on every server. */
 
-import { type ChatLimits, MAX_NAME_UNITS } from './limits';
+import { type ChatLimits, FIRST_LIMITS, MAX_NAME_UNITS } from './limits';
 import { NAME_CHARACTERS, nickName, STABLE } from './names';
 import { refuseNick } from './nicks';
 import type { ChatState } from './state';
@@ -25,10 +25,15 @@ export function withSuffix(stem: string, number: number, limits: ChatLimits): st
   return letters.slice(0, limits.nameChars - suffix.length).join('') + suffix;
 }
 
-/** A valid nick that nobody has: `maria-lopez` for "Maria Lopez", or else `maria-lopez-2`. */
+/** The nick to suggest for a name: `maria-lopez` for "Maria Lopez". */
+export function usernameFor(name: string, limits: ChatLimits = FIRST_LIMITS): string {
+  return withSuffix(stemOf(stemOf(name, limits).toLowerCase(), limits), 1, limits);
+}
+
+/** A valid nick that nobody has: `maria-lopez`, or else `maria-lopez-2`. */
 export function freeUsername(state: ChatState, wanted: string): string {
   const { limits, people } = state;
-  const stem = stemOf(stemOf(wanted, limits).toLowerCase(), limits);
+  const stem = usernameFor(wanted, limits);
   // After a few attempts, skip to numbers that are unlikely to be taken, so that many namesakes do not slow the search down.
   for (let number = 1; ; number += number === 9 ? people.size + 1 : 1) {
     const nick = withSuffix(stem, number, limits);

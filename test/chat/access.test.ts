@@ -53,6 +53,7 @@ const COMMANDS = `
   favourite          R..     RPC    RP.      R..      R..   ...  ...   ...    ...      ...    ...     ...
   keyword            yes     yes    yes      yes      yes    .    .     .      .        .      .       .
   ignore             yes     yes    yes      yes      yes    .    .     .      .        .      .       .
+  set-profile        yes     yes    yes      yes      .      yes  .     .      .        .      .       .
   pause              yes     yes    yes      yes      yes    .    .     .      .        .      .       .
   quiet-hours        yes     yes    yes      yes      yes    .    .     .      .        .      .       .
   join               RP.     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
@@ -127,6 +128,7 @@ const QUERIES = `
   rooms              R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   room-directory     R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   settings           R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
+  profiles           R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   rooms:one          R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   archived           R..     RP.    RP.      R..      R..   ...  ...   R..    ...      ...    ...     ...
   whois              R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
@@ -147,6 +149,7 @@ const QUERIES = `
   cluster            yes     yes    yes      yes      yes   yes  yes   yes    yes      yes    yes     yes
   people             yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
   directory          yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
+  find-profiles      yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
   directory:offline  yes     yes    yes      yes       .     .    .     .      .        .      .       .
   directory:removed  yes      .      .        .        .     .    .     .      .        .      .       .
   invitations        yes     yes     .        .        .     .    .     .      .        .      .       .
@@ -337,6 +340,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'read-thread', room, root: 1, index: 1 },
     { type: 'ignore', nick: 'erin', on },
     { type: 'pause', minutes: 1 },
+    { type: 'set-profile', name: 'A Name', who: '' },
     { type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: 'UTC' },
     { type: 'join', room },
     { type: 'invite-to-room', room, nick: 'erin' },
@@ -565,6 +569,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'absent':
     case 'settings':
       return query(room).length > 0;
+    case 'profiles':
+      return lists(`#${room}`, 'dora');
     case 'pins':
       return runQuery({ type: 'query', id: 1, what: 'pins', name: room }).some(
         (one) => one.type === 'answer' && one.rows.length > 0,
@@ -589,6 +595,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'people':
     case 'accounts':
     case 'directory':
+    case 'find-profiles':
       return lists('', 'dora');
     case 'directory:offline':
       return lists('', 'lost');

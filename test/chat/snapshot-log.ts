@@ -91,6 +91,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       fc.record({ type: fc.constant('mark-unread'), room, index: fc.constantFrom(1, 2) }),
       fc.record({ type: fc.constant('close-conversation'), room: nick.map((name) => `@${name}`), index: fc.nat(2) }),
       fc.record({ type: fc.constant('keyword'), text, on: fc.boolean() }),
+      fc.record({ type: fc.constant('set-profile'), name: text, title: text, who: fc.constant('') }),
       fc.record({ type: fc.constant('pause'), minutes: fc.nat(2) }),
       fc.constant({ type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: 'UTC' }),
     ),

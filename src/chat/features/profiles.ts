@@ -27,6 +27,7 @@ import { mayManageBot, noSuchRoom, readableRoom, refuseMuted, requireAdmin } fro
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
 import { withReason } from '../text';
+import { visiblePerson } from '../visibility';
 import { Pushes } from './push';
 import { refuseTimeZone, Settings, TimeZone } from './settings';
 
@@ -193,7 +194,7 @@ export function profileRow(state: ChatState, person: Person): Profile {
   const [{ key, nick, number, role }, profiles] = [person, state.table(Profiles)];
   const [{ name, title, photo }, { timeZone }] = [profiles.of(key), state.table(Settings).of(key)];
   const displayName = profiles.displayNameOf(person);
-  return { nick, person: number, name, displayName, title, timeZone, photo, guest: (role as string) === 'guest' };
+  return { nick, person: number, name, displayName, title, timeZone, photo, guest: role === 'guest' };
 }
 
 export function formatProfiles(rows: readonly Profile[]): readonly string[] {
@@ -213,7 +214,7 @@ const list = query('profiles', {
   answer: (context) => {
     const { state, person, name } = context;
     if (name.length > MAX_NAME_UNITS) return `a list of usernames can have at most ${MAX_NAME_UNITS} characters`;
-    const named = name.split(',').map((nick) => (name === '' ? person : state.nicks.holderOf(nick)));
+    const named = name.split(',').map((nick) => (name === '' ? person : visiblePerson(state, person, nick)?.key));
     const keys = name.startsWith('#') ? readableRoom(context)?.members : [...new Set(named)];
     return (
       keys?.flatMap((key = '') => state.people.get(key) ?? []).map((one) => profileRow(state, one)) ?? noSuchRoom(name)

@@ -2,7 +2,9 @@
 
 import { Profiles, profileRow } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
+import { maySee } from '../../chat/visibility';
 import type { ServerContext } from '../context';
+import type { AssignedClient } from './assigned';
 
 const BATCH_INTERVAL_MS = 500;
 /** The maximum number of profiles in one batch. The rest wait for the next batch. */
@@ -28,6 +30,12 @@ export class ProfileUpdates {
     const people = [...this.changed].slice(0, MAX_AT_ONCE).flatMap((key) => chat.people.get(key) ?? []);
     for (const { key } of people) this.changed.delete(key);
     const watchers = [...clients.all()].filter(({ watchesProfiles }) => watchesProfiles);
-    sendToAll(watchers, { type: 'answer', id: 0, what: 'profiles', rows: people.map((one) => profileRow(chat, one)) });
+    const rows = people.map((one) => ({ key: one.key, row: profileRow(chat, one) }));
+    const send = (to: readonly AssignedClient[]) => {
+      const visible = rows.flatMap(({ key, row }) => (maySee(chat, to[0]?.person ?? '', key) ? row : []));
+      if (visible.length > 0) sendToAll(to, { type: 'answer', id: 0, what: 'profiles', rows: visible });
+    };
+    send(watchers.filter(({ person }) => !chat.isGuest(person)));
+    for (const client of watchers) if (chat.isGuest(client.person)) send([client]);
   }
 }
