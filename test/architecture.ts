@@ -39,6 +39,7 @@ const WHAT_IS_SAID: readonly string[] = [
   'search-words',
   'features/settings',
   'quiet-hours',
+  'features/join-links',
   'display-names',
   'usernames',
   'features/profiles',

@@ -20,6 +20,8 @@ export const HOST_TOKEN_MS = 15 * 60_000;
 export const HOST_ADMIN_COMMANDS: ReadonlySet<string> = new Set([
   'invite-person',
   'uninvite',
+  'add-join-link',
+  'revoke-join-link',
   'role',
   'recover',
   'remove-person',

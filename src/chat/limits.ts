@@ -45,7 +45,12 @@ export const MAX_TOUCH_SESSIONS = 4096;
 /** The first protocol version after 0.2.0, with shared budgets (ADR 48), pins, threads and more. Earlier rounds follow the old rules. */
 export const BUDGETS_VERSION = 18;
 
-const DAY_MS = 24 * 3600 * 1000;
+export const DAY_MS = 24 * 3600 * 1000;
+
+/** The defaults and limits of join links. */
+export const JOIN_LINKS = { days: 7, maxDays: 365, uses: 100, maxUses: 10_000, maxRooms: 16, maxLinks: 32 } as const;
+/** The longest name with which a terminal asks for approval. */
+export const MAX_TERMINAL_NAME = 60;
 
 /** The maximum number of replies in one `advance` command, which atomically posts a bot's replies and moves its event cursor. */
 export const MAX_ANSWERS = 16;

@@ -1,5 +1,6 @@
 /** Preconditions shared by many commands: whether a person is in a room, may enter or create it, and may post there. */
 
+import { JoinLinks } from './join-link-table';
 import type { Application, Request } from './application';
 import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, refuseTreeShare, totalOf } from './budgets';
 import type { CheckedMessage } from './events';
@@ -239,7 +240,7 @@ export function refuseNewPerson({ people, limits }: ChatState, isAnonymous: bool
 
 /** Refuses the hash of a new one-time code if it is malformed or already in use. */
 export function refuseCode(state: ChatState, code: string): Refusal | undefined {
-  return CODE_HASH.test(code) && !state.hasCode(code)
+  return CODE_HASH.test(code) && !state.hasCode(code) && !state.table(JoinLinks).get(code)
     ? undefined
     : { code: 'bad-code', message: 'this invitation or device code is malformed or already in use; create a new one' };
 }

@@ -6,6 +6,7 @@ import type { Application } from './application';
 import { expiredHostTokens, revokeHostTokens } from './host-admin';
 import { HOST_ADMIN, type PersonKey } from './ids';
 import type { EditablePerson, Person } from './people';
+import { JoinLinks } from './join-link-table';
 import type { Refusal } from './refusals';
 import { partnersIn } from './rooms';
 import type { ChatState } from './state';
@@ -42,10 +43,11 @@ export function cancelLink(application: Application, person: EditablePerson): vo
   else application.state.endCode(person);
 }
 
-/** Cancels all outstanding invitation links and one-time codes that a person has created. */
+/** Cancels all outstanding invitation links, join links and one-time codes that a person has created. */
 export function cancelLinksOf(application: Application, maker: PersonKey): void {
   const { state } = application;
   for (const key of state.linksOf(maker)) cancelLink(application, state.editPerson(key));
+  state.table(JoinLinks).revokeAll(maker);
 }
 
 /** Cancels unused admin invitation links made with a server's key. `synod run` prints such a link, so others may have seen it. */

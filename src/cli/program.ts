@@ -1,5 +1,6 @@
 /** The command line: all commands with their options and help. */
 import { Argument, Command, type CommandOptions, InvalidArgumentError, Option } from 'commander';
+import { JOIN_LINKS } from '../chat/limits';
 import { LOG_FORMATS, setLogFormat, writeError } from '../lib/log';
 import { VERSION } from '../lib/version';
 
@@ -89,7 +90,7 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     async (flags) => onEnd(await (await import('./chat/demo')).demo(flags)),
   );
   chatOptions(clusterCommand(program, 'chat', 'open the chat in this terminal'))
-    .argument('[link]', 'an invitation, or a synod:// link to the message at which the window opens')
+    .argument('[link]', "the chat's URL to sign in, an invitation, or a synod:// link to a message")
     .option('--connect <endpoint>', CONNECT)
     .option('--key <file>', KEY)
     .addOption(insecure())
@@ -135,12 +136,28 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .option('-r, --room <room>', 'a room that they join at once')
     .option('--revoke', 'revoke the invitation')
     .action(async (nick, flags) => (await import('./chat/invite')).invite(nick, flags));
+  joinLinkCommands(program);
   botCommands(program);
   program
     .command('identity')
     .description('print your public key, which identifies you in every cluster')
     .option('--identity <file>', IDENTITY)
     .action(async (flags) => printLine((await import('./chat/identity')).identity(flags)));
+}
+
+function joinLinkCommands(program: Command): void {
+  const load = () => import('./chat/join-links');
+  const group = program.command('join-link').description('invite a whole team with one link');
+  userCommand(group, 'add', 'print a link with which many people can join')
+    .option('--days <n>', 'when it expires', wholeNumber(1, JOIN_LINKS.maxDays), JOIN_LINKS.days)
+    .option('--uses <n>', 'how many people may join', wholeNumber(1, JOIN_LINKS.maxUses), JOIN_LINKS.uses)
+    .option('-r, --room <room...>', 'the rooms that they start in')
+    .option('--url <address>', URL)
+    .action(async (flags) => (await load()).add(flags));
+  userCommand(group, 'list', 'list the links, and who came by them').action(async (flags) => (await load()).list(flags));
+  userCommand(group, 'revoke', 'revoke a link')
+    .argument('<number>', 'its number in the list', wholeNumber(1, MAX_INDEX))
+    .action(async (number, flags) => (await load()).revoke(number, flags));
 }
 
 function botCommands(program: Command): void {

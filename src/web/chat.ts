@@ -330,6 +330,7 @@ export class Chat {
     const link = location.hash.slice(1);
     if (link === '' || link.startsWith('join=')) return;
     this.navigation.forgetLink();
+    if (link === 'terminal') this.show(link);
     if (!link.startsWith('synod://')) return;
     this.navigation.beforeJump(this.model.current.name);
     this.act((model) => goToPlace(model, link));

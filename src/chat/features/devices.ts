@@ -10,7 +10,7 @@ import { cancelLinksOf } from '../temporary-accounts';
 /** The minimum length of a key prefix that selects a device. */
 const MIN_KEY = 4;
 /** How long a one-time code for adding a device is valid. */
-const CODE_MS = 10 * 60 * 1000;
+export const CODE_MS = 10 * 60 * 1000;
 
 /** Allows one more device to join for `CODE_MS`. `code`: the hash of the one-time code that the device must present; '' cancels it. */
 const invite = command('invite', { code: text }, ({ application, state, person }, { code }): Result => {

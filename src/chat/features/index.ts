@@ -7,6 +7,8 @@ import { devices } from './devices';
 import { identities } from './identities';
 import { inbox } from './inbox';
 import { invitations } from './invitations';
+import { joinLinks } from './join-links';
+import { terminals } from './terminals';
 import { locks } from './locks';
 import { membership } from './membership';
 import { messageChanges } from './message-changes';
@@ -56,4 +58,6 @@ export const FEATURES = [
   settings,
   profiles,
   identities,
+  joinLinks,
+  terminals,
 ] as const;

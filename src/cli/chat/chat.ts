@@ -46,10 +46,8 @@ import type { SessionFlags } from './user-session';
 export interface ChatFlags extends SessionFlags {
   /** The rooms to join. The first is shown at the start and receives typed messages. */
   readonly room?: readonly string[];
-  /** An invitation link, or a link to the room or message at which the window opens, as with /goto. */
+  /** The chat's URL, an invitation link, or a link to the room or message at which the window opens, as with /goto. */
   readonly link?: string | undefined;
-  /** A one-time code that adds this device to an account. */
-  readonly join?: string;
   /** Chat as an anonymous user, with a throwaway key. */
   readonly anonymous?: boolean;
   readonly plain?: boolean;
@@ -77,10 +75,8 @@ const HELP = 'F1 or /help lists keys; Ctrl-K finds rooms';
  */
 export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): Promise<number> {
   const isDemo = demoGreeting !== undefined;
-  const greeting = demoGreeting ?? [];
-  const invitation = invitationIn(given);
-  const flags = invitation ? withInvitation(given, invitation) : given;
-  const { endpoints, cluster, limits, security, baseLink, byToken } = chatTargetOf(flags, invitation?.key);
+  const { flags, key, greeting = demoGreeting ?? [] } = await resolveLink(given);
+  const { endpoints, cluster, limits, security, baseLink, byToken } = chatTargetOf(flags, key);
   const isTemporary = isDemo || flags.anonymous === true || byToken !== undefined;
   // Local state files are named after the first endpoint only, so that adding balancers does not change their names.
   const [endpoint = ''] = endpoints;
@@ -106,7 +102,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
     ...(flags.join !== undefined && { code: flags.join }),
     baseLink: () => baseLink,
     onFirstWelcome: () => {
-      keeping.push(keepKey(invitation?.key));
+      keeping.push(keepKey(key));
       if (!legacy || isTemporary) return;
       migration = new ChatSession((hooks) => new Client({ ...connect, code: '', onFirstWelcome() {}, ...hooks }), {
         onEvent() {},
@@ -170,6 +166,20 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
     await transport.close(100);
     for (const advice of await Promise.all(keeping)) if (advice !== '') tell(advice);
   }
+}
+
+/** Turns an invitation link, or the chat's URL after signing in there, into flags and the client key. @throws ExitError */
+async function resolveLink(flags: ChatFlags): Promise<{ flags: ChatFlags; key: KeyFile | undefined; greeting?: readonly string[] }> {
+  const { link = '', join, anonymous } = flags;
+  if (!/^https?:[^#]*$/.test(link)) {
+    const invitation = invitationIn(flags);
+    return { flags: invitation ? withInvitation(flags, invitation) : flags, key: invitation?.key };
+  }
+  if (anonymous || join !== undefined || process.env.SYNOD_TOKEN)
+    throw usageError(`${link}: signing in does not go with --anonymous, --join or SYNOD_TOKEN`);
+  const { key, nick } = await (await import('./sign-in')).signIn(link, flags);
+  if (nick === undefined) return { flags: { ...flags, link: undefined }, key };
+  return { flags: { ...flags, link: undefined, nick }, key, greeting: [`you are signed in as ${nick}`] };
 }
 
 /** Parses the invitation link given as the argument or with --join, if any. @throws ExitError if it is incomplete */

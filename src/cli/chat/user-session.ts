@@ -23,6 +23,8 @@ const NO_ACCOUNT =
 
 export interface SessionFlags extends TargetFlags, IdentityFlags, ReportFlags {
   readonly nick?: string;
+  /** A one-time code that adds this device to an account. */
+  readonly join?: string;
 }
 
 export interface UserSession {
@@ -49,6 +51,7 @@ export async function withUserSession<Result>(
   const who = {
     ...(byToken ?? personOf(flags, limits)),
     device: hostname(),
+    ...(flags.join !== undefined && { code: flags.join }),
     ...(visit !== 'chat' && { visit }),
     baseLink: () => baseLink,
   };

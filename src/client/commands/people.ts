@@ -1,5 +1,7 @@
 /** `/people`: lists who is here, and offers the functions of `synod invite` and `synod people`. */
 
+import { JOIN_LINK_FIELDS } from '../../chat/features/join-links';
+import { JOIN_LINKS } from '../../chat/limits';
 import { optional, text } from '../../lib/schema';
 import type { Query } from '../session/queries';
 import { type Action, bareNick, invite, needs, post, queryRows } from './actions';
@@ -15,6 +17,9 @@ export const PEOPLE: CommandEntry = {
 /** The rows that the admins' page of `/help` shows for managing people and bots. */
 export const PEOPLE_FOR_ADMINS = [
   ['/people list', 'list everybody, with role and last visit'],
+  ['/people link [DAYS [USES]] [#ROOM…]', 'create one join link for the whole team'],
+  ['/people links', 'list the join links, and who came by them'],
+  ['/people revoke-link NUMBER', 'revoke a join link'],
   ['/people show NICK', "show somebody's devices, who invited them, and whom they invited"],
   ['/people role NICK admin|member', 'give somebody that role'],
   ['/people recover NICK', 'revoke all their devices and passwords, and create a new link for them; undoes remove'],
@@ -54,6 +59,7 @@ export const PEOPLE_JSON: readonly JsonForm[] = [
   jsonForm('accounts', { after: optional(text) }, ({ after = '' }) => queryRows('accounts', after)),
   jsonForm('account', { nick: text }, ({ nick }) => queryRows('account', nick)),
   jsonForm('invite-person', { nick: text }, ({ nick }) => invite({ type: 'invite-person', nick })),
+  jsonForm('add-join-link', JOIN_LINK_FIELDS, (fields) => invite({ type: 'add-join-link', ...fields })),
   jsonForm('recover', { nick: text }, ({ nick }) => invite({ type: 'recover', nick })),
 ];
 
@@ -68,6 +74,12 @@ function people(typed: string): Action {
       return withNick(queryRows('account', nick));
     case 'invite':
       return withNick(invite({ type: 'invite-person', nick }));
+    case 'link':
+      return joinLink(typed.split(/[\s,]+/).slice(1));
+    case 'links':
+      return queryRows('join-links');
+    case 'revoke-link':
+      return /^\d{1,9}$/.test(who) ? post({ type: 'revoke-join-link', number: Number(who) }) : needs('people revoke-link', 'NUMBER');
     case 'recover':
       return withNick(invite({ type: 'recover', nick }));
     case 'remove':
@@ -86,4 +98,13 @@ function people(typed: string): Action {
         ? queryRows('people', verb)
         : needs('people', 'a MASK; or invite, list, show, role, recover, remove or erase');
   }
+}
+
+function joinLink(words: readonly string[]): Action {
+  const { maxDays, maxUses, maxRooms } = JOIN_LINKS;
+  const [days = JOIN_LINKS.days, uses = JOIN_LINKS.uses, extra] = words.filter((word) => /^\d+$/.test(word)).map(Number);
+  const rooms = words.filter((word) => /\D/.test(word));
+  return days && uses && days <= maxDays && uses <= maxUses && rooms.length <= maxRooms && extra === undefined
+    ? invite({ type: 'add-join-link', days, uses, rooms })
+    : needs('people link', `1 to ${maxDays} DAYS, 1 to ${maxUses} USES, and at most ${maxRooms} rooms`);
 }

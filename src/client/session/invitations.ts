@@ -6,7 +6,7 @@ import type { InvitedEvent } from './events';
 type WithoutCode<One> = One extends unknown ? Omit<One, 'code'> : never;
 /** A command that creates a credential, without its code. The type `invite` adds another device for the same user. */
 export type Invitation = WithoutCode<
-  CommandOf<'invite' | 'add-password' | 'add-token' | 'add-bot' | 'add-webhook' | 'invite-person' | 'recover'>
+  CommandOf<'invite' | 'add-password' | 'add-token' | 'add-bot' | 'add-webhook' | 'invite-person' | 'add-join-link' | 'recover'>
 >;
 
 /** The characters of a code, without look-alikes such as 0 and O. Each carries 5 bits. */
@@ -21,7 +21,12 @@ const PASSWORD = /^(?:[2-9A-HJ-NP-Z]{4}-){5}[2-9A-HJ-NP-Z]{4}$/;
 /** Generates a random code, in hyphenated groups of four characters. */
 export function newCode(type: Invitation['type'], machine: Pick<Machine, 'randomBytes'>): string {
   const random = machine.randomBytes(type === 'invite' ? SHORT_CHARS : LONG_CHARS);
-  const code = Array.from(random, (byte) => ALPHABET[byte % ALPHABET.length]).join('');
+  return codeOfBytes(random);
+}
+
+/** Turns each byte into one character of a code. */
+export function codeOfBytes(bytes: Uint8Array): string {
+  const code = Array.from(bytes, (byte) => ALPHABET[byte % ALPHABET.length]).join('');
   return code.replace(/.{4}(?=.)/g, '$&-');
 }
 
@@ -42,15 +47,16 @@ export function formOf(
     return { token: `synod_${secret}${connection && `.${connection}`}` };
   }
   if (what === 'add-webhook') return { link: `${baseLink.replace(/\/?(#.*)?$/, '')}/hooks/${secret}` };
+  if (what === 'add-join-link' && baseLink !== '') return { link: linkOf(baseLink, { join: invited.join }) };
   return what === 'add-password' || baseLink === '' ? {} : { link: linkOf(baseLink, invited) };
 }
 
-/** Builds an invitation link. @param baseLink the web app's URL with the cluster's connection details */
+/** Builds an invitation link, or without a nick a join link. @param baseLink the web app's URL with the cluster's connection details */
 export function linkOf(
   baseLink: string,
-  { join, nick, room }: { join: string; nick: string; room?: string | undefined },
+  { join, nick, room }: { join: string; nick?: string; room?: string | undefined },
 ): string {
   const [page, rest] = baseLink.split('#');
-  const invitation = new URLSearchParams({ join: join.replaceAll('-', ''), nick, ...(room !== undefined && { room }) });
+  const invitation = new URLSearchParams({ join: join.replaceAll('-', ''), ...(nick === undefined ? { for: 'team' } : { nick }), ...(room !== undefined && { room }) });
   return `${page}#${String(invitation).replaceAll('&', '/')}${rest ? `/${rest}` : ''}`;
 }

@@ -139,6 +139,8 @@ export function eventText(event: RoomEvent): string {
 
 /** The explanation shown with an invitation link. */
 export function formatInvitation({ what, nick }: Pick<InvitedEvent, 'what' | 'nick'>): string {
+  if (what === 'add-join-link')
+    return 'anyone with this link can join, in a browser or with synod chat LINK; it is shown only now';
   const works = `it works once, within ${what === 'invite' ? 'ten minutes' : 'a week'}, in a browser or as synod chat LINK`;
   const ended = what === 'recover' ? `all devices and passwords of ${nick} have stopped working; ` : '';
   return sanitizeLine(`${ended}whoever uses this link is signed in as ${what === 'invite' ? 'you' : nick}; ${works}`);

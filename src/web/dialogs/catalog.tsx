@@ -8,6 +8,8 @@ export const DIALOGS = {
   notifications: { title: 'Notifications', icon: 'bell' },
   devices: { title: 'Devices', icon: 'device' },
   invite: { title: 'Invite people', icon: 'invite' },
+  'join-links': { title: 'Join links', icon: 'invite' },
+  terminal: { title: 'Sign in a terminal', icon: 'device' },
   people: { title: 'People', icon: 'people' },
   rooms: { title: 'Browse rooms', icon: 'compass' },
   'new-room': { title: 'New room', icon: 'plus' },

@@ -2,7 +2,7 @@
 
 import { Button, Field, Form } from './controls';
 import { formatDevice } from './format';
-import { Entry, Group, List } from './layout';
+import { DialogLink, Entry, Group, List } from './layout';
 import { useDialogContext, useRows } from './queries';
 
 export function Devices() {
@@ -17,6 +17,7 @@ export function Devices() {
         <Entry title="Sign in on another device" detail="With a QR code or a link">
           <Button label="Add a device" look="primary" action={() => requests.invite({ type: 'invite' })} />
         </Entry>
+        <DialogLink to="terminal" detail="With the code that synod chat shows" />
       </Group>
       <List title="Your devices" {...devices} empty="You have no devices." filter="Find a device">
         {(device) => (

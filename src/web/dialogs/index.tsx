@@ -10,6 +10,8 @@ import { Audit, Servers } from './cluster';
 import { Devices } from './devices';
 import { Help } from './help';
 import { Invite } from './invite';
+import { JoinLinks } from './join-links';
+import { Terminal } from './terminal';
 import { Locks } from './locks';
 import { AddPeople, Members } from './members';
 import { People } from './people';
@@ -25,6 +27,8 @@ const VIEWS = {
   notifications: Notifications,
   devices: Devices,
   invite: Invite,
+  'join-links': JoinLinks,
+  terminal: Terminal,
   people: People,
   rooms: Rooms,
   'new-room': NewRoom,

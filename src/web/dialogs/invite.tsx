@@ -6,7 +6,7 @@ import { sanitizeLine } from '../../client/text/sanitize';
 import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
-import { Entry, Group, List, normalizeName, Placeholder } from './layout';
+import { DialogLink, Entry, Group, List, normalizeName, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';
 
 export function Invite() {
@@ -52,6 +52,7 @@ export function Invite() {
           )}
         </Form>
       </Group>
+      {me.admin && (<Group><DialogLink to="join-links" detail="Invite the whole team with one link" /></Group>)}
       <List title="Pending invitations" {...invitations} empty="No pending invitations." filter="Find an invitation">
         {({ name: nick, by, until }) => (
           <Entry

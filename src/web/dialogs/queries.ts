@@ -30,12 +30,12 @@ export const useDialogContext = () => useContext(DialogContext);
 /**
  * Runs a query, and returns its latest response; undefined before the first one.
  * @param query undefined to send none
- * @param isLive whether to poll
+ * @param isLive whether to poll, or the interval in milliseconds
  */
 export function useAnswer<Sent extends Query>(
   { chat, actionsDone }: Pick<DialogContext, 'chat' | 'actionsDone'>,
   query: Sent | undefined,
-  isLive = false,
+  isLive: boolean | number = false,
 ): AnswerTo<Sent> | ErrorEvent | undefined {
   const [answer, setAnswer] = useState<AnswerTo<Sent> | ErrorEvent>();
   const text = JSON.stringify(query);
@@ -47,7 +47,7 @@ export function useAnswer<Sent extends Query>(
       const next = document.hidden && answer ? undefined : await chat.requests.sendQuery(query);
       if (!isWanted) return;
       if (next) setAnswer(next);
-      if (isLive || !next) timer = setTimeout(sendQuery, POLL_MS);
+      if (isLive || !next) timer = setTimeout(sendQuery, typeof isLive === 'number' ? isLive : POLL_MS);
     };
     let timer = setTimeout(sendQuery, requested.current && requested.current !== text ? DEBOUNCE_MS : 0);
     requested.current = text;
@@ -71,7 +71,7 @@ export interface Rows<Row> {
 export function useRows<Kind extends QueryKind>(
   what: Kind,
   name: string | undefined,
-  isLive = false,
+  isLive: boolean | number = false,
 ): Rows<RowOf<Kind>> {
   return rowsOf<Kind>(useAnswer(useDialogContext(), name === undefined ? name : { type: 'query', what, name }, isLive));
 }

@@ -22,6 +22,8 @@ function textsFor({ what, nick }: InvitedEvent): readonly [string, string, strin
       ];
     case 'invite-person':
       return [`Invitation for ${nick}`, 'Link', week];
+    case 'add-join-link':
+      return ['Join link', 'Link', `Anyone who opens this link can join, so share it only with your team. ${SHOWN_ONCE}`];
     case 'recover':
       return [`New link for ${nick}`, 'Link', week];
     case 'add-password':
@@ -77,7 +79,7 @@ export function Secret({ secret, onDone }: { secret: InvitedEvent; onDone(): voi
         </>
       )}
       <div class="ends">
-        {url && !arrival && <Button label="Revoke" look="danger" action={revoke} />}
+        {url && !arrival && what !== 'add-join-link' && <Button label="Revoke" look="danger" action={revoke} />}
         {url && !arrival && 'share' in navigator && (
           <button type="button" onClick={() => navigator.share({ url }).catch(() => {})}>
             Share

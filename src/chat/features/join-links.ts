@@ -1,0 +1,84 @@
+/** Join links: one link for a whole team. Unlike an invitation it names nobody, and each newcomer chooses a username. */
+import { counted } from '../../lib/format';
+import { count, countFrom, listOf, oneOf, text, withDefault } from '../../lib/schema';
+import { feature, internal, listed, query, since } from '../feature';
+import { JoinLinks } from '../join-link-table';
+import { BUDGETS_VERSION, DAY_MS, JOIN_LINKS } from '../limits';
+import { noSuchRoom, refuseCode } from '../preconditions';
+import { type AdminResult, adminCommand } from './moderation';
+
+export const JOIN_LINK_FIELDS = {
+  days: withDefault(countFrom(1, JOIN_LINKS.maxDays), JOIN_LINKS.days),
+  uses: withDefault(countFrom(1, JOIN_LINKS.maxUses), JOIN_LINKS.uses),
+  rooms: withDefault(listOf(text, JOIN_LINKS.maxRooms), []),
+};
+
+const add = adminCommand(
+  'add-join-link',
+  { ...JOIN_LINK_FIELDS, code: text },
+  ({ application, state, person }, { days, uses, rooms: names, code }): AdminResult => {
+    const refusal = refuseCode(state, code);
+    if (refusal) return refusal;
+    const missing = names.find((name) => !state.roomNamed(name));
+    if (missing !== undefined) return { code: 'no-such-room', message: `${noSuchRoom(missing)}; create it first` };
+    const table = state.table(JoinLinks);
+    const links = table.rows();
+    if (links.length >= JOIN_LINKS.maxLinks) {
+      const ended = links.find((link) => table.statusOf(link) !== 'open');
+      if (!ended) return { code: 'list-full', message: `${links.length} join links are open, the most allowed; revoke one first` };
+      table.delete(ended);
+    }
+    const found = [...new Set(names.flatMap((name) => state.roomNamed(name) ?? []))];
+    const rooms = found.map(({ key, options }) => ({ room: key, wasPrivate: options.includes('invite-only') }));
+    const number = (links.at(-1)?.number ?? 0) + 1;
+    const until = application.monotonicTime + days * DAY_MS;
+    table.set({ number, code, by: person.key, until, isRevoked: false, maxUses: uses, rooms, joined: [] });
+    const terms = [counted(uses, 'use'), counted(days, 'day'), ...found.map(({ name }) => `#${name}`)];
+    return `created join link ${number}: ${terms.join(', ')}`;
+  },
+);
+
+const revoke = adminCommand('revoke-join-link', { number: count }, ({ state }, { number }): AdminResult => {
+  const table = state.table(JoinLinks);
+  const link = table.rows().find((one) => one.number === number);
+  if (!link) return { code: 'bad-code', message: `there is no join link ${number}; /people links lists them` };
+  table.set({ ...link, isRevoked: true });
+  return `revoked join link ${number}`;
+});
+
+/** Lists the join links, newest first. `joined`: the usernames of those who came by a link. */
+const list = query('join-links', {
+  row: {
+    number: count,
+    status: oneOf(['open', 'revoked', 'used up', 'expired']),
+    by: text,
+    until: count,
+    maxUses: count,
+    rooms: listOf(text),
+    joined: listOf(text),
+  },
+  answer: ({ state, person }) => {
+    if (!state.isAdmin(person)) return 'only admins may see join links';
+    const table = state.table(JoinLinks);
+    return table.rows().toReversed().map((link) => ({
+      number: link.number,
+      status: table.statusOf(link),
+      by: state.nickOf(link.by),
+      until: Math.max(0, state.time + link.until - state.monotonicTime),
+      maxUses: link.maxUses,
+      rooms: table.roomsOf(link).map((room) => state.nameOf(room)),
+      joined: link.joined.flatMap((number) => state.personNumbered(number)?.nick ?? []),
+    }));
+  },
+  format: (rows, _, dateOf) =>
+    listed('join links', rows, ({ number, status, by, until, maxUses, rooms, joined }) => [
+      `${number}: ${status === 'open' ? `open until ${dateOf(until)}` : status}, created by ${[by, ...rooms].join(', #')}`,
+      `   ${joined.length} of ${maxUses} joined${joined.length > 0 ? ': ' : ''}${joined.join(', ')}`,
+    ]),
+});
+
+export const joinLinks = feature({
+  commands: [since(BUDGETS_VERSION, internal(add)), since(BUDGETS_VERSION, revoke)],
+  queries: [list],
+  tables: [JoinLinks],
+});

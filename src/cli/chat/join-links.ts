@@ -1,0 +1,31 @@
+/** `synod join-link`: creates, lists and revokes the links with which a whole team joins. */
+import { answerLines, formatInvitation } from '../../client/text/events';
+import { print, tell } from '../context';
+import { JOIN_LINKS } from '../../chat/limits';
+import { usageError } from '../errors';
+import { asAdmin } from './admin-session';
+import { printLink } from './invite';
+import type { SessionFlags } from './user-session';
+
+export function add(flags: SessionFlags & { days: number; uses: number; room?: readonly string[] }): Promise<void> {
+  const { days, uses, room: rooms = [] } = flags;
+  if (rooms.length > JOIN_LINKS.maxRooms) throw usageError(`--room: name at most ${JOIN_LINKS.maxRooms} rooms`);
+  return asAdmin(flags, 'command', async ({ session, done }) => {
+    const invited = await done(session.invite({ type: 'add-join-link', days, uses, rooms }));
+    printLink('', invited.link ?? '', formatInvitation(invited), flags);
+  });
+}
+
+export function list(flags: SessionFlags): Promise<void> {
+  return asAdmin(flags, 'reading', async ({ session, done }) => {
+    const answer = await done(session.sendQuery({ type: 'query', what: 'join-links', name: '' }));
+    for (const line of flags.json ? answer.rows.map((row) => JSON.stringify(row)) : answerLines(answer)) print(line);
+  });
+}
+
+export function revoke(number: number, flags: SessionFlags): Promise<void> {
+  return asAdmin(flags, 'command', async ({ session, done }) => {
+    await done(session.post({ type: 'revoke-join-link', number }));
+    tell(`join link ${number} no longer works; those who came by it stay`);
+  });
+}

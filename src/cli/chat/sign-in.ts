@@ -1,0 +1,91 @@
+/** `synod chat URL`: shows a short code, and waits until the user approves it in a browser (chat/features/terminals.ts). */
+import { existsSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { MAX_TERMINAL_NAME } from '../../chat/limits';
+import { newCode } from '../../client/session/invitations';
+import { sanitizeLine } from '../../client/text/sanitize';
+import { type Invitation, joinedKeyFile, parseInvitation, webAppAddress } from '../../config/keys/invitation-link';
+import { type KeyFile, readClientKey } from '../../config/keys/key-file';
+import { isWebAppUrl } from '../../config/schema';
+import { EXIT, ExitError } from '../../lib/exit';
+import { thisMachine } from '../../lib/machine';
+import { tell } from '../context';
+import { usageError } from '../errors';
+import { targetOf } from './target';
+import { type SessionFlags, withUserSession } from './user-session';
+
+const POLL_MS = 1000;
+const ANSWER_MS = 30_000;
+const GIVE_UP_MINUTES = 10;
+/** After this many polls in a row that no longer find the code, it was declined. A single poll may reach a server that lags behind. */
+const DECLINED_POLLS = 3;
+
+interface Progress {
+  readonly code: string;
+  readonly entered?: boolean;
+  readonly link?: string;
+}
+
+/**
+ * Signs this device in, unless it already is.
+ * @returns the client key, and the username if the device has just been added @throws ExitError
+ */
+export async function signIn(given: string, flags: SessionFlags): Promise<{ key: KeyFile | undefined; nick?: string }> {
+  if (!isWebAppUrl(given)) throw usageError(`${given}: the address of a chat begins with https://, except on localhost`);
+  const url = webAppAddress(given);
+  const saved = existsSync(joinedKeyFile()) ? readClientKey(joinedKeyFile()) : undefined;
+  if (saved?.url === url && (await hasAccount(saved, flags))) return { key: saved };
+  const { code, key, nick = '' } = await approval(url);
+  const target = targetOf(flags, key);
+  try {
+    await withUserSession(target, { ...flags, nick, join: code }, 'chat', async () => {});
+  } catch (cause) {
+    if (!(cause instanceof ExitError) || cause.status !== EXIT.unreachable) throw cause;
+    const advice = 'a terminal connects to the balancer directly. Ask the operator to open that port, or use the web app';
+    throw new ExitError(cause.status, `approved, but ${target.endpoints.join(', ')} cannot be reached: ${advice}`, { cause });
+  }
+  return { key: key && { ...key, url }, nick };
+}
+
+function hasAccount(key: KeyFile, flags: SessionFlags): Promise<boolean> {
+  return withUserSession(targetOf(flags, key), flags, 'reading', async ({ session }) => session.person !== 0).catch(() => false);
+}
+
+/** Shows the code, and polls until it is approved. @throws ExitError */
+export async function approval(url: string, pollMs = POLL_MS): Promise<Invitation> {
+  const secret = newCode('add-token', thisMachine);
+  const { code } = await poll(url, secret);
+  tell(`to sign in, open ${url}#terminal in your browser, and enter this code:`);
+  tell(sanitizeLine(code));
+  const deadlineMs = thisMachine.clock.monotonicMs() + GIVE_UP_MINUTES * 60_000;
+  let pollsLeft = Number.POSITIVE_INFINITY;
+  while (thisMachine.clock.monotonicMs() < deadlineMs) {
+    await sleep(pollMs);
+    // The code stays valid while a gateway restarts or the servers elect a leader.
+    const progress = await poll(url, secret).catch(() => undefined);
+    if (!progress) continue;
+    const invitation = parseInvitation(String(progress.link));
+    if (invitation) return invitation;
+    pollsLeft = progress.entered ? DECLINED_POLLS : pollsLeft - 1;
+    if (pollsLeft === 0) throw new ExitError(EXIT.failure, 'the sign-in was declined in the browser');
+  }
+  throw new ExitError(EXIT.unconfirmed, `the code was not approved within ${GIVE_UP_MINUTES} minutes; run the command again`);
+}
+
+async function poll(url: string, secret: string): Promise<Progress> {
+  const device = hostname().replace(/[^\w.-]/g, '-').slice(0, MAX_TERMINAL_NAME) || 'terminal';
+  const unreachable = (why: string) => new ExitError(EXIT.unreachable, sanitizeLine(`${url}: ${why}`));
+  const response = await fetch(new URL(`sign-in/terminal?device=${device}`, url), {
+    method: 'POST',
+    headers: { authorization: `Bearer ${secret}` },
+    redirect: 'error',
+    signal: AbortSignal.timeout(ANSWER_MS),
+  }).catch(({ cause, message }) => {
+    throw unreachable(`cannot connect (${cause?.code ?? cause?.message ?? message}); check the address`);
+  });
+  const body = (await response.json().catch(() => undefined)) as (Progress & { detail?: string }) | undefined;
+  if (response.ok && typeof body?.code === 'string') return body;
+  const advice = 'check the address, or get a link with Add a device in the web app';
+  throw unreachable(body?.detail ?? `no terminal can sign in there (HTTP ${response.status}); ${advice}`);
+}

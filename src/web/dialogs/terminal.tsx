@@ -1,0 +1,61 @@
+/** The dialog that approves a terminal. The code is never taken from a link, so that one click cannot give an account away. */
+
+import { useState } from 'preact/hooks';
+import { Button, Field, Form } from './controls';
+import { Entry, Group } from './layout';
+import { useDialogContext, useRows } from './queries';
+
+const WARNING =
+  'Use only a code that your own terminal shows right now. If somebody sent you the code, they would get full access to your account.';
+
+export function Terminal() {
+  const { chat } = useDialogContext();
+  const [entered, setEntered] = useState('');
+  const enter = async (typed: string) => {
+    setEntered('');
+    const outcome = await chat.requests.post({ type: 'expect-terminal', code: typed.replace(/[\s-]/g, '') });
+    if (outcome.type !== 'error') setEntered(typed);
+    return outcome;
+  };
+  return (
+    <>
+      <p class="hint">
+        Run <code>synod chat {new URL('.', location.href).href}</code> to get a code.
+      </p>
+      <Group hint={!entered && WARNING}>
+        <Form label="Continue" action={(value) => enter(value('code').toUpperCase())}>
+          <Field label="Code from your terminal" name="code" required placeholder="XXXX-XXXX-XXXX" focusOnMount />
+        </Form>
+      </Group>
+      {entered && <Approval code={entered} />}
+    </>
+  );
+}
+
+function Approval({ code }: { code: string }) {
+  const { chat } = useDialogContext();
+  const [terminal] = useRows('terminal', '', 500).rows ?? [];
+  if (!terminal)
+    return (
+      <p class="hint" role="status">
+        Looking for the terminal that shows {code}. If it does not appear in a few seconds, check the code.
+      </p>
+    );
+  const answer = async (hash: string, done: string) => {
+    const outcome = await chat.requests.post({ type: 'invite', code: hash });
+    if (outcome.type === 'error') return outcome;
+    chat.toasts.add(done);
+    chat.show(undefined);
+  };
+  return (
+    <Group>
+      <Entry icon="device" title={terminal.device} detail={`Wants to sign in as ${chat.model.nick}`}>
+        <p class="refusal" role="alert">
+          {WARNING}
+        </p>
+        <Button label="Decline" action={() => answer('', 'Declined.')} />
+        <Button label="Approve" look="primary" action={() => answer(terminal.hash, 'Approved. Go back to your terminal.')} />
+      </Entry>
+    </Group>
+  );
+}
