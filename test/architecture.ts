@@ -173,9 +173,9 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   web: {
     lib: 'all',
-    'protocol/wire': ['greeting'],
+    'protocol/wire': ['greeting', 'proof'],
     client: SHARED_CLIENT,
-    chat: ['names', 'commands', 'notification-levels', 'limits', 'attachments', 'queries', 'replies'],
+    chat: ['names', 'ids', 'commands', 'notification-levels', 'limits', 'attachments', 'queries', 'replies'],
     config: ['preferences', 'client-limits'],
     'lib/generated': ['emoji-names', 'emoji-groups'],
     'protocol/transport': 'types',

@@ -10,6 +10,7 @@ import { NEW_CLUSTER } from '../chat/cluster';
 import { Digest } from '../chat/digest';
 import { Locks } from '../chat/features/locks';
 import { isRestored, restoredFrom } from '../chat/log-id';
+import { revokeRecoveryCode } from '../chat/sign-in';
 import { NO_BALLOT } from '../paxos/ballot';
 import type { DurableWrite } from '../paxos/effects';
 import { loadStored } from '../store/data-folder/load';
@@ -87,6 +88,7 @@ function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: 
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
   // Invalidate all sign-in codes, because they may have been used or revoked since the backup.
   for (const { key, code } of [...chat.people.values()]) if (code !== '') chat.endCode(chat.editPerson(key));
+  for (const person of [...chat.people.values()]) revokeRecoveryCode(chat, person);
   // Revoke all locks, as their holders may have changed since the backup. Leased locks stay taken until released or expired.
   for (const { name, claims } of chat.table(Locks).rows()) {
     const leased = claims.filter(({ fence, leaseMs }) => fence > 0 && leaseMs > 0);

@@ -230,7 +230,10 @@ const Open = typed('open', {
   key: PersonKey,
   /** The display name of the device. */
   device: Name,
-  /** The hash of the one-time code that adds a new device to an account; '' for none. */
+  /**
+   * The hash of the code that adds a new device to an account, or the key of a passkey that the server has verified; '' for none.
+   * The server hashes whatever code a client sends, so no client can put a passkey's key here.
+   */
   code: text,
   /** The requested nick, used if a new person is created. */
   nick: Name,

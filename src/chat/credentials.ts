@@ -2,9 +2,11 @@
 
 import type { AccessRules } from './access';
 import type { Open } from './commands';
+import { isPasskey, type PersonKey, recoveryCodeKey } from './ids';
 import { fold } from './names';
 import { hasDevice, type Person } from './people';
 import type { Refusal } from './refusals';
+import { ownerOfCredential } from './sign-in';
 import type { ChatState } from './state';
 
 export const NOT_INVITED: Refusal = {
@@ -22,17 +24,26 @@ const BAD_CODE: Refusal = {
 
 /**
  * - `known`: an existing person, identified by one of their devices or by a code that adds a new device to them.
+ *   `credential` is the passkey or recovery code that adds the device, if any.
  * - `new`: an unknown device for which a new person is created.
  * - `reader`: an unknown device that gets no account, and may only read.
  */
 export type Identity =
-  | { readonly kind: 'known'; readonly person: Person }
+  | { readonly kind: 'known'; readonly person: Person; readonly credential?: PersonKey }
   | { readonly kind: 'new'; readonly role: 'anonymous' | 'member' }
   | { readonly kind: 'reader' };
 
 /** Who opens this session, or why their key and code do not let them in. */
 export function identify(state: ChatState, open: Open): Identity | Refusal {
   const owner = state.people.get(state.personOf(open.key));
+  const credential = isPasskey(open.code) ? open.code : recoveryCodeKey(open.code);
+  const holder = ownerOfCredential(state, credential);
+  if (holder && owner && owner !== holder) return otherPerson(owner);
+  if (holder && !hasDevice(holder, open.key)) {
+    // A passkey signs for one device key. Refusing a revoked key is what makes that signature count only once.
+    if (owner && isPasskey(credential)) return refuseRevoked(state, owner, open);
+    return { kind: 'known', person: holder, credential };
+  }
   const invited = state.invitedBy(open.code, state.monotonicTime);
   if (owner && invited && owner !== invited) return otherPerson(owner);
   // A device that is already registered may send its used code again, for example in a retry.

@@ -13,12 +13,12 @@ export const GUEST_COMMANDS: ReadonlySet<string> = new Set([
   ...['join', 'leave', 'close', 'depart', 'away'],
   ...['read', 'mark-unread', 'close-conversation', 'follow', 'read-thread', 'add-consumer', 'remove-consumer'],
   ...['level', 'favourite', 'keyword', 'ignore', 'pause', 'quiet-hours', 'subscribe', 'unsubscribe'],
-  ...['invite', 'add-password', 'add-token', 'remove-device'],
+  ...['invite', 'add-password', 'add-token', 'add-passkey', 'add-recovery-code', 'remove-device'],
 ]);
 
 export const GUEST_QUERIES: ReadonlySet<string> = new Set([
   ...['rooms', 'archived', 'room-directory', 'options', 'settings', 'pins', 'similar'],
   ...['names', 'people', 'whois', 'directory', 'absent'],
   ...['conversations', 'markers', 'unread', 'notifications', 'threads', 'consumers'],
-  ...['levels', 'own-settings', 'devices', 'push'],
+  ...['levels', 'own-settings', 'devices', 'sign-in-methods', 'push'],
 ]);

@@ -23,6 +23,7 @@ import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } 
 import { refuseNewPerson } from './preconditions';
 import type { Refusal } from './refusals';
 import { newSession, SESSION_GONE, type Session } from './sessions';
+import { addSignedInDevice, redeemCredential } from './sign-in';
 import type { ChatState } from './state';
 
 /** The length of the prefix of `Open.assignment` that identifies the server process to which the client is connected. */
@@ -155,6 +156,10 @@ function admit(application: Application, open: Open, identity: Identity): Person
   const first = runs.length;
   const person =
     identity.kind === 'known' ? state.editPerson(identity.person.key) : addPerson(application, open, identity.role);
+  if (identity.kind === 'known' && identity.credential) {
+    redeemCredential(application, person, identity.credential);
+    addSignedInDevice(application, person, open.key, open.device);
+  }
   if (!hasDevice(person, open.key)) addDevice(application, person, open);
   makeFirstAdmin(application);
   if (person.cameAs === 'command' && open.visit === undefined) {

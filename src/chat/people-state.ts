@@ -5,7 +5,7 @@ import { addTo, removeFrom } from '../lib/multimap';
 import { type AccessRules, OPEN_TO_ALL } from './access';
 import { Digest } from './digest';
 import type { ChatEvent } from './events';
-import { HOST_ADMIN, type PersonKey, type SessionId } from './ids';
+import { HOST_ADMIN, type PersonKey, recoveryCodeKey, type SessionId } from './ids';
 import { LogState } from './log-state';
 import { fold } from './names';
 import { Nicks } from './nick-index';
@@ -249,7 +249,7 @@ export abstract class PeopleState extends LogState {
 
   /** Whether this code hash is already in use, even if the code has expired. */
   hasCode(code: string): boolean {
-    return this.codeTable.has(code) || this.deviceTable.has(unusedPasswordKey(code));
+    return this.codeTable.has(code) || [unusedPasswordKey(code), recoveryCodeKey(code)].some((key) => this.deviceTable.has(key));
   }
 
   /** The people for whom `maker` has created an outstanding code. Sorted, so that the order is the same on every server. */

@@ -46,6 +46,8 @@ export interface ServerCoreOptions {
   readonly balancers: readonly string[];
   /** The balancers' public key, in Z85; '' without encryption. It may change. */
   readonly balancerKey: () => string;
+  /** The web app's configured URL. Passkeys work there even if they were created at another port. */
+  readonly url?: string | undefined;
   /** The configured access rules. They take effect when the leader proposes them to the log. */
   readonly access: AccessRules;
   /** The configured limits. Only the leader's `chat` limits take effect: it replicates them to all servers through the log. */

@@ -203,6 +203,7 @@ class ServerProcess implements RunningServer {
         randomBytes: (count) => machine.randomBytes(count),
         balancers: config.balancers.map(({ id }) => balancerName(id, config.balancers.length)),
         balancerKey: () => this.options.transport.keyAt(config.balancers[0].servers),
+        url: config.url,
         access: config.access,
         limits: config.limits,
       },

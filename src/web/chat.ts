@@ -41,7 +41,7 @@ import { Navigation } from './navigation';
 import { sentence } from './notice-text';
 import { isAccessRevoked, OfflineCopyStore } from './offline-copy-store';
 import { isTouch } from './screen';
-import { GatewaySocket, type Greeting } from './socket';
+import { clientOptions, GatewaySocket, type Greeting } from './socket';
 import { load, save } from './storage';
 import { Toasts } from './toasts';
 import { focusInput } from './view/focus';
@@ -55,14 +55,7 @@ export interface ChatOptions {
   readonly onChange: () => void;
 }
 
-const NO_INVITATION = 'You need an invitation. Ask a member of this chat for an invitation link.';
-/** The text shown when the servers refuse this browser's session, by error code. */
-const REFUSALS: Readonly<Record<string, string>> = {
-  'bad-nick': NO_INVITATION,
-  'not-invited': NO_INVITATION,
-  'bad-code': 'This link has expired, was revoked, or has already been used. Ask for a new one.',
-  'other-person': 'This link is for a different account than the one signed in here. Open it in another browser.',
-};
+const CLOSED: ErrorEvent = { type: 'error', code: 'closed', message: 'You have closed the chat. You stay in your rooms.' };
 /** How many recent messages stay in the screen reader's live region, so that a screen reader that lags behind misses none. */
 const MAX_ANNOUNCEMENTS = 20;
 const HISTORY_MESSAGES = 50;
@@ -70,8 +63,12 @@ const DEFAULTS: Preferences = { ...DEFAULT_PREFERENCES, notify: 'off' };
 
 export class Chat {
   model: ChatModel;
-  /** Why the session has ended; '' while it is running. */
-  ending = '';
+  /** Why the session has ended; undefined while it is running. */
+  ending: ErrorEvent | undefined;
+  /** Whether the user has neither a passkey nor a recovery code, and should be offered one. */
+  mayBeLockedOut = false;
+  /** Called when the session has ended because this browser lost its access. */
+  onRevoked: (() => void) | undefined;
   /** The latest texts for the screen reader's live region, each with a number that serves as its key. */
   announcements: readonly (readonly [number, string])[] = [];
   /** Set when the user tried to open a room that does not exist. Holds similar room names to offer. */
@@ -95,7 +92,7 @@ export class Chat {
   /** Unconfirmed posts left by closed tabs. Each outbox gets a temporary client that sends its posts and then closes. */
   private readonly orphanedOutboxes: readonly Outbox[];
   private readonly offlineCopy = new OfflineCopyStore(this);
-  private lastError = '';
+  private lastError = CLOSED;
   private savedDrafts = '';
 
   constructor(private readonly options: ChatOptions) {
@@ -272,22 +269,7 @@ export class Chat {
 
   private connect(transport: GatewaySocket, outbox: Outbox, code: string, onEvent: Chat['onEvent']): Client {
     const { greeting, signer } = this.options;
-    return new Client({
-      endpoints: [location.host],
-      cluster: greeting.cluster,
-      nick: '',
-      signer,
-      device: deviceName(navigator.userAgent),
-      code,
-      baseLink: () => `${new URL('.', location.href)}${transport.baseLink}`,
-      history: HISTORY_MESSAGES,
-      limits: greeting.limits,
-      transport,
-      transportHasHeartbeat: true,
-      machine: transport.machine,
-      outbox,
-      onEvent,
-    });
+    return new Client({ ...clientOptions(greeting, transport, signer), code, history: HISTORY_MESSAGES, outbox, onEvent });
   }
 
   private readonly onViewChange = () => {
@@ -340,7 +322,7 @@ export class Chat {
     const { name } = this.model.current;
     const drafts = draftsOf(this.model);
     const text = JSON.stringify([drafts, name]);
-    if (text === this.savedDrafts) return;
+    if (text === this.savedDrafts || this.ending) return;
     this.savedDrafts = text;
     save('drafts', drafts);
     if (!isConversation(name)) save('room', name || undefined);
@@ -379,10 +361,12 @@ export class Chat {
       else if (notifies(event, findRoom(this.model, event.room)?.level ?? 'muted'))
         this.announce(`in ${roomLabel(event.room)}, ${announcement}`);
     }
-    if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = REFUSALS[event.code] ?? endingOf(event);
+    if (event.type === 'error' && event.code !== UNCONFIRMED) this.lastError = event;
     if (event.type !== 'ended') return;
-    this.ending = event.status === 0 ? 'You have closed the chat. You stay in your rooms.' : this.lastError;
+    this.saveDrafts();
+    this.ending = event.status === 0 ? CLOSED : this.lastError;
     this.client.dispose();
+    if (isAccessRevoked(this.ending)) this.onRevoked?.();
   }
 
   /** Removes a deleted message from outside the model: open overlays, the screen reader's live region, and notifications. */
@@ -402,6 +386,7 @@ export class Chat {
       void navigator.storage?.persist?.();
     }
     this.followLink();
+    void this.checkSignInMethods();
     withPush((push) => push.start(this, (on) => this.client.active(on)));
     void navigator.serviceWorker?.register('service-worker.js').catch(() => {});
     for (const outbox of this.orphanedOutboxes) {
@@ -414,6 +399,12 @@ export class Chat {
       });
       client.close();
     }
+  }
+
+  async checkSignInMethods(): Promise<void> {
+    const answer = await this.requests.sendQuery({ type: 'query', what: 'sign-in-methods', name: '' });
+    this.mayBeLockedOut = answer.type === 'answer' && answer.rows.some((row) => !Object.values(row).includes(true));
+    this.redraw();
   }
 
   async copy(text: string): Promise<void> {
@@ -466,21 +457,8 @@ function withPush(act: (push: typeof import('./push')) => unknown): void {
   import('./push').then(act).catch(() => {});
 }
 
-function endingOf({ code, message }: ErrorEvent): string {
-  if (code !== 'device-removed') return sentence(message);
-  return `${sentence(message.split('; ')[0] ?? '')} To sign in again, get a new link from another of your devices or from an admin.`;
-}
-
 export function chooseFiles(pane: Pane): void {
   document.querySelector<HTMLElement>(`.${pane} [type=file]`)?.click();
-}
-
-/** A name such as `Firefox on Android`. Order matters: Edge's user agent contains "Chrome", and Chrome's contains "Safari". */
-function deviceName(agent: string): string {
-  const first = (names: readonly string[]) => names.find((name) => agent.includes(name));
-  const browser = first(['Edg', 'Firefox', 'FxiOS', 'CriOS', 'Chrome', 'Safari']) ?? 'browser';
-  const system = first(['Android', 'iPhone', 'iPad', 'Mac', 'Windows', 'Linux']);
-  return `${{ Edg: 'Edge', FxiOS: 'Firefox', CriOS: 'Chrome' }[browser] ?? browser}${system ? ` on ${system}` : ''}`;
 }
 
 function savedPreferences(): Preferences {

@@ -4,6 +4,7 @@ import { render } from 'preact';
 import { deferred } from '../lib/deferred';
 import { linkParts } from '../lib/format';
 import { withLegacyLimits } from '../lib/legacy-names';
+import { keyText } from '../lib/signer';
 import { Chat } from './chat';
 import { GatewayCheck, NO_WEBSOCKETS } from './gateway-check';
 import { GatewaySocket, type Greeting } from './socket';
@@ -14,7 +15,7 @@ import { Ending, Joining, Waiting } from './view/welcome';
 /** The pause between renders, as a multiple of the last render's duration. It keeps typing responsive in a message flood. */
 const PAUSE_FACTOR = 2;
 
-async function start(): Promise<void> {
+async function start(getKey = deviceKey): Promise<void> {
   const greeted = deferred<Greeting>();
   let redraw: () => void = () => gateway.isBlocked && render(<Waiting text={NO_WEBSOCKETS} />, document.body);
   const gateway = new GatewayCheck(() => redraw());
@@ -23,7 +24,9 @@ async function start(): Promise<void> {
     greeted.resolve(greeting);
   });
   try {
-    const [signer, outboxes] = await Promise.all([deviceKey(), takeOutboxes()]);
+    const signer = await getKey();
+    // A tab that was still open with a replaced key may have saved posts of another person.
+    const outboxes = (await takeOutboxes()).filter(({ saved }) => !saved || saved.device === keyText(signer.key));
     // The gateway's greeting has the cluster's name and limits. Prefer the saved one, so that the app can start while offline.
     const greeting = load<Greeting>('greeting') ?? (await greeted.promise);
     const limits = withLegacyLimits(greeting.limits);
@@ -59,7 +62,8 @@ queueMicrotask(() => {
   const nick = linkParts(location.hash.slice(1)).get('nick') ?? '';
   const onJoin = () => {
     render(null, document.body);
-    void start();
+    // A browser that was here before may have a revoked key, and data of another person.
+    void start(load('greeting') ? async () => (await import('./sign-in/attempt')).keyForSignIn() : deviceKey);
   };
   render(<Joining nick={nick} onJoin={onJoin} />, document.body);
 });

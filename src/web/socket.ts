@@ -1,6 +1,7 @@
 /** The client's transport in a browser: a WebSocket to the gateway (gateway/http/web-connection.ts) that reconnects with backoff. */
 
 import { randomBytes } from '#crypto';
+import type { DeviceKey } from '../client/session/identity';
 import type { ClientLimits } from '../config/client-limits';
 import { type Machine, systemClock, systemTimers } from '../lib/machine';
 import type { ClientTransport, Dealer, Frames, OnConnectionChange } from '../protocol/transport/transport';
@@ -124,6 +125,30 @@ export class GatewaySocket implements ClientTransport {
     if (!this.hasOpened) void this.check?.onFailed();
     this.connect();
   }
+}
+
+/** The options that all clients in this browser share. */
+export function clientOptions({ cluster, limits }: Greeting, transport: GatewaySocket, signer: DeviceKey) {
+  return {
+    endpoints: [location.host],
+    cluster,
+    nick: '',
+    signer,
+    device: deviceName(),
+    baseLink: () => `${new URL('.', location.href)}${transport.baseLink}`,
+    limits,
+    transport,
+    transportHasHeartbeat: true,
+    machine: transport.machine,
+  };
+}
+
+/** A name such as `Firefox on Android`. Order matters: Edge's user agent contains "Chrome", and Chrome's contains "Safari". */
+export function deviceName(): string {
+  const first = (names: readonly string[]) => names.find((name) => navigator.userAgent.includes(name));
+  const browser = first(['Edg', 'Firefox', 'FxiOS', 'CriOS', 'Chrome', 'Safari']) ?? 'browser';
+  const system = first(['Android', 'iPhone', 'iPad', 'Mac', 'Windows', 'Linux']);
+  return `${{ Edg: 'Edge', FxiOS: 'Firefox', CriOS: 'Chrome' }[browser] ?? browser}${system ? ` on ${system}` : ''}`;
 }
 
 function toBase64(bytes: Uint8Array): string {

@@ -7,11 +7,15 @@ const OUTBOX = 'outbox ';
 const NOT_SAVED =
   'your unsent messages cannot be saved, because browser storage is full or disabled: keep this tab open until they are sent';
 
-/** This browser's key, created on first use. Scripts can sign with it, but not export it. @throws Error with advice for the user */
-export async function deviceKey(): Promise<DeviceKey> {
+/**
+ * This browser's key, created on first use. Scripts can sign with it, but not export it.
+ * @param replace whether to discard the present key
+ * @throws Error with advice for the user
+ */
+export async function deviceKey(replace = false): Promise<DeviceKey> {
   if (!isSecureContext) throw new Error('Synod needs a secure connection. Open it with an https:// address.');
   // The lock keeps two tabs from each creating a key.
-  const pair = await navigator.locks.request('key', loadOrCreateKeyPair).catch(({ name }: Error) => {
+  const pair = await navigator.locks.request('key', () => loadOrCreateKeyPair(replace)).catch(({ name }: Error) => {
     throw new Error(
       name === 'NotSupportedError'
         ? 'This browser is too old: it does not support Ed25519 keys. Update it, or open the link in another one.'
@@ -24,12 +28,12 @@ export async function deviceKey(): Promise<DeviceKey> {
   };
 }
 
-async function loadOrCreateKeyPair(): Promise<CryptoKeyPair> {
+async function loadOrCreateKeyPair(replace: boolean): Promise<CryptoKeyPair> {
   const opening = indexedDB.open('synod');
   opening.onupgradeneeded = () => opening.result.createObjectStore('keys');
   const database = await resultOf(opening);
   const stored = await resultOf(database.transaction('keys').objectStore('keys').get('device'));
-  if (stored) return stored;
+  if (stored && !replace) return stored;
   const pair = await crypto.subtle.generateKey('Ed25519', false, ['sign']);
   // The key must be durable before it is used to redeem a single-use invitation.
   const transaction = database.transaction('keys', 'readwrite', { durability: 'strict' });

@@ -1,6 +1,8 @@
 /** Converts a backup to export records. Only the chat state and one segment are in memory at a time. */
 
 import { type Attachment, isOfFile } from '../../chat/attachments';
+import { Passkeys } from '../../chat/features/passkeys';
+import { isRecoveryCode } from '../../chat/ids';
 import { OwnBudgets } from '../../chat/budgets';
 import { decodeDetails } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
@@ -98,7 +100,8 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
       ...(role !== 'member' && role !== 'anonymous' && { role }),
       ...(state === 'removed' && { removed: true }),
       ...(muted !== '' && { muted }),
-      devices: devices.map((device) => ({ ...device, since: iso(device.since), lastUse: iso(device.lastUse) })),
+      // A recovery code is left out, because it may be used after the export, and must not work again after an import.
+ devices: devices.filter((device) => !isRecoveryCode(device.key)).map((device) => ({ ...device, ...chat.table(Passkeys).get(device.key), since: iso(device.since), lastUse: iso(device.lastUse) })),
       removedDevices: [...revoked],
       ...(inviter !== '' && { inviter }),
       ...(chat.table(OwnBudgets).has(key) && { ownBudget: true }),

@@ -7,6 +7,7 @@
 
 import type { AccessRules } from '../../chat/access';
 import { roomOfKey } from '../../chat/application';
+import { Passkeys } from '../../chat/features/passkeys';
 import { OwnBudgets } from '../../chat/budgets';
 import type { EventRun } from '../../chat/events';
 import { ReadMarkers } from '../../chat/features/read-markers';
@@ -199,7 +200,8 @@ export class NewChat {
     const formerNicks = otherNicks.flatMap((other) => nickName(other, state.limits) ?? []).slice(-MAX_FORMER_NICKS);
     const muted = this.fitText(record.muted ?? '', `why ${nick} is muted`);
     const person = state.addPerson({ ...newPerson(key, nick), role, revoked, inviter, formerNicks, muted });
-    for (const { key: device, name, since, lastUse = since } of devices) {
+    for (const { key: device, name, since, lastUse = since, origin, publicKey } of devices) {
+      if (origin && publicKey) state.table(Passkeys).add({ key: device, origin, publicKey });
       state.addDevice(person, { key: device, name: freeDeviceName(person, clean(name)), since, lastUse });
     }
     // An account without devices can be claimed with an invitation link. Prevent that for bots and people with revoked devices.

@@ -4,6 +4,7 @@ import { command, feature, internal, listed, query, type Result } from '../featu
 import { Name, PersonKey } from '../ids';
 import { type Device, freeDeviceName, type Person, refuseDevice, unusedPasswordKey } from '../people';
 import { refuseCode } from '../preconditions';
+import { endSessionsOf } from '../sign-in';
 import type { ChatState } from '../state';
 import { cancelLinksOf } from '../temporary-accounts';
 
@@ -47,9 +48,7 @@ const remove = command(
     // Cancel the person's outstanding links and codes: whoever had the removed device may have created them.
     cancelLinksOf(application, person.key);
     const message = `${person.nick} has removed this device; to sign in again, use /devices add on another device`;
-    for (const { id, device } of state.sessionsOf(person.key)) {
-      if (device === matching.key) application.end(state.edit(id), { code: 'device-removed', message });
-    }
+    endSessionsOf(application, person, matching, message);
   },
 );
 

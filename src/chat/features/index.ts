@@ -13,6 +13,7 @@ import { messages } from './messages';
 import { moderation } from './moderation';
 import { nicks } from './nicks';
 import { notifications } from './notifications';
+import { passkeys } from './passkeys';
 import { people } from './people';
 import { pins } from './pins';
 import { push } from './push';
@@ -52,4 +53,5 @@ export const FEATURES = [
   inbox,
   threads,
   settings,
+  passkeys,
 ] as const;

@@ -69,6 +69,7 @@ const DEFAULT_CONNECT_TIMEOUT_S = 10;
 const DEFAULT_HISTORY = { window: 100, plain: 20, json: 0 };
 const NICK_ADVICE =
   '; choose another with --nick. If it is your account, run /devices add on your other device to add this one';
+const RECOVERY_HINT = '/devices recovery gives you a code that lets you back in if you lose this device';
 const HELP = 'F1 or /help lists keys; Ctrl-K finds rooms';
 
 /**
@@ -143,7 +144,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
         ...rooms,
         link: flags.link,
         startsCluster: isDemo,
-        greeting: [...greeting, ...warned, HELP],
+        greeting: [...greeting, ...warned, ...(flags.join === undefined ? [] : [RECOVERY_HINT]), HELP],
         preferences,
         prefer: (now, key, text) => changePreference(file, now, key, text),
       });

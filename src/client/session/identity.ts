@@ -2,11 +2,9 @@
 import type { Visit } from '../../chat/commands';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { keyText, type Signer } from '../../lib/signer';
-import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
+import type { OpenRequest, PasskeyProof, ServerMessage } from '../../protocol/wire/client';
 import { proofOf, sessionOf } from '../../protocol/wire/proof';
 import type { SavedSession } from './saved-session';
-
-type OpenRequest = Extract<ClientRequest, { readonly type: 'open' }>;
 
 /** A `Signer`, or a browser's key, which signs asynchronously. */
 export interface DeviceKey extends Pick<Signer, 'key'> {
@@ -31,6 +29,8 @@ export interface IdentityOptions {
   readonly device: string;
   /** The invitation code with which a new device is added to its user; '' for none. */
   readonly code?: string;
+  /** What a passkey has signed to add this device to its user. */
+  readonly passkey?: PasskeyProof;
   /** Generates the random salt from which a new session's ID is derived. */
   readonly newSalt: () => Uint8Array;
   /** The balancer's public key in Z85, which may change; '' in an insecure cluster. */
@@ -88,11 +88,11 @@ export class Identity {
     seen: Pick<OpenRequest, 'position' | 'epoch' | 'settled'>,
   ): OpenRequest | Promise<OpenRequest> {
     const { signer, salt, nick, session, logId, isOpened: resume } = this;
-    const { device, code = '', named = false, anonymous = false, balancerKey } = this.options;
+    const { device, code = '', named = false, anonymous = false, balancerKey, passkey } = this.options;
     const proof = proofOf(signer, { nonce, balancer: balancerKey(), cluster, session });
     const isNew = logId === '';
     const signed = (signature: Uint8Array): OpenRequest => ({
-      type: 'open',
+      ...(passkey && isNew ? { type: 'open-with-passkey', passkey } : { type: 'open' }),
       key: signer.key,
       salt,
       signature,

@@ -151,6 +151,11 @@ export function invitationLines(invited: InvitedEvent): readonly string[] {
   if (what === 'add-webhook')
     return [sanitizeLine(`what is sent to this address is posted as ${nick}; it is shown only now`), link ?? ''];
   if (what === 'add-password') return [`log in to IRC as ${nick} with this password; it is shown only now`, code];
+  if (what === 'add-recovery-code') {
+    const byLink = link ? ['or keep this link, which also tells a new terminal where the chat is', link] : [];
+    const use = 'it signs you in once, in a browser or with synod chat --join CODE, and replaces any earlier one';
+    return [`write down this recovery code; ${use}`, code, ...byLink];
+  }
   const byCode = `synod chat --join ${code}`;
   if (link === undefined)
     return [`${byCode} on the new device, within ${what === 'invite' ? 'ten minutes' : 'a week'}`];

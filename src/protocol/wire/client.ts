@@ -68,11 +68,7 @@ export const SERVER_STATES = [
 
 // ---- From a client ------------------------------------------------------------------------------------------------
 
-/** A response echoes the `id` of its request. Add new requests at the end, because the type is encoded as an index. */
-export const ClientRequest = union(
-  /** Requests a `challenge`, the first step of opening a session. */
-  typed('greet', {}),
-  typed('open', {
+const OPEN_FIELDS = {
     /** The device's Ed25519 public key. */
     key: bytesOf(KEY_BYTES),
     /** Chosen by the client. The session's id is derived from the key and this salt (proof.ts). */
@@ -99,7 +95,17 @@ export const ClientRequest = union(
     logId: LogId,
     resume: flag,
     visit: optional(Visit),
-  }),
+};
+
+/** What a passkey has signed. `id`: the hash of its credential ID. `time`: that in the challenge (proof.ts). */
+const PasskeyProof = record({ id: Name, time: count, clientData: bytes, authenticatorData: bytes, signature: bytes });
+export type PasskeyProof = Of<typeof PasskeyProof>;
+
+/** A response echoes the `id` of its request. Add new requests at the end, because the type is encoded as an index. */
+export const ClientRequest = union(
+  /** Requests a `challenge`, the first step of opening a session. */
+  typed('greet', {}),
+  typed('open', OPEN_FIELDS),
   /** Submits commands. `group` is an encoded list of this session's commands (batch.ts), and is logged with what the server looks up for it. */
   typed('submit', { group: bytes }),
   /** Requests the person's events after a position. Also subscribes to the presence of the comma-separated `watched` nicks. */
@@ -127,8 +133,11 @@ export const ClientRequest = union(
   /** Replies in the thread of message `index`: the first after the index `after`, or else the last before `before` (0: the end). */
   typed('thread', { id: count, room: text, index: count, before: count, after: count, limit: count }),
   SidebarRequest,
+  /** Like `open`, for a new device for which a passkey vouches. */
+  typed('open-with-passkey', { ...OPEN_FIELDS, passkey: PasskeyProof }),
 );
 export type ClientRequest = Of<typeof ClientRequest>;
+export type OpenRequest = Extract<ClientRequest, { readonly type: 'open' | 'open-with-passkey' }>;
 
 // ---- How the servers agree ----------------------------------------------------------------------------------------
 

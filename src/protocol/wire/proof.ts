@@ -30,6 +30,11 @@ export function hashOfCode(code: string): string {
   return plain && sha256(ENCODER.encode(`synod device ${plain}`)).slice(0, 32);
 }
 
+/** What a passkey signs to let the device with this key in. Any server can check it, without a table of pending sign-ins. */
+export function passkeyChallenge(key: Uint8Array, time: number): Uint8Array {
+  return ENCODER.encode(`synod sign-in ${sha256(key)} ${time}`);
+}
+
 /** The values that a device signs to open a session. */
 export interface Proven {
   readonly nonce: Uint8Array;

@@ -105,7 +105,7 @@ export class ClientRequests {
     }
     if ('bad' in request) this.sendError(client, 0, 'bad-request', request.bad);
     else if (request.type === 'greet') this.openings.onGreet(client);
-    else if (request.type === 'open') this.openings.onOpen(client, request);
+    else if (request.type === 'open' || request.type === 'open-with-passkey') this.openings.onOpen(client, request);
     else if (request.type === 'cluster') this.onClusterQuery(client, request);
     else if (request.type === 'content') this.onContent(client, request);
     else if (client.session === '' || client.opening) this.sendNotOpen(client, request);
@@ -135,7 +135,7 @@ export class ClientRequests {
 
   private onOpened(
     client: AssignedClient,
-    request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content'>>,
+    request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'open-with-passkey' | 'cluster' | 'content'>>,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
     const id = 'id' in request ? request.id : 0;

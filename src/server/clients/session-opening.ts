@@ -4,16 +4,17 @@
  *
  * Verifying a signature is slow. When another server fails and all its clients arrive at once, each tick verifies only a few.
  */
+import { Passkeys } from '../../chat/features/passkeys';
+import { passkeyKey } from '../../chat/ids';
+import { isAssertion } from '../../lib/webauthn';
 import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
 import { encodeEntry } from '../../protocol/wire/batch';
-import type { ClientRequest } from '../../protocol/wire/client';
+import type { OpenRequest, PasskeyProof } from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
-import { hashOfCode, isProof, NONCE_BYTES, sessionOf } from '../../protocol/wire/proof';
+import { hashOfCode, isProof, NONCE_BYTES, passkeyChallenge, sessionOf } from '../../protocol/wire/proof';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
-
-type OpenRequest = Extract<ClientRequest, { readonly type: 'open' }>;
 
 /** Caps a burst of signature checks at this many milliseconds' worth of `opensPerSecond`, so that other work is not starved. */
 const MAX_AT_ONCE_MS = 20;
@@ -21,6 +22,11 @@ const MAX_AT_ONCE_MS = 20;
 /** Rate limit on a client's attempts to open a session. A burst is allowed, so that it can try nicks until one is free. */
 const OPENS_PER_SECOND = 1;
 const OPENS_AT_ONCE = 12;
+
+/** How far the time in a passkey's challenge may be from the server's. */
+const CHALLENGE_MS = 10 * 60_000;
+/** Checking a passkey counts as this many signatures against `opensPerSecond`, because its key must be parsed first. */
+const PASSKEY_COST = 4;
 
 export class Openings {
   private opens = 0;
@@ -80,7 +86,8 @@ export class Openings {
   private open(client: AssignedClient, request: OpenRequest): void {
     const { options, clients } = this.context;
     const session = sessionOf(request.key, request.salt);
-    const refusal = this.refuse(client, request, session);
+    const passkey = request.type === 'open' ? undefined : request.passkey;
+    const refusal = this.refuse(client, request, session) ?? (passkey && this.refusePasskey(request.key, passkey));
     if (refusal) return this.context.sendTo(client, { type: 'refused', session, nick: request.nick, ...refusal });
     // Ignore the request while the client's previous `open` is still uncommitted.
     if (client.opening) return;
@@ -94,7 +101,7 @@ export class Openings {
       session,
       key: keyText(request.key),
       device,
-      code: hashOfCode(request.code),
+      code: passkey ? passkeyKey(passkey.id) : hashOfCode(request.code),
       nick,
       named,
       anonymous,
@@ -108,6 +115,19 @@ export class Openings {
     });
     client.opening = { bytes, proposedAtMs: this.context.nowMs() };
     this.context.propose([bytes]);
+  }
+
+  private refusePasskey(device: Uint8Array, proof: PasskeyProof) {
+    const { chat, options } = this.context;
+    const refusal = (message: string) => ({ code: 'bad-passkey', message });
+    const passkey = chat.table(Passkeys).get(passkeyKey(proof.id));
+    if (!passkey) return refusal('this passkey was removed, or belongs to another chat; sign in another way');
+    if (Math.abs(options.clock.wallMs() - proof.time) > CHALLENGE_MS)
+      return refusal('this sign-in has expired; try again, and if that fails, ask an admin to check the clocks');
+    this.budget -= PASSKEY_COST;
+    const { origin, publicKey } = passkey;
+    const expected = { publicKey, urls: [origin, options.url ?? origin], challenge: passkeyChallenge(device, proof.time) };
+    return isAssertion(proof, expected) ? undefined : refusal('this passkey could not be verified; use it at the address where you created it');
   }
 
   /** Why this session cannot be opened; undefined if it can. */

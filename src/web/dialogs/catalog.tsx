@@ -19,6 +19,7 @@ export const DIALOGS = {
   servers: { title: 'Servers', icon: 'server' },
   audit: { title: 'Audit log', icon: 'clock' },
   help: { title: 'Help and shortcuts', icon: 'help' },
+  'sign-out': { title: 'Sign out', icon: 'leave' },
 } as const;
 
 export type DialogName = keyof typeof DIALOGS;

@@ -7,7 +7,7 @@ import type { Chat } from '../chat';
 import { Bots } from './bots';
 import type { Dialog } from './catalog';
 import { Audit, Servers } from './cluster';
-import { Devices } from './devices';
+import { Devices, SignOut } from './devices';
 import { Help } from './help';
 import { Invite } from './invite';
 import { Locks } from './locks';
@@ -36,6 +36,7 @@ const VIEWS = {
   servers: Servers,
   audit: Audit,
   help: Help,
+  'sign-out': SignOut,
 };
 
 export function DialogView({ chat, dialog }: { chat: Chat; dialog: Dialog }) {

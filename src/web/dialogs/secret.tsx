@@ -26,6 +26,8 @@ function textsFor({ what, nick }: InvitedEvent): readonly [string, string, strin
       return [`New link for ${nick}`, 'Link', week];
     case 'add-password':
       return ['Your IRC password', 'Password', `Log in with it as ${nick}. ${SHOWN_ONCE}`];
+    case 'add-recovery-code':
+      return ['Your recovery code', 'Code', 'It signs you in once. Write it down now: it will not be shown again.'];
     case 'add-token':
       return ['Your token', 'Token', `A program with this token acts as you. ${SHOWN_ONCE}`];
     case 'add-bot':
@@ -57,6 +59,7 @@ export function Secret({ secret, onDone }: { secret: InvitedEvent; onDone(): voi
   const [heading, name, advice] = textsFor(secret);
   const example = exampleFor(secret);
   const url = name === 'Link' ? link : undefined;
+  const isTyped = what === 'add-password' || what === 'add-recovery-code';
   const arrival = useArrival(secret);
   const revoke = () => requests.post(what === 'invite' ? { type: 'invite', code: '' } : { type: 'uninvite', nick });
   return (
@@ -67,7 +70,7 @@ export function Secret({ secret, onDone }: { secret: InvitedEvent; onDone(): voi
         <>
           <p class="hint">{sanitizeLine(advice)}</p>
           {url && <QrCode text={url} />}
-          <Copyable name={name} text={token ?? link ?? code} isMain isWhole={what === 'add-password'} />
+          <Copyable name={name} text={isTyped ? code : (token ?? link ?? code)} isMain isWhole={isTyped} />
           {example && <Copyable name="Example" text={example} isWhole />}
           {what === 'invite' && (
             <p class="hint">

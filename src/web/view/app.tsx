@@ -29,7 +29,10 @@ import { closePanel } from './panel';
 import { Search } from './search';
 import { goTo, listedRooms, Sidebar } from './sidebar';
 import { ThreadView } from './thread';
-import { Ending } from './welcome';
+import { lazy } from './lazy';
+
+const SignedOut = lazy(async () => (await import('../sign-in/signed-out')).SignedOut);
+const PasskeyOffer = lazy(async () => (await import('../sign-in/offer')).PasskeyOffer);
 
 /** A connection problem gets a banner only after it has lasted this long. */
 const BANNER_DELAY_MS = 3000;
@@ -58,8 +61,8 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   const { model, ending, announcements } = chat;
   const rooms = roomsOf(model);
   if (ending) {
-    const unsent = rooms.flatMap(({ failed, draft }) => [...failed.map(({ text }) => text), draft]);
-    return <Ending text={ending} unsent={unsent.filter(Boolean).join('\n')} />;
+    const unsent = ending.code === 'signed-out' ? [] : rooms.flatMap(({ failed, draft }) => [...failed.map(({ text }) => text), draft]);
+    return <SignedOut reason={ending} unsent={unsent.filter(Boolean).join('\n')} />;
   }
   const { name } = model.current;
   const unread = rooms.reduce((sum, room) => sum + countsOf(room).unread, 0);
@@ -83,6 +86,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
         <main>
           <div class="room">
             <Header chat={chat} />
+            {chat.mayBeLockedOut && <PasskeyOffer chat={chat} fallback="" />}
             <NotificationOffer chat={chat} />
             <Conversation key={name} chat={chat} pane="room" />
             <p class="typing truncated" aria-hidden="true">

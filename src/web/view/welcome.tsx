@@ -1,9 +1,9 @@
-/** The screens shown outside a session: accepting an invitation, waiting for a connection, and after the session has ended. */
+/** The screens shown outside a session: accepting an invitation, waiting for a connection, and a failed start. */
 
 import type { ComponentChildren } from 'preact';
 import { Avatar, Nick } from './avatar';
 
-function Card({ title, children }: { title: string; children: ComponentChildren }) {
+export function Card({ title, children }: { title: string; children: ComponentChildren }) {
   return (
     <main class="ending">
       <div>
@@ -49,29 +49,11 @@ export function Waiting({ text }: { text: string }) {
   );
 }
 
-/** The screen shown when the session has ended or cannot start. @param unsent the user's unposted text, so that they can copy it */
-export function Ending({ text, unsent }: { text: string; unsent?: string }) {
-  const onSubmit = (event: Event) => {
-    event.preventDefault();
-    const code = ((event.target as HTMLFormElement)[0] as HTMLInputElement).value.trim();
-    location.assign(`#join=${code.split('#join=').at(-1)}`);
-  };
+/** The screen shown if this browser cannot run the chat. */
+export function Ending({ text }: { text: string }) {
   return (
     <Card title="Synod">
       <p role="alert">{text}</p>
-      {unsent && (
-        <label>
-          <small>This text may not have been sent:</small>
-          <textarea readOnly value={unsent} />
-        </label>
-      )}
-      <form onSubmit={onSubmit}>
-        <input aria-label="Link or code" placeholder="Paste a link or a code" autocapitalize="none" required />
-        <button type="submit" class="primary">
-          Continue
-        </button>
-      </form>
-      <small>Already signed in on another device? To get a code, open Devices there and choose Add a device.</small>
       <a href=".">Open the chat again</a>
     </Card>
   );

@@ -13,7 +13,7 @@ import { type Call, type Commands, refuse, roomIn, roomOrNickIn } from './handle
 
 export const NONSTANDARD_COMMANDS: Commands = {
   DEVICES: {
-    help: 'DEVICES [add|password|token|remove name]: your devices, passwords and tokens; add gives a link for a new device',
+    help: 'DEVICES [add|recovery|password|token|remove name]: your devices, passwords and tokens; add gives a link for a new device',
     run: devices,
   },
   INBOX: { help: 'INBOX: mentions of you, and unread conversations', run: inbox },

@@ -1,0 +1,102 @@
+/** Passkeys and recovery codes, with which a person signs in on a new device (sign-in.ts). `remove-device` revokes them. */
+import { flag, type Of, record, text, textLike, textTo } from '../../lib/schema';
+import { command, feature, internal, query, type Result, since } from '../feature';
+import { CODE_HASH, isPasskey, isRecoveryCode, Name, PersonKey, passkeyKey, recoveryCodeKey } from '../ids';
+import { BUDGETS_VERSION } from '../limits';
+import { freeDeviceName, isBot, MAX_DEVICES_EVER, refuseDevice } from '../people';
+import { refuseCode } from '../preconditions';
+import { revokeRecoveryCode } from '../sign-in';
+import type { ChatState } from '../state';
+import type { Table, TableFormat } from '../table';
+
+export const MAX_PASSKEYS = 16;
+export const MAX_ORIGIN_UNITS = 270;
+/** Enough for an RSA key of 4,096 bits. */
+export const MAX_PUBLIC_KEY_UNITS = 740;
+
+/** `origin`: that of the web app where the passkey was created. `publicKey`: SPKI, in base64url. */
+const PUBLIC_PART = { origin: textTo(MAX_ORIGIN_UNITS), publicKey: textTo(MAX_PUBLIC_KEY_UNITS) };
+/** `key` names the passkey in its owner's list of devices. */
+const Passkey = record({ key: PersonKey, ...PUBLIC_PART });
+export type Passkey = Of<typeof Passkey>;
+
+export class Passkeys implements Table<Passkey> {
+  static readonly format: TableFormat<Passkey> = {
+    name: 'passkeys',
+    row: Passkey,
+    since: BUDGETS_VERSION,
+    check: ({ key }, snapshot) => snapshot.once('passkey', key),
+  };
+
+  private readonly byKey = new Map<PersonKey, Passkey>();
+
+  constructor(private readonly state: ChatState) {}
+
+  rows(): readonly Passkey[] {
+    return [...this.byKey.values()];
+  }
+
+  restore(rows: readonly Passkey[]): void {
+    for (const row of rows) this.byKey.set(row.key, row);
+  }
+
+  get(key: PersonKey): Passkey | undefined {
+    return this.byKey.get(key);
+  }
+
+  add(passkey: Passkey): void {
+    this.byKey.set(passkey.key, passkey);
+    this.state.note(`passkey ${passkey.key} ${passkey.origin} ${passkey.publicKey}`);
+  }
+
+  onDevicesRevoked(_: PersonKey, devices: readonly PersonKey[]): void {
+    for (const key of devices) if (this.byKey.delete(key)) this.state.note(`no passkey ${key}`);
+  }
+}
+
+/** `id`: the hash of the WebAuthn credential ID. */
+const addPasskey = command(
+  'add-passkey',
+  { name: Name, id: textLike(CODE_HASH, 'the hash of a credential ID'), ...PUBLIC_PART },
+  ({ application, state, person }, { name, id, origin, publicKey }): Result => {
+    const key = passkeyKey(id);
+    const refusal = refuseDevice(person, person.code === '' ? 0 : 1);
+    if (refusal) return refusal;
+    if (state.people.has(state.personOf(key)))
+      return { code: 'bad-code', message: 'this passkey was registered before; create a new one' };
+    if (person.devices.filter((one) => isPasskey(one.key)).length >= MAX_PASSKEYS)
+      return { code: 'too-many-devices', message: `you have ${MAX_PASSKEYS} passkeys, the most allowed; remove one first` };
+    state.addDevice(person, { key, name: freeDeviceName(person, name), since: application.time, lastUse: 0 });
+    state.table(Passkeys).add({ key, origin, publicKey });
+  },
+);
+
+/** Replaces the sender's recovery code. `code`: the hash of the new one. */
+const addRecoveryCode = command('add-recovery-code', { code: text }, ({ application, state, person }, { code }): Result => {
+  const hasOne = person.devices.some(({ key }) => isRecoveryCode(key));
+  const refusal = (hasOne ? undefined : refuseDevice(person, person.code === '' ? 0 : 1)) ?? refuseCode(state, code);
+  if (refusal) return refusal;
+  revokeRecoveryCode(state, person);
+  state.trimRevoked(person, MAX_DEVICES_EVER / 2);
+  const name = freeDeviceName(person, 'recovery code');
+  state.addDevice(person, { key: recoveryCodeKey(code), name, since: application.time, lastUse: 0 });
+});
+
+/** Whether the sender can sign in again without any of their devices. No row if passkeys and recovery codes are not for them. */
+const signInMethods = query('sign-in-methods', {
+  row: { passkey: flag, recoveryCode: flag },
+  answer: ({ state, person: key }) => {
+    const person = state.people.get(key);
+    if (!person || state.isLegacy || isBot(person) || person.role === 'anonymous') return [];
+    const keys = person.devices.map((one) => one.key);
+    return [{ passkey: keys.some(isPasskey), recoveryCode: keys.some(isRecoveryCode) }];
+  },
+  format: (rows) =>
+    rows.map((row) => `you have ${row.passkey ? 'a' : 'no'} passkey and ${row.recoveryCode ? 'a' : 'no'} recovery code`),
+});
+
+export const passkeys = feature({
+  commands: [since(BUDGETS_VERSION, internal(addPasskey)), since(BUDGETS_VERSION, internal(addRecoveryCode))],
+  queries: [signInMethods],
+  tables: [Passkeys],
+});

@@ -1,0 +1,68 @@
+/**
+ * Signing in adds a device (ADR 55). Passkeys and recovery codes vouch for new devices. They are entries in their person's list of
+ * devices, under keys that nobody can sign with, so whatever lists or revokes devices covers them too.
+ */
+import type { Application } from './application';
+import { isPasskey, isRecoveryCode, type PersonKey, withoutCommand } from './ids';
+import {
+  type Device,
+  type EditablePerson,
+  freeDeviceName,
+  hasDevice,
+  MAX_DEVICES,
+  MAX_DEVICES_EVER,
+  type Person,
+} from './people';
+import type { ChatState } from './state';
+
+/** How many offline devices of one name a sign-in keeps. A browser that is cleared every day leaves one behind each time. */
+export const MAX_NAMESAKES = 16;
+
+/** Adds an unknown device for which a sign-in has vouched. It never refuses, because the person may have no other way in. */
+export function addSignedInDevice(application: Application, person: EditablePerson, key: PersonKey, name: string): void {
+  const { state, time } = application;
+  const stale = deviceToEvict(state, person, name);
+  if (stale) {
+state.revokeDevices(person, [stale]);
+endSessionsOf(application, person, stale, 'this device was signed out to make room for a newer one');
+}
+  state.trimRevoked(person, MAX_DEVICES_EVER / 2);
+  state.addDevice(person, { key, name: freeDeviceName(person, name), since: time, lastUse: time });
+}
+
+/** Prefers a device with the new one's name, because another one that is rarely used may be the token of a yearly job. */
+function deviceToEvict(state: ChatState, person: Person, name: string): Device | undefined {
+  const online = new Set(state.sessionsOf(person.key).flatMap((one) => (one.online ? [one.device] : [])));
+  const byAge = person.devices.toSorted((a, b) => a.lastUse - b.lastUse);
+  const idle = byAge.filter(({ key }) => !online.has(key) && !isPasskey(key) && !isRecoveryCode(key));
+  const namesakes = idle.filter((one) => one.name === name || one.name.replace(/ \d+$/, '') === name);
+  const isFull = byAge.length + (person.code === '' ? 0 : 1) >= MAX_DEVICES;
+  return isFull || namesakes.length >= MAX_NAMESAKES ? (namesakes[0] ?? idle[0] ?? byAge[0]) : undefined;
+}
+
+/** Ends the sessions of a revoked device with this message. */
+export function endSessionsOf(application: Application, person: Person, device: Device, message: string): void {
+  const { state } = application;
+  for (const session of state.sessionsOf(person.key)) {
+    if (session.device === device.key) application.end(state.edit(session.id), { code: 'device-removed', message });
+  }
+}
+
+/** The owner of a passkey or recovery code, unless it was revoked. */
+export function ownerOfCredential(state: ChatState, key: PersonKey): Person | undefined {
+  const person = state.people.get(state.personOf(key));
+  return person && hasDevice(person, key) ? person : undefined;
+}
+
+/** Records the use of a passkey, or uses up a recovery code. */
+export function redeemCredential(application: Application, person: EditablePerson, key: PersonKey): void {
+  if (isRecoveryCode(key)) {
+    revokeRecoveryCode(application.state, person);
+    application.audit(withoutCommand(person.nick, person.number), 'has signed in with a recovery code');
+  } else person.devices = person.devices.map((one) => (one.key === key ? { ...one, lastUse: application.time } : one));
+}
+
+export function revokeRecoveryCode(state: ChatState, person: Person): void {
+  const codes = person.devices.filter(({ key }) => isRecoveryCode(key));
+  if (codes.length > 0) state.revokeDevices(state.editPerson(person.key), codes);
+}

@@ -1,0 +1,60 @@
+/** Signs this browser in through a short session of its own, so that the signed-out page stays on screen and can show a refusal. */
+
+import { ChatSession } from '../../client/session/chat-session';
+import { Client, type ConnectOptions } from '../../client/session/client';
+import type { ErrorEvent } from '../../client/session/events';
+import type { DeviceKey } from '../../client/session/identity';
+import { deferred } from '../../lib/deferred';
+import { withLegacyLimits } from '../../lib/legacy-names';
+import { isAccessRevoked } from '../offline-copy-store';
+import { clientOptions, GatewaySocket, type Greeting } from '../socket';
+import { deviceKey } from '../storage';
+
+type Credential = Partial<Pick<ConnectOptions, 'code' | 'nick' | 'passkey' | 'signer'>>;
+type OnOpen = (session: ChatSession) => Promise<unknown>;
+
+/**
+ * The key with which to sign in. If the browser has lost its access, what its last user left is deleted, and a revoked key is
+ * replaced. The key is kept until now, because a restore may undo its revocation.
+ */
+export async function keyForSignIn(): Promise<DeviceKey> {
+  // The lock keeps a second tab from replacing the key with which the first has just signed in.
+  return await navigator.locks.request('sign-in', async () => {
+    const signer = await deviceKey();
+    const refusal = localStorage.length > 0 ? await openOnce(signer, {}) : undefined;
+    if (!refusal || !isAccessRevoked(refusal)) return signer;
+    forgetUser();
+    return deviceKey(refusal.code === 'removed' || refusal.code === 'device-removed');
+  });
+}
+
+/** Deletes the drafts, unsent messages, offline copy and preferences. */
+export function forgetUser(): void {
+  for (const name of Object.keys(localStorage)) if (name !== 'greeting') localStorage.removeItem(name);
+}
+
+/** Signs in, runs `onOpen`, and loads the chat. @returns only if the servers refuse */
+export async function signIn(credential: Credential, onOpen?: OnOpen): Promise<ErrorEvent> {
+  const refusal = await openOnce(credential.signer ?? (await keyForSignIn()), credential, onOpen);
+  if (refusal) return refusal;
+  void navigator.storage?.persist?.();
+  if (location.hash.startsWith('#join=')) history.replaceState(null, '', location.pathname);
+  location.reload();
+  return new Promise(() => {});
+}
+
+async function openOnce(signer: DeviceKey, credential: Credential, onOpen?: OnOpen): Promise<ErrorEvent | undefined> {
+  const greeted = deferred<Greeting>();
+  const socket = new GatewaySocket(undefined, greeted.resolve);
+  const greeting = await greeted.promise;
+  const options = { ...clientOptions(greeting, socket, signer), limits: withLegacyLimits(greeting.limits), history: 0 };
+  const session: ChatSession = new ChatSession((hooks) => new Client({ ...options, ...credential, ...hooks }), {
+    // A server of 0.2.0 cannot decode a passkey, and the client would retry for ever.
+    onEvent: (event) => void (event.type === 'error' && event.code === 'bad-request' && session.drop()),
+  });
+  const opened = await session.opened;
+  if (opened.type === 'error') return opened;
+  await onOpen?.(session);
+  await session.close();
+  return undefined;
+}

@@ -1,0 +1,83 @@
+/** The page for a browser without a session. It offers every way to sign in, and says whom to ask if none works. */
+
+import { useState } from 'preact/hooks';
+import type { ErrorEvent } from '../../client/session/events';
+import { sentence } from '../notice-text';
+import { Card } from '../view/welcome';
+import { signIn } from './attempt';
+import { hasPasskeys, signInWithPasskey } from './passkey';
+
+const SIGNED_OUT = 'You are not signed in.';
+/** The texts for refusals that the servers word for terminals, by error code. */
+const REFUSALS: Readonly<Record<string, string>> = {
+  'bad-nick': SIGNED_OUT,
+  'not-invited': SIGNED_OUT,
+  'bad-request': 'That does not work until all servers are upgraded. Use a link instead.',
+  'bad-code': 'This link or code is wrong, has expired, was revoked, or has already been used.',
+  'other-person': 'This browser is signed in to a different account. Sign out first, or use another browser.',
+};
+
+export function formatRefusal({ code, message }: Pick<ErrorEvent, 'code' | 'message'>): string {
+  return REFUSALS[code] ?? sentence(code === 'device-removed' ? message.replace(/; .*/, '') : message);
+}
+
+/** @param unsent the user's unposted text, so that they can copy it */
+export function SignedOut({ reason, unsent }: { reason: ErrorEvent; unsent: string }) {
+  const [refusal, setRefusal] = useState<ErrorEvent>();
+  const [isBusy, setBusy] = useState(false);
+  const attempt = async (run: () => Promise<ErrorEvent>) => {
+    if (isBusy) return;
+    setBusy(true);
+    setRefusal(await run().catch((error) => error));
+    setBusy(false);
+  };
+  const onSubmit = (event: Event) => {
+    event.preventDefault();
+    const code = ((event.target as HTMLFormElement)[0] as HTMLInputElement).value.trim();
+    const [, link] = code.split('#join=');
+    if (link) location.assign(`#join=${link}`);
+    else void attempt(() => signIn({ code: code.slice(0, 64) }));
+  };
+  const text = formatRefusal(refusal ?? reason);
+  return (
+    <Card title="Synod">
+      <p role="alert" class={refusal && !isBusy ? 'refusal' : undefined}>
+        {isBusy ? 'Signing in…' : text}
+      </p>
+      {unsent && (
+        <label>
+          <small>This text may not have been sent. Copy it before you sign in:</small>
+          <textarea readOnly value={unsent} />
+        </label>
+      )}
+      {hasPasskeys() && (
+        <button type="button" class="primary" aria-disabled={isBusy} onClick={() => attempt(signInWithPasskey)}>
+          Sign in with a passkey
+        </button>
+      )}
+      <form onSubmit={onSubmit}>
+        <input
+          aria-label="Link or code"
+          placeholder="Recovery code, device code or link"
+          autocapitalize="none"
+          autocomplete="off"
+          spellcheck={false}
+          required
+        />
+        <button type="submit" aria-disabled={isBusy}>
+          Continue
+        </button>
+      </form>
+      <small>
+        <b>Signed in on another device?</b> For a code, open Devices there and choose Add a device.
+      </small>
+      <small>
+        <b>Locked out?</b> Ask an admin of this chat to recover your account. You keep your rooms and messages.
+      </small>
+      <small>
+        <b>New here?</b> You need an invitation. Ask a member of this chat for a link.
+      </small>
+      {(formatRefusal(reason) !== SIGNED_OUT || refusal?.code === 'other-person') && <a href=".">Open the chat again</a>}
+    </Card>
+  );
+}
