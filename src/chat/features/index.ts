@@ -16,6 +16,7 @@ import { notifications } from './notifications';
 import { passkeys } from './passkeys';
 import { people } from './people';
 import { pins } from './pins';
+import { profiles } from './profiles';
 import { push } from './push';
 import { reactions } from './reactions';
 import { readMarkers } from './read-markers';
@@ -53,5 +54,6 @@ export const FEATURES = [
   inbox,
   threads,
   settings,
+  profiles,
   passkeys,
 ] as const;
