@@ -255,7 +255,10 @@ export abstract class PeopleState extends LogState {
 
   /** Whether this code hash is already in use, even if the code has expired. */
   hasCode(code: string): boolean {
-    return this.codeTable.has(code) || [unusedPasswordKey(code), recoveryCodeKey(code)].some((key) => this.deviceTable.has(key));
+    return (
+      this.codeTable.has(code) ||
+      [unusedPasswordKey(code), recoveryCodeKey(code)].some((key) => this.deviceTable.has(key))
+    );
   }
 
   /** The people for whom `maker` has created an outstanding code. Sorted, so that the order is the same on every server. */

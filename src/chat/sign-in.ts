@@ -19,13 +19,18 @@ import type { ChatState } from './state';
 export const MAX_NAMESAKES = 16;
 
 /** Adds an unknown device for which a sign-in has vouched. It never refuses, because the person may have no other way in. */
-export function addSignedInDevice(application: Application, person: EditablePerson, key: PersonKey, name: string): void {
+export function addSignedInDevice(
+  application: Application,
+  person: EditablePerson,
+  key: PersonKey,
+  name: string,
+): void {
   const { state, time } = application;
   const stale = deviceToEvict(state, person, name);
   if (stale) {
-state.revokeDevices(person, [stale]);
-endSessionsOf(application, person, stale, 'this device was signed out to make room for a newer one');
-}
+    state.revokeDevices(person, [stale]);
+    endSessionsOf(application, person, stale, 'this device was signed out to make room for a newer one');
+  }
   state.trimRevoked(person, MAX_DEVICES_EVER / 2);
   state.addDevice(person, { key, name: freeDeviceName(person, name), since: time, lastUse: time });
 }

@@ -55,7 +55,11 @@ export interface ChatOptions {
   readonly onChange: () => void;
 }
 
-const CLOSED: ErrorEvent = { type: 'error', code: 'closed', message: 'You have closed the chat. You stay in your rooms.' };
+const CLOSED: ErrorEvent = {
+  type: 'error',
+  code: 'closed',
+  message: 'You have closed the chat. You stay in your rooms.',
+};
 /** How many recent messages stay in the screen reader's live region, so that a screen reader that lags behind misses none. */
 const MAX_ANNOUNCEMENTS = 20;
 const HISTORY_MESSAGES = 50;
@@ -269,7 +273,13 @@ export class Chat {
 
   private connect(transport: GatewaySocket, outbox: Outbox, code: string, onEvent: Chat['onEvent']): Client {
     const { greeting, signer } = this.options;
-    return new Client({ ...clientOptions(greeting, transport, signer), code, history: HISTORY_MESSAGES, outbox, onEvent });
+    return new Client({
+      ...clientOptions(greeting, transport, signer),
+      code,
+      history: HISTORY_MESSAGES,
+      outbox,
+      onEvent,
+    });
   }
 
   private readonly onViewChange = () => {

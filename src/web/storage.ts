@@ -15,13 +15,15 @@ const NOT_SAVED =
 export async function deviceKey(replace = false): Promise<DeviceKey> {
   if (!isSecureContext) throw new Error('Synod needs a secure connection. Open it with an https:// address.');
   // The lock keeps two tabs from each creating a key.
-  const pair = await navigator.locks.request('key', () => loadOrCreateKeyPair(replace)).catch(({ name }: Error) => {
-    throw new Error(
-      name === 'NotSupportedError'
-        ? 'This browser is too old: it does not support Ed25519 keys. Update it, or open the link in another one.'
-        : 'Cannot sign you in: browser storage is full or disabled. Free up space or allow site data, then open the link again.',
-    );
-  });
+  const pair = await navigator.locks
+    .request('key', () => loadOrCreateKeyPair(replace))
+    .catch(({ name }: Error) => {
+      throw new Error(
+        name === 'NotSupportedError'
+          ? 'This browser is too old: it does not support Ed25519 keys. Update it, or open the link in another one.'
+          : 'Cannot sign you in: browser storage is full or disabled. Free up space or allow site data, then open the link again.',
+      );
+    });
   return {
     key: new Uint8Array(await crypto.subtle.exportKey('raw', pair.publicKey)),
     sign: async (bytes) => new Uint8Array(await crypto.subtle.sign('Ed25519', pair.privateKey, bytes as BufferSource)),

@@ -25,6 +25,7 @@ export let ports: { readonly irc: number; readonly web: number };
 export let offences: string[];
 let browser: Browser;
 let sharedBrowser: Browser;
+let isShared = false;
 
 beforeAll(async () => {
   if (!CHROMIUM) return;
@@ -35,7 +36,7 @@ afterAll(() => sharedBrowser?.close());
 
 afterEach(async () => {
   await closeAll();
-  await cluster.stop();
+  if (!isShared) await cluster.stop();
   expect([...new Set(offences)]).toEqual([]);
 });
 
@@ -49,19 +50,38 @@ interface Settings extends ClusterSettings {
 
 /** A test with a cluster and a gateway of its own. */
 export function testPage(name: string, story: () => Promise<void>, settings: Settings = {}): void {
-  const { programs = [], prepare } = settings;
+  const { programs = [] } = settings;
   testWith(['chromium', ...programs], name, async () => {
     offences = [];
     browser = settings.showsNotifications ? closedLater(await launchBrowser()) : sharedBrowser;
+    await startCluster(settings);
+    await story();
+  });
+}
+
+/** Like `testPage`, for a file whose tests all use one cluster. @param onStarted runs once, before the first test */
+export function sharedCluster(settings: Settings, onStarted: () => Promise<void>) {
+  let started: Promise<void> | undefined;
+  isShared = true;
+  afterAll(() => cluster?.stop());
+  return (name: string, story: () => Promise<void>) =>
+    testWith(['chromium'], name, async () => {
+      offences = [];
+      browser = sharedBrowser;
+      started ??= startCluster(settings).then(onStarted);
+      await started;
+      await story();
+    });
+}
+
+async function startCluster(settings: Settings): Promise<void> {
     cluster = await Cluster.create({ servers: 1, ...settings });
     cluster.configure(({ limits }) => Object.assign(limits, { textBytes: 65_536 }));
     cluster.startAll();
-    prepare?.();
+    settings.prepare?.();
     const web = await freePorts(1);
     const [irc] = await Promise.all([cluster.startGateway('--web-port', String(web)), cluster.untilServing()]);
     ports = { web, irc };
-    await story();
-  });
 }
 
 export async function invite(nick: string, ...flags: string[]): Promise<string> {
@@ -76,7 +96,7 @@ export async function visit(link: string, options: BrowserContextOptions = LAPTO
   const context = closedLater(await browser.newContext({ reducedMotion: 'reduce', ...options }));
   context.on('weberror', (error) => offences.push(String(error.error().stack)));
   context.on('console', (line) => /Content Security/.test(line.text()) && offences.push(line.text()));
-  context.on('request', (request) => request.url().startsWith('http://127.0.0.1:') || offences.push(request.url()));
+  context.on('request', (request) => /^http:\/\/(127\.0\.0\.1|localhost):/.test(request.url()) || offences.push(request.url()));
   const page = await context.newPage();
   await page.goto(link);
   return page;

@@ -178,7 +178,7 @@ testPage('a link works once, until it is taken back; so does a device', async ()
   expect(bob.url()).not.toContain('join');
   await sees(await join(filter), /already been used/, 'main');
   await bob.goto(unused);
-  await sees(await join(bob), /for a different account/, 'main');
+  await sees(await join(bob), /to a different account/, 'main');
   await bob.click('a');
   await invite('tom', '--revoke');
   await refused(unused, /was revoked/);
@@ -201,7 +201,7 @@ testPage('a link works once, until it is taken back; so does a device', async ()
   await inspect(phone, 'removed');
   await phone.fill('input', /join=(\w+)/.exec(await addDevice(bob))?.[1] ?? '');
   await phone.keyboard.press('Enter');
-  await sees(await join(phone), 'for members only');
+  await sees(phone, 'for members only');
 });
 
 testPage('nothing is lost to a silent network, closed tabs or a full storage', async () => {

@@ -1,13 +1,12 @@
 /** Converts a backup to export records. Only the chat state and one segment are in memory at a time. */
 
 import { type Attachment, isOfFile } from '../../chat/attachments';
-import { Passkeys } from '../../chat/features/passkeys';
-import { isRecoveryCode } from '../../chat/ids';
 import { OwnBudgets } from '../../chat/budgets';
 import { decodeDetails } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
+import { Passkeys } from '../../chat/features/passkeys';
 import { Files, type StoredFile } from '../../chat/features/uploads';
-import { HOST_ADMIN, type PersonKey } from '../../chat/ids';
+import { HOST_ADMIN, isRecoveryCode, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
 import { replyDetailsIn } from '../../chat/replies';
@@ -101,7 +100,14 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
       ...(state === 'removed' && { removed: true }),
       ...(muted !== '' && { muted }),
       // A recovery code is left out, because it may be used after the export, and must not work again after an import.
- devices: devices.filter((device) => !isRecoveryCode(device.key)).map((device) => ({ ...device, ...chat.table(Passkeys).get(device.key), since: iso(device.since), lastUse: iso(device.lastUse) })),
+      devices: devices
+        .filter((device) => !isRecoveryCode(device.key))
+        .map((device) => ({
+          ...device,
+          ...chat.table(Passkeys).get(device.key),
+          since: iso(device.since),
+          lastUse: iso(device.lastUse),
+        })),
       removedDevices: [...revoked],
       ...(inviter !== '' && { inviter }),
       ...(chat.table(OwnBudgets).has(key) && { ownBudget: true }),

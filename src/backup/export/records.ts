@@ -2,8 +2,8 @@
 
 import * as z from 'zod';
 import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../../chat/event-kinds';
-import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../../chat/limits';
 import { MAX_ORIGIN_UNITS, MAX_PUBLIC_KEY_UNITS } from '../../chat/features/passkeys';
+import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../../chat/limits';
 import { MAX_DEVICES } from '../../chat/people';
 import { ROOM_OPTIONS } from '../../chat/rooms';
 import { excerpt } from '../../chat/text';
@@ -64,9 +64,17 @@ export const ChatRecord = z.discriminatedUnion('type', [
     removed: z.boolean().optional(),
     muted: z.string().optional(),
     devices: z
-      .array(z.strictObject({ key, name: z.string().max(MAX_NAME_UNITS), since: time, lastUse: time.optional(),
-// Only a passkey has these two fields.
-origin: z.string().max(MAX_ORIGIN_UNITS).optional(), publicKey: z.string().max(MAX_PUBLIC_KEY_UNITS).optional() }))
+      .array(
+        z.strictObject({
+          key,
+          name: z.string().max(MAX_NAME_UNITS),
+          since: time,
+          lastUse: time.optional(),
+          // Only a passkey has these two fields.
+          origin: z.string().max(MAX_ORIGIN_UNITS).optional(),
+          publicKey: z.string().max(MAX_PUBLIC_KEY_UNITS).optional(),
+        }),
+      )
       .max(MAX_DEVICES)
       .optional(),
     removedDevices: z.array(key).optional(),

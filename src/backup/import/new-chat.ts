@@ -7,9 +7,9 @@
 
 import type { AccessRules } from '../../chat/access';
 import { roomOfKey } from '../../chat/application';
-import { Passkeys } from '../../chat/features/passkeys';
 import { OwnBudgets } from '../../chat/budgets';
 import type { EventRun } from '../../chat/events';
+import { Passkeys } from '../../chat/features/passkeys';
 import { ReadMarkers } from '../../chat/features/read-markers';
 import { applyChunk, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
 import { NO_SESSION, type PersonKey } from '../../chat/ids';

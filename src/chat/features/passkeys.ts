@@ -65,22 +65,29 @@ const addPasskey = command(
     if (state.people.has(state.personOf(key)))
       return { code: 'bad-code', message: 'this passkey was registered before; create a new one' };
     if (person.devices.filter((one) => isPasskey(one.key)).length >= MAX_PASSKEYS)
-      return { code: 'too-many-devices', message: `you have ${MAX_PASSKEYS} passkeys, the most allowed; remove one first` };
+      return {
+        code: 'too-many-devices',
+        message: `you have ${MAX_PASSKEYS} passkeys, the most allowed; remove one first`,
+      };
     state.addDevice(person, { key, name: freeDeviceName(person, name), since: application.time, lastUse: 0 });
     state.table(Passkeys).add({ key, origin, publicKey });
   },
 );
 
 /** Replaces the sender's recovery code. `code`: the hash of the new one. */
-const addRecoveryCode = command('add-recovery-code', { code: text }, ({ application, state, person }, { code }): Result => {
-  const hasOne = person.devices.some(({ key }) => isRecoveryCode(key));
-  const refusal = (hasOne ? undefined : refuseDevice(person, person.code === '' ? 0 : 1)) ?? refuseCode(state, code);
-  if (refusal) return refusal;
-  revokeRecoveryCode(state, person);
-  state.trimRevoked(person, MAX_DEVICES_EVER / 2);
-  const name = freeDeviceName(person, 'recovery code');
-  state.addDevice(person, { key: recoveryCodeKey(code), name, since: application.time, lastUse: 0 });
-});
+const addRecoveryCode = command(
+  'add-recovery-code',
+  { code: text },
+  ({ application, state, person }, { code }): Result => {
+    const hasOne = person.devices.some(({ key }) => isRecoveryCode(key));
+    const refusal = (hasOne ? undefined : refuseDevice(person, person.code === '' ? 0 : 1)) ?? refuseCode(state, code);
+    if (refusal) return refusal;
+    revokeRecoveryCode(state, person);
+    state.trimRevoked(person, MAX_DEVICES_EVER / 2);
+    const name = freeDeviceName(person, 'recovery code');
+    state.addDevice(person, { key: recoveryCodeKey(code), name, since: application.time, lastUse: 0 });
+  },
+);
 
 /** Whether the sender can sign in again without any of their devices. No row if passkeys and recovery codes are not for them. */
 const signInMethods = query('sign-in-methods', {
@@ -92,11 +99,13 @@ const signInMethods = query('sign-in-methods', {
     return [{ passkey: keys.some(isPasskey), recoveryCode: keys.some(isRecoveryCode) }];
   },
   format: (rows) =>
-    rows.map((row) => `you have ${row.passkey ? 'a' : 'no'} passkey and ${row.recoveryCode ? 'a' : 'no'} recovery code`),
+    rows.map(
+      (row) => `you have ${row.passkey ? 'a' : 'no'} passkey and ${row.recoveryCode ? 'a' : 'no'} recovery code`,
+    ),
 });
 
 export const passkeys = feature({
   commands: [since(BUDGETS_VERSION, internal(addPasskey)), since(BUDGETS_VERSION, internal(addRecoveryCode))],
-  queries: [signInMethods],
+  queries: [since(BUDGETS_VERSION, signInMethods)],
   tables: [Passkeys],
 });

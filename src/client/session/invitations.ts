@@ -6,7 +6,16 @@ import type { InvitedEvent } from './events';
 type WithoutCode<One> = One extends unknown ? Omit<One, 'code'> : never;
 /** A command that creates a credential, without its code. The type `invite` adds another device for the same user. */
 export type Invitation = WithoutCode<
-  CommandOf<'invite' | 'add-password' | 'add-token' | 'add-recovery-code' | 'add-bot' | 'add-webhook' | 'invite-person' | 'recover'>
+  CommandOf<
+    | 'invite'
+    | 'add-password'
+    | 'add-token'
+    | 'add-recovery-code'
+    | 'add-bot'
+    | 'add-webhook'
+    | 'invite-person'
+    | 'recover'
+  >
 >;
 
 /** The characters of a code, without look-alikes such as 0 and O. Each carries 5 bits. */
@@ -22,7 +31,9 @@ const PASSWORD = /^(?:[2-9A-HJ-NP-Z]{4}-){5}[2-9A-HJ-NP-Z]{4}$/;
 
 /** Generates a random code, in hyphenated groups of four characters. */
 export function newCode(type: Invitation['type'], machine: Pick<Machine, 'randomBytes'>): string {
-  const random = machine.randomBytes(type === 'invite' ? SHORT_CHARS : type === 'add-recovery-code' ? RECOVERY_CHARS : LONG_CHARS);
+  const random = machine.randomBytes(
+    type === 'invite' ? SHORT_CHARS : type === 'add-recovery-code' ? RECOVERY_CHARS : LONG_CHARS,
+  );
   const code = Array.from(random, (byte) => ALPHABET[byte % ALPHABET.length]).join('');
   return code.replace(/.{4}(?=.)/g, '$&-');
 }

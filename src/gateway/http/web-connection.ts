@@ -140,7 +140,8 @@ export class WebConnection implements Handler {
   private filterRequest(payload: Uint8Array, line: string): Uint8Array | undefined {
     const request = this.codec.decodeRequest(payload);
     if ('bad' in request) return undefined;
-    if (request.type !== 'open' && request.type !== 'open-with-passkey') return this.isAdmitted || request.type === 'greet' ? payload : undefined;
+    if (request.type !== 'open' && request.type !== 'open-with-passkey')
+      return this.isAdmitted || request.type === 'greet' ? payload : undefined;
     const { throttle, machine } = this.gateway;
     this.key ||= keyText(request.key);
     if (this.key !== keyText(request.key)) return undefined;

@@ -69,32 +69,32 @@ export const SERVER_STATES = [
 // ---- From a client ------------------------------------------------------------------------------------------------
 
 const OPEN_FIELDS = {
-    /** The device's Ed25519 public key. */
-    key: bytesOf(KEY_BYTES),
-    /** Chosen by the client. The session's id is derived from the key and this salt (proof.ts). */
-    salt: bytesOf(SALT_BYTES),
-    /** Proves that the client has the device's private key (proof.ts). */
-    signature: bytesOf(SIGNATURE_BYTES),
-    /** The device's name, chosen by the client. */
-    device: Name,
-    /** The code that adds a new device to an existing person, or '' for none. */
-    code: Name,
-    /** The nick to use if this creates a new person. */
-    nick: Name,
-    /** If true, the request is refused unless the person has exactly this nick. */
-    named: flag,
-    /** Whether a new person is an anonymous user, who is forgotten soon after leaving. */
-    anonymous: flag,
-    /** The log position of the last event that the client saw, or 0. The server uses it to detect a rollback of the log. */
-    position: count,
-    /** A random ID of the stretch of log that contains `position`. It differs if a rollback replaced it (chat/epochs.ts). */
-    epoch: Name,
-    /** The client has acknowledgements for all its commands up to this sequence number. */
-    settled: count,
-    /** The ID of the log in which the client saw `position`, or '' if it has seen no log. */
-    logId: LogId,
-    resume: flag,
-    visit: optional(Visit),
+  /** The device's Ed25519 public key. */
+  key: bytesOf(KEY_BYTES),
+  /** Chosen by the client. The session's id is derived from the key and this salt (proof.ts). */
+  salt: bytesOf(SALT_BYTES),
+  /** Proves that the client has the device's private key (proof.ts). */
+  signature: bytesOf(SIGNATURE_BYTES),
+  /** The device's name, chosen by the client. */
+  device: Name,
+  /** The code that adds a new device to an existing person, or '' for none. */
+  code: Name,
+  /** The nick to use if this creates a new person. */
+  nick: Name,
+  /** If true, the request is refused unless the person has exactly this nick. */
+  named: flag,
+  /** Whether a new person is an anonymous user, who is forgotten soon after leaving. */
+  anonymous: flag,
+  /** The log position of the last event that the client saw, or 0. The server uses it to detect a rollback of the log. */
+  position: count,
+  /** A random ID of the stretch of log that contains `position`. It differs if a rollback replaced it (chat/epochs.ts). */
+  epoch: Name,
+  /** The client has acknowledgements for all its commands up to this sequence number. */
+  settled: count,
+  /** The ID of the log in which the client saw `position`, or '' if it has seen no log. */
+  logId: LogId,
+  resume: flag,
+  visit: optional(Visit),
 };
 
 /** What a passkey has signed. `id`: the hash of its credential ID. `time`: that in the challenge (proof.ts). */

@@ -6,9 +6,9 @@
  */
 import { Passkeys } from '../../chat/features/passkeys';
 import { passkeyKey } from '../../chat/ids';
-import { isAssertion } from '../../lib/webauthn';
 import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
+import { isAssertion } from '../../lib/webauthn';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { OpenRequest, PasskeyProof } from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
@@ -126,8 +126,14 @@ export class Openings {
       return refusal('this sign-in has expired; try again, and if that fails, ask an admin to check the clocks');
     this.budget -= PASSKEY_COST;
     const { origin, publicKey } = passkey;
-    const expected = { publicKey, urls: [origin, options.url ?? origin], challenge: passkeyChallenge(device, proof.time) };
-    return isAssertion(proof, expected) ? undefined : refusal('this passkey could not be verified; use it at the address where you created it');
+    const expected = {
+      publicKey,
+      urls: [origin, options.url ?? origin],
+      challenge: passkeyChallenge(device, proof.time),
+    };
+    return isAssertion(proof, expected)
+      ? undefined
+      : refusal('this passkey could not be verified; use it at the address where you created it');
   }
 
   /** Why this session cannot be opened; undefined if it can. */

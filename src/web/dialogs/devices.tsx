@@ -45,7 +45,9 @@ export function Devices() {
             detail={formatDevice(device, model.time)}
           >
             {device.current ? (
-              <button type="button" onClick={() => chat.show('sign-out')}>Sign out</button>
+              <button type="button" onClick={() => chat.show('sign-out')}>
+                Sign out
+              </button>
             ) : (
               <Button
                 label="Remove"
@@ -80,7 +82,11 @@ export function SignOut() {
   const { chat } = useDialogContext();
   const device = useRows('devices', '').rows?.find(({ current }) => current);
   const methods = useRows('sign-in-methods', '').rows?.[0];
-  const way = methods?.passkey ? 'your passkey' : methods?.recoveryCode ? 'your recovery code' : 'a link from another of your devices or from an admin';
+  const way = methods?.passkey
+    ? 'your passkey'
+    : methods?.recoveryCode
+      ? 'your recovery code'
+      : 'a link from another of your devices or from an admin';
   const signOut = async () => {
     // On success the session ends, perhaps before the command is acknowledged.
     chat.onRevoked = () => {

@@ -2,6 +2,7 @@
 
 import { sha256 } from '#crypto';
 import type { AckEvent, ErrorEvent } from '../../client/session/events';
+import { systemClock } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
 import { passkeyChallenge } from '../../protocol/wire/proof';
 import type { Chat } from '../chat';
@@ -31,7 +32,9 @@ export async function createPasskey({ requests, model }: Chat): Promise<AckEvent
     authenticatorSelection: { residentKey: 'required', userVerification: 'required' },
     timeout: PROMPT_MS,
   };
-  const credential = (await navigator.credentials.create({ publicKey }).catch(() => null)) as PublicKeyCredential | null;
+  const credential = (await navigator.credentials
+    .create({ publicKey })
+    .catch(() => null)) as PublicKeyCredential | null;
   const spki = (credential?.response as AuthenticatorAttestationResponse | undefined)?.getPublicKey?.();
   if (!credential || !spki) return failure('No passkey was created. Try again, or get a recovery code.');
   return requests.post({
@@ -65,7 +68,7 @@ export async function signInWithPasskey(): Promise<ErrorEvent> {
 /** The challenge has the gateway's time, so that a wrong clock on this device locks nobody out. */
 async function gatewayTime(): Promise<number> {
   const response = await fetch('version', { cache: 'no-store' }).catch(() => undefined);
-  return Date.parse(response?.headers.get('date') ?? '') || Date.now();
+  return Date.parse(response?.headers.get('date') ?? '') || systemClock.wallMs();
 }
 
 function idOf({ rawId }: PublicKeyCredential): string {

@@ -77,7 +77,9 @@ export function SignedOut({ reason, unsent }: { reason: ErrorEvent; unsent: stri
       <small>
         <b>New here?</b> You need an invitation. Ask a member of this chat for a link.
       </small>
-      {(formatRefusal(reason) !== SIGNED_OUT || refusal?.code === 'other-person') && <a href=".">Open the chat again</a>}
+      {(formatRefusal(reason) !== SIGNED_OUT || refusal?.code === 'other-person') && (
+        <a href=".">Open the chat again</a>
+      )}
     </Card>
   );
 }

@@ -22,6 +22,7 @@ import { Uploads } from './files';
 import { applyPendingFocus, focusRoom } from './focus';
 import { Header } from './header';
 import { Inbox } from './inbox';
+import { lazy } from './lazy';
 import { Members } from './members';
 import { MessageListView } from './message-list';
 import { Overlays } from './overlays';
@@ -29,7 +30,6 @@ import { closePanel } from './panel';
 import { Search } from './search';
 import { goTo, listedRooms, Sidebar } from './sidebar';
 import { ThreadView } from './thread';
-import { lazy } from './lazy';
 
 const SignedOut = lazy(async () => (await import('../sign-in/signed-out')).SignedOut);
 const PasskeyOffer = lazy(async () => (await import('../sign-in/offer')).PasskeyOffer);
@@ -61,7 +61,10 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   const { model, ending, announcements } = chat;
   const rooms = roomsOf(model);
   if (ending) {
-    const unsent = ending.code === 'signed-out' ? [] : rooms.flatMap(({ failed, draft }) => [...failed.map(({ text }) => text), draft]);
+    const unsent =
+      ending.code === 'signed-out'
+        ? []
+        : rooms.flatMap(({ failed, draft }) => [...failed.map(({ text }) => text), draft]);
     return <SignedOut reason={ending} unsent={unsent.filter(Boolean).join('\n')} />;
   }
   const { name } = model.current;

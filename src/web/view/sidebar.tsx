@@ -24,7 +24,17 @@ import { RoomName } from './room-name';
 const ROOMS_AT_FIRST = 25;
 const MAX_START_MS = 2000;
 
-const SETTINGS = ['profile', 'notifications', 'devices', 'invite', 'people', 'bots', 'locks', 'help', 'sign-out'] as const;
+const SETTINGS = [
+  'profile',
+  'notifications',
+  'devices',
+  'invite',
+  'people',
+  'bots',
+  'locks',
+  'help',
+  'sign-out',
+] as const;
 
 export function settingsOf(chat: Chat) {
   return SETTINGS.map((name) => dialogChoice(chat, name));

@@ -283,7 +283,10 @@ const INVITATIONS = [
     { type: 'add-device', fields: {}, action: () => invite({ type: 'invite' }) },
     'make a link for a new device of yours',
   ),
-  invitation({ type: 'add-recovery-code', fields: {}, action: () => invite({ type: 'add-recovery-code' }) }, 'make a recovery code, which replaces your earlier one'),
+  invitation(
+    { type: 'add-recovery-code', fields: {}, action: () => invite({ type: 'add-recovery-code' }) },
+    'make a recovery code, which replaces your earlier one',
+  ),
   invitation(secretForm('add-password'), 'make a password for IRC'),
   invitation(secretForm('add-token'), 'make one more token of your own'),
 ];
