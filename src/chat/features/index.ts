@@ -4,6 +4,7 @@ import { away } from './away';
 import { bots } from './bots';
 import { consumers } from './consumers';
 import { devices } from './devices';
+import { identities } from './identities';
 import { inbox } from './inbox';
 import { invitations } from './invitations';
 import { locks } from './locks';
@@ -55,5 +56,6 @@ export const FEATURES = [
   threads,
   settings,
   profiles,
+  identities,
   passkeys,
 ] as const;
