@@ -75,13 +75,13 @@ export function sharedCluster(settings: Settings, onStarted: () => Promise<void>
 }
 
 async function startCluster(settings: Settings): Promise<void> {
-    cluster = await Cluster.create({ servers: 1, ...settings });
-    cluster.configure(({ limits }) => Object.assign(limits, { textBytes: 65_536 }));
-    cluster.startAll();
-    settings.prepare?.();
-    const web = await freePorts(1);
-    const [irc] = await Promise.all([cluster.startGateway('--web-port', String(web)), cluster.untilServing()]);
-    ports = { web, irc };
+  cluster = await Cluster.create({ servers: 1, ...settings });
+  cluster.configure(({ limits }) => Object.assign(limits, { textBytes: 65_536 }));
+  cluster.startAll();
+  settings.prepare?.();
+  const web = await freePorts(1);
+  const [irc] = await Promise.all([cluster.startGateway('--web-port', String(web)), cluster.untilServing()]);
+  ports = { web, irc };
 }
 
 export async function invite(nick: string, ...flags: string[]): Promise<string> {
@@ -96,7 +96,10 @@ export async function visit(link: string, options: BrowserContextOptions = LAPTO
   const context = closedLater(await browser.newContext({ reducedMotion: 'reduce', ...options }));
   context.on('weberror', (error) => offences.push(String(error.error().stack)));
   context.on('console', (line) => /Content Security/.test(line.text()) && offences.push(line.text()));
-  context.on('request', (request) => /^http:\/\/(127\.0\.0\.1|localhost):/.test(request.url()) || offences.push(request.url()));
+  context.on(
+    'request',
+    (request) => /^http:\/\/(127\.0\.0\.1|localhost):/.test(request.url()) || offences.push(request.url()),
+  );
   const page = await context.newPage();
   await page.goto(link);
   return page;

@@ -205,7 +205,11 @@ testPage(
       page.evaluate<boolean>('!/deploy/.test(localStorage.preferences)'),
     );
     const phone = await enter(await addDevice(page), { ...PHONE, timezoneId: 'Asia/Tokyo' });
-    expect([await shown(page), await shown(page, '.offer:has-text("notifications")'), await shown(phone)]).toEqual(['', '', '']);
+    expect([await shown(page), await shown(page, '.offer:has-text("notifications")'), await shown(phone)]).toEqual([
+      '',
+      '',
+      '',
+    ]);
     await press(phone, /^Notification level/);
     await sees(phone, 'Remove from favourites', '.menu');
     await press(phone, 'Pause notifications…');

@@ -2,7 +2,21 @@
 
 import type { Page } from 'playwright-core';
 import { freePorts } from '../../bench/lib/ports';
-import { cluster, enter, inspect, invite, join, openSettings, PHONE, ports, press, say, sees, sharedCluster, visit } from './browser';
+import {
+  cluster,
+  enter,
+  inspect,
+  invite,
+  join,
+  openSettings,
+  PHONE,
+  ports,
+  press,
+  say,
+  sees,
+  sharedCluster,
+  visit,
+} from './browser';
 
 /** The URLs of the two gateways. Passkeys need a host name. */
 let first: string;
@@ -31,37 +45,46 @@ async function enterCode(page: Page, code: string): Promise<void> {
   await press(page, 'Continue');
 }
 
-testSignIn('a passkey signs in a cleared browser at another gateway, and one that signed out, until it is removed', async () => {
-  const page = await enter(await invite('paula', '--url', first));
-  const devTools = await page.context().newCDPSession(page);
-  await devTools.send('WebAuthn.enable');
-  await devTools.send('WebAuthn.addVirtualAuthenticator', {
-    options: { protocol: 'ctap2', transport: 'internal', hasResidentKey: true, hasUserVerification: true, isUserVerified: true },
-  });
-  await press(page, 'Create a passkey');
-  await sees(page, 'Passkey created.', 'body');
+testSignIn(
+  'a passkey signs in a cleared browser at another gateway, and one that signed out, until it is removed',
+  async () => {
+    const page = await enter(await invite('paula', '--url', first));
+    const devTools = await page.context().newCDPSession(page);
+    await devTools.send('WebAuthn.enable');
+    await devTools.send('WebAuthn.addVirtualAuthenticator', {
+      options: {
+        protocol: 'ctap2',
+        transport: 'internal',
+        hasResidentKey: true,
+        hasUserVerification: true,
+        isUserVerified: true,
+      },
+    });
+    await press(page, 'Create a passkey');
+    await sees(page, 'Passkey created.', 'body');
 
-  await clearAndOpen(page, second);
-  await sees(page, /Ask an admin/, 'main');
-  await inspect(page, 'signed-out');
-  await press(page, 'Sign in with a passkey');
-  await signedInAs(page, 'paula');
+    await clearAndOpen(page, second);
+    await sees(page, /Ask an admin/, 'main');
+    await inspect(page, 'signed-out');
+    await press(page, 'Sign in with a passkey');
+    await signedInAs(page, 'paula');
 
-  await page.fill('textarea', 'half a thought');
-  await openSettings(page, 'Sign out');
-  await press(page.locator('.manage'), 'Sign out');
-  await sees(page, 'You have signed out.', 'main');
-  expect(await page.evaluate('Object.keys(localStorage)')).toEqual(['greeting']);
-  await press(page, 'Sign in with a passkey');
-  await openSettings(page, 'Devices');
-  await press(page, /^Remove: passkey/);
-  await press(page, 'Remove');
-  await page.getByText(/^passkey from/).waitFor({ state: 'detached' });
+    await page.fill('textarea', 'half a thought');
+    await openSettings(page, 'Sign out');
+    await press(page.locator('.manage'), 'Sign out');
+    await sees(page, 'You have signed out.', 'main');
+    expect(await page.evaluate('Object.keys(localStorage)')).toEqual(['greeting']);
+    await press(page, 'Sign in with a passkey');
+    await openSettings(page, 'Devices');
+    await press(page, /^Remove: passkey/);
+    await press(page, 'Remove');
+    await page.getByText(/^passkey from/).waitFor({ state: 'detached' });
 
-  await page.goto(first);
-  await press(page, 'Sign in with a passkey');
-  await sees(page, /This passkey was removed/, 'main');
-});
+    await page.goto(first);
+    await press(page, 'Sign in with a passkey');
+    await sees(page, /This passkey was removed/, 'main');
+  },
+);
 
 testSignIn("a recovery code works once, and the next person at a browser gets nothing of the last one's", async () => {
   const [link, nextLink] = await Promise.all([invite('rita', '--url', first), invite('rolf', '--url', first)]);
