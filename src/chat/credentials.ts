@@ -2,9 +2,12 @@
 
 import type { AccessRules } from './access';
 import type { Open } from './commands';
+import { isPasskey, type PersonKey, recoveryCodeKey } from './ids';
 import { fold } from './names';
 import { hasDevice, type Person } from './people';
+import { type JoinLink, JoinLinks } from './join-link-table';
 import type { Refusal } from './refusals';
+import { ownerOfCredential } from './sign-in';
 import type { ChatState } from './state';
 
 export const NOT_INVITED: Refusal = {
@@ -22,17 +25,28 @@ const BAD_CODE: Refusal = {
 
 /**
  * - `known`: an existing person, identified by one of their devices or by a code that adds a new device to them.
+ *   `credential` is the passkey or recovery code that adds the device, if any.
  * - `new`: an unknown device for which a new person is created.
  * - `reader`: an unknown device that gets no account, and may only read.
  */
 export type Identity =
-  | { readonly kind: 'known'; readonly person: Person }
+  | { readonly kind: 'known'; readonly person: Person; readonly credential?: PersonKey }
   | { readonly kind: 'new'; readonly role: 'anonymous' | 'member' }
   | { readonly kind: 'reader' };
 
 /** Who opens this session, or why their key and code do not let them in. */
 export function identify(state: ChatState, open: Open): Identity | Refusal {
   const owner = state.people.get(state.personOf(open.key));
+  const link = state.table(JoinLinks).get(open.code);
+  if (link) return identifyByJoinLink(state, open, link, owner);
+  const credential = isPasskey(open.code) ? open.code : recoveryCodeKey(open.code);
+  const holder = ownerOfCredential(state, credential);
+  if (holder && owner && owner !== holder) return otherPerson(owner);
+  if (holder && !hasDevice(holder, open.key)) {
+    // A passkey signs for one device key. Refusing a revoked key is what makes that signature count only once.
+    if (owner && isPasskey(credential)) return refuseRevoked(state, owner, open);
+    return { kind: 'known', person: holder, credential };
+  }
   const invited = state.invitedBy(open.code, state.monotonicTime);
   if (owner && invited && owner !== invited) return otherPerson(owner);
   // A device that is already registered may send its used code again, for example in a retry.
@@ -45,6 +59,14 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
   return onlyReads(state, open)
     ? { kind: 'reader' }
     : { kind: 'new', role: isAnonymous(open) ? 'anonymous' : 'member' };
+}
+
+/** A join link only creates people. It adds nothing to a device that has, or had, an account. */
+function identifyByJoinLink(state: ChatState, open: Open, link: JoinLink, owner?: Person): Identity | Refusal {
+  if (owner) return isRequestedPerson(state, owner, open) ? identify(state, { ...open, code: '' }) : otherPerson(owner);
+  const status = state.table(JoinLinks).statusOf(link);
+  if (status === 'open') return { kind: 'new', role: 'member' };
+  return { code: 'bad-code', message: `this join link is ${status}; ask an admin for a new one` };
 }
 
 /** Whether the nick that the client wants to log in as, if any, is this person's. A former nick counts unless it was taken. */

@@ -22,8 +22,10 @@ import { nickName } from './names';
 import { refuseNick } from './nicks';
 import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } from './people';
 import { refuseNewPerson } from './preconditions';
+import { JoinLinks } from './join-link-table';
 import type { Refusal } from './refusals';
 import { newSession, SESSION_GONE, type Session } from './sessions';
+import { addSignedInDevice, redeemCredential } from './sign-in';
 import type { ChatState } from './state';
 import { refuseAccess } from './visibility';
 
@@ -167,6 +169,10 @@ function admit(application: Application, open: Open, identity: Identity): Person
   const first = runs.length;
   const person =
     identity.kind === 'known' ? state.editPerson(identity.person.key) : addPerson(application, open, identity.role);
+  if (identity.kind === 'known' && identity.credential) {
+    redeemCredential(application, person, identity.credential);
+    addSignedInDevice(application, person, open.key, open.device);
+  }
   if (!hasDevice(person, open.key)) addDevice(application, person, open);
   makeFirstAdmin(application);
   if (person.cameAs === 'command' && open.visit === undefined) {
@@ -198,19 +204,26 @@ function addPerson({ state, round }: Application, open: Open, role: Role): Edita
   return state.addPerson({ ...person, role, cameAs: cameAs(open) });
 }
 
-/** Adds the device and consumes its one-time code. With their first device, a member also joins the auto-join rooms. */
+/** Adds the device and consumes its code. With their first device, a member joins the auto-join rooms and those of their join link. */
 function addDevice(application: Application, person: EditablePerson, { key, code, device }: Open): void {
   const { state, time } = application;
-  if (code !== person.code) return state.bindPassword(person, code, key);
+  const links = state.table(JoinLinks);
+  const link = links.get(code);
+  if (link) {
+    links.set({ ...link, joined: [...link.joined, person.number] });
+    state.setInviter(person, link.by);
+  } else if (code !== person.code) return state.bindPassword(person, code, key);
   const isNew = person.state === 'invited';
   state.endCode(person);
   state.addDevice(person, { key, name: freeDeviceName(person, device), since: time, lastUse: time });
   if (!isNew || person.role === 'anonymous') return;
   if (person.inviter !== '') {
     const author = withoutCommand(person.nick, person.number);
-    application.audit(author, `has joined, invited by ${state.nickOf(person.inviter)}`);
+    const how = link ? ` with join link ${link.number}` : '';
+    application.audit(author, `has joined, invited by ${state.nickOf(person.inviter)}${how}`);
   }
-  for (const room of state.autoJoinRooms.filter((one) => !person.rooms.has(one))) {
+  const rooms = new Set([...(link ? links.roomsOf(link) : []), ...state.autoJoinRooms]);
+  for (const room of [...rooms].filter((one) => !person.rooms.has(one))) {
     if (person.rooms.size < state.limits.roomsPerPerson) application.enter(person, state.editRoom(room));
   }
 }

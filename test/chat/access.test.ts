@@ -77,6 +77,7 @@ const COMMANDS = `
   nick               yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   away               yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   invite             yes     yes    yes      yes       .     .    .     .      .        .      .       .
+  expect-terminal    yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-password       yes     yes    yes      yes       .     .    .     .      .        .      .       .
   remove-device      yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-token          yes     yes    yes      yes       .     .    .     .      .        .      .       .
@@ -94,6 +95,8 @@ const COMMANDS = `
   invite-person      yes     yes    yes      yes       .     .    .     .      .        .      .       .
   uninvite           yes     yes     .        .        .     .    .     .      .        .      .       .
   role               yes      .      .        .        .     .    .     .      .        .      .       .
+  add-join-link      yes      .      .        .        .     .    .     .      .        .      .       .
+  revoke-join-link   yes      .      .        .        .     .    .     .      .        .      .       .
   recover            yes      .      .        .        .     .    .     .      .        .      .       .
   remove-person      yes      .      .        .        .     .    .     .      .        .      .       .
   erase-person       yes      .      .        .        .     .    .     .      .        .      .       .
@@ -103,6 +106,7 @@ const COMMANDS = `
   subscribe          yes     yes    yes      yes       .     .    .     .      .        .      .       .
   unsubscribe        yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   send-pushes         .       .      .        .        .     .    .     .      .        .      .       .
+  announce-terminal   .       .      .        .        .     .    .     .      .        .      .       .
   add-notification    .       .      .        .        .     .    .     .      .        .      .       .
   pushed              .       .      .        .        .     .    .     .      .        .      .       .
   mute               yes      .      .        .        .     .    .     .      .        .      .       .
@@ -154,15 +158,18 @@ const QUERIES = `
   directory:removed  yes      .      .        .        .     .    .     .      .        .      .       .
   invitations        yes     yes     .        .        .     .    .     .      .        .      .       .
   devices            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
+  terminal           yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   bots               yes     yes     .        .        .     .    .     .      .        .      .       .
   webhooks           yes     yes     .        .        .     .    .     .      .        .      .       .
   owned-bots         yes     yes     .        .        .     .    .     .      .        .      .       .
   consumers          yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   locks              R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   accounts           yes      .      .        .        .     .    .     .      .        .      .       .
+  join-links         yes      .      .        .        .     .    .     .      .        .      .       .
   account            yes      .      .        .        .     .    .     .      .        .      .       .
   push                .       .      .        .        .     .    .     .      .        .      .       .
   pushes              .       .      .        .        .     .    .     .      .        .      .       .
+  terminal-stage      .       .      .        .        .     .    .     .      .        .      .       .
   active              .       .      .        .        .     .    .     .      .        .      .       .
   history:audit      yes      .      .        .        .     .    .     .      .        .      .       .
   history:by-key      .       .      .        .        .     .    .     .      .        .      .       .
@@ -246,6 +253,8 @@ function setScene(stage: Stage): void {
   }
   open('anonymous', { anonymous: true });
   does('owner', invite('invited'));
+  does('admin', { type: 'add-join-link', days: 1, uses: 1, rooms: [], code: code('team') });
+  does('dora', { type: 'expect-terminal', code: 'DDDDDDDDDDDD' });
   for (const [forAll, room] of [
     ['public', 'private'],
     ['old-public', 'old-private'],
@@ -360,6 +369,10 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'uninvite', nick: 'invited' },
     { type: 'role', who, role: 'admin' },
     { type: 'recover', nick, ...hash },
+    { type: 'add-join-link', days: 1, uses: 1, rooms: [], ...hash },
+    { type: 'revoke-join-link', number: 1 },
+    { type: 'expect-terminal', code: 'AAAAAAAAAAAA' },
+    { type: 'announce-terminal', code: 'DDDDDDDDDDDD', hash: hash.code, device: text },
     { type: 'remove-person', who, text },
     { type: 'mute', who, on, text },
     { type: 'add-token', name: '', ...hash },
@@ -567,6 +580,9 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'options':
     case 'invited':
     case 'absent':
+    case 'join-links':
+    case 'terminal':
+    case 'terminal-stage':
     case 'settings':
       return query(room).length > 0;
     case 'profiles':

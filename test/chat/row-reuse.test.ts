@@ -58,6 +58,8 @@ function logOf(seed: number): readonly Round[] {
   const drawn = fc.sample(fc.tuple(fc.constantFrom(1, 2), commands, others), { seed, numRuns: 30 });
   return [
     roundOf(1, [say(room, '@bob'), say(room, 'text')]),
+    roundOf(1, [{ type: 'add-join-link', days: 1, uses: 1, rooms: [room], code: 'f'.repeat(32) }]),
+    roundOf(1, [{ type: 'revoke-join-link', number: 1 }]),
     ...drawn.map(([session, sent, other]) => roundOf(session, [...sent, other])),
     roundOf(1, [{ type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true }]),
     { ms: 86_400_000, entries: [{ type: 'sweep' }, { type: 'erase' }] },

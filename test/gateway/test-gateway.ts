@@ -10,6 +10,7 @@ import { Client } from '../../src/client/session/client';
 import { keyOfPassword } from '../../src/gateway/accounts';
 import { Authenticator } from '../../src/gateway/authenticator';
 import { Connections } from '../../src/gateway/connections';
+import type { GatewaySession } from '../../src/gateway/gateway-session';
 import { HttpService } from '../../src/gateway/http/service';
 import { webService } from '../../src/gateway/http/web-connection';
 import { type IrcOptions, ircService } from '../../src/gateway/irc/service';
@@ -210,7 +211,7 @@ export class TestGateway {
     const files = { url: 'http://gateway/', sessionOf: () => undefined };
     this.http = new HttpService(
       { ...where, sharedConnection: fixed.sharedConnection, baseLink: () => files.url },
-      files,
+      { ...files, gatewaySession: {} as GatewaySession },
       cluster.log,
     );
     const protocols = {

@@ -4,6 +4,7 @@
  * docs/reference/limits.md says whose share each is, and what frees it.
  */
 
+import { MAX_TERMINAL_NAME } from '../../src/chat/limits';
 import { Locks, MAX_CLAIMS } from '../../src/chat/features/locks';
 import { MAX_SUBSCRIPTIONS, MAX_SUBSCRIPTIONS_OF_ONE, Pushes } from '../../src/chat/features/push';
 import { MIN_BYTES } from '../../src/chat/features/uploads';
@@ -36,7 +37,8 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'people.nick': name,
     'people.away': limits.topicBytes,
     'people.muted': name + ': '.length + limits.topicBytes,
-    'people.code': 32,
+    // A hash, followed by a name while a terminal waits for approval.
+    'people.code': 33 + MAX_TERMINAL_NAME,
     'people.codeBy': KEY,
     'people.inviter': KEY,
     'people.devices': 64,

@@ -16,6 +16,7 @@ import { messages } from './messages';
 import { moderation } from './moderation';
 import { nicks } from './nicks';
 import { notifications } from './notifications';
+import { passkeys } from './passkeys';
 import { people } from './people';
 import { pins } from './pins';
 import { profiles } from './profiles';
@@ -58,6 +59,7 @@ export const FEATURES = [
   settings,
   profiles,
   identities,
+  passkeys,
   joinLinks,
   terminals,
 ] as const;

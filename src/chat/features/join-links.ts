@@ -2,6 +2,7 @@
 import { counted } from '../../lib/format';
 import { count, countFrom, listOf, oneOf, text, withDefault } from '../../lib/schema';
 import { feature, internal, listed, query, since } from '../feature';
+import { refuseOtherSignIn } from '../identity-state';
 import { JoinLinks } from '../join-link-table';
 import { BUDGETS_VERSION, DAY_MS, JOIN_LINKS } from '../limits';
 import { noSuchRoom, refuseCode } from '../preconditions';
@@ -17,7 +18,7 @@ const add = adminCommand(
   'add-join-link',
   { ...JOIN_LINK_FIELDS, code: text },
   ({ application, state, person }, { days, uses, rooms: names, code }): AdminResult => {
-    const refusal = refuseCode(state, code);
+    const refusal = refuseOtherSignIn(state, 'member') ?? refuseCode(state, code);
     if (refusal) return refusal;
     const missing = names.find((name) => !state.roomNamed(name));
     if (missing !== undefined) return { code: 'no-such-room', message: `${noSuchRoom(missing)}; create it first` };

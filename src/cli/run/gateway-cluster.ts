@@ -55,7 +55,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const web = webService(connection, limits.clientIntake.frameBytes);
   // The HTTP stack is loaded only if it is needed, to save memory.
   const loaded = flags.webPort === undefined ? undefined : await import('../../gateway/http/service');
-  const http = loaded && new loaded.HttpService(connection, { url, sessionOf: irc.sessionOf }, log);
+  const http = loaded && new loaded.HttpService(connection, { url, sessionOf: irc.sessionOf, gatewaySession }, log);
   return {
     /** The address of the web app. */
     url: url.replace(/#.*/, '') || DEFAULT_URL,

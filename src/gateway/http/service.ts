@@ -8,6 +8,8 @@ import { apiRoutes } from './api/routes';
 import { type FileOptions, fileRoutes } from './files';
 import { RESTARTING, Requests, refusalOf } from './requests';
 import type { Bindings, HttpHandler } from './server';
+import type { GatewaySession } from '../gateway-session';
+import { terminalRoutes } from './terminal-sign-in';
 import { webAppFiles } from './web-files';
 
 /** How long a shutdown waits for the servers to confirm that the sessions have ended. */
@@ -20,7 +22,7 @@ export class HttpService {
 
   constructor(
     private readonly connection: ClusterConnection,
-    options: FileOptions,
+    options: FileOptions & { readonly gatewaySession: GatewaySession },
     log: Logger,
   ) {
     this.requests = new Requests(connection.machine.timers, log);
@@ -28,6 +30,7 @@ export class HttpService {
     this.app = new Hono<{ Bindings: Bindings }>()
       .route('/', apiRoutes(this.requests, this.callers, options.url))
       .route('/', fileRoutes(connection, this.requests, options))
+      .route('/', terminalRoutes(connection, this.requests, options.gatewaySession))
       .route('/', webAppFiles)
       .notFound((context) => context.text('There is no such page.\n', 404))
       .onError((error, context) => {

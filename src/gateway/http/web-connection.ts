@@ -13,6 +13,7 @@ import type { Dealer, Frames } from '../../protocol/transport/transport';
 import { createClientCodec } from '../../protocol/wire/client';
 import { decodeClient, decodeToClient, encodeClient, encodeToClient } from '../../protocol/wire/frames';
 import type { GatewayGreeting } from '../../protocol/wire/greeting';
+import { hashOfCode } from '../../protocol/wire/proof';
 import type { ClusterConnection } from '../cluster-connection';
 import type { Handler, OpenHandler } from '../connections';
 import { LoginThrottle } from '../login-throttle';
@@ -140,15 +141,19 @@ export class WebConnection implements Handler {
   private filterRequest(payload: Uint8Array, line: string): Uint8Array | undefined {
     const request = this.codec.decodeRequest(payload);
     if ('bad' in request) return undefined;
-    if (request.type !== 'open') return this.isAdmitted || request.type === 'greet' ? payload : undefined;
+    if (request.type !== 'open' && request.type !== 'open-with-passkey')
+      return this.isAdmitted || request.type === 'greet' ? payload : undefined;
     const { throttle, machine } = this.gateway;
     this.key ||= keyText(request.key);
     if (this.key !== keyText(request.key)) return undefined;
-    this.throttledLine = throttle.mayTry(this.key, this.address, machine.clock.monotonicMs()) ? undefined : line;
+    // Only a plain login is exempt for a known device. Otherwise a member could guess other people's codes without limit.
+    const exempt = request.type === 'open' && request.code === '' ? this.key : '';
+    this.throttledLine = throttle.mayTry(exempt, this.address, machine.clock.monotonicMs()) ? undefined : line;
     if (this.throttledLine) return undefined;
     this.isOpening = true;
-    // Clear the nick, so that this request cannot register a new person without an invitation.
-    return this.codec.encodeRequest({ ...request, nick: '', named: false, anonymous: false, visit: undefined });
+    // Without a code, clear the nick, so that this request cannot register a new person in an open cluster.
+    const nick = request.type === 'open' && hashOfCode(request.code) !== '' ? request.nick : '';
+    return this.codec.encodeRequest({ ...request, nick, named: false, anonymous: false, visit: undefined });
   }
 
   private toWebApp(frames: Frames): Promise<void> | undefined {

@@ -77,6 +77,12 @@ test('a stranger can only open a session, and not as a new person or anonymous u
   expect(requests()).toMatchObject([{ type: 'open', nick: '', named: false, anonymous: false, visit: undefined }]);
 });
 
+test('a username passes only with a code, for a join link. Separators alone are no code', () => {
+  const { send, requests } = assigned();
+  for (const code of ['ABCD', '- -']) send(codec.encodeRequest({ ...OPEN, code, nick: 'eve' }));
+  expect(requests()).toMatchObject([{ nick: 'eve' }, { nick: '' }]);
+});
+
 test('nothing of another assignment passes, in either direction', () => {
   const { connection, send, receive, requests } = assigned();
   send(codec.encodeRequest(OPEN), 6);

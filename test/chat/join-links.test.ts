@@ -1,0 +1,93 @@
+import { pathToRoot } from '../../src/chat/budgets';
+import type { Command, CommandOf } from '../../src/chat/commands';
+import { DAY_MS, JOIN_LINKS } from '../../src/chat/limits';
+import { answerQuery } from '../../src/chat/queries';
+import { PEOPLE } from '../../src/client/commands/people';
+import { keyFor } from '../people';
+import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
+
+type Terms = Partial<CommandOf<'add-join-link'>>;
+const add = (terms: Terms = {}): Command => ({ type: 'add-join-link', days: 7, uses: 2, rooms: [], code: code('team'), ...terms });
+const LINK = { code: code('team') };
+const closed = (limits = {}) => World.withTwo(limits).governedBy(ALICE, { mode: 'closed' });
+const listed = ({ state }: World) =>
+  answerQuery('join-links', { state: restored(state), person: keyFor(ALICE), device: '', name: '' }).answer;
+
+test('a link admits as many people as it says, also within one round; retries, members and bad usernames use nothing', () => {
+  const world = closed();
+  world.does(ALICE, add());
+  const tries = ['bob', 'a b', '', 'eve', 'eve'].map((nick) => world.knock(id(1), nick, LINK));
+  expect([...tries, world.knock(BOB, 'bob', LINK)]).toEqual(['nick-in-use', 'bad-nick', 'bad-nick', 'in', 'in', 'in']);
+  const { opened } = world.apply(world.opening(id(2), 'tom', LINK), world.opening(id(3), 'sam', LINK));
+  expect(opened.map(({ refusal }) => refusal?.message)).toEqual([undefined, expect.stringContaining('used up')]);
+  expect(listed(world)).toMatchObject({ rows: [{ number: 1, status: 'used up', by: 'alice', joined: ['eve', 'tom'] }] });
+  expect(audited(world).at(-1)).toBe('tom has joined, invited by alice with join link 1');
+});
+
+test.each<[string, (world: World) => unknown]>([
+  ['it expires', (world) => world.sweep(7 * DAY_MS + 1)],
+  ['another admin revokes it', (world) => world.does(BOB, { type: 'revoke-join-link', number: 1 })],
+  ['its creator is demoted', (world) => world.does(BOB, { type: 'role', who: 'alice', role: 'member' })],
+  ['its creator is removed', (world) => world.does(BOB, { type: 'remove-person', who: 'alice', text: '' })],
+  ['its creator is recovered', (world) => world.does(BOB, { type: 'recover', nick: 'alice', code: code('new') })],
+])('a link creates nothing after %s', (_, end) => {
+  const world = closed();
+  world.does(ALICE, add(), { type: 'role', who: 'bob', role: 'admin' });
+  end(world);
+  expect([world.knock(id(1), 'eve', LINK), world.state.people.size]).toEqual(['bad-code', 2]);
+});
+
+test("nobody can turn the link's code into one of their own, and so catch a newcomer", () => {
+  const world = closed();
+  world.does(ALICE, add());
+  const traps: Command[] = [
+    { type: 'invite', ...LINK },
+    { type: 'invite-person', nick: 'trap', ...LINK },
+    { type: 'add-token', name: '', ...LINK },
+    { type: 'add-recovery-code', ...LINK },
+  ];
+  expect(verdicts(world.does(BOB, ...traps))).toEqual(traps.map(() => 'bad-code'));
+});
+
+test('a link neither takes over an invited account, nor restores a removed one, nor gives a device a second one', () => {
+  const world = closed();
+  world.does(ALICE, add(), { type: 'invite-person', nick: 'eve', code: code('eve') });
+  expect(world.knock(id(1), 'eve', LINK)).toBe('nick-in-use');
+  expect(world.knock(id(2), 'tom', { ...LINK, key: keyFor(BOB), named: true })).toBe('other-person');
+  world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
+  expect(world.knock(BOB, 'bob', LINK)).toBe('removed');
+});
+
+test('newcomers start in its rooms, except those that were since deleted or made private', () => {
+  const world = closed({ roomsPerPerson: 8, rooms: 20, foundedPerPerson: 20 });
+  const hide = (room: string): Command => ({ type: 'set-room-option', room, option: 'invite-only', on: true });
+  const rooms = ['public', 'private', 'later', 'gone'];
+  for (const room of rooms) world.join(ALICE, room);
+  expect(verdicts(world.does(ALICE, hide('private'), add({ rooms: ['!audit'] }), add({ rooms })))).toEqual(['ok', 'no-such-room', 'ok']);
+  world.does(ALICE, hide('later'), { type: 'delete-room', room: 'gone', confirmed: true });
+  world.open(id(1), 'eve', LINK);
+  expect([...(world.state.personNamed('eve')?.rooms.keys() ?? [])]).toEqual(['public', 'private']);
+});
+
+test('those who came by one link share no budget, even after its creator has stepped down', () => {
+  const world = closed({ invitedPerPerson: 1 });
+  world.does(ALICE, add());
+  expect([world.knock(id(1), 'eve', LINK), world.knock(id(2), 'tom', LINK)]).toEqual(['in', 'in']);
+  world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' }, { type: 'role', who: 'alice', role: 'member' });
+  expect(pathToRoot(world.state, keyFor(id(1)))).toEqual([keyFor(id(1))]);
+});
+
+test('only a link that has ended gives way to a new one, and its number is not reused', () => {
+  const world = closed();
+  const number = JOIN_LINKS.maxLinks;
+  for (let at = 0; at < number; at += 1) world.does(ALICE, add({ code: code(`link ${at}`) }));
+  expect(verdicts(world.does(ALICE, add(), { type: 'revoke-join-link', number }, add()))).toEqual(['list-full', 'ok', 'ok']);
+  expect(audited(world).at(-1)).toBe(`alice created join link ${number + 1}: 2 uses, 7 days`);
+});
+
+test('/people link takes days, uses and rooms', () => {
+  const actionOf = (typed: string) => PEOPLE.action(typed, '', '');
+  expect(actionOf('link')).toMatchObject({ invitation: { days: 7, uses: 100, rooms: [] } });
+  expect(actionOf('link 30 500 #ops, #2026')).toMatchObject({ invitation: { days: 30, uses: 500, rooms: ['#ops', '#2026'] } });
+  for (const terms of ['0', '366', '7 10001', '1 2 3']) expect(actionOf(`link ${terms}`).type).toBe('problem');
+});
