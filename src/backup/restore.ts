@@ -8,8 +8,8 @@
 
 import { NEW_CLUSTER } from '../chat/cluster';
 import { Digest } from '../chat/digest';
-import { JoinLinks } from '../chat/join-link-table';
 import { Locks } from '../chat/features/locks';
+import { JoinLinks } from '../chat/join-link-table';
 import { isRestored, restoredFrom } from '../chat/log-id';
 import { revokeRecoveryCode } from '../chat/sign-in';
 import { NO_BALLOT } from '../paxos/ballot';

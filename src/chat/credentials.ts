@@ -3,9 +3,9 @@
 import type { AccessRules } from './access';
 import type { Open } from './commands';
 import { isPasskey, type PersonKey, recoveryCodeKey } from './ids';
+import { type JoinLink, JoinLinks } from './join-link-table';
 import { fold } from './names';
 import { hasDevice, type Person } from './people';
-import { type JoinLink, JoinLinks } from './join-link-table';
 import type { Refusal } from './refusals';
 import { ownerOfCredential } from './sign-in';
 import type { ChatState } from './state';

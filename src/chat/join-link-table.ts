@@ -1,5 +1,5 @@
 /** The state of join links. The commands are in features/join-links.ts, and newcomers use a link in open-session.ts. */
-import { count, flag, listOf, type Of, record, textLike, text } from '../lib/schema';
+import { count, flag, listOf, type Of, record, text, textLike } from '../lib/schema';
 import { CODE_HASH, PersonKey } from './ids';
 import { BUDGETS_VERSION, JOIN_LINKS } from './limits';
 import { maxRoomKeyUnits } from './rooms';
@@ -56,7 +56,9 @@ export class JoinLinks implements Table<JoinLink> {
 
   set(link: JoinLink): void {
     this.byCode.set(link.code, link);
-    this.state.note(`join link ${JSON.stringify([link.code, link.by, link.until, link.isRevoked, link.maxUses, link.rooms, link.joined.length])}`);
+    this.state.note(
+      `join link ${JSON.stringify([link.code, link.by, link.until, link.isRevoked, link.maxUses, link.rooms, link.joined.length])}`,
+    );
   }
 
   delete({ code }: JoinLink): void {

@@ -18,11 +18,11 @@ import {
 } from './credentials';
 import { refuseOtherSignIn } from './identity-state';
 import { isReader, type PersonKey, syntheticKey, withoutCommand } from './ids';
+import { JoinLinks } from './join-link-table';
 import { nickName } from './names';
 import { refuseNick } from './nicks';
 import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } from './people';
 import { refuseNewPerson } from './preconditions';
-import { JoinLinks } from './join-link-table';
 import type { Refusal } from './refusals';
 import { newSession, SESSION_GONE, type Session } from './sessions';
 import { addSignedInDevice, redeemCredential } from './sign-in';

@@ -1,11 +1,11 @@
 /** Preconditions shared by many commands: whether a person is in a room, may enter or create it, and may post there. */
 
-import { JoinLinks } from './join-link-table';
 import type { Application, Request } from './application';
 import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, refuseTreeShare, totalOf } from './budgets';
 import type { CheckedMessage } from './events';
 import type { QueryContext } from './feature';
 import { CODE_HASH, type PersonKey } from './ids';
+import { JoinLinks } from './join-link-table';
 import { refuseInSlowMode } from './legacy-slow-mode';
 import { fold, isConversation } from './names';
 import { isBot, type Person } from './people';

@@ -5,8 +5,8 @@
 import type { Application } from './application';
 import { expiredHostTokens, revokeHostTokens } from './host-admin';
 import { HOST_ADMIN, type PersonKey } from './ids';
-import type { EditablePerson, Person } from './people';
 import { JoinLinks } from './join-link-table';
+import type { EditablePerson, Person } from './people';
 import type { Refusal } from './refusals';
 import { partnersIn } from './rooms';
 import type { ChatState } from './state';

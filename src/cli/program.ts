@@ -154,7 +154,9 @@ function joinLinkCommands(program: Command): void {
     .option('-r, --room <room...>', 'the rooms that they start in')
     .option('--url <address>', URL)
     .action(async (flags) => (await load()).add(flags));
-  userCommand(group, 'list', 'list the links, and who came by them').action(async (flags) => (await load()).list(flags));
+  userCommand(group, 'list', 'list the links, and who came by them').action(async (flags) =>
+    (await load()).list(flags),
+  );
   userCommand(group, 'revoke', 'revoke a link')
     .argument('<number>', 'its number in the list', wholeNumber(1, MAX_INDEX))
     .action(async (number, flags) => (await load()).revoke(number, flags));

@@ -9,8 +9,8 @@ import { Chat } from './chat';
 import { GatewayCheck, NO_WEBSOCKETS } from './gateway-check';
 import { GatewaySocket, type Greeting } from './socket';
 import { deviceKey, load, save, takeOutboxes } from './storage';
-import { lazy } from './view/lazy';
 import { App } from './view/app';
+import { lazy } from './view/lazy';
 import { Ending, Joining, Waiting } from './view/welcome';
 
 /** The pause between renders, as a multiple of the last render's duration. It keeps typing responsive in a message flood. */

@@ -7,7 +7,14 @@ import { keyFor } from '../people';
 import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
 
 type Terms = Partial<CommandOf<'add-join-link'>>;
-const add = (terms: Terms = {}): Command => ({ type: 'add-join-link', days: 7, uses: 2, rooms: [], code: code('team'), ...terms });
+const add = (terms: Terms = {}): Command => ({
+  type: 'add-join-link',
+  days: 7,
+  uses: 2,
+  rooms: [],
+  code: code('team'),
+  ...terms,
+});
 const LINK = { code: code('team') };
 const closed = (limits = {}) => World.withTwo(limits).governedBy(ALICE, { mode: 'closed' });
 const listed = ({ state }: World) =>
@@ -20,7 +27,9 @@ test('a link admits as many people as it says, also within one round; retries, m
   expect([...tries, world.knock(BOB, 'bob', LINK)]).toEqual(['nick-in-use', 'bad-nick', 'bad-nick', 'in', 'in', 'in']);
   const { opened } = world.apply(world.opening(id(2), 'tom', LINK), world.opening(id(3), 'sam', LINK));
   expect(opened.map(({ refusal }) => refusal?.message)).toEqual([undefined, expect.stringContaining('used up')]);
-  expect(listed(world)).toMatchObject({ rows: [{ number: 1, status: 'used up', by: 'alice', joined: ['eve', 'tom'] }] });
+  expect(listed(world)).toMatchObject({
+    rows: [{ number: 1, status: 'used up', by: 'alice', joined: ['eve', 'tom'] }],
+  });
   expect(audited(world).at(-1)).toBe('tom has joined, invited by alice with join link 1');
 });
 
@@ -63,7 +72,11 @@ test('newcomers start in its rooms, except those that were since deleted or made
   const hide = (room: string): Command => ({ type: 'set-room-option', room, option: 'invite-only', on: true });
   const rooms = ['public', 'private', 'later', 'gone'];
   for (const room of rooms) world.join(ALICE, room);
-  expect(verdicts(world.does(ALICE, hide('private'), add({ rooms: ['!audit'] }), add({ rooms })))).toEqual(['ok', 'no-such-room', 'ok']);
+  expect(verdicts(world.does(ALICE, hide('private'), add({ rooms: ['!audit'] }), add({ rooms })))).toEqual([
+    'ok',
+    'no-such-room',
+    'ok',
+  ]);
   world.does(ALICE, hide('later'), { type: 'delete-room', room: 'gone', confirmed: true });
   world.open(id(1), 'eve', LINK);
   expect([...(world.state.personNamed('eve')?.rooms.keys() ?? [])]).toEqual(['public', 'private']);
@@ -81,13 +94,19 @@ test('only a link that has ended gives way to a new one, and its number is not r
   const world = closed();
   const number = JOIN_LINKS.maxLinks;
   for (let at = 0; at < number; at += 1) world.does(ALICE, add({ code: code(`link ${at}`) }));
-  expect(verdicts(world.does(ALICE, add(), { type: 'revoke-join-link', number }, add()))).toEqual(['list-full', 'ok', 'ok']);
+  expect(verdicts(world.does(ALICE, add(), { type: 'revoke-join-link', number }, add()))).toEqual([
+    'list-full',
+    'ok',
+    'ok',
+  ]);
   expect(audited(world).at(-1)).toBe(`alice created join link ${number + 1}: 2 uses, 7 days`);
 });
 
 test('/people link takes days, uses and rooms', () => {
   const actionOf = (typed: string) => PEOPLE.action(typed, '', '');
   expect(actionOf('link')).toMatchObject({ invitation: { days: 7, uses: 100, rooms: [] } });
-  expect(actionOf('link 30 500 #ops, #2026')).toMatchObject({ invitation: { days: 30, uses: 500, rooms: ['#ops', '#2026'] } });
+  expect(actionOf('link 30 500 #ops, #2026')).toMatchObject({
+    invitation: { days: 30, uses: 500, rooms: ['#ops', '#2026'] },
+  });
   for (const terms of ['0', '366', '7 10001', '1 2 3']) expect(actionOf(`link ${terms}`).type).toBe('problem');
 });

@@ -72,7 +72,10 @@ export function deviceCommands(key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Comma
       }),
     },
     { weight: 1, arbitrary: fc.record({ type: fc.constant('uninvite' as const), nick }) },
-    { weight: 1, arbitrary: hash.map((code): Command => ({ type: 'add-join-link', days: 1, uses: 2, rooms: ['lobby'], code })) },
+    {
+      weight: 1,
+      arbitrary: hash.map((code): Command => ({ type: 'add-join-link', days: 1, uses: 2, rooms: ['lobby'], code })),
+    },
   );
 }
 

@@ -4,11 +4,10 @@
  * docs/reference/limits.md says whose share each is, and what frees it.
  */
 
-import { MAX_TERMINAL_NAME } from '../../src/chat/limits';
 import { Locks, MAX_CLAIMS } from '../../src/chat/features/locks';
 import { MAX_SUBSCRIPTIONS, MAX_SUBSCRIPTIONS_OF_ONE, Pushes } from '../../src/chat/features/push';
 import { MIN_BYTES } from '../../src/chat/features/uploads';
-import { type ChatLimits, MAX_KEYS, MAX_UNERASED } from '../../src/chat/limits';
+import { type ChatLimits, MAX_KEYS, MAX_TERMINAL_NAME, MAX_UNERASED } from '../../src/chat/limits';
 import type { ChatMachine } from '../../src/chat/machine';
 import { maxRoomKeyUnits } from '../../src/chat/rooms';
 import { ChatFacts, LISTS, TABLES } from '../../src/chat/snapshot';

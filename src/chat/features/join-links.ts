@@ -26,7 +26,11 @@ const add = adminCommand(
     const links = table.rows();
     if (links.length >= JOIN_LINKS.maxLinks) {
       const ended = links.find((link) => table.statusOf(link) !== 'open');
-      if (!ended) return { code: 'list-full', message: `${links.length} join links are open, the most allowed; revoke one first` };
+      if (!ended)
+        return {
+          code: 'list-full',
+          message: `${links.length} join links are open, the most allowed; revoke one first`,
+        };
       table.delete(ended);
     }
     const found = [...new Set(names.flatMap((name) => state.roomNamed(name) ?? []))];
@@ -61,15 +65,18 @@ const list = query('join-links', {
   answer: ({ state, person }) => {
     if (!state.isAdmin(person)) return 'only admins may see join links';
     const table = state.table(JoinLinks);
-    return table.rows().toReversed().map((link) => ({
-      number: link.number,
-      status: table.statusOf(link),
-      by: state.nickOf(link.by),
-      until: Math.max(0, state.time + link.until - state.monotonicTime),
-      maxUses: link.maxUses,
-      rooms: table.roomsOf(link).map((room) => state.nameOf(room)),
-      joined: link.joined.flatMap((number) => state.personNumbered(number)?.nick ?? []),
-    }));
+    return table
+      .rows()
+      .toReversed()
+      .map((link) => ({
+        number: link.number,
+        status: table.statusOf(link),
+        by: state.nickOf(link.by),
+        until: Math.max(0, state.time + link.until - state.monotonicTime),
+        maxUses: link.maxUses,
+        rooms: table.roomsOf(link).map((room) => state.nameOf(room)),
+        joined: link.joined.flatMap((number) => state.personNumbered(number)?.nick ?? []),
+      }));
   },
   format: (rows, _, dateOf) =>
     listed('join links', rows, ({ number, status, by, until, maxUses, rooms, joined }) => [

@@ -36,7 +36,8 @@ const announce = gatewayCommand(
   { code: text, hash: textLike(CODE_HASH, 'the hash of a code'), device: textTo(MAX_TERMINAL_NAME) },
   ({ state, monotonicTime }, { code, hash, device }): Result => {
     const [person, announced] = [state.invitedBy(`?${code}`, monotonicTime), `${hash} ${device}`];
-    if (!person || state.hasCode(announced)) return { code: 'bad-code', message: 'nobody is waiting for this terminal' };
+    if (!person || state.hasCode(announced))
+      return { code: 'bad-code', message: 'nobody is waiting for this terminal' };
     state.setCode(state.editPerson(person.key), announced, person.codeUntil, person.key);
   },
 );

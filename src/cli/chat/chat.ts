@@ -170,7 +170,9 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
 }
 
 /** Turns an invitation link, or the chat's URL after signing in there, into flags and the client key. @throws ExitError */
-async function resolveLink(flags: ChatFlags): Promise<{ flags: ChatFlags; key: KeyFile | undefined; greeting?: readonly string[] }> {
+async function resolveLink(
+  flags: ChatFlags,
+): Promise<{ flags: ChatFlags; key: KeyFile | undefined; greeting?: readonly string[] }> {
   const { link = '', join, anonymous } = flags;
   if (!/^https?:[^#]*$/.test(link)) {
     const invitation = invitationIn(flags);

@@ -1,7 +1,8 @@
 /** `synod join-link`: creates, lists and revokes the links with which a whole team joins. */
+
+import { JOIN_LINKS } from '../../chat/limits';
 import { answerLines, formatInvitation } from '../../client/text/events';
 import { print, tell } from '../context';
-import { JOIN_LINKS } from '../../chat/limits';
 import { usageError } from '../errors';
 import { asAdmin } from './admin-session';
 import { printLink } from './invite';

@@ -32,7 +32,8 @@ interface Progress {
  * @returns the client key, and the username if the device has just been added @throws ExitError
  */
 export async function signIn(given: string, flags: SessionFlags): Promise<{ key: KeyFile | undefined; nick?: string }> {
-  if (!isWebAppUrl(given)) throw usageError(`${given}: the address of a chat begins with https://, except on localhost`);
+  if (!isWebAppUrl(given))
+    throw usageError(`${given}: the address of a chat begins with https://, except on localhost`);
   const url = webAppAddress(given);
   const saved = existsSync(joinedKeyFile()) ? readClientKey(joinedKeyFile()) : undefined;
   if (saved?.url === url && (await hasAccount(saved, flags))) return { key: saved };
@@ -42,14 +43,19 @@ export async function signIn(given: string, flags: SessionFlags): Promise<{ key:
     await withUserSession(target, { ...flags, nick, join: code }, 'chat', async () => {});
   } catch (cause) {
     if (!(cause instanceof ExitError) || cause.status !== EXIT.unreachable) throw cause;
-    const advice = 'a terminal connects to the balancer directly. Ask the operator to open that port, or use the web app';
-    throw new ExitError(cause.status, `approved, but ${target.endpoints.join(', ')} cannot be reached: ${advice}`, { cause });
+    const advice =
+      'a terminal connects to the balancer directly. Ask the operator to open that port, or use the web app';
+    throw new ExitError(cause.status, `approved, but ${target.endpoints.join(', ')} cannot be reached: ${advice}`, {
+      cause,
+    });
   }
   return { key: key && { ...key, url }, nick };
 }
 
 function hasAccount(key: KeyFile, flags: SessionFlags): Promise<boolean> {
-  return withUserSession(targetOf(flags, key), flags, 'reading', async ({ session }) => session.person !== 0).catch(() => false);
+  return withUserSession(targetOf(flags, key), flags, 'reading', async ({ session }) => session.person !== 0).catch(
+    () => false,
+  );
 }
 
 /** Shows the code, and polls until it is approved. @throws ExitError */
@@ -70,11 +76,17 @@ export async function approval(url: string, pollMs = POLL_MS): Promise<Invitatio
     pollsLeft = progress.entered ? DECLINED_POLLS : pollsLeft - 1;
     if (pollsLeft === 0) throw new ExitError(EXIT.failure, 'the sign-in was declined in the browser');
   }
-  throw new ExitError(EXIT.unconfirmed, `the code was not approved within ${GIVE_UP_MINUTES} minutes; run the command again`);
+  throw new ExitError(
+    EXIT.unconfirmed,
+    `the code was not approved within ${GIVE_UP_MINUTES} minutes; run the command again`,
+  );
 }
 
 async function poll(url: string, secret: string): Promise<Progress> {
-  const device = hostname().replace(/[^\w.-]/g, '-').slice(0, MAX_TERMINAL_NAME) || 'terminal';
+  const device =
+    hostname()
+      .replace(/[^\w.-]/g, '-')
+      .slice(0, MAX_TERMINAL_NAME) || 'terminal';
   const unreachable = (why: string) => new ExitError(EXIT.unreachable, sanitizeLine(`${url}: ${why}`));
   const response = await fetch(new URL(`sign-in/terminal?device=${device}`, url), {
     method: 'POST',

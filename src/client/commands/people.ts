@@ -79,7 +79,9 @@ function people(typed: string): Action {
     case 'links':
       return queryRows('join-links');
     case 'revoke-link':
-      return /^\d{1,9}$/.test(who) ? post({ type: 'revoke-join-link', number: Number(who) }) : needs('people revoke-link', 'NUMBER');
+      return /^\d{1,9}$/.test(who)
+        ? post({ type: 'revoke-join-link', number: Number(who) })
+        : needs('people revoke-link', 'NUMBER');
     case 'recover':
       return withNick(invite({ type: 'recover', nick }));
     case 'remove':
@@ -102,7 +104,9 @@ function people(typed: string): Action {
 
 function joinLink(words: readonly string[]): Action {
   const { maxDays, maxUses, maxRooms } = JOIN_LINKS;
-  const [days = JOIN_LINKS.days, uses = JOIN_LINKS.uses, extra] = words.filter((word) => /^\d+$/.test(word)).map(Number);
+  const [days = JOIN_LINKS.days, uses = JOIN_LINKS.uses, extra] = words
+    .filter((word) => /^\d+$/.test(word))
+    .map(Number);
   const rooms = words.filter((word) => /\D/.test(word));
   return days && uses && days <= maxDays && uses <= maxUses && rooms.length <= maxRooms && extra === undefined
     ? invite({ type: 'add-join-link', days, uses, rooms })

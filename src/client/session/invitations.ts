@@ -13,7 +13,8 @@ export type Invitation = WithoutCode<
     | 'add-recovery-code'
     | 'add-bot'
     | 'add-webhook'
-    | 'invite-person' | 'add-join-link'
+    | 'invite-person'
+    | 'add-join-link'
     | 'recover'
   >
 >;
@@ -70,6 +71,10 @@ export function linkOf(
   { join, nick, room }: { join: string; nick?: string; room?: string | undefined },
 ): string {
   const [page, rest] = baseLink.split('#');
-  const invitation = new URLSearchParams({ join: join.replaceAll('-', ''), ...(nick === undefined ? { for: 'team' } : { nick }), ...(room !== undefined && { room }) });
+  const invitation = new URLSearchParams({
+    join: join.replaceAll('-', ''),
+    ...(nick === undefined ? { for: 'team' } : { nick }),
+    ...(room !== undefined && { room }),
+  });
   return `${page}#${String(invitation).replaceAll('&', '/')}${rest ? `/${rest}` : ''}`;
 }

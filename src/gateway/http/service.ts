@@ -3,12 +3,12 @@ import { Hono } from 'hono';
 import type { Logger } from '../../lib/log';
 import { settledWithin } from '../../lib/machine';
 import type { ClusterConnection } from '../cluster-connection';
+import type { GatewaySession } from '../gateway-session';
 import { Callers } from './api/callers';
 import { apiRoutes } from './api/routes';
 import { type FileOptions, fileRoutes } from './files';
 import { RESTARTING, Requests, refusalOf } from './requests';
 import type { Bindings, HttpHandler } from './server';
-import type { GatewaySession } from '../gateway-session';
 import { terminalRoutes } from './terminal-sign-in';
 import { webAppFiles } from './web-files';
 

@@ -1,5 +1,5 @@
 /** The endpoint that a terminal polls while it waits for approval (chat/features/terminals.ts). Any gateway can answer any poll. */
-import { createHash } from 'node:crypto';
+import { sha256 } from '#crypto';
 import { Hono } from 'hono';
 import { MAX_TERMINAL_NAME } from '../../chat/limits';
 import { codeOfBytes, isMadePassword, linkOf } from '../../client/session/invitations';
@@ -24,7 +24,7 @@ export function terminalRoutes(connection: ClusterConnection, requests: Requests
 
   async function poll(secret: string, device: string) {
     const hash = hashOfCode(secret);
-    const shown = codeOfBytes(createHash('sha256').update(`${hash} ${device}`).digest().subarray(0, CODE_CHARS));
+    const shown = codeOfBytes(Buffer.from(sha256(Buffer.from(`${hash} ${device}`)), 'hex').subarray(0, CODE_CHARS));
     const [code, session] = [shown.replaceAll('-', ''), gateway.get()];
     const rows = await session.query('terminal-stage', `${code} ${hash} ${device}`);
     if (!rows) throw new HttpError({ code: 'unavailable', message: 'the servers do not answer this gateway' });

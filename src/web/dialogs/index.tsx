@@ -11,7 +11,6 @@ import { Devices, SignOut } from './devices';
 import { Help } from './help';
 import { Invite } from './invite';
 import { JoinLinks } from './join-links';
-import { Terminal } from './terminal';
 import { Locks } from './locks';
 import { AddPeople, Members } from './members';
 import { People } from './people';
@@ -21,6 +20,7 @@ import { DialogContext, rowsOf, useAnswer } from './queries';
 import { Room } from './room';
 import { NewRoom, Rooms } from './rooms';
 import { Secret } from './secret';
+import { Terminal } from './terminal';
 
 const VIEWS = {
   profile: Profile,

@@ -52,7 +52,11 @@ export function Invite() {
           )}
         </Form>
       </Group>
-      {me.admin && (<Group><DialogLink to="join-links" detail="Invite the whole team with one link" /></Group>)}
+      {me.admin && (
+        <Group>
+          <DialogLink to="join-links" detail="Invite the whole team with one link" />
+        </Group>
+      )}
       <List title="Pending invitations" {...invitations} empty="No pending invitations." filter="Find an invitation">
         {({ name: nick, by, until }) => (
           <Entry

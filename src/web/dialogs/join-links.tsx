@@ -12,7 +12,10 @@ export function JoinLinks() {
   const { rows, refusal } = useRows('join-links', '', true);
   const { name: room, isPrivate } = model.current;
   const create = (value: (name: string) => string) => {
-    const rooms = value('rooms').split(/[\s,]+/).filter(Boolean).map(normalizeName);
+    const rooms = value('rooms')
+      .split(/[\s,]+/)
+      .filter(Boolean)
+      .map(normalizeName);
     return requests.invite({ type: 'add-join-link', days: Number(value('days')), uses: Number(value('uses')), rooms });
   };
   const number = { type: 'number', min: 1, required: true } as const;
@@ -20,12 +23,33 @@ export function JoinLinks() {
     <>
       <Group hint="Anyone with the link can join as a member, and chooses their own name.">
         <Form label="Create join link" look="primary" action={create}>
-          <Field label="Days until it expires" name="days" {...number} max={JOIN_LINKS.maxDays} defaultValue={JOIN_LINKS.days} />
-          <Field label="Maximum number of people" name="uses" {...number} max={JOIN_LINKS.maxUses} defaultValue={JOIN_LINKS.uses} />
-          <Field label="Rooms to start in, separated by commas" name="rooms" defaultValue={isPrivate || isConversation(room) ? '' : room} />
+          <Field
+            label="Days until it expires"
+            name="days"
+            {...number}
+            max={JOIN_LINKS.maxDays}
+            defaultValue={JOIN_LINKS.days}
+          />
+          <Field
+            label="Maximum number of people"
+            name="uses"
+            {...number}
+            max={JOIN_LINKS.maxUses}
+            defaultValue={JOIN_LINKS.uses}
+          />
+          <Field
+            label="Rooms to start in, separated by commas"
+            name="rooms"
+            defaultValue={isPrivate || isConversation(room) ? '' : room}
+          />
         </Form>
       </Group>
-      <List title="Links" rows={rows?.map((row) => ({ ...row, name: `Link ${row.number}` }))} refusal={refusal} empty="No join links yet.">
+      <List
+        title="Links"
+        rows={rows?.map((row) => ({ ...row, name: `Link ${row.number}` }))}
+        refusal={refusal}
+        empty="No join links yet."
+      >
         {({ name, number, status, by, until, maxUses, rooms, joined }) => (
           <Entry
             icon="invite"

@@ -23,7 +23,11 @@ function textsFor({ what, nick }: InvitedEvent): readonly [string, string, strin
     case 'invite-person':
       return [`Invitation for ${nick}`, 'Link', week];
     case 'add-join-link':
-      return ['Join link', 'Link', `Anyone who opens this link can join, so share it only with your team. ${SHOWN_ONCE}`];
+      return [
+        'Join link',
+        'Link',
+        `Anyone who opens this link can join, so share it only with your team. ${SHOWN_ONCE}`,
+      ];
     case 'recover':
       return [`New link for ${nick}`, 'Link', week];
     case 'add-password':

@@ -54,7 +54,11 @@ function Approval({ code }: { code: string }) {
           {WARNING}
         </p>
         <Button label="Decline" action={() => answer('', 'Declined.')} />
-        <Button label="Approve" look="primary" action={() => answer(terminal.hash, 'Approved. Go back to your terminal.')} />
+        <Button
+          label="Approve"
+          look="primary"
+          action={() => answer(terminal.hash, 'Approved. Go back to your terminal.')}
+        />
       </Entry>
     </Group>
   );

@@ -21,7 +21,8 @@ export function JoinTeam({ code }: { code: string }) {
     setBusy(true);
     const { message } = await signIn({ code: code.slice(0, MAX_CHARS), nick }, async (session) => {
       // A browser that is already signed in stays with its account, whose name must not be overwritten.
-      if (fold(session.nick) === fold(nick.normalize('NFKC'))) await session.post({ type: 'set-profile', name, who: '' });
+      if (fold(session.nick) === fold(nick.normalize('NFKC')))
+        await session.post({ type: 'set-profile', name, who: '' });
     }).catch((error: Error) => error);
     setRefusal(sentence(message));
     setBusy(false);
@@ -37,7 +38,13 @@ export function JoinTeam({ code }: { code: string }) {
         </label>
         <label class="field">
           <span>Username</span>
-          <input {...field} autocapitalize="none" spellcheck={false} value={nick} onInput={({ currentTarget }) => setNick(currentTarget.value)} />
+          <input
+            {...field}
+            autocapitalize="none"
+            spellcheck={false}
+            value={nick}
+            onInput={({ currentTarget }) => setNick(currentTarget.value)}
+          />
         </label>
         <p class="refusal" role="alert">
           {!isBusy && refusal}

@@ -7,8 +7,8 @@ import path from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import type { ClusterConnection } from '../../../src/gateway/cluster-connection';
-import { listenForWeb } from '../../../src/gateway/http/server';
 import { GatewaySession } from '../../../src/gateway/gateway-session';
+import { listenForWeb } from '../../../src/gateway/http/server';
 import { HttpService } from '../../../src/gateway/http/service';
 import type { Listener } from '../../../src/gateway/listen';
 import type { Logger } from '../../../src/lib/log';
@@ -33,7 +33,11 @@ let listener: Listener;
 beforeAll(async () => {
   const connection = { machine: thisMachine, limits: { queriesAtOnce: 1 } } as ClusterConnection;
   const log = { error: (text: string) => void errors.push(text) } as Logger;
-  const service = new HttpService(connection, { url: '', sessionOf: unexpected, gatewaySession: new GatewaySession(unexpected) }, log);
+  const service = new HttpService(
+    connection,
+    { url: '', sessionOf: unexpected, gatewaySession: new GatewaySession(unexpected) },
+    log,
+  );
   const place = { host: '127.0.0.1', port: 0 };
   listener = await listenForWeb(place, unexpected, unexpected, (request, http) => {
     const who = /large\/(.*)/.exec(request.url)?.[1];

@@ -47,9 +47,13 @@ test('a terminal leaves no trace until a member enters its code, and gets nothin
   const { code: shown } = await poll();
   expect(world.round).toBe(round);
   expect([enter(BOB, 'ABCD'), enter(BOB, shown), enter(ALICE, shown)]).toEqual(['bad-code', 'ok', 'bad-code']);
-  for (const other of [await poll(SECRET.replace('A', 'Z')), await poll(SECRET, 'other')]) expect(other.entered).toBe(false);
+  for (const other of [await poll(SECRET.replace('A', 'Z')), await poll(SECRET, 'other')])
+    expect(other.entered).toBe(false);
   for (const own of [await poll(), await poll()]) expect(own).toEqual({ code: shown, entered: true });
-  expect([rowsFor(BOB, 'terminal'), rowsFor(ALICE, 'terminal')]).toEqual([[{ hash: code(SECRET), device: 'laptop' }], []]);
+  expect([rowsFor(BOB, 'terminal'), rowsFor(ALICE, 'terminal')]).toEqual([
+    [{ hash: code(SECRET), device: 'laptop' }],
+    [],
+  ]);
   expect(knock(SECRET)).toBe('bad-code');
 
   world.does(BOB, { type: 'invite', code: code(SECRET) });
@@ -78,7 +82,8 @@ test("a webhook's secret does not yield the client key", async () => {
 
 test('short secrets and odd names are refused, and an address has a limited number of polls', async () => {
   const { poll } = scene();
-  for (const bad of [poll('AAAA-BBBB'), poll(SECRET, 'press+Approve'), poll(SECRET, 'a'.repeat(61))]) expect((await bad).status).toBe(400);
+  for (const bad of [poll('AAAA-BBBB'), poll(SECRET, 'press+Approve'), poll(SECRET, 'a'.repeat(61))])
+    expect((await bad).status).toBe(400);
   for (let count = 0; count < 200; count += 1) await poll();
   expect([(await poll()).status, (await poll(SECRET, 'laptop', 'home')).entered]).toEqual([429, false]);
 });
