@@ -13,7 +13,7 @@ import { EXIT, ExitError } from '../lib/exit';
 import type { StoredState } from '../paxos/effects';
 import { decodeBatch } from '../protocol/wire/batch';
 import { RoundError } from '../server/round-error';
-import { openRepaired } from '../store/data-folder/load';
+import { openStored } from '../store/data-folder/load';
 import { historyOf, type Snapshot } from '../store/data-folder/snapshot-file';
 import { isDamagedFile, type KeptFile, type Storage } from '../store/journal/storage';
 import { APPLYING, type Backup, inFolder } from './folder';
@@ -64,7 +64,7 @@ async function startOf(
 ): Promise<Snapshot | undefined> {
   const present = new Set((await storage.list('history')).map(({ name }) => name));
   for (const file of (await storage.list('snapshots')).toReversed()) {
-    const snapshot = await openRepaired(storage, file);
+    const snapshot = await openStored(storage, file, 'salvage');
     if ('bad' in snapshot || snapshot.round < log.first || snapshot.round > before) continue;
     if (snapshot.segments.every(({ name }) => present.has(name))) return snapshot;
   }

@@ -65,12 +65,18 @@ export async function examine(storage: Storage): Promise<Examined> {
   const snapshots = new Map<number, string>();
   let latest: Snapshot | undefined;
   const files = await storage.list('snapshots');
+  const segments = new Set(await storage.names('history'));
+  let transfer = '';
   for (const file of files) {
-    const opened = await openStored(storage, file, true);
+    const opened = await openStored(storage, file, 'verify');
     // An abandoned transfer or an interrupted clean-up can leave a snapshot without its parts. That is harmless if the snapshot
     // is older than the log's first round, because a server cannot start from it anyway.
     if ('bad' in opened && numberOf(file.name) < log.first) continue;
-    if ('bad' in opened) problems.push(`${file.name} cannot be used: ${opened.bad}`);
+    // A snapshot that an intact log does not reach came from a peer. The server relies on it only once all its files have arrived.
+    const isFetched = damage === undefined && numberOf(file.name) > endOf(log, log.state.committed);
+    if (isFetched && ('bad' in opened || opened.segments.some(({ name }) => !segments.has(name))))
+      transfer = `; the transfer of ${file.name} is unfinished`;
+    else if ('bad' in opened) problems.push(`${file.name} cannot be used: ${opened.bad}`);
     else {
       latest = opened;
       // Until an upgrade from 0.2.0 is complete, snapshots depend on when each server was upgraded.
@@ -87,7 +93,7 @@ export async function examine(storage: Storage): Promise<Examined> {
   // Print the snapshot's name: it is the same on all servers, so operators can compare them by eye.
   const last = latest ? `, the last is ${latest.file.name}` : '';
   return {
-    summary: `${committed}; ${files.length} snapshots${last}; ${history?.summary ?? 'no snapshot yet'}`,
+    summary: `${committed}; ${files.length} snapshots${last}; ${history?.summary ?? 'no snapshot yet'}${transfer}`,
     problems,
     lost: history?.lost ?? [],
     values: heldIn(log),
@@ -118,6 +124,14 @@ export async function loadLog(storage: Storage): Promise<{ log: StoredState | un
     if (!(error instanceof StorageError && error.code === 'corrupt')) throw error;
     return { log: (await storage.loadRest()) ?? NO_LOG, damage: error.message };
   }
+}
+
+/** The first round at or after `from` for which the log has no value. */
+export function endOf({ accepted }: StoredState, from: number): number {
+  const rounds = new Set(accepted.map(({ round }) => round));
+  let end = from;
+  while (rounds.has(end)) end += 1;
+  return end;
 }
 
 function heldIn({ accepted, state }: StoredState): ReadonlyMap<number, HeldValue> {

@@ -2,9 +2,8 @@
 import type { StoredState } from '../../paxos/effects';
 import type { Bad } from '../../protocol/wire/msgpack';
 import { finish, unlessDamaged } from '../journal/file-tasks';
-import { type KeptFile, type Storage, StorageError } from '../journal/storage';
-import { openSnapshot, partsOf, type Snapshot } from './snapshot-file';
-import { repairParts } from './snapshot-parts';
+import { type KeptFile, numberOf, type Storage, StorageError } from '../journal/storage';
+import { type OpenMode, openSnapshot, partsOf, type Snapshot } from './snapshot-file';
 
 export interface StoredServer {
   /** The durable Paxos state, or undefined if nothing was stored. */
@@ -53,18 +52,26 @@ function lacksMore(one: StoredServer, other: StoredServer): boolean {
 }
 
 /** Opens a stored snapshot. A damaged file is returned as `Bad`, not thrown. @see openSnapshot */
-export async function openStored(storage: Storage, file: KeptFile, isThorough = false): Promise<Snapshot | Bad> {
-  return (await finish(unlessDamaged(openSnapshot(file, isThorough)), storage)) ?? { bad: 'it is damaged' };
+export async function openStored(storage: Storage, file: KeptFile, mode?: OpenMode): Promise<Snapshot | Bad> {
+  return (await finish(unlessDamaged(openSnapshot(file, mode)), storage)) ?? { bad: 'it is damaged' };
 }
 
 /** Like `openStored`, but replaces damaged parts with their other copies if necessary. */
 export async function openRepaired(storage: Storage, file: KeptFile): Promise<Snapshot | Bad> {
   const opened = await openStored(storage, file);
-  return 'bad' in opened && (await repairPartsOf(storage, file)) ? openStored(storage, file) : opened;
+  if (!('bad' in opened)) return opened;
+  const salvaged = await openStored(storage, file, 'salvage');
+  return !('bad' in salvaged) && (await repairParts(storage, salvaged)) ? openStored(storage, file) : opened;
 }
 
-/** Replaces the damaged parts of a snapshot with their other copies. @returns whether any was replaced */
-export async function repairPartsOf(storage: Storage, file: KeptFile): Promise<boolean> {
-  const parts = await finish(unlessDamaged(partsOf(file)), storage);
-  return finish(repairParts(parts ?? []), storage);
+/** Replaces the damaged parts of a salvaged snapshot with the copies that were read. @returns whether any was replaced */
+export async function repairParts(storage: Storage, { file, parts }: Snapshot): Promise<boolean> {
+  let hasReplaced = false;
+  for (const [at, { name }] of (await finish(partsOf(file), storage)).entries()) {
+    const copy = parts[at] as KeptFile;
+    if (copy.name === name) continue;
+    await storage.keep('parts', numberOf(name), [await storage.readLast(copy.name)]);
+    hasReplaced = true;
+  }
+  return hasReplaced;
 }

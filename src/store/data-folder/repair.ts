@@ -13,8 +13,8 @@ import { withoutDamage } from '../history/damage';
 import type { SegmentInfo } from '../history/segment';
 import { finish } from '../journal/file-tasks';
 import { type Storage, StorageError } from '../journal/storage';
-import { checkSegments, type LostMessages, loadLog, lostMessagesOf } from './examine';
-import { openStored, repairPartsOf } from './load';
+import { checkSegments, endOf, type LostMessages, loadLog, lostMessagesOf } from './examine';
+import { openStored, repairParts } from './load';
 import { type Snapshot, snapshotChunks } from './snapshot-file';
 
 export interface Repair {
@@ -50,10 +50,12 @@ export async function planRepair(storage: Storage): Promise<Repair | undefined> 
   const snapshots: (Snapshot | undefined)[] = [];
   let hasReplaced = false;
   for (const file of files) {
-    if (await repairPartsOf(storage, file)) hasReplaced = true;
-    const snapshot = await openStored(storage, file, true);
+    const snapshot = await openStored(storage, file, 'salvage');
     if ('bad' in snapshot) damaged.add(file.name);
-    else snapshots.push(snapshot);
+    else {
+      if (await repairParts(storage, snapshot)) hasReplaced = true;
+      snapshots.push(snapshot);
+    }
   }
   if (log.first === 0 && log.accepted.length > 0) snapshots.push(undefined);
   const starts: Start[] = [];
@@ -99,13 +101,6 @@ function isBetter(one: Start, other: Start): boolean {
 
 function lostIn(check: HistoryCheck | undefined): number {
   return (check?.holes ?? []).reduce((messages, { from, to }) => messages + to - from + 1, 0);
-}
-
-function endOf({ accepted }: StoredState, from: number): number {
-  const rounds = new Set(accepted.map(({ round }) => round));
-  let end = from;
-  while (rounds.has(end)) end += 1;
-  return end;
 }
 
 /** Rewrites the damaged segments and the snapshot that lists them. @returns the names of all files now in use */

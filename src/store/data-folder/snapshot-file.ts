@@ -15,7 +15,7 @@ import { History } from '../history/history';
 import { SegmentInfo } from '../history/segment';
 import { call, unlessDamaged, type Work } from '../journal/file-tasks';
 import { CHUNK_EXTRA_BYTES, type KeptFile } from '../journal/storage';
-import type { SnapshotPart } from './snapshot-parts';
+import { intactCopyOf, type SnapshotPart } from './snapshot-parts';
 
 const VERSION = 1;
 /** The maximum number of sessions and rooms in one chunk. A chunk holds fewer if they are large. */
@@ -112,16 +112,26 @@ export function* partsOf(file: KeptFile): Work<readonly KeptFile[]> {
 }
 
 /**
- * Restores the chat from a snapshot.
- * @param isThorough also checks the hashes of the parts, and the references between their rows. A server must not ask for this: it
- * has to start from every snapshot that `checkSnapshot` accepted
+ * How the parts of a snapshot are read.
+ * - `quick` checks only their checksums.
+ * - `salvage` checks their hashes, and reads the other copy of a damaged part. The result lists the copies that were read.
+ * - `verify` checks their hashes, and the references between their rows. A server must not ask for this: it has to start from
+ *   every snapshot that `checkSnapshot` accepted.
  */
-export function* openSnapshot(file: KeptFile, isThorough = false): Work<Snapshot | Bad> {
+export type OpenMode = 'quick' | 'salvage' | 'verify';
+
+/** Restores the chat from a snapshot. */
+export function* openSnapshot(file: KeptFile, mode: OpenMode = 'quick'): Work<Snapshot | Bad> {
   const head = yield* headOf(file);
   if ('bad' in head) return head;
-  for (const { name } of isThorough ? head.parts : [])
-    if (!(yield* call('hasItsHash', name))) return { bad: `${name} is missing or damaged` };
-  const read = yield* readChunks(file, head, new SnapshotReader(true, isThorough || head.parts.length === 0));
+  const copies: KeptFile[] = [];
+  for (const part of head.parts) {
+    const copy = mode === 'quick' ? part : yield* intactCopyOf(part);
+    if (!copy || (mode === 'verify' && copy.name !== part.name)) return { bad: `${part.name} is missing or damaged` };
+    copies.push(copy);
+  }
+  const reader = new SnapshotReader(true, mode === 'verify' || copies.length === 0);
+  const read = yield* readChunks(file, { ...head, parts: copies }, reader);
   if ('bad' in read) return read;
   const chat = new ChatMachine(read.image);
   const parts = read.ranges.map(({ file: part, list, start, end }) => {

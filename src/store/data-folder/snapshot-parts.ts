@@ -10,7 +10,7 @@ import { type ChatImage, LISTS, sizeOf } from '../../chat/snapshot';
 import type { Schema } from '../../lib/schema';
 import { pack } from '../../protocol/wire/msgpack';
 import { call, type Work } from '../journal/file-tasks';
-import { type KeptFile, numberOf, withNumber } from '../journal/storage';
+import { type KeptFile, withNumber } from '../journal/storage';
 
 /** A part can exist in this many copies, which differ only in the number in their names. */
 export const PART_COPIES = 2;
@@ -62,17 +62,11 @@ export function copiesOf({ name }: KeptFile): readonly string[] {
   return Array.from({ length: PART_COPIES }, (_, copy) => withNumber(name, copy));
 }
 
-/** Replaces each damaged part with its other copy, where that is intact. @returns whether any was replaced */
-export function* repairParts(parts: readonly KeptFile[]): Work<boolean> {
-  let hasReplaced = false;
-  for (const part of parts) {
-    for (const other of (yield* call('hasItsHash', part.name)) ? [] : copiesOf(part)) {
-      if (other === part.name || !(yield* call('hasItsHash', other))) continue;
-      yield* call('keep', 'parts', numberOf(part.name), [yield* call('readLast', other)]);
-      hasReplaced = true;
-    }
-  }
-  return hasReplaced;
+/** The part itself if its hash is right, or else its other copy. Undefined if both are missing or damaged. */
+export function* intactCopyOf(part: KeptFile): Work<KeptFile | undefined> {
+  for (const name of new Set([part.name, ...copiesOf(part)]))
+    if (yield* call('hasItsHash', name)) return { ...part, name };
+  return undefined;
 }
 
 /**

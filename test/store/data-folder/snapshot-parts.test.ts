@@ -55,7 +55,7 @@ test('reusing parts gives the same files as writing all of them, also after a re
       earlier = parts;
       if (round % 4 === 0) expect((await write(chat)).file).toEqual(file);
       if (round % 12 > 0) continue;
-      const opened = (await openStored(storage, file, true)) as Snapshot;
+      const opened = (await openStored(storage, file, 'verify')) as Snapshot;
       expect(opened.chat.fullDigest()).toBe(chat.fullDigest());
       ({ chat, parts: earlier } = opened);
     }
@@ -120,7 +120,7 @@ test('a server starts from a snapshot with a broken reference, because it trunca
   const { storage, write } = newStore(1);
   const { file } = await write(state);
   expect(await openStored(storage, file)).toHaveProperty('chat');
-  expect(await openStored(storage, file, true)).toEqual({ bad: 'person0 is in nowhere, which does not exist' });
+  expect(await openStored(storage, file, 'verify')).toEqual({ bad: 'person0 is in nowhere, which does not exist' });
 });
 
 /** A stopped server whose log begins at its only snapshot, as after an erasure. It has both copies of each part. */
@@ -136,10 +136,18 @@ async function stopped() {
   return { id: 1, dataDir: 'data', storage, log, disk, world, part: parts[0]?.name ?? '' };
 }
 
-test('a backup of a stopped server uses the other copy of a lost part', async () => {
+test('a backup of a stopped server uses the other copy of a lost part, and does not repair its source', async () => {
   const server = await stopped();
   await server.disk.remove(server.part);
   expect(await withBackup(newFolder(), 'write', (backup) => copyStopped(backup, server))).toMatchObject({ round: 1 });
+  expect(await server.storage.names('parts')).not.toContain(server.part);
+});
+
+test('planning a repair hashes each part once', async () => {
+  const { storage, part } = await stopped();
+  const hashing = jest.spyOn(storage, 'hasItsHash');
+  expect(await planRepair(storage)).toBeUndefined();
+  expect(hashing.mock.calls.filter(([name]) => name === part)).toHaveLength(1);
 });
 
 test('a part with the content of another one is found and repaired, although its checksum is right', async () => {
@@ -163,4 +171,20 @@ test('an obsolete snapshot without its parts, as an abandoned transfer leaves it
   const head = { round: 0, position: state.position, size: 0, segments: [] };
   await storage.keep('snapshots', 0, snapshotChunks(head, state.beginSnapshot(), parts));
   expect((await examine(storage)).problems).toEqual([]);
+});
+
+test.each(['parts', 'segments'])('missing %s of a snapshot beyond the log are an unfinished transfer', async (kind) => {
+  const { storage, log } = await stopped();
+  const { state } = crowd(1).world;
+  const parts = kind === 'parts' ? (await newStore(1).write(state)).parts : [];
+  const segment = { name: `history/0-${'0'.repeat(32)}`, bytes: 100, after: 0, through: state.position };
+  const head = { round: 2, position: state.position, size: 0, segments: kind === 'segments' ? [segment] : [] };
+  const { name } = await storage.keep('snapshots', 2, snapshotChunks(head, state.beginSnapshot(), parts));
+  const summary = expect.stringContaining(`the transfer of ${name} is unfinished`);
+  expect(await examine(storage)).toMatchObject({ problems: [], lost: [], summary });
+
+  // A server may have written a snapshot itself if its log reaches it, even before it has recorded the commit.
+  const accepted = [{ round: 1, ballot: STATE.promised, value: new Uint8Array() }];
+  jest.spyOn(storage, 'load').mockResolvedValue({ ...log, accepted });
+  expect((await examine(storage)).problems[0]).toContain('is missing or damaged');
 });
