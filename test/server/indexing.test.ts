@@ -33,11 +33,11 @@ test('messages that alternate between many rooms are not copied again for each s
   expect(await copiedAfter(groups)).toBeLessThan(2 * groups.flat().length);
 });
 
-test('a server logs its progress while building the index takes long', async () => {
+test.each([0, 4000])('a server logs the progress of building the index, at %d ms a step', async (stepMs) => {
   const server = new ServerHarness({ snapshotBytes: 1500 });
   const run = server.index.run.bind(server.index);
   jest.spyOn(server.index, 'run').mockImplementation((task) => {
-    if (task.type === 'add') server.nowMs += 4000;
+    if (task.type === 'add') server.nowMs += stepMs;
     return run(task);
   });
   server.enter(1, 1, 'ann');
@@ -52,4 +52,5 @@ test('a server logs its progress while building the index takes long', async () 
   }
   const log = server.effects.flatMap((effect) => (effect.type === 'log' ? [effect.text] : []));
   expect(log.join()).toMatch(/search index: \d\d %.*search index: 100 %/);
+  expect(log.filter((text) => text.includes('search index: ')).length > 2).toBe(stepMs > 0);
 });

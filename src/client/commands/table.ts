@@ -64,6 +64,7 @@ const ALIASES: Readonly<Record<string, string>> = {
   w: 'whois',
   list: 'rooms',
   who: 'names',
+  members: 'names',
   lastlog: 'search',
   exit: 'quit',
   invited: 'invite',

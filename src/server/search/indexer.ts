@@ -51,8 +51,8 @@ export class Indexer {
   private isReading = false;
   private addAtMs: number;
   private failedUntilMs = 0;
-  /** Set while the index is catching up: when to log its progress next, and whether it has been logged yet. */
-  private report: { readonly atMs: number; readonly isShown: boolean } | undefined;
+  /** When to log the progress of catching up next, and whether it has been logged yet. After a start, it is logged at once. */
+  private report: { readonly atMs: number; readonly isShown: boolean } | undefined = { atMs: 0, isShown: false };
   private lastFailure = '';
   private second = { untilMs: 0, position: Number.POSITIVE_INFINITY, isFlood: false };
   /** The erasures that the index may not have applied yet. `after` is the round of the preceding erasure. */
@@ -207,6 +207,7 @@ export class Indexer {
     if (failure === this.lastFailure) this.failedUntilMs = this.context.nowMs() + PAUSE_MS;
     else this.context.log('warn', `rebuilding the search index: ${failure}`);
     this.lastFailure = failure;
+    this.report = { atMs: 0, isShown: true };
   }
 
   private run(task: IndexTask, then: (result: IndexResult) => void): void {

@@ -1,6 +1,6 @@
 /** The panel that lists the room's members. */
 
-import { useMemo } from 'preact/hooks';
+import { useMemo, useState } from 'preact/hooks';
 import type { Person } from '../../client/model/room';
 import type { Chat } from '../chat';
 import { DialogButton } from '../dialogs/catalog';
@@ -8,8 +8,13 @@ import { Avatar, Nick } from './avatar';
 import { Panel } from './panel';
 import { onlineFirst, presenceOf } from './people';
 
+/** Drawing thousands of members takes seconds, so the rest are drawn only on request. */
+const FIRST_SHOWN = 200;
+
 export function Members({ chat }: { chat: Chat }) {
-  const { people } = chat.model.current;
+  const { people, key } = chat.model.current;
+  const [expandedRoom, expand] = useState<string>();
+  const shown = expandedRoom === key ? people.length : FIRST_SHOWN;
   const online = people.filter(({ offline }) => !offline).length;
   const rowOf = (person: Person) => (
     <li key={person.nick}>
@@ -20,12 +25,17 @@ export function Members({ chat }: { chat: Chat }) {
     </li>
   );
   // Memoized, because a room may have thousands of members.
-  const list = useMemo(() => <ul>{people.toSorted(onlineFirst).map(rowOf)}</ul>, [people]);
+  const list = useMemo(() => <ul>{people.toSorted(onlineFirst).slice(0, shown).map(rowOf)}</ul>, [people, shown]);
   return (
     <Panel chat={chat} title="Members" note={`${online} of ${people.length} are here`}>
       <div class="cards">
         <DialogButton chat={chat} to="add-people" class="item muted" />
         {list}
+        {people.length > shown && (
+          <button type="button" class="item muted" onClick={() => expand(key)}>
+            Show all {people.length} members
+          </button>
+        )}
       </div>
     </Panel>
   );

@@ -27,25 +27,33 @@ const MAX_SHOWN = 9;
 interface Target {
   /** The text that the input is matched against. */
   readonly name: string;
+  /** Whether it is a room in the sidebar. */
+  readonly isOpen?: boolean;
   readonly draw: () => ComponentChildren;
   readonly act: () => void;
 }
 
 export function Switcher({ chat }: { chat: Chat }) {
-  const [{ typed, selected }, setState] = useState({ typed: '', selected: 0 });
-  const targets = matchingTargets(chat, typed.trim(), allTargets(chat, usePeople(chat, typed), useRooms(chat, typed)));
+  const [{ typed, selected, isEntered }, setState] = useState({ typed: '', selected: 0, isEntered: false });
+  const { rooms, isLoading } = useRooms(chat, typed);
+  const targets = matchingTargets(chat, typed.trim(), allTargets(chat, usePeople(chat, typed), rooms));
 
   const choose = (target: Target | undefined) => {
     chat.navigation.close();
     target?.act();
   };
+  // Enter waits for the servers' answer. Otherwise a fast typist would join a room whose name is only similar.
+  const mustWait = isLoading && selected === 0 && !targets[0]?.isOpen;
+  useLayoutEffect(() => {
+    if (isEntered && !mustWait) choose(targets[0]);
+  }, [isEntered, mustWait]);
   const onKeyDown = (event: KeyboardEvent) => {
     const by = { ArrowUp: targets.length - 1, ArrowDown: 1 }[event.key];
     if (by === undefined && event.key !== 'Enter') return;
     event.preventDefault();
-    if (by === undefined) return choose(targets[selected]);
+    if (by === undefined) return mustWait ? setState({ typed, selected, isEntered: true }) : choose(targets[selected]);
     const next = (selected + by) % targets.length;
-    setState({ typed, selected: next });
+    setState({ typed, selected: next, isEntered: false });
     document.getElementById(`target-${next}`)?.scrollIntoView({ block: 'nearest' });
   };
 
@@ -60,7 +68,7 @@ export function Switcher({ chat }: { chat: Chat }) {
         placeholder="Search rooms, people, settings and messages"
         autocapitalize="none"
         autocomplete="off"
-        onInput={({ currentTarget }) => setState({ typed: currentTarget.value, selected: 0 })}
+        onInput={({ currentTarget }) => setState({ typed: currentTarget.value, selected: 0, isEntered: false })}
         onKeyDown={onKeyDown}
       />
       <div id="targets" role="listbox" aria-label="Suggestions">
@@ -84,11 +92,14 @@ export function Switcher({ chat }: { chat: Chat }) {
 }
 
 /** The names of the largest rooms, which scattered letters can match too, and of those that the servers find for the typed text. */
-function useRooms(chat: Chat, typed: string): readonly string[] {
+function useRooms(chat: Chat, typed: string): { rooms: readonly string[]; isLoading: boolean } {
   useLayoutEffect(() => chat.execute(searchRooms('')), []);
   const query = { type: 'query', what: 'room-directory', name: typed.trim().replace(/^#/, '') } as const;
-  const { rows = [] } = rowsOf<'room-directory'>(useAnswer({ chat, actionsDone: 0 }, query.name ? query : undefined));
-  return [...new Set([...chat.model.foundRooms, ...joinableNames(rows)])];
+  const answer = useAnswer({ chat, actionsDone: 0 }, query.name ? query : undefined);
+  const { rows = [] } = rowsOf<'room-directory'>(answer);
+  const isAnswered = answer?.type === 'error' || (answer?.name ?? '') === query.name;
+  const isLoading = !isAnswered && chat.model.connection.state === 'online';
+  return { rooms: [...new Set([...chat.model.foundRooms, ...joinableNames(rows)])], isLoading };
 }
 
 /** The entries that match the typed text, best match first. */
@@ -113,7 +124,7 @@ function plain({ icon, label, act }: Choice): Target {
 
 function roomTarget(chat: Chat, room: ComponentProps<typeof RoomName>, note?: ComponentChildren): Target {
   const draw = () => [<RoomName key="name" {...room} />, note];
-  return { name: roomLabel(room.name), draw, act: () => goTo(chat, room.name) };
+  return { name: roomLabel(room.name), isOpen: !!findRoom(chat.model, room.name), draw, act: () => goTo(chat, room.name) };
 }
 
 /** All entries. Open rooms come first, in this order: those with unread messages, the previous one, the rest, the current one. */

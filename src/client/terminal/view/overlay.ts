@@ -169,7 +169,8 @@ export function overlayRows(overlay: Overlay, state: WindowState, layout: Layout
   const top = topOf(overlay.top, rows, layout);
   const visible = rows.slice(top, top + Math.max(0, layout.height - 1));
   const isCut = visible.length < rows.length;
-  const which = isCut ? ` ${top + 1}-${top + visible.length} of ${rows.length}` : '';
+  // Search results are loaded page by page, so the number of rows is not their total.
+  const which = isCut && overlay.type !== 'found' ? ` ${top + 1}-${top + visible.length} of ${rows.length}` : '';
   const heading = ` ${titleOf(overlay, state)}${which}: ${KEY_HINTS[overlay.type]}${isCut ? ', PgDn scrolls' : ''} `;
   return [`${SGR.reverse}${truncate(heading, layout.conversation)}${SGR.reset}`, ...visible];
 }
