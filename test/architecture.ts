@@ -39,6 +39,9 @@ const WHAT_IS_SAID: readonly string[] = [
   'search-words',
   'features/settings',
   'quiet-hours',
+  'display-names',
+  'usernames',
+  'features/profiles',
 ];
 const NAMES_AND_SAID: readonly string[] = ['names', ...WHAT_IS_SAID];
 
@@ -130,11 +133,19 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   gateway: {
     lib: 'all',
     config: 'types',
-    client: ['session/client', 'session/invitations', 'session/balancers'],
+    client: ['session/chat-session', 'session/client', 'session/invitations', 'session/balancers'],
     chat: ['names'],
     'config/keys': ['token'],
     'protocol/wire': ['bundles', 'frames'],
     'protocol/transport': 'types',
+  },
+  'gateway/sign-in': {
+    lib: 'all',
+    config: ['schema'],
+    chat: ['limits', 'text'],
+    client: 'types',
+    gateway: 'all',
+    'gateway/http': 'all',
   },
   'gateway/push': {
     lib: 'all',
@@ -226,6 +237,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'gateway/irc': 'all',
     'gateway/http': 'all',
     'gateway/push': 'all',
+    'gateway/sign-in': 'all',
     'store/data-folder': 'all',
     config: 'all',
     'config/keys': 'all',
@@ -270,7 +282,8 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'prom-client': ['monitor/endpoint.ts'],
   'web-push': ['gateway/push/deliver.ts'],
   ws: ['gateway/websockets.ts'],
-  hono: ['gateway/http/'],
+  hono: ['gateway/http/', 'gateway/sign-in/'],
+  'openid-client': ['gateway/sign-in/provider.ts'],
   '@hono/node-server': ['gateway/http/'],
   '@hono/node-server/utils/response': ['gateway/http/'],
   '@fastify/busboy': ['gateway/http/'],

@@ -21,12 +21,13 @@ import {
 } from './commands';
 import type { Outcome } from './events';
 import { applyAdvance, applyOnce } from './exactly-once';
-import type { CommandDescription, Result } from './feature';
+import { type CommandDescription, isFromGateway, type Result } from './feature';
 import { applyExpire } from './features/locks';
 import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
 import { applyActive, applySenderCommand, isSenderCommand } from './features/push';
 import { applyChunk } from './features/uploads';
+import { GUEST_COMMANDS, NOT_FOR_GUESTS } from './guest-rights';
 import { HOST_ADMIN_COMMANDS, NOT_A_MEMBER } from './host-admin';
 import { HOST_ADMIN } from './ids';
 import { endSlowMode } from './legacy-slow-mode';
@@ -254,6 +255,9 @@ function applyNewCommand(
     for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, SESSION_GONE);
   } else if (!state.people.has(session.person)) {
     if (isSenderCommand(command)) return addOutcome(1, position, applySenderCommand(application, id, command));
+    const { applyForGateway } = FEATURE_COMMANDS.get(command.type) as CommandDescription<string, Fields, boolean>;
+    if (applyForGateway && isFromGateway({ state, ...session }))
+      return addOutcome(1, position, applyForGateway(application, command));
     const isEnd = command.type === 'close';
     for (let left = countOf(command) - repeated; left > 0; left -= 1)
       addOutcome(1, position, isEnd ? undefined : NO_ACCOUNT);
@@ -304,6 +308,7 @@ function applyCommand(
     if (one.type === 'say')
       return applyMessages(application, session, { ...one, type: 'messages', texts: Texts.of([one.text]) })[0]?.refusal;
     if (person.role === 'webhook' && !isForWebhooks(state, one)) return ONLY_POSTS;
+    if (person.role === 'guest' && !GUEST_COMMANDS.has(one.type)) return NOT_FOR_GUESTS;
     return (FEATURE_COMMANDS.get(one.type) as CommandDescription<string, Fields, boolean>).apply(request, one);
   };
   const run = (one: PlainCommand): Result => {

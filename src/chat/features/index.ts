@@ -4,6 +4,7 @@ import { away } from './away';
 import { bots } from './bots';
 import { consumers } from './consumers';
 import { devices } from './devices';
+import { identities } from './identities';
 import { inbox } from './inbox';
 import { invitations } from './invitations';
 import { locks } from './locks';
@@ -15,6 +16,7 @@ import { nicks } from './nicks';
 import { notifications } from './notifications';
 import { people } from './people';
 import { pins } from './pins';
+import { profiles } from './profiles';
 import { push } from './push';
 import { reactions } from './reactions';
 import { readMarkers } from './read-markers';
@@ -52,4 +54,6 @@ export const FEATURES = [
   inbox,
   threads,
   settings,
+  profiles,
+  identities,
 ] as const;
