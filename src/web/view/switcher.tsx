@@ -124,7 +124,12 @@ function plain({ icon, label, act }: Choice): Target {
 
 function roomTarget(chat: Chat, room: ComponentProps<typeof RoomName>, note?: ComponentChildren): Target {
   const draw = () => [<RoomName key="name" {...room} />, note];
-  return { name: roomLabel(room.name), isOpen: !!findRoom(chat.model, room.name), draw, act: () => goTo(chat, room.name) };
+  return {
+    name: roomLabel(room.name),
+    isOpen: !!findRoom(chat.model, room.name),
+    draw,
+    act: () => goTo(chat, room.name),
+  };
 }
 
 /** All entries. Open rooms come first, in this order: those with unread messages, the previous one, the rest, the current one. */
