@@ -1,5 +1,5 @@
 /** All limits of the chat. */
-import { count, countFrom, record, type Schema } from '../lib/schema';
+import { count, countFrom, record, type Schema, listOf, text, withDefault } from '../lib/schema';
 
 /** The maximum UTF-8 bytes of any one string: a text, a name or a reason. */
 export const MAX_STRING_BYTES = 64 * 1024;
@@ -49,6 +49,11 @@ export const DAY_MS = 24 * 3600 * 1000;
 
 /** The defaults and limits of join links. */
 export const JOIN_LINKS = { days: 7, maxDays: 365, uses: 100, maxUses: 10_000, maxRooms: 16, maxLinks: 32 } as const;
+export const JOIN_LINK_FIELDS = {
+  days: withDefault(countFrom(1, JOIN_LINKS.maxDays), JOIN_LINKS.days),
+  uses: withDefault(countFrom(1, JOIN_LINKS.maxUses), JOIN_LINKS.uses),
+  rooms: withDefault(listOf(text, JOIN_LINKS.maxRooms), []),
+};
 /** The longest name with which a terminal asks for approval. */
 export const MAX_TERMINAL_NAME = 60;
 

@@ -10,6 +10,7 @@ import { examine } from '../../src/store/data-folder/examine';
 import { loadStored } from '../../src/store/data-folder/load';
 import type { Snapshot } from '../../src/store/data-folder/snapshot-file';
 import { createStorage, openStorage } from '../../src/store/journal/server-storage';
+import { JoinLinks } from '../../src/chat/join-link-table';
 import { ALICE, BOB, code, id, verdicts, World } from '../chat/world';
 import { keyFor } from '../people';
 import { backupOf, damage, load, newFolder } from './folders';
@@ -61,11 +62,13 @@ test('a restore ends all links and codes, but no password', async () => {
     ALICE,
     { type: 'invite', code: code('device') },
     { type: 'invite-person', nick: 'eve', code: code('eve') },
+    { type: 'add-join-link', days: 1, uses: 1, rooms: [], code: code('team') },
     { type: 'recover', nick: 'carol', code: code('carol') },
     { type: 'add-password', name: '', code: code('password') },
   );
   const { chat } = await restore(await backupOf(world));
   const works = ['device', 'eve', 'carol', 'password'].filter((one) => chat.invitedBy(code(one), chat.monotonicTime));
+  expect(chat.table(JoinLinks).rows()).toMatchObject([{ isRevoked: true }]);
   expect([works, chat.linksOf(keyFor(ALICE))]).toEqual([['password'], []]);
 });
 

@@ -1,5 +1,10 @@
 /** Signing in, in a real browser. All tests share one closed cluster of three servers with two gateways, so each uses its own nicks. */
 
+import { execFile } from 'node:child_process';
+import { hostname } from 'node:os';
+import { promisify } from 'node:util';
+import { synod } from './cluster';
+import { BIN } from './constants';
 import type { Page } from 'playwright-core';
 import { freePorts } from '../../bench/lib/ports';
 import {
@@ -85,6 +90,39 @@ testSignIn(
     await sees(page, /This passkey was removed/, 'main');
   },
 );
+
+testSignIn('a newcomer comes by the join link, and approves a terminal that polls another gateway', async () => {
+  const joinLink = async (...args: string[]) => (await synod(['join-link', ...args, '--config', cluster.config])).stdout;
+  const page = await visit((await joinLink('add', '--uses', '1', '--url', first)).trim(), PHONE);
+  await page.getByLabel('Your name').fill('Maria Lopez');
+  await page.waitForFunction("document.forms[0][1].value === 'maria-lopez'");
+  await page.getByLabel('Username').fill('maria@example');
+  await press(page, 'Join');
+  await sees(page, /cannot contain @/, 'main');
+  await inspect(page, 'join-link');
+  await page.getByLabel('Username').fill('maria');
+  await press(page, 'Join');
+  await sees(page, 'Create a passkey', '.offer');
+
+  const env = { HOME: `${cluster.folder}/maria` };
+  const terminal = promisify(execFile)(process.execPath, [BIN, 'chat', second, '--plain'], { env, timeout: 60_000 });
+  terminal.child.stdin?.end('from the terminal\n');
+  const code = await new Promise<string>((resolve) =>
+    terminal.child.stderr?.on('data', (text) => /\w{4}-\w{4}-\w{4}/.exec(text)?.forEach(resolve)),
+  );
+  await page.goto(`${first}/#terminal`);
+  await page.getByLabel('Code from your terminal').fill(code.toLowerCase());
+  await press(page, 'Continue');
+  await sees(page, new RegExp(`${hostname().slice(0, 60)}.*If somebody sent you the code`, 's'), '.manage');
+  await inspect(page, 'approve-terminal');
+  await press(page, 'Approve');
+  expect((await terminal).stderr).toContain('you are signed in as maria');
+
+  const [again, list] = await Promise.all([synod(['chat', second, '--json', '--history', '9'], '', env), joinLink('list')]);
+  expect(again.stdout).toMatch(/from the terminal/);
+  expect(again.stdout).toMatch(/Maria Lopez/);
+  expect(list).toMatch(/used up.*1 of 1 joined: maria/s);
+});
 
 testSignIn("a recovery code works once, and the next person at a browser gets nothing of the last one's", async () => {
   const [link, nextLink] = await Promise.all([invite('rita', '--url', first), invite('rolf', '--url', first)]);

@@ -3,6 +3,8 @@
  *
  * It counts each recovery and removal, and writes the count into every secret that it says. Its commands are applied in order. So a
  * device that it let in at one count may never get a secret with a higher one, and nobody else may get any.
+ *
+ * It also creates a join link with one use, for which two newcomers race.
  */
 
 import type { Command } from '../../src/chat/commands';
@@ -19,6 +21,7 @@ import { Violation } from './trace';
 
 const VISITOR = 'visitor';
 const ACT_MS = 250;
+const JOIN_LINK_MS = 2000;
 /** What the warden is told if somebody has not come yet, was removed, or is there already. */
 const EXPECTED_ERRORS = ['no-such-person', 'no-such-nick', 'nick-in-use', 'already-in-room'];
 
@@ -40,6 +43,7 @@ export class Warden {
   private readonly awaited = new Set(ADMINS);
   private count = 0;
   private sent = 0;
+  private readonly newcomers: VirtualProcess[] = [];
   private isCalm = false;
 
   constructor(
@@ -59,6 +63,7 @@ export class Warden {
       { type: 'leave', room, text: '' },
     );
     this.post({ type: 'join', room: VAULT }, { type: 'set-room-option', room: VAULT, option: 'invite-only', on: true });
+    this.process.timers.after(JOIN_LINK_MS, () => this.client.invite({ type: 'add-join-link', days: 1, uses: 1, rooms: [] }, { id: 'join link', line: 0 }));
     this.process.timers.every(ACT_MS, () => this.act());
   }
 
@@ -76,7 +81,7 @@ export class Warden {
   }
 
   stop(): void {
-    this.process.kill();
+    for (const process of [this.process, ...this.newcomers]) process.kill();
     for (const { process } of this.devices) process.kill();
   }
 
@@ -113,10 +118,26 @@ export class Warden {
   }
 
   private onEvent(event: ClientEvent): void {
-    if (event.type === 'invited') this.addDevice(event.code, Number.parseInt(event.id ?? '', 10));
+    if (event.type === 'invited' && event.what === 'add-join-link') this.race(event.code);
+    else if (event.type === 'invited') this.addDevice(event.code, Number.parseInt(event.id ?? '', 10));
     else if (event.type === 'ack') this.awaited.delete(event.id);
     else if (event.type === 'error' && !EXPECTED_ERRORS.includes(event.code)) {
       throw new Violation('no errors', `the warden was told ${event.code}: ${event.message}`);
+    }
+  }
+
+  private race(code: string): void {
+    let admitted = 0;
+    for (const number of [1, 2]) {
+      const nick = `newcomer-${number}`;
+      const process = this.cluster.process(new Host(nick));
+      this.newcomers.push(process);
+      const onEvent = ({ type }: ClientEvent) => {
+        admitted += Number(type === 'welcome');
+        if (admitted > 1) throw new Violation('readers', 'a join link with one use let two people in');
+        if (type === 'welcome' || type === 'ended') process.kill();
+      };
+      this.connect(process, WARDEN.number - number, { nick, code, onEvent });
     }
   }
 

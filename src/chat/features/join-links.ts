@@ -1,18 +1,13 @@
 /** Join links: one link for a whole team. Unlike an invitation it names nobody, and each newcomer chooses a username. */
 import { counted } from '../../lib/format';
-import { count, countFrom, listOf, oneOf, text, withDefault } from '../../lib/schema';
+import { count, listOf, oneOf, text } from '../../lib/schema';
 import { feature, internal, listed, query, since } from '../feature';
 import { refuseOtherSignIn } from '../identity-state';
 import { JoinLinks } from '../join-link-table';
-import { BUDGETS_VERSION, DAY_MS, JOIN_LINKS } from '../limits';
+import { BUDGETS_VERSION, DAY_MS, JOIN_LINK_FIELDS, JOIN_LINKS } from '../limits';
 import { noSuchRoom, refuseCode } from '../preconditions';
 import { type AdminResult, adminCommand } from './moderation';
 
-export const JOIN_LINK_FIELDS = {
-  days: withDefault(countFrom(1, JOIN_LINKS.maxDays), JOIN_LINKS.days),
-  uses: withDefault(countFrom(1, JOIN_LINKS.maxUses), JOIN_LINKS.uses),
-  rooms: withDefault(listOf(text, JOIN_LINKS.maxRooms), []),
-};
 
 const add = adminCommand(
   'add-join-link',

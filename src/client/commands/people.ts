@@ -1,6 +1,6 @@
 /** `/people`: lists who is here, and offers the functions of `synod invite` and `synod people`. */
 
-import { JOIN_LINK_FIELDS } from '../../chat/features/join-links';
+import { JOIN_LINK_FIELDS } from '../../chat/limits';
 import { JOIN_LINKS } from '../../chat/limits';
 import { optional, text } from '../../lib/schema';
 import type { Query } from '../session/queries';
