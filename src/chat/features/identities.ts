@@ -1,5 +1,298 @@
-/** Single sign-on (ADR 56). */
-import { feature } from '../feature';
-import { EmailAddresses, Identities, IdentityProvider } from '../identity-state';
+/** Single sign-on (ADR 56): a gateway vouches for a device, and reports its periodic checks. Admins manage addresses and links. */
+import { firstOf } from '../../lib/first-of';
+import { count, flag, type Of, oneOf, optional, text, textTo } from '../../lib/schema';
+import { ISSUER, type SignInRules } from '../access';
+import { type Application, roomOfKey } from '../application';
+import { announceStopped, workingBotsOf } from '../bot-owners';
+import { feature, gatewayCommand, isFromGateway, listed, query, type Result, since } from '../feature';
+import { CheckResult, confirmedAt, DAY_MS, GRACE_DAYS, judge } from '../identity-policy';
+import { EMAIL_ADDRESS, EmailAddress, EmailAddresses, Identities, IdentityId, IdentityProvider, type LinkedIdentity, MAX_ATTEMPTS, RandomId, SealedToken, signInRules, UNCHECKED } from '../identity-state';
+import { Name, PersonKey, withoutCommand } from '../ids';
+import { BUDGETS_VERSION, CHECK_BATCH, CHECK_LEASE_MS } from '../limits';
+import { findPerson, noSuchPerson } from '../nicks';
+import { hasDevice, isBot, newPerson, type Person } from '../people';
+import { refuseNewPerson } from '../preconditions';
+import type { Refusal } from '../refusals';
+import { conversationKey } from '../rooms';
+import { addSignedInDevice, enterStartRooms } from '../sign-in';
+import type { ChatState } from '../state';
+import { cancelLinksOf } from '../temporary-accounts';
+import { freeUsername } from '../usernames';
+import { refuseAccess } from '../visibility';
+import { type AdminResult, adminCommand } from './moderation';
+import { changeRole, lockOut, refuseLastAdmin } from './people';
+import { Profiles } from './profiles';
 
-export const identities = feature({ tables: [IdentityProvider, Identities, EmailAddresses] });
+/** Somebody for whom the provider gave no refresh token is asked to sign in again after this many days. */
+const UNCHECKED_DAYS = 4;
+/** How many admins get a direct message about a suspect provider. */
+const MAX_TOLD_ADMINS = 32;
+const AUTHOR = 'single-sign-on';
+const WHERE = 'under Devices in the web app';
+
+const notAllowed = (message: string): Refusal => ({ code: 'not-allowed', message });
+
+export function applySignInRules(application: Application, rules: SignInRules): void {
+  application.state.table(IdentityProvider).update({ rules });
+  const how = rules.issuer === '' ? 'off' : `${rules.isRequired ? 'required' : 'offered'} with ${rules.issuer}`;
+  application.audit(withoutCommand('configuration'), `single sign-on is ${how}`);
+}
+
+// ---- Signing in ---------------------------------------------------------------------------------------------------
+
+/** The browser with the device `key` has signed in at the provider as `id`. */
+const vouch = gatewayCommand(
+  'vouch',
+  {
+    issuer: ISSUER,
+    id: IdentityId,
+    attempt: RandomId,
+    key: PersonKey,
+    device: Name,
+    /** To link the account that has `key`: the code hash of its `invite`. Knowing a public key must not be enough for a gateway. */
+    consent: textTo(32),
+    /** A verified address in lower case, or ''. */
+    email: EmailAddress,
+    /** Whether the address is in an allowed domain. That matters only at the first sign-in. */
+    mayJoin: flag,
+    username: Name,
+    name: Name,
+    inAdminGroup: flag,
+    token: SealedToken,
+  },
+  (application, vouched): Result => {
+    const { state, monotonicTime: now } = application;
+    const { issuer, id, attempt, key, token } = vouched;
+    const found = accountFor(application, vouched);
+    if (found && 'message' in found) return found;
+    const person = found ? state.editPerson(found.key) : state.addPerson(newPerson(key, freeUsername(state, vouched.username)));
+    const [isNew, author] = [person.state === 'invited', withoutCommand(person.nick, person.number)];
+    const [identities, profiles] = [state.table(Identities), state.table(Profiles)];
+    const before = identities.of(person.key);
+    if (isNew || vouched.consent === person.code) state.endCode(person);
+    if (!hasDevice(person, key)) addSignedInDevice(application, person, key, vouched.device);
+    identities.set({
+      ...{ person: person.key, id, issuer, token, batch: '', standing: confirmedAt(now) },
+      origin: isNew || (before?.id === id && before.origin === 'provider') ? 'provider' : 'member',
+      attempts: [...(before?.attempts ?? []), attempt].slice(-MAX_ATTEMPTS),
+      inAdminGroup: before?.inAdminGroup ?? false,
+      dueAt: now + (token === '' ? UNCHECKED_DAYS * DAY_MS : signInRules(state).checkIntervalMs),
+    });
+    state.table(IdentityProvider).update({ workedAt: now });
+    if (before?.id !== id) {
+      if (profiles.of(person.key).name === '') profiles.set(person.key, { name: vouched.name });
+      application.audit(author, isNew ? 'has joined by single sign-on' : 'has linked their account to single sign-on');
+    } else if (before.standing.isSuspended) application.audit(author, 'has signed in again, and is no longer suspended');
+    if (isNew) enterStartRooms(application, person, state.autoJoinRooms);
+    followAdminGroup(application, person, vouched.inAdminGroup);
+  },
+);
+type Vouched = Omit<Of<typeof vouch>, 'type'>;
+
+/** The account that a sign-in leads to; undefined for a new one. */
+function accountFor({ state, monotonicTime }: Application, vouched: Vouched): Person | Refusal | undefined {
+  const { issuer, id, attempt, key, consent, email } = vouched;
+  const identities = state.table(Identities);
+  const [known, owner] = [identities.holderOf(id), state.people.get(state.personOf(key))];
+  const refusal = refuseAttempt(state, key, attempt, issuer);
+  if (refusal) return refusal;
+  if (known) {
+    if (known.state === 'removed') return refuseAccess(state, known);
+    if (owner && owner !== known) return notAllowed(`that account at the provider belongs to ${known.nick}, not to ${owner.nick}`);
+    if (owner || identities.of(known.key)?.origin !== 'unconfirmed') return known;
+    return notAllowed(`the account of ${known.nick} was recovered; use the admin's link, then sign in again ${WHERE}`);
+  }
+  if (!vouched.mayJoin) {
+    const why = email === '' ? 'the provider has not verified your e-mail address' : 'your e-mail address is in another domain';
+    return notAllowed(`you cannot join this chat: ${why}; ask an admin`);
+  }
+  if (owner) {
+    const linked = identities.of(owner.key);
+    if (linked?.issuer === issuer && linked.origin !== 'unconfirmed')
+      return notAllowed(`this browser belongs to ${owner.nick}, who has another account at the provider`);
+    const hasAgreed = owner.code === consent && owner.codeBy === owner.key && owner.codeUntil >= monotonicTime;
+    return hasAgreed ? owner : notAllowed(`this browser belongs to ${owner.nick}; link that account ${WHERE}`);
+  }
+  const addressed = state.table(EmailAddresses).holderOf(email);
+  if (!addressed) return refuseNewPerson(state, false);
+  if (addressed.state === 'invited') return addressed;
+  if (addressed.state === 'removed') return refuseAccess(state, addressed);
+  return notAllowed(`your address belongs to ${addressed.nick}; sign in as before and link the account ${WHERE}, or ask an admin`);
+}
+
+function refuseAttempt(state: ChatState, key: PersonKey, attempt: string, issuer: string): Refusal | undefined {
+  if (issuer === '' || issuer !== signInRules(state).issuer)
+    return notAllowed('the servers do not know this identity provider; an admin must give them the setting signIn, and restart them');
+  const owner = state.people.get(state.personOf(key));
+  if (key === state.access.gatewayKey || (owner && !hasDevice(owner, key))) return notAllowed('this device was removed; sign in again');
+  const isUsed = owner && state.table(Identities).of(owner.key)?.attempts.includes(attempt);
+  return isUsed ? notAllowed('this answer of the identity provider was already used') : undefined;
+}
+
+/**
+ * Asked before a code is redeemed, because a provider that gets a code twice may revoke the person's refresh token.
+ * `name`: the device's key, the attempt and the issuer, separated by spaces.
+ */
+const mayVouch = query('may-vouch', {
+  row: { name: text },
+  answer: (context) => {
+    const [key = '', attempt = '', issuer = ''] = context.name.split(' ');
+    return isFromGateway(context) ? (refuseAttempt(context.state, key, attempt, issuer)?.message ?? []) : ONLY_GATEWAYS;
+  },
+  format: () => [],
+});
+const ONLY_GATEWAYS = 'only a gateway may ask that';
+
+/** Changes a role when the person enters or leaves the group, and not otherwise, so that a role given by hand lasts. */
+function followAdminGroup(application: Application, person: Person, inAdminGroup: boolean): void {
+  const { state } = application;
+  const identities = state.table(Identities);
+  if (!signInRules(state).hasAdminGroup || identities.of(person.key)?.inAdminGroup === inAdminGroup) return;
+  if (!inAdminGroup && refuseLastAdmin(state, person)) return;
+  identities.update(person.key, { inAdminGroup });
+  if (person.role !== (inAdminGroup ? 'member' : 'admin')) return;
+  const author = withoutCommand(AUTHOR);
+  application.audit(author, changeRole(application, author, person, inAdminGroup ? 'admin' : 'member'));
+}
+
+// ---- The periodic check -------------------------------------------------------------------------------------------
+
+function checkedIdentities(state: ChatState): readonly LinkedIdentity[] {
+  const { issuer } = signInRules(state);
+  return state.table(Identities).rows().filter((row) => row.dueAt > 0 && row.issuer === issuer);
+}
+
+/** Leases the most overdue checks to a gateway, so that no two gateways use one refresh token. */
+const claimChecks = gatewayCommand('claim-checks', { issuer: ISSUER, batch: RandomId }, ({ state, monotonicTime: now }, { issuer, batch }): Result => {
+  const due = checkedIdentities(state).filter((row) => row.dueAt <= now && row.issuer === issuer);
+  for (const row of firstOf(due, CHECK_BATCH, (a, b) => a.dueAt - b.dueAt)) {
+    // A gateway that never reported may have died just after the provider replaced the token.
+    const standing = row.batch === '' ? row.standing : { ...row.standing, mayBeStale: true };
+    state.table(Identities).set({ ...row, batch, standing, dueAt: now + CHECK_LEASE_MS });
+  }
+  return undefined;
+});
+
+/** The checks of the batch `name`. */
+const claimedChecks = query('claimed-checks', {
+  row: { id: IdentityId, token: SealedToken },
+  answer: (context) =>
+    isFromGateway(context)
+      ? checkedIdentities(context.state).flatMap(({ id, token, batch }) => (batch === context.name ? [{ id, token }] : []))
+      : ONLY_GATEWAYS,
+  format: () => [],
+});
+
+/** `token`: the renewed token, or ''. A report is ignored if its lease has passed on, or the person has signed in since. */
+const reportCheck = gatewayCommand(
+  'report-check',
+  { id: IdentityId, batch: RandomId, result: CheckResult, token: SealedToken, inAdminGroup: optional(flag) },
+  (application, { id, batch, result, token, inAdminGroup }): Result => {
+    const { state, monotonicTime: now } = application;
+    const [identities, provider] = [state.table(Identities), state.table(IdentityProvider)];
+    const { issuer, checkIntervalMs } = provider.row.rules;
+    const person = identities.holderOf(id);
+    const row = person && identities.of(person.key);
+    if (!person || !row || batch === '' || row.batch !== batch || row.issuer !== issuer) return;
+    const verdict = judge(row.standing, result, now, provider.row, () => checkedIdentities(state).map((one) => one.standing));
+    const standing = verdict === 'suspect-provider' ? row.standing : verdict;
+    const dueAt = result === 'failed' || result === 'lost' ? now : now + checkIntervalMs;
+    identities.set({ ...row, batch: '', token: token || row.token, standing, dueAt });
+    if (result === 'confirmed') {
+      provider.update({ workedAt: now });
+      if (inAdminGroup !== undefined) followAdminGroup(application, person, inAdminGroup);
+    } else if (verdict === 'suspect-provider') suspectProvider(application);
+    else if (standing.isSuspended) suspend(application, person);
+    else if (standing.graceUntil > row.standing.graceUntil)
+      tell(application, person.key, `The identity provider cannot confirm your account. To keep your access, sign in again within ${GRACE_DAYS} days, ${WHERE}.`);
+  },
+);
+
+/** Ends the sessions of a person and their bots. The devices stay registered, and `refuseAccess` keeps them out. */
+function suspend(application: Application, person: Person): void {
+  const { state } = application;
+  state.table(Identities).update(person.key, UNCHECKED);
+  const bots = workingBotsOf(state, person.key).filter(({ role }) => role === 'bot');
+  for (const { id } of [person, ...bots].flatMap(({ key }) => state.sessionsOf(key))) application.end(state.edit(id), refuseAccess(state, person));
+  cancelLinksOf(application, person.key);
+  state.endCode(state.editPerson(person.key));
+  announceStopped(application, withoutCommand(AUTHOR), bots, () => `its owner, ${person.nick}, is suspended`);
+  application.audit(withoutCommand(AUTHOR), `suspended ${person.nick}, whom the identity provider no longer confirms`);
+}
+
+function suspectProvider(application: Application): void {
+  const { state, monotonicTime } = application;
+  state.table(IdentityProvider).update({ suspectedAt: monotonicTime });
+  const text = `The identity provider refuses most people at once, so they are not suspended, but asked to sign in again within ${GRACE_DAYS} days. Check the provider. If they have really left, remove them.`;
+  application.audit(withoutCommand(AUTHOR), text);
+  for (const admin of [...state.admins].sort().slice(0, MAX_TOLD_ADMINS)) tell(application, admin, text);
+}
+
+/** Posts a notice in a person's conversation with themselves, which every kind of client shows. */
+function tell(application: Application, person: PersonKey, text: string): void {
+  const key = conversationKey(person, person);
+  application.addEvent(roomOfKey(application.state, key, key), withoutCommand(AUTHOR), { kind: 'notice', text });
+}
+
+// ---- For admins ---------------------------------------------------------------------------------------------------
+
+/** Sets the address by which a sign-in claims an unused account; '' deletes it. The audit room omits it, so that it can be erased. */
+const setEmail = adminCommand('set-email', { who: text, email: EmailAddress }, ({ state }, { who, email }): AdminResult => {
+  const [person, addresses, id] = [findPerson(state, who), state.table(EmailAddresses), email.toLowerCase()];
+  if (!person || isBot(person) || person.role === 'anonymous') return noSuchPerson(who);
+  if (email !== '' && !EMAIL_ADDRESS.test(email)) return { code: 'bad-text', message: 'that is not an e-mail address; write it like maria@example.org' };
+  const holder = addresses.holderOf(id) ?? person;
+  if (holder !== person) return notAllowed(`that address belongs to ${holder.nick}; delete it there first`);
+  if (email === '') addresses.delete(person.key);
+  else addresses.set({ person: person.key, id });
+  return `${email === '' ? 'deleted' : 'set'} the e-mail address of ${person.nick}`;
+});
+
+/** Detaches an account from the provider. A suspended person's devices are revoked, so that this does not let them back in. */
+const unlink = adminCommand('unlink-identity', { who: text }, ({ application, state }, { who }): AdminResult => {
+  const person = findPerson(state, who);
+  if (!person) return noSuchPerson(who);
+  if (!state.table(Identities).of(person.key)) return notAllowed(`${person.nick} does not use single sign-on`);
+  const refusal = refuseAccess(state, person);
+  if (refusal) lockOut(application, state.editPerson(person.key), refusal);
+  state.table(Identities).delete(person.key);
+  return `unlinked ${person.nick} from single sign-on`;
+});
+
+const SignOnStatus = oneOf(['not linked', 'linked', 'must sign in again', 'suspended']);
+
+/**
+ * The sender's own row. Admins may name another person, or `*` for all who need attention: members who are not simply linked.
+ * `issuer`: the one that the servers accept, or ''. `until`: the end of the grace period, or 0.
+ */
+const signOn = query('sign-on', {
+  row: { name: text, issuer: text, status: SignOnStatus, until: count, email: text },
+  answer: ({ state, person: sender, name }) => {
+    if (name !== '' && !state.isAdmin(sender)) return 'only admins may see account details';
+    if (name === '*') {
+      const members = [...state.people.values()].filter((one) => one.state === 'active' && (one.role === 'member' || state.admins.has(one.key)));
+      return members.map((one) => signOnRow(state, one)).filter(({ status }) => status !== 'linked');
+    }
+    const person = name === '' ? state.people.get(sender) : findPerson(state, name);
+    return person ? [signOnRow(state, person)] : noSuchPerson(name).message;
+  },
+  scans: ({ state, person, name }) => (name === '*' && state.isAdmin(person) ? state.people.size : 0),
+  format: (rows, _, dateOf) =>
+    listed('single sign-on', rows, ({ name, status, until, email }) => `${name}: ${status}${until ? ` by ${dateOf(until)}` : ''}${email && `, ${email}`}`),
+});
+
+function signOnRow(state: ChatState, { key, nick: name }: Person) {
+  const [{ issuer }, row] = [signInRules(state), state.table(Identities).of(key)];
+  const shown = (status: Of<typeof SignOnStatus>, until = 0) => ({ name, issuer, status, until, email: state.table(EmailAddresses).of(key)?.id ?? '' });
+  if (row?.standing.isSuspended) return shown('suspended');
+  if (row?.issuer !== issuer) return shown('not linked');
+  const { graceUntil } = row.standing;
+  if (graceUntil > 0) return shown('must sign in again', state.time + Math.max(0, graceUntil - state.monotonicTime));
+  return shown(row.dueAt === 0 || row.origin === 'unconfirmed' ? 'must sign in again' : 'linked');
+}
+
+export const identities = feature({
+  commands: [vouch, claimChecks, reportCheck, setEmail, unlink].map((one) => since(BUDGETS_VERSION, one)),
+  queries: [signOn, mayVouch, claimedChecks],
+  tables: [IdentityProvider, Identities, EmailAddresses],
+});

@@ -1,0 +1,40 @@
+/** Asks the identity provider about the people whose check is due. The servers schedule the checks and judge the results. */
+import { CHECK_BATCH, CHECK_LEASE_MS, MAX_SEALED_TOKEN_UNITS } from '../../chat/limits';
+import type { ChatSession } from '../../client/session/chat-session';
+import type { Clock } from '../../lib/machine';
+import type { Checked, Grant, Provider } from './provider';
+import type { Sealer } from './sealer';
+
+export interface CheckerOptions {
+  readonly issuer: string;
+  readonly session: Pick<ChatSession, 'post' | 'query'>;
+  readonly provider: Pick<Provider, 'check'>;
+  readonly sealer: Sealer;
+  readonly clock: Clock;
+  warn(problem: string): void;
+}
+
+/** Claims one batch, and reports its results. @returns whether to go on with another batch at once */
+export async function checkBatch({ issuer, session, provider, sealer, clock, warn }: CheckerOptions): Promise<boolean> {
+  const [batch, startMs] = [sealer.randomId(), clock.monotonicMs()];
+  const claim = await session.post({ type: 'claim-checks', issuer, batch });
+  if (claim.type === 'error') warn(`the servers refuse this gateway: ${claim.message}`);
+  const rows = (claim.type === 'ack' && (await session.query('claimed-checks', batch))) || [];
+  // After the lease another gateway may use these tokens, and a provider may revoke a token that is used twice.
+  const isLate = clock.monotonicMs() - startMs > CHECK_LEASE_MS / 2;
+  const checks = rows.map(async ({ id, token }) => {
+    const stored = sealer.open<Grant>(id, token);
+    const checked: Checked = isLate ? { result: 'failed' } : stored ? await provider.check(stored) : { result: 'expired' };
+    const { result, grant, inAdminGroup, problem } = checked;
+    if (problem) warn(problem);
+    await session.post({ type: 'report-check', id, batch, result, token: sealGrant(sealer, id, grant), inAdminGroup });
+    return result !== 'failed' && result !== 'lost';
+  });
+  return (await Promise.all(checks)).includes(true) && rows.length === CHECK_BATCH;
+}
+
+/** @param id of the identity @returns '' if there is no token, or it is too long to store */
+export function sealGrant(sealer: Sealer, id: string, grant: Grant | undefined): string {
+  const sealed = grant ? sealer.seal(id, grant) : '';
+  return sealed.length > MAX_SEALED_TOKEN_UNITS ? '' : sealed;
+}

@@ -1,0 +1,203 @@
+/**
+ * Single sign-on at a gateway (ADR 56). A pending sign-in is sealed into the OAuth `state`, so any gateway can take any step.
+ *
+ *   POST start ──▶ the provider ──▶ GET callback ──▶ the web app signs the answer ──▶ POST finish ──▶ `vouch`
+ */
+import { createHash } from 'node:crypto';
+import { Hono } from 'hono';
+import { MAX_NAME_UNITS } from '../../chat/limits';
+import { clipped } from '../../chat/text';
+import { type ClusterConfig, redirectUriOf } from '../../config/schema';
+import type { Logger } from '../../lib/log';
+import { Alarm, type Machine, settledWithin } from '../../lib/machine';
+import { Throttle } from '../../lib/rate';
+import { SchemaError } from '../../lib/schema';
+import { isKeyText, isSignature } from '../../lib/signer';
+import { SIGN_IN_HEADER, signedAnswer } from '../../protocol/wire/sign-in';
+import type { GatewaySession } from '../gateway-session';
+import { json, orThrow, problem, respond, statusOf, tooMany } from '../http/api/responses';
+import { GRACE_MS, type PendingRequest, type Requests } from '../http/requests';
+import type { Bindings } from '../http/server';
+import { HttpError, type Problem } from '../http-error';
+import { LoginThrottle } from '../login-throttle';
+import { checkBatch, sealGrant } from './checker';
+import { isInRequiredGroups, personIn } from './claims';
+import { type Binding, describeError, Provider } from './provider';
+import { Sealer } from './sealer';
+
+/** How long somebody may take at the provider. */
+const ATTEMPT_MS = 10 * 60_000;
+/** Bounds the queries that strangers can queue up while the servers do not answer. */
+const MAX_UNANSWERED = 64;
+/** How often, in one interval between two checks of a person, a gateway looks for checks that are due. */
+const POLLS_PER_INTERVAL = 15;
+const MIN_POLL_MS = 100;
+const WARN_MS = 10 * 60_000;
+/** Marks the `state` of the first of two visits to the provider. Sealed texts have no dot. */
+const FIRST_VISIT = '.1';
+const BAD_STATE = 'this sign-in has expired, or was not started here; sign in again';
+
+interface Attempt {
+  readonly id: string;
+  /** The key of the browser that started the sign-in. */
+  readonly key: string;
+  readonly expiresAt: number;
+}
+
+export interface SingleSignOnOptions extends NonNullable<ClusterConfig['signIn']> {
+  /** Reads the client secret, which may be replaced at any time. */
+  readonly readSecret: () => string;
+  readonly sealingKey: Uint8Array;
+  /** The address of the web app. */
+  readonly url: string;
+  readonly gatewaySession: GatewaySession;
+  readonly machine: Machine;
+  readonly log: Logger;
+}
+
+export class SingleSignOn {
+  /** The provider's name for people. */
+  readonly name: string;
+  private readonly redirectUri: string;
+  private readonly sealer: Sealer;
+  private readonly alarm: Alarm;
+  private readonly throttle = new LoginThrottle();
+  private readonly warnings = new Throttle(WARN_MS);
+  private discovery: Promise<Provider> | undefined;
+  private checking = Promise.resolve();
+  private unanswered = 0;
+  private isClosed = false;
+
+  constructor(private readonly options: SingleSignOnOptions) {
+    const { oidc, url, sealingKey, machine } = options;
+    this.name = oidc.name ?? new URL(oidc.issuer).hostname;
+    this.redirectUri = redirectUriOf(url);
+    this.sealer = new Sealer(sealingKey, machine);
+    this.alarm = new Alarm(machine, () => {
+      this.checking = this.checkDue();
+    });
+    this.alarm.within(0);
+  }
+
+  routes(requests: Requests) {
+    const serve = (http: Bindings, step: (given: URLSearchParams, request: PendingRequest) => Promise<Response>, format: (why: Problem) => Response = problem) =>
+      requests.run(http, (request) => {
+        if (!this.throttle.mayTry('', http.address, this.options.machine.clock.monotonicMs())) throw tooMany('too many attempts to sign in');
+        request.setTimeout();
+        return step(new URLSearchParams(String(http.incoming.headers[SIGN_IN_HEADER])), request);
+      }, format);
+    return new Hono<{ Bindings: Bindings }>()
+      .post('/sign-in/start', ({ env }) => serve(env, (given) => this.start(given.get('key') ?? '')))
+      .get('/sign-in/callback', ({ env, req }) => serve(env, () => this.onCallback(new URL(req.url).searchParams), errorPage))
+      .post('/sign-in/finish', ({ env }) => serve(env, (given, request) => this.finish(given, request)));
+  }
+
+  /** Waits for the running checks, so that the tokens that they renew are stored. */
+  async close(): Promise<void> {
+    this.isClosed = true;
+    this.alarm.clear();
+    await settledWithin(GRACE_MS, this.checking, this.options.machine);
+  }
+
+  private async start(key: string): Promise<Response> {
+    if (!isKeyText(key)) throw new SchemaError("the device's key is malformed; sign in with the web app");
+    const provider = await this.discover();
+    const attempt: Attempt = { id: this.sealer.randomId(), key, expiresAt: this.options.machine.clock.wallMs() + ATTEMPT_MS };
+    const state = this.sealer.seal('attempt', attempt);
+    const binding = this.bindingOf(provider.needsTwoVisits ? state + FIRST_VISIT : state);
+    const url = await provider.authorizationUrl(this.redirectUri, binding, provider.needsTwoVisits);
+    return json({ url, state, origin: new URL(this.redirectUri).origin });
+  }
+
+  private async onCallback(answer: URLSearchParams): Promise<Response> {
+    const isFirst = answer.get('state')?.endsWith(FIRST_VISIT);
+    const state = answer.get('state')?.replace(FIRST_VISIT, '') ?? '';
+    this.attemptOf(state);
+    answer.set('state', state);
+    const location = isFirst && answer.has('code')
+        ? await (await this.discover()).authorizationUrl(this.redirectUri, this.bindingOf(state), false)
+        : `../#sign-in=${answer}`;
+    return respond('', 'text/plain', 303, { location });
+  }
+
+  private async finish(given: URLSearchParams, request: PendingRequest): Promise<Response> {
+    const { oidc, rules: { issuer }, gatewaySession } = this.options;
+    const field = (name: string) => given.get(name) ?? '';
+    const callback = new URL(`${this.redirectUri}?${field('answer')}`);
+    const state = callback.searchParams.get('state') ?? '';
+    const { id: attempt, key } = this.attemptOf(state);
+    if (!isSignature(Buffer.from(key, 'base64url'), signedAnswer(field('answer')), Buffer.from(field('signature'), 'base64url')))
+      throw new SchemaError(BAD_STATE);
+    await request.wait(this.requireUnused(key, attempt));
+    const { subject, claims, grant } = await (await this.discover()).signIn(callback, this.bindingOf(state)).catch((error) => {
+      throw new SchemaError(`the sign-in with ${this.name} failed: ${describeError(error)}`);
+    });
+    if (!isInRequiredGroups(oidc, claims))
+      throw new HttpError({ code: 'not-allowed', message: `you are in no group at ${this.name} that may use this chat; ask an admin` });
+    const id = createHash('sha256').update(`${issuer} ${subject}`).digest('hex');
+    const token = sealGrant(this.sealer, id, grant);
+    if (token === '') this.warn('it gave no refresh token, so a disabled person keeps access for days; allow offline_access there');
+    const browser = { key, device: clipped(field('device'), MAX_NAME_UNITS), consent: clipped(field('consent'), 32) };
+    request.markSubmitted();
+    orThrow(await request.wait(gatewaySession.get().post({ type: 'vouch', issuer, id, attempt, token, ...browser, ...personIn(oidc, claims) })));
+    return json({});
+  }
+
+  /** @throws HttpError if the servers would refuse this attempt, whoever signs in */
+  private async requireUnused(key: string, attempt: string): Promise<void> {
+    const { gatewaySession, rules } = this.options;
+    if (this.unanswered >= MAX_UNANSWERED) throw tooMany('too many people are signing in');
+    this.unanswered += 1;
+    const answer = await gatewaySession.get().sendQuery({ type: 'query', what: 'may-vouch', name: `${key} ${attempt} ${rules.issuer}` });
+    this.unanswered -= 1;
+    if (answer.type !== 'error') return;
+    if (answer.code === 'not-found') throw new HttpError({ code: 'not-allowed', message: answer.message });
+    throw new HttpError({ code: 'unavailable', message: 'the servers do not answer this gateway; an admin can run synod doctor' });
+  }
+
+  private attemptOf(state: string): Attempt {
+    const attempt = this.sealer.open<Attempt>('attempt', state);
+    if (!attempt || attempt.expiresAt < this.options.machine.clock.wallMs()) throw new SchemaError(BAD_STATE);
+    return attempt;
+  }
+
+  /** The state contains the device's key, so the provider's code and ID token are useless for any other key. */
+  private bindingOf(state: string): Binding {
+    const derive = (name: string) => this.sealer.derive(`${name} ${state}`).toString('base64url');
+    return { state, nonce: derive('nonce'), verifier: derive('verifier') };
+  }
+
+  /** Concurrent callers share one request. Nothing is cached, so neither a browser nor a token is sent to a provider that is down. */
+  private discover(): Promise<Provider> {
+    const { oidc, readSecret, machine } = this.options;
+    this.discovery ??= (async () => Provider.discover(oidc, readSecret(), machine.clock))()
+      .catch((error) => {
+        this.warn(describeError(error));
+        const message = `the identity provider, ${this.name}, cannot be reached. Try again later. Devices that are signed in keep working`;
+        throw new HttpError({ code: 'provider-down', message });
+      })
+      .finally(() => (this.discovery = undefined));
+    return this.discovery;
+  }
+
+  private async checkDue(): Promise<void> {
+    const { rules: { issuer, checkIntervalMs }, gatewaySession, machine: { clock } } = this.options;
+    const provider = await this.discover().catch(() => undefined);
+    if (this.isClosed) return;
+    const { sealer, warn } = this;
+    const hasMore = provider && (await checkBatch({ issuer, session: gatewaySession.get(), provider, sealer, clock, warn }));
+    if (!this.isClosed) this.alarm.within(hasMore ? 0 : Math.max(MIN_POLL_MS, checkIntervalMs / POLLS_PER_INTERVAL));
+  }
+
+  private readonly warn = (text: string): void => {
+    const { machine, log, rules } = this.options;
+    if (this.warnings.pass(machine.clock.monotonicMs()) !== undefined) log.warn(`single sign-on with ${rules.issuer}: ${text}`);
+  };
+}
+
+function errorPage({ code, message }: Problem): Response {
+  const head = '<meta name="viewport" content="width=device-width"><title>Not signed in</title><link rel="stylesheet" href="../style.css">';
+  const text = message.replace(/[<&]/g, ' ').replace(/^./, (letter) => letter.toUpperCase());
+  const body = `<main class="ending"><div><h1>Not signed in</h1><p role="alert">${text}.</p><a href="../">Open the chat</a></div></main>`;
+  return respond(`<!doctype html><html lang="en">${head}${body}</html>`, 'text/html; charset=utf-8', statusOf(code));
+}

@@ -1,0 +1,57 @@
+/** The parts of dialogs about single sign-on. */
+
+import type { RowOf } from '../../chat/queries';
+import { startSignIn, useProvider } from '../sign-in/provider';
+import { deviceKey } from '../storage';
+import { Button, Field, Form } from './controls';
+import { relative } from './format';
+import { Entry, Group } from './layout';
+import { useDialogContext, useRows } from './queries';
+
+function formatStatus({ status, until }: RowOf<'sign-on'>, now: number): string {
+  return status.replace(/^./, (letter) => letter.toUpperCase()) + (until > now ? `: access ends ${relative(until, now)}` : '');
+}
+
+/** Links the user's account, or renews the link. */
+export function OwnSignOn() {
+  const { requests, model } = useDialogContext().chat;
+  const provider = useProvider()?.name;
+  const [row] = useRows('sign-on', provider ? '' : undefined).rows ?? [];
+  if (!row) return null;
+  const link = async () => {
+    const consent = crypto.randomUUID().replaceAll('-', '');
+    const outcome = await requests.post({ type: 'invite', code: consent });
+    return outcome.type === 'error' && row.status === 'not linked' ? outcome : startSignIn(await deviceKey(), consent);
+  };
+  return (
+    <Group>
+      <Entry title={`Single sign-on with ${provider}`} detail={formatStatus(row, model.time)}>
+        {row.status !== 'linked' && <Button label={row.status === 'not linked' ? 'Link account' : 'Sign in again'} action={link} />}
+      </Entry>
+    </Group>
+  );
+}
+
+/** For admins: a person's link and e-mail address. */
+export function SignOnOf({ who }: { who: string }) {
+  const { requests, model } = useDialogContext().chat;
+  const [row] = useRows('sign-on', who).rows ?? [];
+  if (!row || (!row.issuer && !row.email && row.status === 'not linked')) return null;
+  return (
+    <Group title="Single sign-on" hint="Whoever signs in with this verified address gets the account, if it was never used.">
+      <Entry title={formatStatus(row, model.time)}>
+        {row.status !== 'not linked' && (
+          <Button
+            label="Unlink"
+            look="danger"
+            confirmText={`The identity provider will no longer sign ${who} in, or end their access.`}
+            action={() => requests.post({ type: 'unlink-identity', who })}
+          />
+        )}
+      </Entry>
+      <Form label="Save" of="E-mail address" done="Saved" action={(value) => requests.post({ type: 'set-email', who, email: value('email') })}>
+        <Field key={row.email} label="E-mail address" name="email" type="email" maxLength={254} defaultValue={row.email} />
+      </Form>
+    </Group>
+  );
+}
