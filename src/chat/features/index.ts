@@ -14,6 +14,7 @@ import { messages } from './messages';
 import { moderation } from './moderation';
 import { nicks } from './nicks';
 import { notifications } from './notifications';
+import { passkeys } from './passkeys';
 import { people } from './people';
 import { pins } from './pins';
 import { profiles } from './profiles';
@@ -56,4 +57,5 @@ export const FEATURES = [
   settings,
   profiles,
   identities,
+  passkeys,
 ] as const;
