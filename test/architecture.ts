@@ -142,6 +142,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   'gateway/sign-in': {
     lib: 'all',
     config: ['schema'],
+    'protocol/wire': ['sign-in'],
     chat: ['limits', 'text'],
     client: 'types',
     gateway: 'all',
@@ -184,7 +185,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   web: {
     lib: 'all',
-    'protocol/wire': ['greeting', 'proof'],
+    'protocol/wire': ['sign-in', 'greeting', 'proof'],
     client: SHARED_CLIENT,
     chat: ['names', 'ids', 'commands', 'notification-levels', 'limits', 'attachments', 'queries', 'replies'],
     config: ['preferences', 'client-limits'],

@@ -7,6 +7,7 @@
  */
 
 import { NEW_CLUSTER } from '../chat/cluster';
+import { IdentityProvider, signInRules } from '../chat/identity-state';
 import { Digest } from '../chat/digest';
 import { Locks } from '../chat/features/locks';
 import { isRestored, restoredFrom } from '../chat/log-id';
@@ -89,6 +90,8 @@ function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: 
   // Invalidate all sign-in codes, because they may have been used or revoked since the backup.
   for (const { key, code } of [...chat.people.values()]) if (code !== '') chat.endCode(chat.editPerson(key));
   for (const person of [...chat.people.values()]) revokeRecoveryCode(chat, person);
+  // The identity provider may have replaced any refresh token since the backup, and its refusal must not suspend anybody.
+  if (signInRules(chat).issuer !== '') chat.table(IdentityProvider).update({ suspectedAt: chat.monotonicTime + 1 });
   // Revoke all locks, as their holders may have changed since the backup. Leased locks stay taken until released or expired.
   for (const { name, claims } of chat.table(Locks).rows()) {
     const leased = claims.filter(({ fence, leaseMs }) => fence > 0 && leaseMs > 0);

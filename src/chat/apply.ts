@@ -1,6 +1,7 @@
 /** Applies the entries of a batch in order, and produces the resulting events and command outcomes. */
 
 import { unreachable } from '../lib/assert';
+import { applySignInRules } from './features/identities';
 import type { Fields } from '../lib/schema';
 import type { Application, Request } from './application';
 import { isExempt, sessionsInPool } from './budgets';
@@ -114,6 +115,8 @@ function applyEntry(application: Application, entry: Entry): void {
       return;
     case 'access':
       return applyAccess(application, entry.rules);
+    case 'sign-in-rules':
+      return applySignInRules(application, entry.rules);
     case 'rescue':
       return applyRescue(application, entry.rescue, entry.audited);
     case 'open':

@@ -20,7 +20,7 @@ import {
   typed,
   union,
 } from '../lib/schema';
-import { AccessRules } from './access';
+import { AccessRules, SignInRules } from './access';
 import { MAX_MEMBERS, MemberChange } from './cluster';
 import { seen } from './epochs';
 import { CheckedMessage } from './events';
@@ -299,6 +299,8 @@ export const Entry = union(
   /** Like `checked`, and with the mentions and threads of the group's texts (ADR 51). Servers of 0.2.0 cannot decode it. */
   typed('resolved', { ...CHECKED_GROUP, resolved: listOf(Resolution, MAX_GROUP_COMMANDS) }),
   LegacyMentions,
+  /** Sets the rules of single sign-on. The leader proposes those of its configuration. Servers of 0.2.0 cannot decode it. */
+  typed('sign-in-rules', { rules: SignInRules }),
 );
 export type Entry = Of<typeof Entry>;
 

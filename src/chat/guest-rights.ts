@@ -20,5 +20,5 @@ export const GUEST_QUERIES: ReadonlySet<string> = new Set([
   ...['rooms', 'archived', 'room-directory', 'options', 'settings', 'pins', 'similar'],
   ...['names', 'people', 'whois', 'directory', 'absent', 'profiles', 'find-profiles'],
   ...['conversations', 'markers', 'unread', 'notifications', 'threads', 'consumers'],
-  ...['levels', 'own-settings', 'devices', 'sign-in-methods', 'push'],
+  ...['levels', 'sign-on', 'own-settings', 'devices', 'sign-in-methods', 'push'],
 ]);

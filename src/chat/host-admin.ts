@@ -24,6 +24,8 @@ export const HOST_ADMIN_COMMANDS: ReadonlySet<string> = new Set([
   'recover',
   'remove-person',
   'erase-person',
+  'set-email',
+  'unlink-identity',
   'add-bot',
   'add-webhook',
   'remove-bot',

@@ -1,7 +1,7 @@
 /** The tables of single sign-on (ADR 56). features/identities.ts has the commands that change them. */
 import { count, flag, listOf, type Of, oneOf, record, SchemaError, textLike, textTo } from '../lib/schema';
 import { ISSUER, NO_SIGN_IN, SignInRules } from './access';
-import { PROVIDER_HEALTH, Standing } from './identity-policy';
+import { confirmedAt, PROVIDER_HEALTH, Standing } from './identity-policy';
 import { PersonKey } from './ids';
 import { BUDGETS_VERSION, MAX_SEALED_TOKEN_UNITS } from './limits';
 import type { Person, Role } from './people';
@@ -155,6 +155,19 @@ export class Identities extends UniqueTable<LinkedIdentity> {
 
   onPersonRemoved({ key }: Person): void {
     this.update(key, UNCHECKED);
+  }
+
+  /** A recovery lifts no suspension. It resumes the checks of somebody who was removed. */
+  onRecovered(person: PersonKey, now: number): void {
+    const row = this.of(person);
+    if (row?.origin === 'member') this.update(person, { origin: 'unconfirmed' });
+    if (row?.dueAt === 0 && !row.standing.isSuspended) this.update(person, { dueAt: now, standing: confirmedAt(now) });
+  }
+
+  /** A server's key must always make an admin. If the provider refuses them, they are not checked until their next sign-in. */
+  onRescued(person: PersonKey, now: number): void {
+    const { isSuspended, refusedAt, graceUntil } = this.of(person)?.standing ?? {};
+    if (isSuspended || refusedAt || graceUntil) this.update(person, { ...UNCHECKED, standing: confirmedAt(now) });
   }
 }
 

@@ -17,6 +17,9 @@ export const MAX_GROUP_COMMANDS = 4096;
 export const MAX_RESULT_BYTES = 3 * 1024 * 1024;
 /** The maximum length of an identity provider's refresh token after encryption. */
 export const MAX_SEALED_TOKEN_UNITS = 8192;
+/** How many people a gateway checks with the identity provider at once, and how long no other gateway may check them. */
+export const CHECK_BATCH = 16;
+export const CHECK_LEASE_MS = 2 * 60_000;
 /** How many of the best matches a search for people or rooms returns. */
 export const DIRECTORY_ROWS = 500;
 /** A `welcome` names at most this many conversations with unread messages, the newest ones. */

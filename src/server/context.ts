@@ -1,6 +1,6 @@
 /** What the components of the server core share: its options, its state, and the effects through which it does I/O. */
 
-import type { AccessRules } from '../chat/access';
+import type { AccessRules, SignInRules } from '../chat/access';
 import type { ChatLimits } from '../chat/limits';
 import type { ChatMachine } from '../chat/machine';
 import type { ServerLimits } from '../config/server-limits';
@@ -50,6 +50,7 @@ export interface ServerCoreOptions {
   readonly url?: string | undefined;
   /** The configured access rules. They take effect when the leader proposes them to the log. */
   readonly access: AccessRules;
+  readonly signIn?: SignInRules | undefined;
   /** The configured limits. Only the leader's `chat` limits take effect: it replicates them to all servers through the log. */
   readonly limits: { readonly paxos: PaxosLimits; readonly chat: ChatLimits; readonly server: ServerLimits };
 }

@@ -3,7 +3,8 @@
  * lost or regained. The leader also assigns a new log its log ID, proposes the configured limits, and ends expired sessions.
  */
 
-import { sameRules } from '../chat/access';
+import { sameRules, NO_SIGN_IN, sameSignInRules } from '../chat/access';
+import { signInRules } from '../chat/identity-state';
 import { differingLimits } from '../chat/limits';
 import { hasLogId } from '../chat/log-id';
 import { randomInt } from '../lib/prng';
@@ -22,6 +23,7 @@ const NO_LEADER = 'this server cannot reach the leader; your messages will be se
 
 export class Housekeeping {
   private touchDueMs: number;
+  private signInDueMs = 0;
   /** When the current leader was elected. */
   private leaderSinceMs = Number.NEGATIVE_INFINITY;
   /** The problem that the clients were told about; '' if there is none. */
@@ -48,6 +50,7 @@ export class Housekeeping {
     this.watchMajority(now);
     if (now >= this.touchDueMs) this.touch(now);
     this.unassignDisconnected(now);
+    this.proposeSignInRules(now);
     this.legacyMentions.tick(now);
     this.preload.tick();
   }
@@ -78,6 +81,16 @@ export class Housekeeping {
       log('info', 'applying the configured access rules');
       propose([encodeEntry({ type: 'access', rules: options.access })]);
     }
+  }
+
+  /** Does not wait for the next election or `touch`, because a new cluster can take these rules only once it has a version. */
+  private proposeSignInRules(now: number): void {
+    const { options, chat, propose, log, view } = this.context;
+    const rules = options.signIn ?? NO_SIGN_IN;
+    if (chat.isLegacy || sameSignInRules(signInRules(chat), rules) || now < this.signInDueMs || view().role !== 'leader') return;
+    this.signInDueMs = now + options.limits.server.touchMs;
+    log('info', 'applying the configured rules of single sign-on');
+    propose([encodeEntry({ type: 'sign-in-rules', rules })]);
   }
 
   /** Tells a newly assigned client about an ongoing outage, because it cannot open a session without a majority. */

@@ -1,6 +1,7 @@
 /** The web app's entry point. It uses the same session and model as the terminal client, and renders with Preact. */
 
 import { render } from 'preact';
+import { lazy } from './view/lazy';
 import { deferred } from '../lib/deferred';
 import { linkParts } from '../lib/format';
 import { withLegacyLimits } from '../lib/legacy-names';
@@ -14,6 +15,8 @@ import { Ending, Joining, Waiting } from './view/welcome';
 
 /** The pause between renders, as a multiple of the last render's duration. It keeps typing responsive in a message flood. */
 const PAUSE_FACTOR = 2;
+
+const ProviderAnswer = lazy(async () => (await import('./sign-in/signed-out')).ProviderAnswer);
 
 async function start(getKey = deviceKey): Promise<void> {
   const greeted = deferred<Greeting>();
@@ -58,6 +61,7 @@ addEventListener('hashchange', () => location.hash.startsWith('#join=') && locat
 // Start in a microtask. Chromium may capture a stack trace when a WebSocket is created. If that trace includes top-level code,
 // Chromium parses the whole script twice more, which slows the page load.
 queueMicrotask(() => {
+  if (location.hash.startsWith('#sign-in=')) return render(<ProviderAnswer onSignedIn={start} />, document.body);
   if (!location.hash.startsWith('#join=')) return start();
   const nick = linkParts(location.hash.slice(1)).get('nick') ?? '';
   const onJoin = () => {

@@ -1,6 +1,7 @@
 /** Converts a backup to export records. Only the chat state and one segment are in memory at a time. */
 
 import { type Attachment, isOfFile } from '../../chat/attachments';
+import { EmailAddresses, Identities } from '../../chat/identity-state';
 import { OwnBudgets } from '../../chat/budgets';
 import { decodeDetails } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
@@ -98,6 +99,7 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
       key,
       ...(role !== 'member' && role !== 'anonymous' && { role }),
       ...(state === 'removed' && { removed: true }),
+      ...signOnOf(chat, key),
       ...(muted !== '' && { muted }),
       // A recovery code is left out, because it may be used after the export, and must not work again after an import.
       devices: devices
@@ -113,6 +115,14 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
       ...(chat.table(OwnBudgets).has(key) && { ownBudget: true }),
     };
   }
+}
+
+/** The refresh token is a secret, and is left out. */
+function signOnOf(chat: ChatMachine, key: PersonKey) {
+  const [email, linked] = [chat.table(EmailAddresses).of(key)?.id, chat.table(Identities).of(key)];
+  if (!linked) return { email };
+  const { issuer, id, origin, inAdminGroup, standing } = linked;
+  return { email, identity: { issuer, id, origin, inAdminGroup, suspended: standing.isSuspended } };
 }
 
 function* roomsOf(chat: ChatMachine): Iterable<WrittenRecord> {

@@ -6,6 +6,8 @@
  */
 
 import type { AccessRules } from '../../chat/access';
+import { EmailAddresses, Identities, UNCHECKED } from '../../chat/identity-state';
+import { confirmedAt } from '../../chat/identity-policy';
 import { roomOfKey } from '../../chat/application';
 import { OwnBudgets } from '../../chat/budgets';
 import type { EventRun } from '../../chat/events';
@@ -208,7 +210,22 @@ export class NewChat {
     if (revoked.length > 0 || isBot(person)) state.setRights(person, role, 'active');
     if (record.ownBudget) state.table(OwnBudgets).set(key, true);
     if (record.removed) this.remove(person);
+    this.addSignOn(person, record);
     this.people.set(entry, key);
+  }
+
+  /** An export has no refresh tokens, so the first check asks each linked person to sign in again. */
+  private addSignOn(person: EditablePerson, { email, identity, removed }: Partial<RecordOf<'person'>>): void {
+    if (isBot(person)) return;
+    const { state } = this;
+    const [addresses, identities, now] = [state.table(EmailAddresses), state.table(Identities), state.monotonicTime];
+    const other = addresses.holderOf(email ?? '') ?? identities.holderOf(identity?.id ?? '');
+    if (other) throw badInput(`the person ${shown(person.nick)}`, `has the same email or identity as ${shown(other.nick)}; remove one`);
+    if (email) addresses.set({ person: person.key, id: email });
+    if (!identity) return;
+    const { suspended: isSuspended, ...linked } = identity;
+    const [dueAt, standing] = [isSuspended || removed ? 0 : now, { ...confirmedAt(now), isSuspended }];
+    identities.set({ person: person.key, ...linked, ...UNCHECKED, attempts: [], dueAt, standing });
   }
 
   private remove(person: EditablePerson): void {

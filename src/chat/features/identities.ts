@@ -237,7 +237,7 @@ function tell(application: Application, person: PersonKey, text: string): void {
 // ---- For admins ---------------------------------------------------------------------------------------------------
 
 /** Sets the address by which a sign-in claims an unused account; '' deletes it. The audit room omits it, so that it can be erased. */
-const setEmail = adminCommand('set-email', { who: text, email: EmailAddress }, ({ state }, { who, email }): AdminResult => {
+const setEmail = adminCommand('set-email', { who: text, email: text }, ({ state }, { who, email }): AdminResult => {
   const [person, addresses, id] = [findPerson(state, who), state.table(EmailAddresses), email.toLowerCase()];
   if (!person || isBot(person) || person.role === 'anonymous') return noSuchPerson(who);
   if (email !== '' && !EMAIL_ADDRESS.test(email)) return { code: 'bad-text', message: 'that is not an e-mail address; write it like maria@example.org' };

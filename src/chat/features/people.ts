@@ -1,6 +1,8 @@
 /** Admin commands and queries for accounts: set a role, recover an account, remove or erase a person, and list people (ADR 36). */
 
 import { firstOf } from '../../lib/first-of';
+import { Identities } from '../identity-state';
+import { hasAccess } from '../visibility';
 import { counted } from '../../lib/format';
 import { auditTerm } from '../../lib/legacy-names';
 import {
@@ -78,7 +80,13 @@ const setRole = adminCommand(
     if (!found) return noSuchPerson(who);
     const refusal =
       refuseNonMember(found) ?? (role === 'admin' ? refusePromotion(state, found) : refuseLastAdmin(state, found));
-    if (refusal) return refusal;
+    return refusal ?? changeRole(application, request.author, found, role);
+  },
+);
+
+/** @returns the text for the audit room */
+export function changeRole(application: Application, author: Author, found: Person, role: 'admin' | 'member'): string {
+ const { state } = application;
     // Cancel a demoted admin's outstanding links: one of them may give access to somebody else's account.
     if (role === 'member' && found.role === 'admin') {
       cancelLinksOf(application, found.key);
@@ -87,12 +95,11 @@ const setRole = adminCommand(
     const bots = ownedBy(state, found.key);
     const announceMuted = watchForMuting(application, bots);
     state.setRights(state.editPerson(found.key), role);
-    announceMuted(request.author, `its owner, ${found.nick}, is no longer an admin`);
+    announceMuted(author, `its owner, ${found.nick}, is no longer an admin`);
     if (role === 'admin') state.editPerson(found.key).muted = '';
     else removeStrayBots(application, roomsOfAll(bots));
     return `made ${found.nick} ${role === 'admin' ? `an ${auditTerm(state, 'admin')}` : 'a member'}`;
-  },
-);
+}
 
 /** Gives each invitee of a demoted or removed admin their own quota, because the invitees of a non-admin share a single one. */
 function disownInvitees(state: ChatState, admin: Person): void {
@@ -328,6 +335,7 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
     });
   const person = state.editPerson(key);
   const done = recoverPerson(application, person, rescue.code, author);
+  state.table(Identities).onRescued(key, monotonicTime);
   state.setRights(person, 'admin');
   person.muted = '';
   application.audit(author, `${done} as an ${auditTerm(state, 'admin')}`);
@@ -349,6 +357,7 @@ function recoverPerson(
   lockOut(application, person, { code: 'device-removed', message });
   // A thief may have used up the account's lifetime limit of devices. Drop old revoked keys so that the owner can add one.
   state.trimRevoked(person, MAX_DEVICES_EVER / 2);
+  state.table(Identities).onRecovered(key, monotonicTime);
   state.setCode(person, code, monotonicTime + LINK_MS, by?.key ?? '');
   if (person.until > 0) person.until = person.codeUntil;
   if (before === 'invited') {
@@ -398,9 +407,9 @@ function refuseNonMember({ nick, role }: Person): Refusal | undefined {
     : undefined;
 }
 
-function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusal | undefined {
-  // Count only other admins who have a device. The rest may need a login link from this admin, which this change would cancel.
-  const canTakeOver = (other: string) => other !== key && state.people.get(other)?.devices.length !== 0;
+export function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusal | undefined {
+  // Count only other admins who have access and a device. The rest may need a login link from this admin, which this change would cancel.
+  const canTakeOver = (other: string) => other !== key && hasAccess(state, other) && state.people.get(other)?.devices.length !== 0;
   if (!state.isAdmin(key) || [...state.admins].some(canTakeOver)) return undefined;
   return { code: 'last-admin', message: `${nick} is the last admin; give somebody else that role first` };
 }

@@ -44,6 +44,7 @@ export interface Target {
   readonly baseLink: string;
   /** The cluster's configuration. Set only if this host has a server key, and neither --key nor --insecure is given. */
   readonly hostConfig?: ClusterConfig | undefined;
+  readonly signIn?: ClusterConfig['signIn'];
   /** The bot's identity, if SYNOD_TOKEN is set. */
   readonly byToken?: ReturnType<typeof identityOfToken>;
 }
@@ -123,7 +124,7 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
   const clientKey = flags.insecure ? undefined : readClientKey(key ?? keyFileOf(config, CLIENT));
   const baseLink = baseLinkOf(flags.url ?? config.url ?? DEFAULT_URL, named ?? linkedEndpointsOf(written), clientKey);
   const hostConfig = !flags.insecure && flags.key === undefined && hasServerKey(written) ? written : undefined;
-  return { endpoints, cluster: config.cluster, limits: config.limits, security, baseLink, hostConfig };
+  return { endpoints, cluster: config.cluster, limits: config.limits, security, baseLink, hostConfig, signIn: config.signIn };
 }
 
 /** Builds the target from a client key file alone. @param from the key's origin, for error messages */

@@ -64,6 +64,27 @@ export function role(nick: string, wanted: 'admin' | 'member', flags: SessionFla
   });
 }
 
+export function email(nick: string, address: string, flags: SessionFlags): Promise<void> {
+  return asAdmin(flags, 'command', async ({ session, done }) => {
+    await done(session.post({ type: 'set-email', who: nick, email: address }));
+    printResult(flags, { nick, email: address }, `${nick} has ${address ? `the address ${address}` : 'no address'} now`);
+  });
+}
+
+export function unlink(nick: string, flags: SessionFlags): Promise<void> {
+  return asAdmin(flags, 'command', async ({ session, done }) => {
+    await done(session.post({ type: 'unlink-identity', who: nick }));
+    printResult(flags, { nick, status: 'not linked' }, `${nick} no longer uses single sign-on`);
+  });
+}
+
+export function signOn(nick: string, flags: SessionFlags): Promise<void> {
+  return asAdmin(flags, 'reading', async (user) => {
+    const answer = await sendQuery(user, 'sign-on', nick);
+    for (const line of flags.json ? answer.rows.map((row) => JSON.stringify(row)) : answerLines(answer)) print(line);
+  });
+}
+
 export function remove(nick: string, why: readonly string[], flags: RemovalFlags): Promise<void> {
   if (flags.withInvitees) return removeWithInvitees(nick, why.join(' '), flags);
   return asAdmin(flags, 'command', async (user) => {
@@ -142,7 +163,7 @@ async function recoverByServerKey(nick: string, flags: SessionFlags): Promise<vo
   tell(`any webhooks and bots of ${nick} have stopped; synod webhook take-over and synod bot renew restore them`);
 }
 
-async function sendQuery<What extends 'accounts' | 'account' | 'owned-bots'>(
+async function sendQuery<What extends 'accounts' | 'account' | 'owned-bots' | 'sign-on'>(
   { session, done }: UserSession,
   what: What,
   name: string,

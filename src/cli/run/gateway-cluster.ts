@@ -7,7 +7,7 @@ import {
   gatewaySecretFile,
   gatewaySigner,
   makeGatewaySecret,
-  readGatewaySecret,
+  readClientSecret, signInKeyOf, readGatewaySecret,
   vapidKeysOf,
 } from '../../config/keys/gateway-secret';
 import { DEFAULT_URL } from '../../config/keys/invitation-link';
@@ -29,7 +29,7 @@ import type { GatewayFlags } from './gateway';
 
 /** Connects to the cluster, and creates the handler for each protocol. @throws ConfigError, ExitError */
 export async function connectGateway(target: Target, flags: GatewayFlags, log: Logger) {
-  const { endpoints, cluster, limits, security } = target;
+  const { endpoints, cluster, limits, security, signIn } = target;
   const onName = namesTo(log);
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
   const balancers = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
@@ -55,7 +55,8 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const web = webService(connection, limits.clientIntake.frameBytes);
   // The HTTP stack is loaded only if it is needed, to save memory.
   const loaded = flags.webPort === undefined ? undefined : await import('../../gateway/http/service');
-  const http = loaded && new loaded.HttpService(connection, { url, sessionOf: irc.sessionOf }, log);
+  const singleSignOn = loaded && signIn && new (await import('../../gateway/sign-in/service')).SingleSignOn({ ...signIn, readSecret: () => readClientSecret(signIn.oidc), sealingKey: signInKeyOf(secret), url, gatewaySession, machine: thisMachine, log });
+  const http = loaded && new loaded.HttpService(connection, { url, singleSignOn, sessionOf: irc.sessionOf }, log);
   return {
     /** The address of the web app. */
     url: url.replace(/#.*/, '') || DEFAULT_URL,
@@ -63,7 +64,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     /** Handles HTTP requests on the web port; undefined without --web-port. */
     onRequest: http?.handle,
     hasBalancer: () => connection.sharedConnection.isUp,
-    close: () => Promise.all([http?.close(), pushes.close()]).then(() => gatewaySession.close()),
+    close: () => Promise.all([http?.close(), pushes.close(), singleSignOn?.close()]).then(() => gatewaySession.close()),
   };
 }
 

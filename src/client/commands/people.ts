@@ -24,6 +24,9 @@ export const PEOPLE_FOR_ADMINS = [
     'also remove everybody whom they invited, and all their bots; asks first',
   ],
   ['/people erase NICK', 'remove somebody, and erase all that they wrote from all servers; asks first'],
+  ['/people email NICK ADDRESS|off', 'set the address by which single sign-on claims an unused account'],
+  ['/people sign-on [NICK]', 'list who is suspended, must sign in again or lacks single sign-on'],
+  ['/people unlink NICK', 'detach an account from single sign-on'],
   ['/webhook take-over NAME', 'become the owner of a webhook, with the same URL; /bot does so for a bot'],
   [
     '/bot budget NAME own|owner',
@@ -76,6 +79,12 @@ function people(typed: string): Action {
       return nick === ''
         ? needs('people remove-with-invitees', 'NICK')
         : post({ type: 'remove-with-invitees', who: nick, text: rest, confirmed: true });
+    case 'email':
+      return rest === '' ? needs('people email', 'NICK, and an address or off') : post({ type: 'set-email', who: nick, email: rest === 'off' ? '' : rest });
+    case 'sign-on':
+      return queryRows('sign-on', nick || '*');
+    case 'unlink':
+      return withNick(post({ type: 'unlink-identity', who: nick }));
     case 'erase':
       return withNick(post({ type: 'erase-person', who: nick, confirmed: true }));
     case 'role':

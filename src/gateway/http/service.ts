@@ -13,6 +13,11 @@ import { webAppFiles } from './web-files';
 /** How long a shutdown waits for the servers to confirm that the sessions have ended. */
 const CLOSE_SESSIONS_MS = 1000;
 
+/** The routes of single sign-on (gateway/sign-in) if it is not configured. */
+const NO_PROVIDER = {
+  routes: (_: Requests): Hono<{ Bindings: Bindings }> => new Hono<{ Bindings: Bindings }>().get('/sign-in/provider', (context) => context.json({ name: '' })),
+};
+
 export class HttpService {
   readonly requests: Requests;
   readonly callers: Callers;
@@ -20,7 +25,7 @@ export class HttpService {
 
   constructor(
     private readonly connection: ClusterConnection,
-    options: FileOptions,
+    options: { readonly singleSignOn?: typeof NO_PROVIDER | undefined } & FileOptions,
     log: Logger,
   ) {
     this.requests = new Requests(connection.machine.timers, log);
@@ -28,6 +33,7 @@ export class HttpService {
     this.app = new Hono<{ Bindings: Bindings }>()
       .route('/', apiRoutes(this.requests, this.callers, options.url))
       .route('/', fileRoutes(connection, this.requests, options))
+      .route('/', (options.singleSignOn ?? NO_PROVIDER).routes(this.requests))
       .route('/', webAppFiles)
       .notFound((context) => context.text('There is no such page.\n', 404))
       .onError((error, context) => {

@@ -57,7 +57,7 @@ export interface SingleSignOnOptions extends NonNullable<ClusterConfig['signIn']
 
 export class SingleSignOn {
   /** The provider's name for people. */
-  readonly name: string;
+  private readonly name: string;
   private readonly redirectUri: string;
   private readonly sealer: Sealer;
   private readonly alarm: Alarm;
@@ -87,6 +87,7 @@ export class SingleSignOn {
         return step(new URLSearchParams(String(http.incoming.headers[SIGN_IN_HEADER])), request);
       }, format);
     return new Hono<{ Bindings: Bindings }>()
+      .get('/sign-in/provider', () => json({ name: this.name, isRequired: this.options.rules.isRequired }))
       .post('/sign-in/start', ({ env }) => serve(env, (given) => this.start(given.get('key') ?? '')))
       .get('/sign-in/callback', ({ env, req }) => serve(env, () => this.onCallback(new URL(req.url).searchParams), errorPage))
       .post('/sign-in/finish', ({ env }) => serve(env, (given, request) => this.finish(given, request)));

@@ -1,6 +1,7 @@
 /** The dialog that lists the user's credentials: browsers, terminals, passkeys, the recovery code, IRC passwords and API tokens. */
 
 import { useEffect } from 'preact/hooks';
+import { OwnSignOn } from './sign-on';
 import { isPasskey, isRecoveryCode } from '../../chat/ids';
 import { forgetUser } from '../sign-in/attempt';
 import { createPasskey, hasPasskeys } from '../sign-in/passkey';
@@ -17,6 +18,7 @@ export function Devices() {
   useEffect(() => () => void chat.checkSignInMethods(), []);
   return (
     <>
+      <OwnSignOn />
       <Group>
         <Entry title="Sign in on another device" detail="With a QR code or a link">
           <Button label="Add a device" look="primary" action={() => requests.invite({ type: 'invite' })} />

@@ -1,6 +1,7 @@
 /** A person's profile card, with the actions that the user may take on them, in the current room and in the whole chat. */
 
 import { fold } from '../../chat/names';
+import { SignOnOf } from './sign-on';
 import type { RowOf } from '../../chat/queries';
 import { isIgnored } from '../../client/text/relevance';
 import { Avatar } from '../view/avatar';
@@ -149,6 +150,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           </Entry>
         )}
       </Group>
+      {isPerson && <SignOnOf who={who} />}
       <Group title="In the whole chat">
         {isPerson && !isRemoved && (
           <Switch

@@ -24,7 +24,7 @@ export async function keyForSignIn(): Promise<DeviceKey> {
     const refusal = localStorage.length > 0 ? await openOnce(signer, {}) : undefined;
     if (!refusal || !isAccessRevoked(refusal)) return signer;
     forgetUser();
-    return deviceKey(refusal.code === 'removed' || refusal.code === 'device-removed');
+    return deviceKey(['removed', 'suspended', 'device-removed'].includes(refusal.code));
   });
 }
 

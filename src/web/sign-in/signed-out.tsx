@@ -1,10 +1,11 @@
 /** The page for a browser without a session. It offers every way to sign in, and says whom to ask if none works. */
 
-import { useState } from 'preact/hooks';
+import { useEffect, useState } from 'preact/hooks';
+import { finishSignIn, startSignIn, useProvider } from './provider';
 import type { ErrorEvent } from '../../client/session/events';
 import { sentence } from '../notice-text';
 import { Card } from '../view/welcome';
-import { signIn } from './attempt';
+import { keyForSignIn, signIn } from './attempt';
 import { hasPasskeys, signInWithPasskey } from './passkey';
 
 const SIGNED_OUT = 'You are not signed in.';
@@ -25,7 +26,8 @@ export function formatRefusal({ code, message }: Pick<ErrorEvent, 'code' | 'mess
 export function SignedOut({ reason, unsent }: { reason: ErrorEvent; unsent: string }) {
   const [refusal, setRefusal] = useState<ErrorEvent>();
   const [isBusy, setBusy] = useState(false);
-  const attempt = async (run: () => Promise<ErrorEvent>) => {
+  const provider = useProvider();
+  const attempt = async (run: () => Promise<ErrorEvent | undefined>) => {
     if (isBusy) return;
     setBusy(true);
     setRefusal(await run().catch((error) => error));
@@ -38,6 +40,7 @@ export function SignedOut({ reason, unsent }: { reason: ErrorEvent; unsent: stri
     if (link) location.assign(`#join=${link}`);
     else void attempt(() => signIn({ code: code.slice(0, 64) }));
   };
+  if (!provider) return null;
   const text = formatRefusal(refusal ?? reason);
   return (
     <Card title="Synod">
@@ -50,9 +53,14 @@ export function SignedOut({ reason, unsent }: { reason: ErrorEvent; unsent: stri
           <textarea readOnly value={unsent} />
         </label>
       )}
+      {provider.name && (
+        <button type="button" class="primary" aria-disabled={isBusy} onClick={() => attempt(async () => startSignIn(await keyForSignIn()))}>
+          Sign in with {provider.name}
+        </button>
+      )}
       {hasPasskeys() && (
-        <button type="button" class="primary" aria-disabled={isBusy} onClick={() => attempt(signInWithPasskey)}>
-          Sign in with a passkey
+        <button type="button" class={provider.name ? undefined : 'primary'} aria-disabled={isBusy} onClick={() => attempt(signInWithPasskey)}>
+{provider.isRequired ? 'Guests: use a passkey' : 'Sign in with a passkey'}
         </button>
       )}
       <form onSubmit={onSubmit}>
@@ -75,11 +83,18 @@ export function SignedOut({ reason, unsent }: { reason: ErrorEvent; unsent: stri
         <b>Locked out?</b> Ask an admin of this chat to recover your account. You keep your rooms and messages.
       </small>
       <small>
-        <b>New here?</b> You need an invitation. Ask a member of this chat for a link.
+        <b>New here?</b> {provider.name ? 'Your first sign-in creates your account.' : 'You need an invitation. Ask a member of this chat for a link.'}
       </small>
       {(formatRefusal(reason) !== SIGNED_OUT || refusal?.code === 'other-person') && (
         <a href=".">Open the chat again</a>
       )}
     </Card>
   );
+}
+
+/** The screen to which the identity provider sends the browser back. */
+export function ProviderAnswer({ onSignedIn }: { onSignedIn: () => void }) {
+  const [refusal, setRefusal] = useState<ErrorEvent>();
+  useEffect(() => void finishSignIn().then((failed) => (failed ? setRefusal(failed) : onSignedIn()), setRefusal), []);
+  return refusal ? <SignedOut reason={refusal} unsent="" /> : <Card title="Signing in…">{null}</Card>;
 }

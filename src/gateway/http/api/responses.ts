@@ -36,6 +36,7 @@ const CODES: Readonly<Record<number, readonly string[]>> = {
   415: ['unsupported-type'],
   429: ['too-many-requests', 'too-many-queries', 'too-many-sessions', 'too-many-keys'],
   500: ['gateway-fault', 'damaged'],
+  502: ['provider-down'],
   503: ['unavailable', 'unconfirmed', 'ended', 'not-posted'],
   507: ['over-quota', 'disk-full'],
 };

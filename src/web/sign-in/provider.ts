@@ -1,0 +1,67 @@
+/** The browser's half of single sign-on. gateway/sign-in/service.ts has the other. */
+
+import { useEffect, useState } from 'preact/hooks';
+import { type ErrorEvent, SESSION_ENDED } from '../../client/session/events';
+import type { DeviceKey } from '../../client/session/identity';
+import { keyText } from '../../lib/signer';
+import { SIGN_IN_HEADER, signedAnswer } from '../../protocol/wire/sign-in';
+import { deviceName } from '../socket';
+import { deviceKey, load, save } from '../storage';
+
+const PENDING = 'pending sign-in';
+
+interface Pending {
+  readonly state: string;
+  readonly consent: string;
+  /** The place in the web app to return to. */
+  readonly hash: string;
+}
+
+/** The configured provider, whose name is '' if there is none; undefined while it is loading. */
+export function useProvider() {
+  const [provider, setProvider] = useState<{ readonly name: string; readonly isRequired?: boolean }>();
+  useEffect(() => {
+    fetch('sign-in/provider').then((response) => response.json()).then(setProvider, () => setProvider({ name: '' }));
+  }, []);
+  return provider;
+}
+
+/** Leaves for the provider. @param consent links the account (`vouch` in chat/features/identities.ts) @returns why it failed */
+export async function startSignIn(signer: DeviceKey, consent = ''): Promise<ErrorEvent | undefined> {
+  const started = await post<{ url: string; state: string; origin: string }>('start', { key: keyText(signer.key) });
+  if ('message' in started) return started;
+  // The provider returns to the chat's public address, and a browser has another key for each address.
+  if (started.origin !== location.origin) return failure(`you can use single sign-on only at ${started.origin}`);
+  const hash = location.hash.startsWith('#join=') ? '' : location.hash;
+  save(PENDING, { state: started.state, consent, hash } satisfies Pending);
+  location.assign(started.url);
+}
+
+/** Completes the sign-in whose answer is in the address. @returns why it failed */
+export async function finishSignIn(): Promise<ErrorEvent | undefined> {
+  const [answer, pending] = [location.hash.replace('#sign-in=', ''), load<Pending>(PENDING)];
+  history.replaceState(null, '', location.pathname + (pending?.hash ?? ''));
+  // Anybody who knows this browser's public key can start a sign-in for it, and send the answer here as a link.
+  if (!pending || pending.state !== new URLSearchParams(answer).get('state'))
+    return failure('this sign-in was already used, or was not started in this browser');
+  save(PENDING, undefined);
+  const signature = keyText(await (await deviceKey()).sign(signedAnswer(answer)));
+  const finished = await post('finish', { answer, signature, consent: pending.consent, device: deviceName() });
+  if ('message' in finished) return finished;
+  void navigator.storage?.persist?.();
+}
+
+async function post<Answer extends object>(step: string, fields: Record<string, string>): Promise<Answer | ErrorEvent> {
+  try {
+    const headers = { [SIGN_IN_HEADER]: String(new URLSearchParams(fields)) };
+    const response = await fetch(`sign-in/${step}`, { method: 'POST', headers });
+    const answer = await response.json();
+    return response.ok ? answer : failure(answer.detail);
+  } catch {
+    return failure('the chat cannot be reached; check your connection, and try again');
+  }
+}
+
+function failure(message: string): ErrorEvent {
+  return { ...SESSION_ENDED, code: 'not-allowed', message };
+}
