@@ -196,6 +196,8 @@ export interface QueryDescription<What extends string, Row extends Fields> {
   readonly abridged?: keyof Row & string;
   /** What the user can do instead, for the message of a `too-many-rows` error. */
   readonly advice?: string;
+  /** Set if only gateways may send the query. It is then no part of the HTTP API. */
+  readonly isForGateways?: true;
   /** @returns the result rows, or an error message */
   answer(context: QueryContext): readonly ValuesOf<Row>[] | string;
   /** How many items the query scans, if that grows with the cluster. They count against the sender's rate limit. */

@@ -65,9 +65,9 @@ export function judge(
   const isProviderSuspect = standing.confirmedAt < suspectedAt;
   if (isProviderSuspect || (refusedAt === 0 && hasOtherCause(standing, result, now))) {
     if (graceUntil === 0) return { ...standing, refusedAt: 0, graceUntil: now + GRACE_DAYS * DAY_MS };
-    // The grace period lasts until there is evidence that signing in is possible.
-    const evidenceAt = isProviderSuspect || result === 'expired' ? workedAt : now;
-    return { ...standing, isSuspended: evidenceAt >= graceUntil };
+    // The grace period lasts until there is evidence that signing in was possible lately.
+    const works = workedAt > now - GRACE_DAYS * DAY_MS || (!isProviderSuspect && result !== 'expired');
+    return { ...standing, isSuspended: works && now >= graceUntil };
   }
   if (refusedAt === 0) return { ...standing, refusedAt: now, graceUntil: 0 };
   const all = everybody().filter((one) => one.graceUntil === 0);

@@ -24,7 +24,7 @@ import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } 
 import { refuseNewPerson } from './preconditions';
 import type { Refusal } from './refusals';
 import { newSession, SESSION_GONE, type Session } from './sessions';
-import { addSignedInDevice, redeemCredential } from './sign-in';
+import { addSignedInDevice, enterAutoJoinRooms, redeemCredential } from './sign-in';
 import type { ChatState } from './state';
 import { refuseAccess } from './visibility';
 
@@ -215,9 +215,7 @@ function addDevice(application: Application, person: EditablePerson, { key, code
     const author = withoutCommand(person.nick, person.number);
     application.audit(author, `has joined, invited by ${state.nickOf(person.inviter)}`);
   }
-  for (const room of state.autoJoinRooms.filter((one) => !person.rooms.has(one))) {
-    if (person.rooms.size < state.limits.roomsPerPerson) application.enter(person, state.editRoom(room));
-  }
+  enterAutoJoinRooms(application, person);
 }
 
 /** Drops the records of rooms that the person has left, once none of their clients needs to catch up on events there. */

@@ -12,7 +12,7 @@ import {
   typed,
   type ValuesOf,
 } from '../lib/schema';
-import { type DateOf, type MessageList, numbered, type QueryContext, type QueryDescription } from './feature';
+import { type DateOf, isFromGateway, type MessageList, numbered, type QueryContext, type QueryDescription } from './feature';
 import { FEATURES } from './features';
 import { GUEST_QUERIES, NOT_FOR_GUESTS } from './guest-rights';
 import { MAX_RESULT_BYTES } from './limits';
@@ -71,8 +71,8 @@ export function answerQuery(
 ): { readonly answer: QueryResult | QueryRefusal; readonly scanned: number } {
   if (context.state.isGuest(context.person) && !GUEST_QUERIES.has(what))
     return { answer: { code: 'not-found', message: NOT_FOR_GUESTS.message }, scanned: 0 };
-  const { answer, scans, abridged, advice } = QUERIES.get(what) as QueryDescription<QueryKind, Fields>;
-  const all = answer(context);
+  const { answer, scans, abridged, advice, isForGateways } = QUERIES.get(what) as QueryDescription<QueryKind, Fields>;
+  const all = isForGateways && !isFromGateway(context) ? 'only a gateway may ask that' : answer(context);
   const scanned = scans?.(context) ?? 0;
   if (typeof all === 'string') return { answer: { code: 'not-found', message: all }, scanned };
   if (fitsInResponse(all)) return { answer: { what, rows: all } as QueryResult, scanned };

@@ -45,6 +45,15 @@ function deviceToEvict(state: ChatState, person: Person, name: string): Device |
   return isFull || namesakes.length >= MAX_NAMESAKES ? (namesakes[0] ?? idle[0] ?? byAge[0]) : undefined;
 }
 
+/** Puts a newcomer into the rooms that members start in. */
+export function enterAutoJoinRooms(application: Application, person: EditablePerson): void {
+  const { state } = application;
+  if (person.role === 'guest') return;
+  for (const room of state.autoJoinRooms.filter((one) => !person.rooms.has(one))) {
+    if (person.rooms.size < state.limits.roomsPerPerson) application.enter(person, state.editRoom(room));
+  }
+}
+
 /** Ends the sessions of a revoked device with this message. */
 export function endSessionsOf(application: Application, person: Person, device: Device, message: string): void {
   const { state } = application;

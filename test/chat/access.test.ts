@@ -12,6 +12,7 @@
  */
 
 import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
+import { checking, issuer, vouching } from './vouching';
 import { idOfSecret } from '../../src/chat/attachments';
 import { type Command, GroupCommand, type Open } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
@@ -97,6 +98,8 @@ const COMMANDS = `
   recover            yes      .      .        .        .     .    .     .      .        .      .       .
   remove-person      yes      .      .        .        .     .    .     .      .        .      .       .
   erase-person       yes      .      .        .        .     .    .     .      .        .      .       .
+  set-email          yes      .      .        .        .     .    .     .      .        .      .       .
+  unlink-identity    yes      .      .        .        .     .    .     .      .        .      .       .
   remove-with-invitees yes  .      .        .        .     .    .     .      .        .      .       .
   take-over-bot      yes      .      .        .        .     .    .     .      .        .      .       .
   set-bot-budget     yes      .      .        .        .     .    .     .      .        .      .       .
@@ -105,6 +108,9 @@ const COMMANDS = `
   send-pushes         .       .      .        .        .     .    .     .      .        .      .       .
   add-notification    .       .      .        .        .     .    .     .      .        .      .       .
   pushed              .       .      .        .        .     .    .     .      .        .      .       .
+  vouch               .       .      .        .        .     .    .     .      .        .      .       .
+  claim-checks        .       .      .        .        .     .    .     .      .        .      .       .
+  report-check        .       .      .        .        .     .    .     .      .        .      .       .
   mute               yes      .      .        .        .     .    .     .      .        .      .       .
 `;
 
@@ -154,6 +160,7 @@ const QUERIES = `
   directory:removed  yes      .      .        .        .     .    .     .      .        .      .       .
   invitations        yes     yes     .        .        .     .    .     .      .        .      .       .
   devices            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
+  sign-on            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   bots               yes     yes     .        .        .     .    .     .      .        .      .       .
   webhooks           yes     yes     .        .        .     .    .     .      .        .      .       .
   owned-bots         yes     yes     .        .        .     .    .     .      .        .      .       .
@@ -161,7 +168,10 @@ const QUERIES = `
   locks              R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   accounts           yes      .      .        .        .     .    .     .      .        .      .       .
   account            yes      .      .        .        .     .    .     .      .        .      .       .
+  sign-on:other      yes      .      .        .        .     .    .     .      .        .      .       .
   push                .       .      .        .        .     .    .     .      .        .      .       .
+  may-vouch           .       .      .        .        .     .    .     .      .        .      .       .
+  claimed-checks      .       .      .        .        .     .    .     .      .        .      .       .
   pushes              .       .      .        .        .     .    .     .      .        .      .       .
   active              .       .      .        .        .     .    .     .      .        .      .       .
   history:audit      yes      .      .        .        .     .    .     .      .        .      .       .
@@ -365,6 +375,10 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'add-token', name: '', ...hash },
     subscribing('phone'),
     { type: 'unsubscribe', endpoint: text },
+    vouching('new', id(0x5501)),
+ ...checking('linked', 'denied'),
+ { type: 'set-email', who, email: 'one@example.org' },
+ { type: 'unlink-identity', who },
     { type: 'send-pushes', vapid: VAPID, position: 0 },
     { type: 'add-notification', room, index: 1, position: 1, time: 0, isDeleted: false, to: [] },
     { type: 'pushed', subscription: 1, result: 'gone', shown: 0, ended: [] },
@@ -610,6 +624,13 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'bots':
     case 'webhooks':
       return lists('', kind.slice(0, -1));
+    case 'sign-on':
+      return lists('', 'not linked');
+    case 'sign-on:other':
+      return lists('dora', 'dora') || lists('*', 'dora');
+    case 'may-vouch':
+    case 'claimed-checks':
+      return runQuery({ type: 'query', id: 1, what: kind, name: `key attempt ${issuer}` }).some(({ type }) => type === 'answer');
     case 'owned-bots':
       return lists('owner', 'bot');
     case 'consumers':

@@ -3,6 +3,7 @@
  */
 
 import fc from 'fast-check';
+import { RULES, signOnCommands } from './vouching';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import { OwnBudgets } from '../../src/chat/budgets';
 import {
@@ -92,6 +93,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       fc.record({ type: fc.constant('close-conversation'), room: nick.map((name) => `@${name}`), index: fc.nat(2) }),
       fc.record({ type: fc.constant('keyword'), text, on: fc.boolean() }),
       fc.record({ type: fc.constant('set-profile'), name: text, title: text, who: fc.constant('') }),
+      fc.record({ type: fc.constant('set-email'), who: nick, email: fc.constantFrom('', 'one@example.org') }),
       fc.record({ type: fc.constant('pause'), minutes: fc.nat(2) }),
       fc.constant({ type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: 'UTC' }),
     ),
@@ -174,7 +176,7 @@ const made: fc.Arbitrary<Made> = fc.oneof(
       session: fc.constant(GATEWAY),
       back: fc.constant(0),
       unknown: fc.constant(0),
-      commands: fc.array(senderCommands, { minLength: 1, maxLength: 5 }),
+      commands: fc.tuple(fc.array(senderCommands, { minLength: 1, maxLength: 5 }), fc.oneof(fc.constant([]), signOnCommands)).map((both) => both.flat()),
     }),
   },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('active' as const), session, on: fc.boolean() }) },
@@ -237,6 +239,7 @@ export function beginning(): readonly Batch[] {
     { type: 'version', version: PROTOCOL_VERSION },
     { type: 'limits', limits: LIMITS },
     { type: 'access', rules: { ...OPEN_TO_ALL, firstAdmin: keyFor(id(1)), gatewayKey: keyFor(GATEWAY) } },
+    { type: 'sign-in-rules', rules: { ...RULES, checkIntervalMs: 0 } },
     open(1, 'ann'),
     open(2, 'bob'),
     { type: 'group', session: id(1), firstSeq: 1, settled: 0, commands: toGroupCommands([join, consume]) },

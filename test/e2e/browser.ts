@@ -44,6 +44,8 @@ interface Settings extends ClusterSettings {
   readonly programs?: readonly 'irssi'[];
   /** The headless shell has no notifications, so such a test gets the whole of Chromium. */
   readonly showsNotifications?: boolean;
+  /** Runs before the servers start. */
+  readonly configure?: () => Promise<void>;
   /** Runs before the gateway starts. */
   readonly prepare?: () => void;
 }
@@ -77,6 +79,7 @@ export function sharedCluster(settings: Settings, onStarted: () => Promise<void>
 async function startCluster(settings: Settings): Promise<void> {
   cluster = await Cluster.create({ servers: 1, ...settings });
   cluster.configure(({ limits }) => Object.assign(limits, { textBytes: 65_536 }));
+  await settings.configure?.();
   cluster.startAll();
   settings.prepare?.();
   const web = await freePorts(1);

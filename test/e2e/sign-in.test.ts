@@ -1,6 +1,12 @@
 /** Signing in, in a real browser. All tests share one closed cluster of three servers with two gateways, so each uses its own nicks. */
 
 import type { Page } from 'playwright-core';
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { synod } from './cluster';
+import { closedLater } from './programs';
 import { freePorts } from '../../bench/lib/ports';
 import {
   cluster,
@@ -22,7 +28,19 @@ import {
 let first: string;
 let second: string;
 
-const testSignIn = sharedCluster({ servers: 3, closed: true }, async () => {
+const CLIENT_SECRET = 'a-secret-of-the-client';
+let providerPort: number;
+const setClientSecret = (secret: string) => writeFileSync(path.join(cluster.folder, 'oidc.secret'), secret);
+
+async function configure(): Promise<void> {
+  providerPort = await freePorts(1);
+  const client = { issuer: `http://127.0.0.1:${providerPort}`, clientId: 'synod', clientSecretFile: 'oidc.secret' };
+  const oidc = { ...client, name: 'Acme', domains: ['example.org'], checkIntervalMs: 500 };
+  cluster.configure((written) => Object.assign(written, { signIn: { oidc } }));
+  setClientSecret(CLIENT_SECRET);
+}
+
+const testSignIn = sharedCluster({ servers: 3, closed: true, configure }, async () => {
   const port = await freePorts(2);
   [first, second] = [`http://localhost:${ports.web}`, `http://localhost:${port}`];
   cluster.start('gateway 2', ['gateway', '--port', String(port + 1), '--web-port', String(port)]);
@@ -106,4 +124,95 @@ testSignIn("a recovery code works once, and the next person at a browser gets no
   await enterCode(lost, nextLink);
   await sees(await join(lost), 'Get a recovery code', '.offer');
   expect(await lost.inputValue('textarea')).toBe('');
+});
+
+/** @returns a function that changes the provider's settings (oidc-provider.js), and resolves with all tokens so far */
+async function startProvider() {
+  const redirectUris = [first, second].map((url) => `${url}/sign-in/callback`);
+  const child = fork(path.join(__dirname, 'oidc-provider.js'), [String(providerPort), CLIENT_SECRET, ...redirectUris], { stdio: 'ignore' });
+  closedLater({ close: () => void child.kill() });
+  await once(child, 'message');
+  return async (change: object): Promise<string[]> => {
+    child.send(change);
+    return (await once(child, 'message'))[0];
+  };
+}
+
+/** Goes through the provider's pages. @param login omitted if the provider knows this browser */
+async function passProvider(page: Page, login?: string): Promise<void> {
+  if (login) {
+    await page.fill('[name=login]', login);
+    await page.fill('[name=password]', 'any');
+    await press(page, 'Sign-in');
+  }
+  await page.click('[value=consent] ~ button');
+}
+
+testSignIn('single sign-on survives the leader, the gateway and the provider, refuses bad answers, and ends when a person is disabled', async () => {
+  const [provider, maria, { leader }, link] = await Promise.all([startProvider(), visit(first), cluster.status(), invite('lena', '--url', first)]);
+  await press(maria, 'Sign in with Acme');
+  await maria.locator('[name=login]').waitFor();
+  await Promise.all([cluster.signal(`server ${leader}`, 'SIGKILL'), cluster.restartGateway('SIGKILL')]);
+  const sent = Promise.all([maria.waitForRequest(/sign-in\/callback\?/), maria.waitForRequest(/sign-in\/finish/)]);
+  await passProvider(maria, 'Maria');
+  await signedInAs(maria, 'maria');
+
+  const [callback, finish] = await sent;
+  const replay = async (change: (header: string) => string) => {
+    const headers = { 'synod-sign-in': change(finish.headers()['synod-sign-in'] as string) };
+    return (await fetch(`${second}/sign-in/finish`, { method: 'POST', headers })).text();
+  };
+  expect(await replay((header) => header)).toMatch(/already used/);
+  expect(await replay((header) => header.replace(/signature=.{8}/, 'signature=AAAAAAAA'))).toMatch(/not started here/);
+  const newcomer = await visit(callback.url().replace('state=', 'state=x'), PHONE);
+  await sees(newcomer, /not started here/, 'main');
+  await newcomer.goto(callback.url());
+  await sees(newcomer, /not started in this browser/, 'main');
+  await clearAndOpen(maria, second);
+  await press(maria, 'Sign in with Acme');
+  await passProvider(maria);
+  await signedInAs(maria, 'maria');
+
+  const isRefused = async (why: RegExp, login?: string) => {
+    await press(newcomer, 'Sign in with Acme');
+    await passProvider(newcomer, login);
+    await sees(newcomer, why, 'main');
+  };
+  await isRefused(/not verified your e-mail address/, 'Unverified');
+  for (const claim of ['aud', 'nonce']) {
+    await provider({ forged: { [claim]: 'other' } });
+    await isRefused(new RegExp(`failed: unexpected .*"${claim}"`));
+  }
+  await provider({ forged: {} });
+  setClientSecret('wrong');
+  await isRefused(/check clientId and the client secret/);
+  await provider({ isDown: true });
+  setClientSecret(CLIENT_SECRET);
+  await press(newcomer, 'Sign in with Acme');
+  await sees(newcomer, /Acme, cannot be reached/, 'main');
+  await inspect(newcomer, 'provider-down');
+  await maria.reload();
+  await say(maria, 'still here');
+  const lena = await enter(link);
+  await sees(lena, 'still here');
+
+  await provider({ isDown: false });
+  await openSettings(lena, 'Devices');
+  await press(lena, 'Link account');
+  await passProvider(lena, 'Helena');
+  await signedInAs(lena, 'lena');
+  await provider({ disabled: ['Helena'] });
+  await sees(lena, /no longer confirms lena/, 'main');
+  const tokens = await provider({ disabled: [] });
+  await lena.reload();
+  await press(lena, 'Sign in with Acme');
+  await passProvider(lena);
+  await sees(lena, 'still here');
+
+  const { stdout: audit } = await synod(['history', '--room', '!audit', '--config', cluster.config]);
+  expect(audit).toContain('suspended lena');
+  expect(audit).not.toMatch(/unverified|suspended maria/i);
+  const written = [audit, ...cluster.logs.values()].join();
+  expect([CLIENT_SECRET, ...tokens].filter((secret) => written.includes(secret))).toEqual([]);
+  cluster.startServer(leader);
 });

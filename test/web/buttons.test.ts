@@ -81,6 +81,7 @@ const NOT_SENT: Readonly<Record<string, string>> = {
   ...{ subscribe: PUSHES, unsubscribe: PUSHES, 'send-pushes': PUSHES, 'add-notification': PUSHES, pushed: PUSHES },
   ...{ 'mark-unread': TALKING, 'close-conversation': TALKING },
   'add-passkey': 'the Devices dialog sends it through sign-in/passkey.ts',
+  ...Object.fromEntries(['vouch', 'claim-checks', 'report-check'].map((type) => [type, 'only gateways send it'])),
   slow: 'only clients of 0.2.0 send it',
   tags: 'only IRC clients have them',
   close: 'the session ends by itself',

@@ -4,7 +4,7 @@ import { count, flag, type Of, oneOf, optional, text, textTo } from '../../lib/s
 import { ISSUER, type SignInRules } from '../access';
 import { type Application, roomOfKey } from '../application';
 import { announceStopped, workingBotsOf } from '../bot-owners';
-import { feature, gatewayCommand, isFromGateway, listed, query, type Result, since } from '../feature';
+import { feature, gatewayCommand, listed, query, type Result, since } from '../feature';
 import { CheckResult, confirmedAt, DAY_MS, GRACE_DAYS, judge } from '../identity-policy';
 import { EMAIL_ADDRESS, EmailAddress, EmailAddresses, Identities, IdentityId, IdentityProvider, type LinkedIdentity, MAX_ATTEMPTS, RandomId, SealedToken, signInRules, UNCHECKED } from '../identity-state';
 import { Name, PersonKey, withoutCommand } from '../ids';
@@ -14,7 +14,7 @@ import { hasDevice, isBot, newPerson, type Person } from '../people';
 import { refuseNewPerson } from '../preconditions';
 import type { Refusal } from '../refusals';
 import { conversationKey } from '../rooms';
-import { addSignedInDevice, enterStartRooms } from '../sign-in';
+import { addSignedInDevice, enterAutoJoinRooms } from '../sign-in';
 import type { ChatState } from '../state';
 import { cancelLinksOf } from '../temporary-accounts';
 import { freeUsername } from '../usernames';
@@ -83,7 +83,7 @@ const vouch = gatewayCommand(
       if (profiles.of(person.key).name === '') profiles.set(person.key, { name: vouched.name });
       application.audit(author, isNew ? 'has joined by single sign-on' : 'has linked their account to single sign-on');
     } else if (before.standing.isSuspended) application.audit(author, 'has signed in again, and is no longer suspended');
-    if (isNew) enterStartRooms(application, person, state.autoJoinRooms);
+    if (isNew) enterAutoJoinRooms(application, person);
     followAdminGroup(application, person, vouched.inAdminGroup);
   },
 );
@@ -135,13 +135,13 @@ function refuseAttempt(state: ChatState, key: PersonKey, attempt: string, issuer
  */
 const mayVouch = query('may-vouch', {
   row: { name: text },
-  answer: (context) => {
-    const [key = '', attempt = '', issuer = ''] = context.name.split(' ');
-    return isFromGateway(context) ? (refuseAttempt(context.state, key, attempt, issuer)?.message ?? []) : ONLY_GATEWAYS;
+  isForGateways: true,
+  answer: ({ state, name }) => {
+    const [key = '', attempt = '', issuer = ''] = name.split(' ');
+    return refuseAttempt(state, key, attempt, issuer)?.message ?? [];
   },
   format: () => [],
 });
-const ONLY_GATEWAYS = 'only a gateway may ask that';
 
 /** Changes a role when the person enters or leaves the group, and not otherwise, so that a role given by hand lasts. */
 function followAdminGroup(application: Application, person: Person, inAdminGroup: boolean): void {
@@ -176,10 +176,8 @@ const claimChecks = gatewayCommand('claim-checks', { issuer: ISSUER, batch: Rand
 /** The checks of the batch `name`. */
 const claimedChecks = query('claimed-checks', {
   row: { id: IdentityId, token: SealedToken },
-  answer: (context) =>
-    isFromGateway(context)
-      ? checkedIdentities(context.state).flatMap(({ id, token, batch }) => (batch === context.name ? [{ id, token }] : []))
-      : ONLY_GATEWAYS,
+  isForGateways: true,
+  answer: ({ state, name }) => checkedIdentities(state).flatMap(({ id, token, batch }) => (batch === name ? [{ id, token }] : [])),
   format: () => [],
 });
 
@@ -252,8 +250,7 @@ const setEmail = adminCommand('set-email', { who: text, email: text }, ({ state 
 const unlink = adminCommand('unlink-identity', { who: text }, ({ application, state }, { who }): AdminResult => {
   const person = findPerson(state, who);
   if (!person) return noSuchPerson(who);
-  if (!state.table(Identities).of(person.key)) return notAllowed(`${person.nick} does not use single sign-on`);
-  const refusal = refuseAccess(state, person);
+  const refusal = state.table(Identities).isSuspended(person.key) && refuseAccess(state, person);
   if (refusal) lockOut(application, state.editPerson(person.key), refusal);
   state.table(Identities).delete(person.key);
   return `unlinked ${person.nick} from single sign-on`;

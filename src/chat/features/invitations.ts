@@ -5,6 +5,7 @@
  */
 
 import { count, text } from '../../lib/schema';
+import { refuseOtherSignIn } from '../identity-state';
 import type { Request } from '../application';
 import { invitationsLeft, OwnBudgets, pathToRoot, refuseTreeShare } from '../budgets';
 import { command, feature, internal, listed, query, type Result } from '../feature';
@@ -30,6 +31,7 @@ const invitePerson = command('invite-person', { nick: text, code: text }, (reque
   const key = known?.key ?? syntheticKey('link', author.session, application.round, author.seq);
   const refusal =
     refuseInviter(state, inviter) ??
+    refuseOtherSignIn(state, 'member') ??
     (known
       ? refuseNewLink(state, inviter, known)
       : (refuseOneMore(request) ?? refuseByTree(state, inviter) ?? refuseNick(state, nick, ''))) ??

@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { checking, RULES, vouching } from '../../chat/vouching';
 import path from 'node:path';
 import fc from 'fast-check';
 import { withBackup } from '../../../src/backup/folder';
@@ -26,6 +27,22 @@ const message = (more: object) => ({ type: 'message', room: 'lobby', time, nick:
 const exportedAgain = ([head, ...rest]: readonly object[]) => [{ ...head, fenceAbove: expect.any(Number) }, ...rest];
 
 describe('JSON Lines', () => {
+  test('an export keeps addresses, identities and suspensions, but no refresh token', async () => {
+    const [gateway, maria] = [id(0xd00), id(3)];
+    const world = World.withTwo().governedBy(ALICE, { gatewayKey: keyFor(gateway) });
+    world.timeMs = 1;
+    world.apply({ type: 'sign-in-rules', rules: { ...RULES, checkIntervalMs: 0 } }, world.opening(gateway, '', { visit: 'reading' }));
+    world.does(gateway, vouching('eve', id(4)), ...checking('eve', 'denied'), ...checking('eve', 'denied'), vouching('maria', maria, { token: 'sealed' }));
+    world.does(ALICE, { type: 'set-email', who: 'bob', email: 'bob@example.org' });
+    const records = await exported(await backupOf(world));
+    expect(jsonl(...records)).not.toContain('sealed');
+    const { chat } = await imported({ all: jsonl(...records) });
+    expect([maria, id(4)].map((one) => mayRead(chat, keyFor(one), 'lobby'))).toEqual([true, false]);
+    expect(runQuery(chat, keyFor(BOB), 'sign-on')).toMatchObject([{ email: 'bob@example.org' }]);
+    const twin = { type: 'person', nick: 'twin', email: 'Bob@example.org' };
+    await expect(imported({ all: jsonl(...records, twin) })).rejects.toThrow(/same email/);
+  });
+
   test('an imported export gives the same export, which lacks deleted messages', async () => {
     const world = World.withTwo().governedBy(ALICE);
     world.open(id(3), 'mallory');

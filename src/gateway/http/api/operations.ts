@@ -325,7 +325,8 @@ const SESSION_QUERIES = [
   queryOperation('cluster', 'the state of the servers'),
 ];
 
-const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row, messageList, maxRows }): Operation => {
+const PUBLIC_QUERIES = [...QUERIES.values()].filter(({ isForGateways }) => !isForGateways);
+const QUERY_OPERATIONS = PUBLIC_QUERIES.map(({ what, row, messageList, maxRows }): Operation => {
   // Every query takes its subject in the parameter `name`. Also accept the `--json` client's alias for it, such as `room`.
   const [subject = 'name'] = Object.keys(JSON_FORMS.find(({ type }) => type === what)?.fields ?? {});
   const names = subject === 'name' ? subject : `${subject} (or name)`;

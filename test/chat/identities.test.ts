@@ -1,0 +1,179 @@
+/** Single sign-on in the state machine. test/gateway/sign-in/checker.test.ts covers the periodic check. */
+import type { SignInRules } from '../../src/chat/access';
+import type { Command } from '../../src/chat/commands';
+import { auditedMessages } from '../../src/chat/features/people';
+import { Profiles } from '../../src/chat/features/profiles';
+import { hasAccess, mayRead } from '../../src/chat/visibility';
+import { keyFor } from '../people';
+import { formattedQuery } from './queries';
+import { checking, RULES, vouching } from './vouching';
+import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
+
+const [GATEWAY, MARIA, PHONE, OTHER, BOT, WEBHOOK] = [id(0xd00), id(1), id(2), id(3), id(4), id(5)];
+const email = 'maria@example.org';
+
+/** Alice is the admin, and Bob a member from before. */
+class Chat extends World {
+  constructor(rules: Partial<SignInRules> = {}) {
+    super({ sessions: 30, people: 20 });
+    this.open(ALICE, 'alice');
+    this.open(BOB, 'bob');
+    this.governedBy(ALICE, { mode: 'closed', gatewayKey: keyFor(GATEWAY) });
+    this.does(ALICE, { type: 'join', room: 'lobby' }, { type: 'set-room-option', room: 'lobby', option: 'auto-join', on: true });
+    this.open(GATEWAY, '', { visit: 'reading' });
+    this.configure(rules);
+  }
+
+  configure(rules: Partial<SignInRules>): void {
+    this.apply({ type: 'sign-in-rules', rules: { ...RULES, ...rules } });
+  }
+
+  /** @returns the nick that the device gets, or the refusal */
+  signIn(...[subject, session, more]: Parameters<typeof vouching>): string {
+    const { outcomes } = this.does(GATEWAY, vouching(subject, session, { attempt: String(this.round), ...more }));
+    return outcomes[0]?.refusal?.message ?? this.state.nickOf(this.state.personOf(keyFor(session)));
+  }
+
+  ok(session: string, ...commands: readonly Command[]): void {
+    expect(verdicts(this.does(session, ...commands))).toEqual(commands.map(() => 'ok'));
+  }
+
+  check(...report: Parameters<typeof checking>): void {
+    this.timeMs += RULES.checkIntervalMs;
+    this.ok(GATEWAY, ...checking(...report));
+  }
+
+  suspend(subject: string): void {
+    for (const _ of [1, 2]) this.check(subject, 'revoked');
+  }
+}
+
+test('the first sign-in creates a person, who is known by subject from then on', () => {
+  const chat = new Chat();
+  expect(chat.signIn('Bob', MARIA)).toBe('bob-2');
+  expect(chat.state.table(Profiles).of(keyFor(MARIA)).name).toBe('Bob Lopez');
+  expect(chat.state.personNamed('bob-2')?.rooms.has('lobby')).toBe(true);
+  expect(chat.signIn('Bob', PHONE, { username: 'robert', mayJoin: false })).toBe('bob-2');
+  expect(chat.knock(PHONE, '')).toBe('in');
+  expect(formattedQuery(chat.state, keyFor(ALICE), 'sign-on', '*')).toEqual(['alice: not linked', 'bob: not linked']);
+});
+
+test('a refused sign-in creates nothing', () => {
+  const chat = new Chat();
+  chat.signIn('maria', MARIA, { attempt: 'first' });
+  chat.signIn('maria', PHONE);
+  chat.open(MARIA, '');
+  chat.ok(MARIA, { type: 'remove-device', device: 'Chrome 2' });
+  const { position } = chat.state;
+  expect(chat.signIn('eve', OTHER, { issuer: 'https://other.example' })).toMatch(/do not know this identity provider/);
+  expect(chat.signIn('eve', OTHER, { mayJoin: false })).toMatch(/not verified/);
+  expect(chat.signIn('eve', GATEWAY)).toMatch(/was removed/);
+  expect(chat.signIn('maria', MARIA, { attempt: 'first' })).toMatch(/already used/);
+  expect(chat.signIn('maria', PHONE)).toMatch(/was removed/);
+  expect(chat.signIn('maria', BOB)).toMatch(/belongs to maria/);
+  expect([chat.state.position, chat.state.people.size]).toEqual([position, 3]);
+  chat.configure({ issuer: '' });
+  expect(chat.signIn('eve', OTHER, { issuer: '' })).toMatch(/do not know/);
+});
+
+test('an address claims only an account that was never used, and is erased with its person', () => {
+  const chat = new Chat();
+  chat.ok(ALICE, { type: 'invite-person', nick: 'ml', code: code('link') }, { type: 'set-email', who: 'ml', email: 'Maria@Example.org' });
+  expect(verdicts(chat.does(ALICE, { type: 'set-email', who: 'bob', email }))).toEqual(['not-allowed']);
+  expect(chat.signIn('maria', MARIA, { email })).toBe('ml');
+  expect(chat.knock(OTHER, '', { code: code('link') })).toBe('bad-code');
+  expect(chat.signIn('eve', OTHER, { email })).toMatch(/belongs to ml/);
+  chat.ok(ALICE, { type: 'remove-person', who: 'ml', text: '' });
+  expect(chat.signIn('eve', OTHER, { email })).toMatch(/removed ml/);
+  chat.ok(ALICE, { type: 'erase-person', who: 'ml', confirmed: true });
+  expect(chat.signIn('maria', PHONE)).toMatch(/removed ml/);
+  expect(JSON.stringify([chat.state.beginSnapshot().image.lists, audited(chat)])).not.toMatch(/maria|:"token"/i);
+});
+
+test("linking needs the member's consent, and is confirmed again after a recovery", () => {
+  const [chat, consent] = [new Chat(), code('consent')];
+  expect(chat.signIn('robert', BOB)).toMatch(/link that account/);
+  chat.ok(BOB, { type: 'invite', code: consent });
+  expect(chat.signIn('robert', BOB, { consent: code('guess') })).toMatch(/link that account/);
+  expect(chat.signIn('robert', BOB, { consent })).toBe('bob');
+  chat.ok(BOB, { type: 'invite', code: consent });
+  expect(chat.signIn('second', BOB, { consent })).toMatch(/another account/);
+  chat.ok(ALICE, { type: 'recover', nick: 'bob', code: code('link') });
+  expect(chat.signIn('robert', OTHER)).toMatch(/was recovered/);
+  chat.open(PHONE, '', { code: code('link') });
+  expect([chat.signIn('robert', PHONE), chat.signIn('robert', OTHER)]).toEqual(['bob', 'bob']);
+});
+
+test('a suspension covers devices, tokens, codes and bots, but not webhooks, until the next sign-in', () => {
+  const chat = new Chat();
+  chat.signIn('maria', MARIA);
+  chat.open(MARIA, '');
+  chat.ok(
+    MARIA,
+    { type: 'add-token', name: '', code: code('token') },
+    { type: 'add-recovery-code', code: code('recovery') },
+    { type: 'invite', code: code('device') },
+    { type: 'invite-person', nick: 'friend', code: code('friend') },
+    { type: 'add-bot', nick: 'robot', room: 'lobby', renew: false, code: code('bot') },
+    { type: 'add-webhook', nick: 'pager', room: 'lobby', renew: false, code: code('webhook') },
+  );
+  chat.open(BOT, '', { code: code('bot') });
+  chat.open(WEBHOOK, '', { code: code('webhook') });
+  chat.suspend('maria');
+  expect([MARIA, BOT, WEBHOOK].map((one) => chat.state.sessions.has(one))).toEqual([false, false, true]);
+  expect([MARIA, BOT].map((one) => chat.knock(one, ''))).toEqual(['suspended', 'suspended']);
+  expect(['token', 'recovery', 'device', 'friend'].map((one) => chat.knock(OTHER, '', { code: code(one) }))).toEqual(['suspended', 'suspended', 'bad-code', 'bad-code']);
+  expect(verdicts(chat.say(WEBHOOK, 'lobby', 'alert'))).toEqual(['ok']);
+  chat.check('maria', 'confirmed');
+  expect(mayRead(restored(chat.state), keyFor(MARIA), 'lobby')).toBe(false);
+  chat.signIn('maria', PHONE);
+  expect([MARIA, BOT].map((one) => chat.knock(one, ''))).toEqual(['in', 'in']);
+});
+
+test("neither unlinking nor a recovery lets a suspended person in, but a server's key does", () => {
+  const chat = new Chat({ isRequired: true });
+  chat.signIn('eve', OTHER);
+  chat.suspend('eve');
+  chat.ok(ALICE, { type: 'unlink-identity', who: 'eve' });
+  expect(chat.knock(OTHER, '')).toBe('device-removed');
+  chat.signIn('maria', MARIA);
+  chat.suspend('maria');
+  chat.ok(ALICE, { type: 'recover', nick: 'maria', code: code('link') });
+  expect(chat.knock(PHONE, '', { code: code('link') })).toBe('suspended');
+  for (const [nick, session] of [['maria', PHONE], ['root', BOT]] as const) {
+    chat.apply({ type: 'rescue', rescue: { nick, code: code(nick) }, audited: auditedMessages(chat.state) });
+    expect(chat.knock(session, '', { code: code(nick) })).toBe('in');
+  }
+  chat.suspend('maria');
+  expect(hasAccess(chat.state, keyFor(MARIA))).toBe(true);
+});
+
+test('the group of admins changes roles, except that of the last admin, and only if the servers allow it', () => {
+  const chat = new Chat({ hasAdminGroup: false });
+  const isAdmin = () => chat.state.isAdmin(keyFor(MARIA));
+  chat.signIn('maria', MARIA, { inAdminGroup: true });
+  expect(isAdmin()).toBe(false);
+  chat.configure({});
+  chat.check('maria', 'confirmed', true);
+  chat.ok(ALICE, { type: 'role', who: 'alice', role: 'member' });
+  chat.check('maria', 'confirmed', false);
+  chat.open(MARIA, '');
+  chat.ok(MARIA, { type: 'role', who: 'alice', role: 'admin' });
+  chat.check('maria', 'confirmed', false);
+  expect(isAdmin()).toBe(false);
+  chat.ok(ALICE, { type: 'role', who: 'maria', role: 'admin' });
+  chat.check('maria', 'confirmed', false);
+  expect(isAdmin()).toBe(true);
+  chat.suspend('maria');
+  expect(verdicts(chat.does(ALICE, { type: 'role', who: 'alice', role: 'member' }))).toEqual(['last-admin']);
+});
+
+test('as the only way in, it ends invitations and recovery codes, but a device still adds another', () => {
+  const chat = new Chat();
+  chat.ok(BOB, { type: 'invite-person', nick: 'eve', code: code('link') }, { type: 'add-recovery-code', code: code('recovery') }, { type: 'invite', code: code('device') });
+  chat.configure({ isRequired: true });
+  expect(['link', 'recovery', 'device'].map((one) => chat.knock(OTHER, '', { code: code(one) }))).toEqual(['not-allowed', 'not-allowed', 'in']);
+  expect(verdicts(chat.does(BOB, { type: 'invite-person', nick: 'fay', code: code('next') }))).toEqual(['not-allowed']);
+  chat.governedBy(ALICE, { mode: 'open' });
+  expect(chat.knock(PHONE, 'stranger')).toBe('not-allowed');
+});
