@@ -7,9 +7,9 @@
  */
 
 import { NEW_CLUSTER } from '../chat/cluster';
-import { IdentityProvider, signInRules } from '../chat/identity-state';
 import { Digest } from '../chat/digest';
 import { Locks } from '../chat/features/locks';
+import { IdentityProvider, signInRules } from '../chat/identity-state';
 import { isRestored, restoredFrom } from '../chat/log-id';
 import { revokeRecoveryCode } from '../chat/sign-in';
 import { NO_BALLOT } from '../paxos/ballot';

@@ -1,7 +1,6 @@
 /** Applies the entries of a batch in order, and produces the resulting events and command outcomes. */
 
 import { unreachable } from '../lib/assert';
-import { applySignInRules } from './features/identities';
 import type { Fields } from '../lib/schema';
 import type { Application, Request } from './application';
 import { isExempt, sessionsInPool } from './budgets';
@@ -23,6 +22,7 @@ import {
 import type { Outcome } from './events';
 import { applyAdvance, applyOnce } from './exactly-once';
 import { type CommandDescription, isFromGateway, type Result } from './feature';
+import { applySignInRules } from './features/identities';
 import { applyExpire } from './features/locks';
 import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';

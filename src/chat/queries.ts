@@ -12,7 +12,14 @@ import {
   typed,
   type ValuesOf,
 } from '../lib/schema';
-import { type DateOf, isFromGateway, type MessageList, numbered, type QueryContext, type QueryDescription } from './feature';
+import {
+  type DateOf,
+  isFromGateway,
+  type MessageList,
+  numbered,
+  type QueryContext,
+  type QueryDescription,
+} from './feature';
 import { FEATURES } from './features';
 import { GUEST_QUERIES, NOT_FOR_GUESTS } from './guest-rights';
 import { MAX_RESULT_BYTES } from './limits';

@@ -283,9 +283,16 @@ function peopleCommands(people: Command): void {
     .addOption(bots())
     .option('--yes', 'do not ask')
     .action(async (nick, flags) => (await load()).erase(nick, flags));
-  add('email <nick> <address>', "set the address by which single sign-on claims an unused account; '' deletes it").action(async (nick, address, flags) => (await load()).email(nick, address, flags));
-  add('sign-on [nick]', 'list who is suspended, must sign in again or lacks single sign-on; or show one person').action(async (nick, flags) => (await load()).signOn(nick ?? '*', flags));
-  add('unlink <nick>', 'detach an account from single sign-on').action(async (nick, flags) => (await load()).unlink(nick, flags));
+  add(
+    'email <nick> <address>',
+    "set the address by which single sign-on claims an unused account; '' deletes it",
+  ).action(async (nick, address, flags) => (await load()).email(nick, address, flags));
+  add('sign-on [nick]', 'list who is suspended, must sign in again or lacks single sign-on; or show one person').action(
+    async (nick, flags) => (await load()).signOn(nick ?? '*', flags),
+  );
+  add('unlink <nick>', 'detach an account from single sign-on').action(async (nick, flags) =>
+    (await load()).unlink(nick, flags),
+  );
 }
 
 function maintainCommands(program: Command, onEnd: OnEnd): void {

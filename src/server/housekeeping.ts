@@ -3,7 +3,7 @@
  * lost or regained. The leader also assigns a new log its log ID, proposes the configured limits, and ends expired sessions.
  */
 
-import { sameRules, NO_SIGN_IN, sameSignInRules } from '../chat/access';
+import { NO_SIGN_IN, sameRules, sameSignInRules } from '../chat/access';
 import { signInRules } from '../chat/identity-state';
 import { differingLimits } from '../chat/limits';
 import { hasLogId } from '../chat/log-id';
@@ -87,7 +87,13 @@ export class Housekeeping {
   private proposeSignInRules(now: number): void {
     const { options, chat, propose, log, view } = this.context;
     const rules = options.signIn ?? NO_SIGN_IN;
-    if (chat.isLegacy || sameSignInRules(signInRules(chat), rules) || now < this.signInDueMs || view().role !== 'leader') return;
+    if (
+      chat.isLegacy ||
+      sameSignInRules(signInRules(chat), rules) ||
+      now < this.signInDueMs ||
+      view().role !== 'leader'
+    )
+      return;
     this.signInDueMs = now + options.limits.server.touchMs;
     log('info', 'applying the configured rules of single sign-on');
     propose([encodeEntry({ type: 'sign-in-rules', rules })]);

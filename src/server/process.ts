@@ -205,7 +205,7 @@ class ServerProcess implements RunningServer {
         balancerKey: () => this.options.transport.keyAt(config.balancers[0].servers),
         url: config.url,
         access: config.access,
-signIn: config.signIn?.rules,
+        signIn: config.signIn?.rules,
         limits: config.limits,
       },
       stored,

@@ -1,7 +1,6 @@
 /** The web app's entry point. It uses the same session and model as the terminal client, and renders with Preact. */
 
 import { render } from 'preact';
-import { lazy } from './view/lazy';
 import { deferred } from '../lib/deferred';
 import { linkParts } from '../lib/format';
 import { withLegacyLimits } from '../lib/legacy-names';
@@ -11,6 +10,7 @@ import { GatewayCheck, NO_WEBSOCKETS } from './gateway-check';
 import { GatewaySocket, type Greeting } from './socket';
 import { deviceKey, load, save, takeOutboxes } from './storage';
 import { App } from './view/app';
+import { lazy } from './view/lazy';
 import { Ending, Joining, Waiting } from './view/welcome';
 
 /** The pause between renders, as a multiple of the last render's duration. It keeps typing responsive in a message flood. */

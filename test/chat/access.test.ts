@@ -12,7 +12,6 @@
  */
 
 import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
-import { checking, issuer, vouching } from './vouching';
 import { idOfSecret } from '../../src/chat/attachments';
 import { type Command, GroupCommand, type Open } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
@@ -27,6 +26,7 @@ import { keyFor, personKey } from '../people';
 import { ServerHarness } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
 import { subscribing, VAPID } from './subscribing';
+import { checking, issuer, vouching } from './vouching';
 import { code, groupOf, id, restored, say, verdicts, World } from './world';
 
 const COMMANDS = `
@@ -376,9 +376,9 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     subscribing('phone'),
     { type: 'unsubscribe', endpoint: text },
     vouching('new', id(0x5501)),
- ...checking('linked', 'denied'),
- { type: 'set-email', who, email: 'one@example.org' },
- { type: 'unlink-identity', who },
+    ...checking('linked', 'denied'),
+    { type: 'set-email', who, email: 'one@example.org' },
+    { type: 'unlink-identity', who },
     { type: 'send-pushes', vapid: VAPID, position: 0 },
     { type: 'add-notification', room, index: 1, position: 1, time: 0, isDeleted: false, to: [] },
     { type: 'pushed', subscription: 1, result: 'gone', shown: 0, ended: [] },
@@ -630,7 +630,9 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
       return lists('dora', 'dora') || lists('*', 'dora');
     case 'may-vouch':
     case 'claimed-checks':
-      return runQuery({ type: 'query', id: 1, what: kind, name: `key attempt ${issuer}` }).some(({ type }) => type === 'answer');
+      return runQuery({ type: 'query', id: 1, what: kind, name: `key attempt ${issuer}` }).some(
+        ({ type }) => type === 'answer',
+      );
     case 'owned-bots':
       return lists('owner', 'bot');
     case 'consumers':

@@ -19,7 +19,11 @@ class Chat extends World {
     this.open(ALICE, 'alice');
     this.open(BOB, 'bob');
     this.governedBy(ALICE, { mode: 'closed', gatewayKey: keyFor(GATEWAY) });
-    this.does(ALICE, { type: 'join', room: 'lobby' }, { type: 'set-room-option', room: 'lobby', option: 'auto-join', on: true });
+    this.does(
+      ALICE,
+      { type: 'join', room: 'lobby' },
+      { type: 'set-room-option', room: 'lobby', option: 'auto-join', on: true },
+    );
     this.open(GATEWAY, '', { visit: 'reading' });
     this.configure(rules);
   }
@@ -78,7 +82,11 @@ test('a refused sign-in creates nothing', () => {
 
 test('an address claims only an account that was never used, and is erased with its person', () => {
   const chat = new Chat();
-  chat.ok(ALICE, { type: 'invite-person', nick: 'ml', code: code('link') }, { type: 'set-email', who: 'ml', email: 'Maria@Example.org' });
+  chat.ok(
+    ALICE,
+    { type: 'invite-person', nick: 'ml', code: code('link') },
+    { type: 'set-email', who: 'ml', email: 'Maria@Example.org' },
+  );
   expect(verdicts(chat.does(ALICE, { type: 'set-email', who: 'bob', email }))).toEqual(['not-allowed']);
   expect(chat.signIn('maria', MARIA, { email })).toBe('ml');
   expect(chat.knock(OTHER, '', { code: code('link') })).toBe('bad-code');
@@ -122,7 +130,12 @@ test('a suspension covers devices, tokens, codes and bots, but not webhooks, unt
   chat.suspend('maria');
   expect([MARIA, BOT, WEBHOOK].map((one) => chat.state.sessions.has(one))).toEqual([false, false, true]);
   expect([MARIA, BOT].map((one) => chat.knock(one, ''))).toEqual(['suspended', 'suspended']);
-  expect(['token', 'recovery', 'device', 'friend'].map((one) => chat.knock(OTHER, '', { code: code(one) }))).toEqual(['suspended', 'suspended', 'bad-code', 'bad-code']);
+  expect(['token', 'recovery', 'device', 'friend'].map((one) => chat.knock(OTHER, '', { code: code(one) }))).toEqual([
+    'suspended',
+    'suspended',
+    'bad-code',
+    'bad-code',
+  ]);
   expect(verdicts(chat.say(WEBHOOK, 'lobby', 'alert'))).toEqual(['ok']);
   chat.check('maria', 'confirmed');
   expect(mayRead(restored(chat.state), keyFor(MARIA), 'lobby')).toBe(false);
@@ -140,7 +153,10 @@ test("neither unlinking nor a recovery lets a suspended person in, but a server'
   chat.suspend('maria');
   chat.ok(ALICE, { type: 'recover', nick: 'maria', code: code('link') });
   expect(chat.knock(PHONE, '', { code: code('link') })).toBe('suspended');
-  for (const [nick, session] of [['maria', PHONE], ['root', BOT]] as const) {
+  for (const [nick, session] of [
+    ['maria', PHONE],
+    ['root', BOT],
+  ] as const) {
     chat.apply({ type: 'rescue', rescue: { nick, code: code(nick) }, audited: auditedMessages(chat.state) });
     expect(chat.knock(session, '', { code: code(nick) })).toBe('in');
   }
@@ -170,9 +186,18 @@ test('the group of admins changes roles, except that of the last admin, and only
 
 test('as the only way in, it ends invitations and recovery codes, but a device still adds another', () => {
   const chat = new Chat();
-  chat.ok(BOB, { type: 'invite-person', nick: 'eve', code: code('link') }, { type: 'add-recovery-code', code: code('recovery') }, { type: 'invite', code: code('device') });
+  chat.ok(
+    BOB,
+    { type: 'invite-person', nick: 'eve', code: code('link') },
+    { type: 'add-recovery-code', code: code('recovery') },
+    { type: 'invite', code: code('device') },
+  );
   chat.configure({ isRequired: true });
-  expect(['link', 'recovery', 'device'].map((one) => chat.knock(OTHER, '', { code: code(one) }))).toEqual(['not-allowed', 'not-allowed', 'in']);
+  expect(['link', 'recovery', 'device'].map((one) => chat.knock(OTHER, '', { code: code(one) }))).toEqual([
+    'not-allowed',
+    'not-allowed',
+    'in',
+  ]);
   expect(verdicts(chat.does(BOB, { type: 'invite-person', nick: 'fay', code: code('next') }))).toEqual(['not-allowed']);
   chat.governedBy(ALICE, { mode: 'open' });
   expect(chat.knock(PHONE, 'stranger')).toBe('not-allowed');

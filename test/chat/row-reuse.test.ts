@@ -1,6 +1,5 @@
 /** Every change of the state must show as a new row object, or a snapshot would reuse the part that has the old row (ADR 54). */
 import fc from 'fast-check';
-import { checking, vouching } from './vouching';
 import type { Command } from '../../src/chat/commands';
 import { ChatMachine } from '../../src/chat/machine';
 import { LISTS } from '../../src/chat/snapshot';
@@ -8,6 +7,7 @@ import { programCommands } from './person-commands';
 import { RowWatcher } from './row-watcher';
 import { batchesOf, type Round } from './snapshot-log';
 import { subscriberCommands } from './subscribing';
+import { checking, vouching } from './vouching';
 import { id, restored, say } from './world';
 
 const room = 'lobby';
@@ -59,7 +59,9 @@ function logOf(seed: number): readonly Round[] {
   const drawn = fc.sample(fc.tuple(fc.constantFrom(1, 2), commands, others), { seed, numRuns: 30 });
   return [
     roundOf(1, [say(room, '@bob'), say(room, 'text')]),
-    ...[[vouching('eve', id(9))], checking('eve', 'denied'), checking('eve', 'denied')].map((sent) => roundOf(0xd00, sent)),
+    ...[[vouching('eve', id(9))], checking('eve', 'denied'), checking('eve', 'denied')].map((sent) =>
+      roundOf(0xd00, sent),
+    ),
     ...['one', 'two'].map((name) => roundOf(1, [{ type: 'set-email', who: 'bob', email: `${name}@example.org` }])),
     ...drawn.map(([session, sent, other]) => roundOf(session, [...sent, other])),
     roundOf(1, [{ type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true }]),

@@ -3,7 +3,6 @@
  */
 
 import fc from 'fast-check';
-import { RULES, signOnCommands } from './vouching';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import { OwnBudgets } from '../../src/chat/budgets';
 import {
@@ -40,6 +39,7 @@ import {
   timed,
 } from './person-commands';
 import { senderCommands, subscriberCommands, subscribing, VAPID } from './subscribing';
+import { RULES, signOnCommands } from './vouching';
 import { code, groupOf, id, LIMITS } from './world';
 
 const SESSIONS = [1, 2, 3, 4, 5].map(id);
@@ -176,7 +176,9 @@ const made: fc.Arbitrary<Made> = fc.oneof(
       session: fc.constant(GATEWAY),
       back: fc.constant(0),
       unknown: fc.constant(0),
-      commands: fc.tuple(fc.array(senderCommands, { minLength: 1, maxLength: 5 }), fc.oneof(fc.constant([]), signOnCommands)).map((both) => both.flat()),
+      commands: fc
+        .tuple(fc.array(senderCommands, { minLength: 1, maxLength: 5 }), fc.oneof(fc.constant([]), signOnCommands))
+        .map((both) => both.flat()),
     }),
   },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('active' as const), session, on: fc.boolean() }) },

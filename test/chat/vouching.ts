@@ -18,7 +18,11 @@ export function vouching(subject: string, session: string, more: Partial<Command
   return { type: 'vouch', issuer, id: identityOf(subject), token: 'token', ...person, ...browser, ...more };
 }
 
-export function checking(subject: string, result: CommandOf<'report-check'>['result'], inAdminGroup?: boolean): readonly Command[] {
+export function checking(
+  subject: string,
+  result: CommandOf<'report-check'>['result'],
+  inAdminGroup?: boolean,
+): readonly Command[] {
   return [
     { type: 'claim-checks', issuer, batch: 'batch' },
     { type: 'report-check', id: identityOf(subject), batch: 'batch', result, token: '', inAdminGroup },

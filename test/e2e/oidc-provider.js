@@ -13,11 +13,24 @@ const settings = { isDown: false, disabled: [], forged: {} };
 const tokens = [];
 
 const provider = new Provider(`http://127.0.0.1:${port}`, {
-  clients: [{ client_id: 'synod', client_secret: secret, redirect_uris: redirectUris, grant_types: ['authorization_code', 'refresh_token'] }],
+  clients: [
+    {
+      client_id: 'synod',
+      client_secret: secret,
+      redirect_uris: redirectUris,
+      grant_types: ['authorization_code', 'refresh_token'],
+    },
+  ],
   claims: { email: ['email', 'email_verified'], profile: ['name', 'preferred_username'] },
   rotateRefreshToken: true,
   findAccount(_, sub) {
-    const claims = { sub, name: `${sub} Lopez`, preferred_username: sub, email: `${sub}@example.org`, email_verified: sub !== 'Unverified' };
+    const claims = {
+      sub,
+      name: `${sub} Lopez`,
+      preferred_username: sub,
+      email: `${sub}@example.org`,
+      email_verified: sub !== 'Unverified',
+    };
     return settings.disabled.includes(sub) ? undefined : { accountId: sub, claims: () => claims };
   },
 });

@@ -1,12 +1,10 @@
 /** Signing in, in a real browser. All tests share one closed cluster of three servers with two gateways, so each uses its own nicks. */
 
-import type { Page } from 'playwright-core';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { synod } from './cluster';
-import { closedLater } from './programs';
+import type { Page } from 'playwright-core';
 import { freePorts } from '../../bench/lib/ports';
 import {
   cluster,
@@ -23,6 +21,8 @@ import {
   sharedCluster,
   visit,
 } from './browser';
+import { synod } from './cluster';
+import { closedLater } from './programs';
 
 /** The URLs of the two gateways. Passkeys need a host name. */
 let first: string;
@@ -129,7 +129,9 @@ testSignIn("a recovery code works once, and the next person at a browser gets no
 /** @returns a function that changes the provider's settings (oidc-provider.js), and resolves with all tokens so far */
 async function startProvider() {
   const redirectUris = [first, second].map((url) => `${url}/sign-in/callback`);
-  const child = fork(path.join(__dirname, 'oidc-provider.js'), [String(providerPort), CLIENT_SECRET, ...redirectUris], { stdio: 'ignore' });
+  const child = fork(path.join(__dirname, 'oidc-provider.js'), [String(providerPort), CLIENT_SECRET, ...redirectUris], {
+    stdio: 'ignore',
+  });
   closedLater({ close: () => void child.kill() });
   await once(child, 'message');
   return async (change: object): Promise<string[]> => {
@@ -148,71 +150,81 @@ async function passProvider(page: Page, login?: string): Promise<void> {
   await page.click('[value=consent] ~ button');
 }
 
-testSignIn('single sign-on survives the leader, the gateway and the provider, refuses bad answers, and ends when a person is disabled', async () => {
-  const [provider, maria, { leader }, link] = await Promise.all([startProvider(), visit(first), cluster.status(), invite('lena', '--url', first)]);
-  await press(maria, 'Sign in with Acme');
-  await maria.locator('[name=login]').waitFor();
-  await Promise.all([cluster.signal(`server ${leader}`, 'SIGKILL'), cluster.restartGateway('SIGKILL')]);
-  const sent = Promise.all([maria.waitForRequest(/sign-in\/callback\?/), maria.waitForRequest(/sign-in\/finish/)]);
-  await passProvider(maria, 'Maria');
-  await signedInAs(maria, 'maria');
+testSignIn(
+  'single sign-on survives the leader, the gateway and the provider, refuses bad answers, and ends when a person is disabled',
+  async () => {
+    const [provider, maria, { leader }, link] = await Promise.all([
+      startProvider(),
+      visit(first),
+      cluster.status(),
+      invite('lena', '--url', first),
+    ]);
+    await press(maria, 'Sign in with Acme');
+    await maria.locator('[name=login]').waitFor();
+    await Promise.all([cluster.signal(`server ${leader}`, 'SIGKILL'), cluster.restartGateway('SIGKILL')]);
+    const sent = Promise.all([maria.waitForRequest(/sign-in\/callback\?/), maria.waitForRequest(/sign-in\/finish/)]);
+    await passProvider(maria, 'Maria');
+    await signedInAs(maria, 'maria');
 
-  const [callback, finish] = await sent;
-  const replay = async (change: (header: string) => string) => {
-    const headers = { 'synod-sign-in': change(finish.headers()['synod-sign-in'] as string) };
-    return (await fetch(`${second}/sign-in/finish`, { method: 'POST', headers })).text();
-  };
-  expect(await replay((header) => header)).toMatch(/already used/);
-  expect(await replay((header) => header.replace(/signature=.{8}/, 'signature=AAAAAAAA'))).toMatch(/not started here/);
-  const newcomer = await visit(callback.url().replace('state=', 'state=x'), PHONE);
-  await sees(newcomer, /not started here/, 'main');
-  await newcomer.goto(callback.url());
-  await sees(newcomer, /not started in this browser/, 'main');
-  await clearAndOpen(maria, second);
-  await press(maria, 'Sign in with Acme');
-  await passProvider(maria);
-  await signedInAs(maria, 'maria');
+    const [callback, finish] = await sent;
+    const replay = async (change: (header: string) => string) => {
+      const headers = { 'synod-sign-in': change(finish.headers()['synod-sign-in'] as string) };
+      return (await fetch(`${second}/sign-in/finish`, { method: 'POST', headers })).text();
+    };
+    expect(await replay((header) => header)).toMatch(/already used/);
+    expect(await replay((header) => header.replace(/signature=.{8}/, 'signature=AAAAAAAA'))).toMatch(
+      /not started here/,
+    );
+    const newcomer = await visit(callback.url().replace('state=', 'state=x'), PHONE);
+    await sees(newcomer, /not started here/, 'main');
+    await newcomer.goto(callback.url());
+    await sees(newcomer, /not started in this browser/, 'main');
+    await clearAndOpen(maria, second);
+    await press(maria, 'Sign in with Acme');
+    await passProvider(maria);
+    await signedInAs(maria, 'maria');
 
-  const isRefused = async (why: RegExp, login?: string) => {
+    const isRefused = async (why: RegExp, login?: string) => {
+      await press(newcomer, 'Sign in with Acme');
+      await passProvider(newcomer, login);
+      await sees(newcomer, why, 'main');
+    };
+    await isRefused(/not verified your e-mail address/, 'Unverified');
+    for (const claim of ['aud', 'nonce']) {
+      await provider({ forged: { [claim]: 'other' } });
+      await isRefused(new RegExp(`failed: unexpected .*"${claim}"`));
+    }
+    await provider({ forged: {} });
+    setClientSecret('wrong');
+    await isRefused(/check clientId and the client secret/);
+    await provider({ isDown: true });
+    setClientSecret(CLIENT_SECRET);
     await press(newcomer, 'Sign in with Acme');
-    await passProvider(newcomer, login);
-    await sees(newcomer, why, 'main');
-  };
-  await isRefused(/not verified your e-mail address/, 'Unverified');
-  for (const claim of ['aud', 'nonce']) {
-    await provider({ forged: { [claim]: 'other' } });
-    await isRefused(new RegExp(`failed: unexpected .*"${claim}"`));
-  }
-  await provider({ forged: {} });
-  setClientSecret('wrong');
-  await isRefused(/check clientId and the client secret/);
-  await provider({ isDown: true });
-  setClientSecret(CLIENT_SECRET);
-  await press(newcomer, 'Sign in with Acme');
-  await sees(newcomer, /Acme, cannot be reached/, 'main');
-  await inspect(newcomer, 'provider-down');
-  await maria.reload();
-  await say(maria, 'still here');
-  const lena = await enter(link);
-  await sees(lena, 'still here');
+    await sees(newcomer, /Acme, cannot be reached/, 'main');
+    await inspect(newcomer, 'provider-down');
+    await maria.reload();
+    await say(maria, 'still here');
+    const lena = await enter(link);
+    await sees(lena, 'still here');
 
-  await provider({ isDown: false });
-  await openSettings(lena, 'Devices');
-  await press(lena, 'Link account');
-  await passProvider(lena, 'Helena');
-  await signedInAs(lena, 'lena');
-  await provider({ disabled: ['Helena'] });
-  await sees(lena, /no longer confirms lena/, 'main');
-  const tokens = await provider({ disabled: [] });
-  await lena.reload();
-  await press(lena, 'Sign in with Acme');
-  await passProvider(lena);
-  await sees(lena, 'still here');
+    await provider({ isDown: false });
+    await openSettings(lena, 'Devices');
+    await press(lena, 'Link account');
+    await passProvider(lena, 'Helena');
+    await signedInAs(lena, 'lena');
+    await provider({ disabled: ['Helena'] });
+    await sees(lena, /no longer confirms lena/, 'main');
+    const tokens = await provider({ disabled: [] });
+    await lena.reload();
+    await press(lena, 'Sign in with Acme');
+    await passProvider(lena);
+    await sees(lena, 'still here');
 
-  const { stdout: audit } = await synod(['history', '--room', '!audit', '--config', cluster.config]);
-  expect(audit).toContain('suspended lena');
-  expect(audit).not.toMatch(/unverified|suspended maria/i);
-  const written = [audit, ...cluster.logs.values()].join();
-  expect([CLIENT_SECRET, ...tokens].filter((secret) => written.includes(secret))).toEqual([]);
-  cluster.startServer(leader);
-});
+    const { stdout: audit } = await synod(['history', '--room', '!audit', '--config', cluster.config]);
+    expect(audit).toContain('suspended lena');
+    expect(audit).not.toMatch(/unverified|suspended maria/i);
+    const written = [audit, ...cluster.logs.values()].join();
+    expect([CLIENT_SECRET, ...tokens].filter((secret) => written.includes(secret))).toEqual([]);
+    cluster.startServer(leader);
+  },
+);

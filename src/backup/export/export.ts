@@ -1,12 +1,12 @@
 /** Converts a backup to export records. Only the chat state and one segment are in memory at a time. */
 
 import { type Attachment, isOfFile } from '../../chat/attachments';
-import { EmailAddresses, Identities } from '../../chat/identity-state';
 import { OwnBudgets } from '../../chat/budgets';
 import { decodeDetails } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
 import { Passkeys } from '../../chat/features/passkeys';
 import { Files, type StoredFile } from '../../chat/features/uploads';
+import { EmailAddresses, Identities } from '../../chat/identity-state';
 import { HOST_ADMIN, isRecoveryCode, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';

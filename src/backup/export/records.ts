@@ -1,10 +1,10 @@
 /** The records of an export, one per line of JSON (docs/reference/export.md). A Slack export is converted to the same records. */
 
 import * as z from 'zod';
-import { EMAIL_ADDRESS, IDENTITY_ID, IDENTITY_ORIGINS } from '../../chat/identity-state';
 import { MAX_ISSUER_UNITS } from '../../chat/access';
 import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../../chat/event-kinds';
 import { MAX_ORIGIN_UNITS, MAX_PUBLIC_KEY_UNITS } from '../../chat/features/passkeys';
+import { EMAIL_ADDRESS, IDENTITY_ID, IDENTITY_ORIGINS } from '../../chat/identity-state';
 import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../../chat/limits';
 import { MAX_DEVICES } from '../../chat/people';
 import { ROOM_OPTIONS } from '../../chat/rooms';
@@ -64,7 +64,15 @@ export const ChatRecord = z.discriminatedUnion('type', [
     key: key.optional(),
     role: z.enum(['admin', 'member', 'guest', 'bot', 'webhook']).optional(),
     email: z.string().regex(EMAIL_ADDRESS, 'expected an e-mail address').toLowerCase().optional(),
-    identity: z.strictObject({ issuer: z.string().min(1).max(MAX_ISSUER_UNITS), id: z.string().regex(IDENTITY_ID, 'expected 64 hexadecimal digits'), origin: z.enum(IDENTITY_ORIGINS), inAdminGroup: z.boolean(), suspended: z.boolean() }).optional(),
+    identity: z
+      .strictObject({
+        issuer: z.string().min(1).max(MAX_ISSUER_UNITS),
+        id: z.string().regex(IDENTITY_ID, 'expected 64 hexadecimal digits'),
+        origin: z.enum(IDENTITY_ORIGINS),
+        inAdminGroup: z.boolean(),
+        suspended: z.boolean(),
+      })
+      .optional(),
     removed: z.boolean().optional(),
     muted: z.string().optional(),
     devices: z

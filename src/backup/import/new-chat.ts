@@ -6,14 +6,14 @@
  */
 
 import type { AccessRules } from '../../chat/access';
-import { EmailAddresses, Identities, UNCHECKED } from '../../chat/identity-state';
-import { confirmedAt } from '../../chat/identity-policy';
 import { roomOfKey } from '../../chat/application';
 import { OwnBudgets } from '../../chat/budgets';
 import type { EventRun } from '../../chat/events';
 import { Passkeys } from '../../chat/features/passkeys';
 import { ReadMarkers } from '../../chat/features/read-markers';
 import { applyChunk, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
+import { confirmedAt } from '../../chat/identity-policy';
+import { EmailAddresses, Identities, UNCHECKED } from '../../chat/identity-state';
 import { NO_SESSION, type PersonKey } from '../../chat/ids';
 import type { ChatLimits } from '../../chat/limits';
 import { ChatMachine } from '../../chat/machine';
@@ -220,7 +220,11 @@ export class NewChat {
     const { state } = this;
     const [addresses, identities, now] = [state.table(EmailAddresses), state.table(Identities), state.monotonicTime];
     const other = addresses.holderOf(email ?? '') ?? identities.holderOf(identity?.id ?? '');
-    if (other) throw badInput(`the person ${shown(person.nick)}`, `has the same email or identity as ${shown(other.nick)}; remove one`);
+    if (other)
+      throw badInput(
+        `the person ${shown(person.nick)}`,
+        `has the same email or identity as ${shown(other.nick)}; remove one`,
+      );
     if (email) addresses.set({ person: person.key, id: email });
     if (!identity) return;
     const { suspended: isSuspended, ...linked } = identity;

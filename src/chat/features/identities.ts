@@ -6,7 +6,20 @@ import { type Application, roomOfKey } from '../application';
 import { announceStopped, workingBotsOf } from '../bot-owners';
 import { feature, gatewayCommand, listed, query, type Result, since } from '../feature';
 import { CheckResult, confirmedAt, DAY_MS, GRACE_DAYS, judge } from '../identity-policy';
-import { EMAIL_ADDRESS, EmailAddress, EmailAddresses, Identities, IdentityId, IdentityProvider, type LinkedIdentity, MAX_ATTEMPTS, RandomId, SealedToken, signInRules, UNCHECKED } from '../identity-state';
+import {
+  EMAIL_ADDRESS,
+  EmailAddress,
+  EmailAddresses,
+  Identities,
+  IdentityId,
+  IdentityProvider,
+  type LinkedIdentity,
+  MAX_ATTEMPTS,
+  RandomId,
+  SealedToken,
+  signInRules,
+  UNCHECKED,
+} from '../identity-state';
 import { Name, PersonKey, withoutCommand } from '../ids';
 import { BUDGETS_VERSION, CHECK_BATCH, CHECK_LEASE_MS } from '../limits';
 import { findPerson, noSuchPerson } from '../nicks';
@@ -65,7 +78,9 @@ const vouch = gatewayCommand(
     const { issuer, id, attempt, key, token } = vouched;
     const found = accountFor(application, vouched);
     if (found && 'message' in found) return found;
-    const person = found ? state.editPerson(found.key) : state.addPerson(newPerson(key, freeUsername(state, vouched.username)));
+    const person = found
+      ? state.editPerson(found.key)
+      : state.addPerson(newPerson(key, freeUsername(state, vouched.username)));
     const [isNew, author] = [person.state === 'invited', withoutCommand(person.nick, person.number)];
     const [identities, profiles] = [state.table(Identities), state.table(Profiles)];
     const before = identities.of(person.key);
@@ -82,7 +97,8 @@ const vouch = gatewayCommand(
     if (before?.id !== id) {
       if (profiles.of(person.key).name === '') profiles.set(person.key, { name: vouched.name });
       application.audit(author, isNew ? 'has joined by single sign-on' : 'has linked their account to single sign-on');
-    } else if (before.standing.isSuspended) application.audit(author, 'has signed in again, and is no longer suspended');
+    } else if (before.standing.isSuspended)
+      application.audit(author, 'has signed in again, and is no longer suspended');
     if (isNew) enterAutoJoinRooms(application, person);
     followAdminGroup(application, person, vouched.inAdminGroup);
   },
@@ -98,12 +114,14 @@ function accountFor({ state, monotonicTime }: Application, vouched: Vouched): Pe
   if (refusal) return refusal;
   if (known) {
     if (known.state === 'removed') return refuseAccess(state, known);
-    if (owner && owner !== known) return notAllowed(`that account at the provider belongs to ${known.nick}, not to ${owner.nick}`);
+    if (owner && owner !== known)
+      return notAllowed(`that account at the provider belongs to ${known.nick}, not to ${owner.nick}`);
     if (owner || identities.of(known.key)?.origin !== 'unconfirmed') return known;
     return notAllowed(`the account of ${known.nick} was recovered; use the admin's link, then sign in again ${WHERE}`);
   }
   if (!vouched.mayJoin) {
-    const why = email === '' ? 'the provider has not verified your e-mail address' : 'your e-mail address is in another domain';
+    const why =
+      email === '' ? 'the provider has not verified your e-mail address' : 'your e-mail address is in another domain';
     return notAllowed(`you cannot join this chat: ${why}; ask an admin`);
   }
   if (owner) {
@@ -117,14 +135,19 @@ function accountFor({ state, monotonicTime }: Application, vouched: Vouched): Pe
   if (!addressed) return refuseNewPerson(state, false);
   if (addressed.state === 'invited') return addressed;
   if (addressed.state === 'removed') return refuseAccess(state, addressed);
-  return notAllowed(`your address belongs to ${addressed.nick}; sign in as before and link the account ${WHERE}, or ask an admin`);
+  return notAllowed(
+    `your address belongs to ${addressed.nick}; sign in as before and link the account ${WHERE}, or ask an admin`,
+  );
 }
 
 function refuseAttempt(state: ChatState, key: PersonKey, attempt: string, issuer: string): Refusal | undefined {
   if (issuer === '' || issuer !== signInRules(state).issuer)
-    return notAllowed('the servers do not know this identity provider; an admin must give them the setting signIn, and restart them');
+    return notAllowed(
+      'the servers do not know this identity provider; an admin must give them the setting signIn, and restart them',
+    );
   const owner = state.people.get(state.personOf(key));
-  if (key === state.access.gatewayKey || (owner && !hasDevice(owner, key))) return notAllowed('this device was removed; sign in again');
+  if (key === state.access.gatewayKey || (owner && !hasDevice(owner, key)))
+    return notAllowed('this device was removed; sign in again');
   const isUsed = owner && state.table(Identities).of(owner.key)?.attempts.includes(attempt);
   return isUsed ? notAllowed('this answer of the identity provider was already used') : undefined;
 }
@@ -159,25 +182,33 @@ function followAdminGroup(application: Application, person: Person, inAdminGroup
 
 function checkedIdentities(state: ChatState): readonly LinkedIdentity[] {
   const { issuer } = signInRules(state);
-  return state.table(Identities).rows().filter((row) => row.dueAt > 0 && row.issuer === issuer);
+  return state
+    .table(Identities)
+    .rows()
+    .filter((row) => row.dueAt > 0 && row.issuer === issuer);
 }
 
 /** Leases the most overdue checks to a gateway, so that no two gateways use one refresh token. */
-const claimChecks = gatewayCommand('claim-checks', { issuer: ISSUER, batch: RandomId }, ({ state, monotonicTime: now }, { issuer, batch }): Result => {
-  const due = checkedIdentities(state).filter((row) => row.dueAt <= now && row.issuer === issuer);
-  for (const row of firstOf(due, CHECK_BATCH, (a, b) => a.dueAt - b.dueAt)) {
-    // A gateway that never reported may have died just after the provider replaced the token.
-    const standing = row.batch === '' ? row.standing : { ...row.standing, mayBeStale: true };
-    state.table(Identities).set({ ...row, batch, standing, dueAt: now + CHECK_LEASE_MS });
-  }
-  return undefined;
-});
+const claimChecks = gatewayCommand(
+  'claim-checks',
+  { issuer: ISSUER, batch: RandomId },
+  ({ state, monotonicTime: now }, { issuer, batch }): Result => {
+    const due = checkedIdentities(state).filter((row) => row.dueAt <= now && row.issuer === issuer);
+    for (const row of firstOf(due, CHECK_BATCH, (a, b) => a.dueAt - b.dueAt)) {
+      // A gateway that never reported may have died just after the provider replaced the token.
+      const standing = row.batch === '' ? row.standing : { ...row.standing, mayBeStale: true };
+      state.table(Identities).set({ ...row, batch, standing, dueAt: now + CHECK_LEASE_MS });
+    }
+    return undefined;
+  },
+);
 
 /** The checks of the batch `name`. */
 const claimedChecks = query('claimed-checks', {
   row: { id: IdentityId, token: SealedToken },
   isForGateways: true,
-  answer: ({ state, name }) => checkedIdentities(state).flatMap(({ id, token, batch }) => (batch === name ? [{ id, token }] : [])),
+  answer: ({ state, name }) =>
+    checkedIdentities(state).flatMap(({ id, token, batch }) => (batch === name ? [{ id, token }] : [])),
   format: () => [],
 });
 
@@ -192,7 +223,9 @@ const reportCheck = gatewayCommand(
     const person = identities.holderOf(id);
     const row = person && identities.of(person.key);
     if (!person || !row || batch === '' || row.batch !== batch || row.issuer !== issuer) return;
-    const verdict = judge(row.standing, result, now, provider.row, () => checkedIdentities(state).map((one) => one.standing));
+    const verdict = judge(row.standing, result, now, provider.row, () =>
+      checkedIdentities(state).map((one) => one.standing),
+    );
     const standing = verdict === 'suspect-provider' ? row.standing : verdict;
     const dueAt = result === 'failed' || result === 'lost' ? now : now + checkIntervalMs;
     identities.set({ ...row, batch: '', token: token || row.token, standing, dueAt });
@@ -202,7 +235,11 @@ const reportCheck = gatewayCommand(
     } else if (verdict === 'suspect-provider') suspectProvider(application);
     else if (standing.isSuspended) suspend(application, person);
     else if (standing.graceUntil > row.standing.graceUntil)
-      tell(application, person.key, `The identity provider cannot confirm your account. To keep your access, sign in again within ${GRACE_DAYS} days, ${WHERE}.`);
+      tell(
+        application,
+        person.key,
+        `The identity provider cannot confirm your account. To keep your access, sign in again within ${GRACE_DAYS} days, ${WHERE}.`,
+      );
   },
 );
 
@@ -211,7 +248,8 @@ function suspend(application: Application, person: Person): void {
   const { state } = application;
   state.table(Identities).update(person.key, UNCHECKED);
   const bots = workingBotsOf(state, person.key).filter(({ role }) => role === 'bot');
-  for (const { id } of [person, ...bots].flatMap(({ key }) => state.sessionsOf(key))) application.end(state.edit(id), refuseAccess(state, person));
+  for (const { id } of [person, ...bots].flatMap(({ key }) => state.sessionsOf(key)))
+    application.end(state.edit(id), refuseAccess(state, person));
   cancelLinksOf(application, person.key);
   state.endCode(state.editPerson(person.key));
   announceStopped(application, withoutCommand(AUTHOR), bots, () => `its owner, ${person.nick}, is suspended`);
@@ -238,7 +276,8 @@ function tell(application: Application, person: PersonKey, text: string): void {
 const setEmail = adminCommand('set-email', { who: text, email: text }, ({ state }, { who, email }): AdminResult => {
   const [person, addresses, id] = [findPerson(state, who), state.table(EmailAddresses), email.toLowerCase()];
   if (!person || isBot(person) || person.role === 'anonymous') return noSuchPerson(who);
-  if (email !== '' && !EMAIL_ADDRESS.test(email)) return { code: 'bad-text', message: 'that is not an e-mail address; write it like maria@example.org' };
+  if (email !== '' && !EMAIL_ADDRESS.test(email))
+    return { code: 'bad-text', message: 'that is not an e-mail address; write it like maria@example.org' };
   const holder = addresses.holderOf(id) ?? person;
   if (holder !== person) return notAllowed(`that address belongs to ${holder.nick}; delete it there first`);
   if (email === '') addresses.delete(person.key);
@@ -267,7 +306,9 @@ const signOn = query('sign-on', {
   answer: ({ state, person: sender, name }) => {
     if (name !== '' && !state.isAdmin(sender)) return 'only admins may see account details';
     if (name === '*') {
-      const members = [...state.people.values()].filter((one) => one.state === 'active' && (one.role === 'member' || state.admins.has(one.key)));
+      const members = [...state.people.values()].filter(
+        (one) => one.state === 'active' && (one.role === 'member' || state.admins.has(one.key)),
+      );
       return members.map((one) => signOnRow(state, one)).filter(({ status }) => status !== 'linked');
     }
     const person = name === '' ? state.people.get(sender) : findPerson(state, name);
@@ -275,12 +316,23 @@ const signOn = query('sign-on', {
   },
   scans: ({ state, person, name }) => (name === '*' && state.isAdmin(person) ? state.people.size : 0),
   format: (rows, _, dateOf) =>
-    listed('single sign-on', rows, ({ name, status, until, email }) => `${name}: ${status}${until ? ` by ${dateOf(until)}` : ''}${email && `, ${email}`}`),
+    listed(
+      'single sign-on',
+      rows,
+      ({ name, status, until, email }) =>
+        `${name}: ${status}${until ? ` by ${dateOf(until)}` : ''}${email && `, ${email}`}`,
+    ),
 });
 
 function signOnRow(state: ChatState, { key, nick: name }: Person) {
   const [{ issuer }, row] = [signInRules(state), state.table(Identities).of(key)];
-  const shown = (status: Of<typeof SignOnStatus>, until = 0) => ({ name, issuer, status, until, email: state.table(EmailAddresses).of(key)?.id ?? '' });
+  const shown = (status: Of<typeof SignOnStatus>, until = 0) => ({
+    name,
+    issuer,
+    status,
+    until,
+    email: state.table(EmailAddresses).of(key)?.id ?? '',
+  });
   if (row?.standing.isSuspended) return shown('suspended');
   if (row?.issuer !== issuer) return shown('not linked');
   const { graceUntil } = row.standing;

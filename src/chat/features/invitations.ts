@@ -5,10 +5,10 @@
  */
 
 import { count, text } from '../../lib/schema';
-import { refuseOtherSignIn } from '../identity-state';
 import type { Request } from '../application';
 import { invitationsLeft, OwnBudgets, pathToRoot, refuseTreeShare } from '../budgets';
 import { command, feature, internal, listed, query, type Result } from '../feature';
+import { refuseOtherSignIn } from '../identity-state';
 import { syntheticKey } from '../ids';
 import { nickName } from '../names';
 import { refuseNick } from '../nicks';

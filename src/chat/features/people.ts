@@ -1,8 +1,6 @@
 /** Admin commands and queries for accounts: set a role, recover an account, remove or erase a person, and list people (ADR 36). */
 
 import { firstOf } from '../../lib/first-of';
-import { Identities } from '../identity-state';
-import { hasAccess } from '../visibility';
 import { counted } from '../../lib/format';
 import { auditTerm } from '../../lib/legacy-names';
 import {
@@ -33,6 +31,7 @@ import { HAS_ADMIN } from '../events';
 import { setConsumers } from '../exactly-once';
 import { event, feature, internal, listed, type QueryContext, query, since } from '../feature';
 import { addHostToken } from '../host-admin';
+import { Identities } from '../identity-state';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, type PersonKey, syntheticKey, withoutCommand } from '../ids';
 import { BUDGETS_VERSION, PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
@@ -53,6 +52,7 @@ import { conversationKey } from '../rooms';
 import type { ChatState } from '../state';
 import { cancelLinksOf, forget } from '../temporary-accounts';
 import { formatNames, withReason } from '../text';
+import { hasAccess } from '../visibility';
 import { DEVICE_ROW, deviceRows, formatDeviceUse } from './devices';
 import { LINK_MS } from './invitations';
 import { endClaimsOf } from './locks';
@@ -86,19 +86,19 @@ const setRole = adminCommand(
 
 /** @returns the text for the audit room */
 export function changeRole(application: Application, author: Author, found: Person, role: 'admin' | 'member'): string {
- const { state } = application;
-    // Cancel a demoted admin's outstanding links: one of them may give access to somebody else's account.
-    if (role === 'member' && found.role === 'admin') {
-      cancelLinksOf(application, found.key);
-      disownInvitees(state, found);
-    }
-    const bots = ownedBy(state, found.key);
-    const announceMuted = watchForMuting(application, bots);
-    state.setRights(state.editPerson(found.key), role);
-    announceMuted(author, `its owner, ${found.nick}, is no longer an admin`);
-    if (role === 'admin') state.editPerson(found.key).muted = '';
-    else removeStrayBots(application, roomsOfAll(bots));
-    return `made ${found.nick} ${role === 'admin' ? `an ${auditTerm(state, 'admin')}` : 'a member'}`;
+  const { state } = application;
+  // Cancel a demoted admin's outstanding links: one of them may give access to somebody else's account.
+  if (role === 'member' && found.role === 'admin') {
+    cancelLinksOf(application, found.key);
+    disownInvitees(state, found);
+  }
+  const bots = ownedBy(state, found.key);
+  const announceMuted = watchForMuting(application, bots);
+  state.setRights(state.editPerson(found.key), role);
+  announceMuted(author, `its owner, ${found.nick}, is no longer an admin`);
+  if (role === 'admin') state.editPerson(found.key).muted = '';
+  else removeStrayBots(application, roomsOfAll(bots));
+  return `made ${found.nick} ${role === 'admin' ? `an ${auditTerm(state, 'admin')}` : 'a member'}`;
 }
 
 /** Gives each invitee of a demoted or removed admin their own quota, because the invitees of a non-admin share a single one. */
@@ -409,7 +409,8 @@ function refuseNonMember({ nick, role }: Person): Refusal | undefined {
 
 export function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusal | undefined {
   // Count only other admins who have access and a device. The rest may need a login link from this admin, which this change would cancel.
-  const canTakeOver = (other: string) => other !== key && hasAccess(state, other) && state.people.get(other)?.devices.length !== 0;
+  const canTakeOver = (other: string) =>
+    other !== key && hasAccess(state, other) && state.people.get(other)?.devices.length !== 0;
   if (!state.isAdmin(key) || [...state.admins].some(canTakeOver)) return undefined;
   return { code: 'last-admin', message: `${nick} is the last admin; give somebody else that role first` };
 }

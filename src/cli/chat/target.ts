@@ -124,7 +124,15 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
   const clientKey = flags.insecure ? undefined : readClientKey(key ?? keyFileOf(config, CLIENT));
   const baseLink = baseLinkOf(flags.url ?? config.url ?? DEFAULT_URL, named ?? linkedEndpointsOf(written), clientKey);
   const hostConfig = !flags.insecure && flags.key === undefined && hasServerKey(written) ? written : undefined;
-  return { endpoints, cluster: config.cluster, limits: config.limits, security, baseLink, hostConfig, signIn: config.signIn };
+  return {
+    endpoints,
+    cluster: config.cluster,
+    limits: config.limits,
+    security,
+    baseLink,
+    hostConfig,
+    signIn: config.signIn,
+  };
 }
 
 /** Builds the target from a client key file alone. @param from the key's origin, for error messages */

@@ -86,6 +86,7 @@ function entryOf(entry: Entry): string {
     case 'sweep':
     case 'erase':
       return entry.type;
+    case 'sign-in-rules':
     case 'access': {
       const { mode, unlimited } = entry.rules;
       return `access ${mode}, ${unlimited.length} unlimited`;

@@ -67,7 +67,11 @@ export function role(nick: string, wanted: 'admin' | 'member', flags: SessionFla
 export function email(nick: string, address: string, flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'command', async ({ session, done }) => {
     await done(session.post({ type: 'set-email', who: nick, email: address }));
-    printResult(flags, { nick, email: address }, `${nick} has ${address ? `the address ${address}` : 'no address'} now`);
+    printResult(
+      flags,
+      { nick, email: address },
+      `${nick} has ${address ? `the address ${address}` : 'no address'} now`,
+    );
   });
 }
 

@@ -7,7 +7,9 @@ import {
   gatewaySecretFile,
   gatewaySigner,
   makeGatewaySecret,
-  readClientSecret, signInKeyOf, readGatewaySecret,
+  readClientSecret,
+  readGatewaySecret,
+  signInKeyOf,
   vapidKeysOf,
 } from '../../config/keys/gateway-secret';
 import { DEFAULT_URL } from '../../config/keys/invitation-link';
@@ -55,7 +57,18 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const web = webService(connection, limits.clientIntake.frameBytes);
   // The HTTP stack is loaded only if it is needed, to save memory.
   const loaded = flags.webPort === undefined ? undefined : await import('../../gateway/http/service');
-  const singleSignOn = loaded && signIn && new (await import('../../gateway/sign-in/service')).SingleSignOn({ ...signIn, readSecret: () => readClientSecret(signIn.oidc), sealingKey: signInKeyOf(secret), url, gatewaySession, machine: thisMachine, log });
+  const singleSignOn =
+    loaded &&
+    signIn &&
+    new (await import('../../gateway/sign-in/service')).SingleSignOn({
+      ...signIn,
+      readSecret: () => readClientSecret(signIn.oidc),
+      sealingKey: signInKeyOf(secret),
+      url,
+      gatewaySession,
+      machine: thisMachine,
+      log,
+    });
   const http = loaded && new loaded.HttpService(connection, { url, singleSignOn, sessionOf: irc.sessionOf }, log);
   return {
     /** The address of the web app. */

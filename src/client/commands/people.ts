@@ -80,7 +80,9 @@ function people(typed: string): Action {
         ? needs('people remove-with-invitees', 'NICK')
         : post({ type: 'remove-with-invitees', who: nick, text: rest, confirmed: true });
     case 'email':
-      return rest === '' ? needs('people email', 'NICK, and an address or off') : post({ type: 'set-email', who: nick, email: rest === 'off' ? '' : rest });
+      return rest === ''
+        ? needs('people email', 'NICK, and an address or off')
+        : post({ type: 'set-email', who: nick, email: rest === 'off' ? '' : rest });
     case 'sign-on':
       return queryRows('sign-on', nick || '*');
     case 'unlink':

@@ -15,7 +15,8 @@ const CLOSE_SESSIONS_MS = 1000;
 
 /** The routes of single sign-on (gateway/sign-in) if it is not configured. */
 const NO_PROVIDER = {
-  routes: (_: Requests): Hono<{ Bindings: Bindings }> => new Hono<{ Bindings: Bindings }>().get('/sign-in/provider', (context) => context.json({ name: '' })),
+  routes: (_: Requests): Hono<{ Bindings: Bindings }> =>
+    new Hono<{ Bindings: Bindings }>().get('/sign-in/provider', (context) => context.json({ name: '' })),
 };
 
 export class HttpService {

@@ -24,7 +24,11 @@ export async function checkBatch({ issuer, session, provider, sealer, clock, war
   const isLate = clock.monotonicMs() - startMs > CHECK_LEASE_MS / 2;
   const checks = rows.map(async ({ id, token }) => {
     const stored = sealer.open<Grant>(id, token);
-    const checked: Checked = isLate ? { result: 'failed' } : stored ? await provider.check(stored) : { result: 'expired' };
+    const checked: Checked = isLate
+      ? { result: 'failed' }
+      : stored
+        ? await provider.check(stored)
+        : { result: 'expired' };
     const { result, grant, inAdminGroup, problem } = checked;
     if (problem) warn(problem);
     await session.post({ type: 'report-check', id, batch, result, token: sealGrant(sealer, id, grant), inAdminGroup });

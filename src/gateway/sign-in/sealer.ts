@@ -23,16 +23,22 @@ export class Sealer {
   seal(purpose: string, value: object): string {
     const iv = this.machine.randomBytes(IV_BYTES);
     const cipher = createCipheriv('aes-256-gcm', this.derive(purpose), iv);
-    return Buffer.concat([iv, cipher.update(JSON.stringify(value)), cipher.final(), cipher.getAuthTag()]).toString('base64url');
+    return Buffer.concat([iv, cipher.update(JSON.stringify(value)), cipher.final(), cipher.getAuthTag()]).toString(
+      'base64url',
+    );
   }
 
   /** @returns undefined if the text was changed, or sealed with another key or purpose */
   open<Value>(purpose: string, sealed: string): Value | undefined {
     const bytes = Buffer.from(sealed, 'base64url');
     try {
-      const cipher = createDecipheriv('aes-256-gcm', this.derive(purpose), bytes.subarray(0, IV_BYTES), { authTagLength: TAG_BYTES });
+      const cipher = createDecipheriv('aes-256-gcm', this.derive(purpose), bytes.subarray(0, IV_BYTES), {
+        authTagLength: TAG_BYTES,
+      });
       cipher.setAuthTag(bytes.subarray(-TAG_BYTES));
-      return JSON.parse(Buffer.concat([cipher.update(bytes.subarray(IV_BYTES, -TAG_BYTES)), cipher.final()]).toString());
+      return JSON.parse(
+        Buffer.concat([cipher.update(bytes.subarray(IV_BYTES, -TAG_BYTES)), cipher.final()]).toString(),
+      );
     } catch {
       return undefined;
     }

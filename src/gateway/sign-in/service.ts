@@ -80,16 +80,27 @@ export class SingleSignOn {
   }
 
   routes(requests: Requests) {
-    const serve = (http: Bindings, step: (given: URLSearchParams, request: PendingRequest) => Promise<Response>, format: (why: Problem) => Response = problem) =>
-      requests.run(http, (request) => {
-        if (!this.throttle.mayTry('', http.address, this.options.machine.clock.monotonicMs())) throw tooMany('too many attempts to sign in');
-        request.setTimeout();
-        return step(new URLSearchParams(String(http.incoming.headers[SIGN_IN_HEADER])), request);
-      }, format);
+    const serve = (
+      http: Bindings,
+      step: (given: URLSearchParams, request: PendingRequest) => Promise<Response>,
+      format: (why: Problem) => Response = problem,
+    ) =>
+      requests.run(
+        http,
+        (request) => {
+          if (!this.throttle.mayTry('', http.address, this.options.machine.clock.monotonicMs()))
+            throw tooMany('too many attempts to sign in');
+          request.setTimeout();
+          return step(new URLSearchParams(String(http.incoming.headers[SIGN_IN_HEADER])), request);
+        },
+        format,
+      );
     return new Hono<{ Bindings: Bindings }>()
       .get('/sign-in/provider', () => json({ name: this.name, isRequired: this.options.rules.isRequired }))
       .post('/sign-in/start', ({ env }) => serve(env, (given) => this.start(given.get('key') ?? '')))
-      .get('/sign-in/callback', ({ env, req }) => serve(env, () => this.onCallback(new URL(req.url).searchParams), errorPage))
+      .get('/sign-in/callback', ({ env, req }) =>
+        serve(env, () => this.onCallback(new URL(req.url).searchParams), errorPage),
+      )
       .post('/sign-in/finish', ({ env }) => serve(env, (given, request) => this.finish(given, request)));
   }
 
@@ -103,7 +114,11 @@ export class SingleSignOn {
   private async start(key: string): Promise<Response> {
     if (!isKeyText(key)) throw new SchemaError("the device's key is malformed; sign in with the web app");
     const provider = await this.discover();
-    const attempt: Attempt = { id: this.sealer.randomId(), key, expiresAt: this.options.machine.clock.wallMs() + ATTEMPT_MS };
+    const attempt: Attempt = {
+      id: this.sealer.randomId(),
+      key,
+      expiresAt: this.options.machine.clock.wallMs() + ATTEMPT_MS,
+    };
     const state = this.sealer.seal('attempt', attempt);
     const binding = this.bindingOf(provider.needsTwoVisits ? state + FIRST_VISIT : state);
     const url = await provider.authorizationUrl(this.redirectUri, binding, provider.needsTwoVisits);
@@ -115,32 +130,53 @@ export class SingleSignOn {
     const state = answer.get('state')?.replace(FIRST_VISIT, '') ?? '';
     this.attemptOf(state);
     answer.set('state', state);
-    const location = isFirst && answer.has('code')
+    const location =
+      isFirst && answer.has('code')
         ? await (await this.discover()).authorizationUrl(this.redirectUri, this.bindingOf(state), false)
         : `../#sign-in=${answer}`;
     return respond('', 'text/plain', 303, { location });
   }
 
   private async finish(given: URLSearchParams, request: PendingRequest): Promise<Response> {
-    const { oidc, rules: { issuer }, gatewaySession } = this.options;
+    const {
+      oidc,
+      rules: { issuer },
+      gatewaySession,
+    } = this.options;
     const field = (name: string) => given.get(name) ?? '';
     const callback = new URL(`${this.redirectUri}?${field('answer')}`);
     const state = callback.searchParams.get('state') ?? '';
     const { id: attempt, key } = this.attemptOf(state);
-    if (!isSignature(Buffer.from(key, 'base64url'), signedAnswer(field('answer')), Buffer.from(field('signature'), 'base64url')))
+    if (
+      !isSignature(
+        Buffer.from(key, 'base64url'),
+        signedAnswer(field('answer')),
+        Buffer.from(field('signature'), 'base64url'),
+      )
+    )
       throw new SchemaError(BAD_STATE);
     await request.wait(this.requireUnused(key, attempt));
-    const { subject, claims, grant } = await (await this.discover()).signIn(callback, this.bindingOf(state)).catch((error) => {
-      throw new SchemaError(`the sign-in with ${this.name} failed: ${describeError(error)}`);
-    });
+    const { subject, claims, grant } = await (await this.discover())
+      .signIn(callback, this.bindingOf(state))
+      .catch((error) => {
+        throw new SchemaError(`the sign-in with ${this.name} failed: ${describeError(error)}`);
+      });
     if (!isInRequiredGroups(oidc, claims))
-      throw new HttpError({ code: 'not-allowed', message: `you are in no group at ${this.name} that may use this chat; ask an admin` });
+      throw new HttpError({
+        code: 'not-allowed',
+        message: `you are in no group at ${this.name} that may use this chat; ask an admin`,
+      });
     const id = createHash('sha256').update(`${issuer} ${subject}`).digest('hex');
     const token = sealGrant(this.sealer, id, grant);
-    if (token === '') this.warn('it gave no refresh token, so a disabled person keeps access for days; allow offline_access there');
+    if (token === '')
+      this.warn('it gave no refresh token, so a disabled person keeps access for days; allow offline_access there');
     const browser = { key, device: clipped(field('device'), MAX_NAME_UNITS), consent: clipped(field('consent'), 32) };
     request.markSubmitted();
-    orThrow(await request.wait(gatewaySession.get().post({ type: 'vouch', issuer, id, attempt, token, ...browser, ...personIn(oidc, claims) })));
+    orThrow(
+      await request.wait(
+        gatewaySession.get().post({ type: 'vouch', issuer, id, attempt, token, ...browser, ...personIn(oidc, claims) }),
+      ),
+    );
     return json({});
   }
 
@@ -149,11 +185,16 @@ export class SingleSignOn {
     const { gatewaySession, rules } = this.options;
     if (this.unanswered >= MAX_UNANSWERED) throw tooMany('too many people are signing in');
     this.unanswered += 1;
-    const answer = await gatewaySession.get().sendQuery({ type: 'query', what: 'may-vouch', name: `${key} ${attempt} ${rules.issuer}` });
+    const answer = await gatewaySession
+      .get()
+      .sendQuery({ type: 'query', what: 'may-vouch', name: `${key} ${attempt} ${rules.issuer}` });
     this.unanswered -= 1;
     if (answer.type !== 'error') return;
     if (answer.code === 'not-found') throw new HttpError({ code: 'not-allowed', message: answer.message });
-    throw new HttpError({ code: 'unavailable', message: 'the servers do not answer this gateway; an admin can run synod doctor' });
+    throw new HttpError({
+      code: 'unavailable',
+      message: 'the servers do not answer this gateway; an admin can run synod doctor',
+    });
   }
 
   private attemptOf(state: string): Attempt {
@@ -182,22 +223,29 @@ export class SingleSignOn {
   }
 
   private async checkDue(): Promise<void> {
-    const { rules: { issuer, checkIntervalMs }, gatewaySession, machine: { clock } } = this.options;
+    const {
+      rules: { issuer, checkIntervalMs },
+      gatewaySession,
+      machine: { clock },
+    } = this.options;
     const provider = await this.discover().catch(() => undefined);
     if (this.isClosed) return;
     const { sealer, warn } = this;
-    const hasMore = provider && (await checkBatch({ issuer, session: gatewaySession.get(), provider, sealer, clock, warn }));
+    const hasMore =
+      provider && (await checkBatch({ issuer, session: gatewaySession.get(), provider, sealer, clock, warn }));
     if (!this.isClosed) this.alarm.within(hasMore ? 0 : Math.max(MIN_POLL_MS, checkIntervalMs / POLLS_PER_INTERVAL));
   }
 
   private readonly warn = (text: string): void => {
     const { machine, log, rules } = this.options;
-    if (this.warnings.pass(machine.clock.monotonicMs()) !== undefined) log.warn(`single sign-on with ${rules.issuer}: ${text}`);
+    if (this.warnings.pass(machine.clock.monotonicMs()) !== undefined)
+      log.warn(`single sign-on with ${rules.issuer}: ${text}`);
   };
 }
 
 function errorPage({ code, message }: Problem): Response {
-  const head = '<meta name="viewport" content="width=device-width"><title>Not signed in</title><link rel="stylesheet" href="../style.css">';
+  const head =
+    '<meta name="viewport" content="width=device-width"><title>Not signed in</title><link rel="stylesheet" href="../style.css">';
   const text = message.replace(/[<&]/g, ' ').replace(/^./, (letter) => letter.toUpperCase());
   const body = `<main class="ending"><div><h1>Not signed in</h1><p role="alert">${text}.</p><a href="../">Open the chat</a></div></main>`;
   return respond(`<!doctype html><html lang="en">${head}${body}</html>`, 'text/html; charset=utf-8', statusOf(code));

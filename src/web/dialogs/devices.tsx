@@ -1,7 +1,6 @@
 /** The dialog that lists the user's credentials: browsers, terminals, passkeys, the recovery code, IRC passwords and API tokens. */
 
 import { useEffect } from 'preact/hooks';
-import { OwnSignOn } from './sign-on';
 import { isPasskey, isRecoveryCode } from '../../chat/ids';
 import { forgetUser } from '../sign-in/attempt';
 import { createPasskey, hasPasskeys } from '../sign-in/passkey';
@@ -9,6 +8,7 @@ import { Button, Field, Form } from './controls';
 import { formatDevice } from './format';
 import { Entry, Group, List } from './layout';
 import { useDialogContext, useRows } from './queries';
+import { OwnSignOn } from './sign-on';
 
 export function Devices() {
   const { chat } = useDialogContext();

@@ -1,7 +1,6 @@
 /** A person's profile card, with the actions that the user may take on them, in the current room and in the whole chat. */
 
 import { fold } from '../../chat/names';
-import { SignOnOf } from './sign-on';
 import type { RowOf } from '../../chat/queries';
 import { isIgnored } from '../../client/text/relevance';
 import { Avatar } from '../view/avatar';
@@ -14,6 +13,7 @@ import { InviteToRoom } from './members';
 import { goTo, personSummary } from './people';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
+import { SignOnOf } from './sign-on';
 
 export function Person({ nick: requested }: { nick: string }) {
   const { chat, me } = useDialogContext();

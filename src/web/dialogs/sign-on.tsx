@@ -9,7 +9,10 @@ import { Entry, Group } from './layout';
 import { useDialogContext, useRows } from './queries';
 
 function formatStatus({ status, until }: RowOf<'sign-on'>, now: number): string {
-  return status.replace(/^./, (letter) => letter.toUpperCase()) + (until > now ? `: access ends ${relative(until, now)}` : '');
+  return (
+    status.replace(/^./, (letter) => letter.toUpperCase()) +
+    (until > now ? `: access ends ${relative(until, now)}` : '')
+  );
 }
 
 /** Links the user's account, or renews the link. */
@@ -26,7 +29,9 @@ export function OwnSignOn() {
   return (
     <Group>
       <Entry title={`Single sign-on with ${provider}`} detail={formatStatus(row, model.time)}>
-        {row.status !== 'linked' && <Button label={row.status === 'not linked' ? 'Link account' : 'Sign in again'} action={link} />}
+        {row.status !== 'linked' && (
+          <Button label={row.status === 'not linked' ? 'Link account' : 'Sign in again'} action={link} />
+        )}
       </Entry>
     </Group>
   );
@@ -38,7 +43,10 @@ export function SignOnOf({ who }: { who: string }) {
   const [row] = useRows('sign-on', who).rows ?? [];
   if (!row || (!row.issuer && !row.email && row.status === 'not linked')) return null;
   return (
-    <Group title="Single sign-on" hint="Whoever signs in with this verified address gets the account, if it was never used.">
+    <Group
+      title="Single sign-on"
+      hint="Whoever signs in with this verified address gets the account, if it was never used."
+    >
       <Entry title={formatStatus(row, model.time)}>
         {row.status !== 'not linked' && (
           <Button
@@ -49,8 +57,20 @@ export function SignOnOf({ who }: { who: string }) {
           />
         )}
       </Entry>
-      <Form label="Save" of="E-mail address" done="Saved" action={(value) => requests.post({ type: 'set-email', who, email: value('email') })}>
-        <Field key={row.email} label="E-mail address" name="email" type="email" maxLength={254} defaultValue={row.email} />
+      <Form
+        label="Save"
+        of="E-mail address"
+        done="Saved"
+        action={(value) => requests.post({ type: 'set-email', who, email: value('email') })}
+      >
+        <Field
+          key={row.email}
+          label="E-mail address"
+          name="email"
+          type="email"
+          maxLength={254}
+          defaultValue={row.email}
+        />
       </Form>
     </Group>
   );

@@ -21,7 +21,9 @@ interface Pending {
 export function useProvider() {
   const [provider, setProvider] = useState<{ readonly name: string; readonly isRequired?: boolean }>();
   useEffect(() => {
-    fetch('sign-in/provider').then((response) => response.json()).then(setProvider, () => setProvider({ name: '' }));
+    fetch('sign-in/provider')
+      .then((response) => response.json())
+      .then(setProvider, () => setProvider({ name: '' }));
   }, []);
   return provider;
 }

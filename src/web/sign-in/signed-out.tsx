@@ -1,12 +1,12 @@
 /** The page for a browser without a session. It offers every way to sign in, and says whom to ask if none works. */
 
 import { useEffect, useState } from 'preact/hooks';
-import { finishSignIn, startSignIn, useProvider } from './provider';
 import type { ErrorEvent } from '../../client/session/events';
 import { sentence } from '../notice-text';
 import { Card } from '../view/welcome';
 import { keyForSignIn, signIn } from './attempt';
 import { hasPasskeys, signInWithPasskey } from './passkey';
+import { finishSignIn, startSignIn, useProvider } from './provider';
 
 const SIGNED_OUT = 'You are not signed in.';
 /** The texts for refusals that the servers word for terminals, by error code. */
@@ -54,13 +54,23 @@ export function SignedOut({ reason, unsent }: { reason: ErrorEvent; unsent: stri
         </label>
       )}
       {provider.name && (
-        <button type="button" class="primary" aria-disabled={isBusy} onClick={() => attempt(async () => startSignIn(await keyForSignIn()))}>
+        <button
+          type="button"
+          class="primary"
+          aria-disabled={isBusy}
+          onClick={() => attempt(async () => startSignIn(await keyForSignIn()))}
+        >
           Sign in with {provider.name}
         </button>
       )}
       {hasPasskeys() && (
-        <button type="button" class={provider.name ? undefined : 'primary'} aria-disabled={isBusy} onClick={() => attempt(signInWithPasskey)}>
-{provider.isRequired ? 'Guests: use a passkey' : 'Sign in with a passkey'}
+        <button
+          type="button"
+          class={provider.name ? undefined : 'primary'}
+          aria-disabled={isBusy}
+          onClick={() => attempt(signInWithPasskey)}
+        >
+          {provider.isRequired ? 'Guests: use a passkey' : 'Sign in with a passkey'}
         </button>
       )}
       <form onSubmit={onSubmit}>
@@ -83,7 +93,10 @@ export function SignedOut({ reason, unsent }: { reason: ErrorEvent; unsent: stri
         <b>Locked out?</b> Ask an admin of this chat to recover your account. You keep your rooms and messages.
       </small>
       <small>
-        <b>New here?</b> {provider.name ? 'Your first sign-in creates your account.' : 'You need an invitation. Ask a member of this chat for a link.'}
+        <b>New here?</b>{' '}
+        {provider.name
+          ? 'Your first sign-in creates your account.'
+          : 'You need an invitation. Ask a member of this chat for a link.'}
       </small>
       {(formatRefusal(reason) !== SIGNED_OUT || refusal?.code === 'other-person') && (
         <a href=".">Open the chat again</a>

@@ -1,5 +1,4 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { checking, RULES, vouching } from '../../chat/vouching';
 import path from 'node:path';
 import fc from 'fast-check';
 import { withBackup } from '../../../src/backup/folder';
@@ -14,6 +13,7 @@ import { refuseText } from '../../../src/chat/text';
 import { mayRead } from '../../../src/chat/visibility';
 import { translateRecord } from '../../../src/lib/legacy-names';
 import { listInvited, runQuery } from '../../chat/queries';
+import { checking, RULES, vouching } from '../../chat/vouching';
 import { ALICE, BOB, code, id, restored, say, verdicts, World } from '../../chat/world';
 import { keyFor } from '../../people';
 import { backupOf, exported, newFolder } from '../folders';
@@ -31,8 +31,17 @@ describe('JSON Lines', () => {
     const [gateway, maria] = [id(0xd00), id(3)];
     const world = World.withTwo().governedBy(ALICE, { gatewayKey: keyFor(gateway) });
     world.timeMs = 1;
-    world.apply({ type: 'sign-in-rules', rules: { ...RULES, checkIntervalMs: 0 } }, world.opening(gateway, '', { visit: 'reading' }));
-    world.does(gateway, vouching('eve', id(4)), ...checking('eve', 'denied'), ...checking('eve', 'denied'), vouching('maria', maria, { token: 'sealed' }));
+    world.apply(
+      { type: 'sign-in-rules', rules: { ...RULES, checkIntervalMs: 0 } },
+      world.opening(gateway, '', { visit: 'reading' }),
+    );
+    world.does(
+      gateway,
+      vouching('eve', id(4)),
+      ...checking('eve', 'denied'),
+      ...checking('eve', 'denied'),
+      vouching('maria', maria, { token: 'sealed' }),
+    );
     world.does(ALICE, { type: 'set-email', who: 'bob', email: 'bob@example.org' });
     const records = await exported(await backupOf(world));
     expect(jsonl(...records)).not.toContain('sealed');

@@ -29,13 +29,16 @@ class Team extends World {
   readonly tokens = new Map<string, number>();
   issued = 0;
 
-  constructor(size: number, private readonly kind = KINDS['rotating tokens of a month']) {
+  constructor(
+    size: number,
+    private readonly kind = KINDS['rotating tokens of a month'],
+  ) {
     super({ people: 100, rooms: 100 });
     this.governedBy(ALICE, { gatewayKey: keyFor(GATEWAY) }).open(ALICE, 'alice');
     this.apply({ type: 'sign-in-rules', rules: RULES }, this.opening(GATEWAY, '', { visit: 'reading' }));
     this.members = Array.from({ length: size }, (_, at) => at);
     for (const member of this.members) {
-      this.timeMs += (14 * MINUTE_MS) / 40 * Math.floor(40 / size);
+      this.timeMs += (14 * MINUTE_MS) / size;
       this.signIn(member);
     }
   }
@@ -46,7 +49,9 @@ class Team extends World {
 
   /** Those who were asked to sign in again. */
   get asked(): readonly number[] {
-    return this.members.filter((member) => this.state.table(Identities).of(keyFor(id(0x100 + member)))?.standing.graceUntil);
+    return this.members.filter(
+      (member) => this.state.table(Identities).of(keyFor(id(0x100 + member)))?.standing.graceUntil,
+    );
   }
 
   signIn(member: number): void {
@@ -68,7 +73,10 @@ class Team extends World {
     } as CheckerOptions['session'];
     const clock = { monotonicMs: () => this.timeMs, wallMs: () => this.timeMs };
     for (const end = this.timeMs + minutes * MINUTE_MS; this.timeMs < end; this.timeMs += step * MINUTE_MS)
-      while (this.fault !== 'down' && (await checkBatch({ issuer, session, provider: this, sealer, clock, warn() {} })));
+      while (
+        this.fault !== 'down' &&
+        (await checkBatch({ issuer, session, provider: this, sealer, clock, warn() {} }))
+      );
   }
 
   async check({ subject, refreshToken, expiresAt }: Grant): Promise<Checked> {
@@ -88,40 +96,46 @@ class Team extends World {
 }
 
 describe.each(Object.entries(KINDS))('with %s', (_, kind) => {
-  test.each([1, 2, 5])('no fault locks out any of %i people, and afterwards a disabled one is out within an hour', async (size) => {
-    const [team, random] = [new Team(size, kind), seededRandom(size)];
-    for (const fault of [...FAULTS, ...FAULTS]) {
-      team.fault = fault;
-      await team.run(randomInt(random, 1, 40), 3);
-      team.fault = 'none';
-      await team.run(45, 3);
-      expect([fault, team.lockedOut]).toEqual([fault, []]);
-      for (const member of team.asked) team.signIn(member);
-    }
-    team.disabled = [0];
-    await team.run(50);
-    expect(team.lockedOut).toEqual([0]);
-  });
+  test.each([1, 2, 5])(
+    'no fault locks out any of %i people, and afterwards a disabled one is out within an hour',
+    async (size) => {
+      const [team, random] = [new Team(size, kind), seededRandom(size)];
+      for (const fault of [...FAULTS, ...FAULTS]) {
+        team.fault = fault;
+        await team.run(randomInt(random, 1, 40), 3);
+        team.fault = 'none';
+        await team.run(45, 3);
+        expect([fault, team.lockedOut]).toEqual([fault, []]);
+        for (const member of team.asked) team.signIn(member);
+      }
+      team.disabled = [0];
+      await team.run(50);
+      expect(team.lockedOut).toEqual([0]);
+    },
+  );
 });
 
 test('checks add no events, and ask about each person four times an hour', async () => {
   const team = new Team(40);
   const { position } = team.state;
   await team.run(61);
-  expect([team.state.position, team.issued]).toEqual([position, 40 + 4 * 40 - 2]);
+  expect([team.state.position, team.issued]).toEqual([position, 40 + 4 * 40]);
 });
 
-test.each([2, 5])('if all of %i are refused, the admins are told, and nobody is suspended before signing in works', async (size) => {
-  const team = new Team(size);
-  team.tokens.clear();
-  await team.run(60);
-  await team.run(5 * DAY, DAY);
-  expect([team.lockedOut, team.asked]).toEqual([[], team.members]);
-  expect(audited(team).filter((text) => /refuses most people/.test(text))).toHaveLength(1);
-  team.signIn(0);
-  await team.run(20);
-  expect(team.lockedOut).toEqual(team.members.slice(1));
-});
+test.each([2, 5])(
+  'if all of %i are refused, the admins are told, and nobody is suspended before signing in works',
+  async (size) => {
+    const team = new Team(size);
+    team.tokens.clear();
+    await team.run(60);
+    await team.run(5 * DAY, DAY);
+    expect([team.lockedOut, team.asked]).toEqual([[], team.members]);
+    expect(audited(team).filter((text) => /refuses most people/.test(text))).toHaveLength(1);
+    team.signIn(0);
+    await team.run(20);
+    expect(team.lockedOut).toEqual(team.members.slice(1));
+  },
+);
 
 test('somebody who was disabled during an outage is out after it, if their token is known to be good', async () => {
   const team = new Team(3);

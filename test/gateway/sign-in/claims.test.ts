@@ -6,7 +6,8 @@ import { isInRequiredGroups, personIn } from '../../../src/gateway/sign-in/claim
 
 function configOf(more: object): OidcConfig {
   const oidc = { issuer: 'https://id.example.org', clientId: 'synod', clientSecretFile: 'missing', ...more };
-  return checkConfig('cluster.json', { ...JSON.parse(readFileSync(DEFAULT_CONFIG, 'utf8')), signIn: { oidc } }).signIn?.oidc as OidcConfig;
+  return checkConfig('cluster.json', { ...JSON.parse(readFileSync(DEFAULT_CONFIG, 'utf8')), signIn: { oidc } }).signIn
+    ?.oidc as OidcConfig;
 }
 
 test('the configuration must say who may join, and name a secure issuer', () => {
@@ -24,7 +25,10 @@ test.each([
   ['kim@notexample.org', true, 'kim@notexample.org', false],
   ['kim@evil.test@example.org', true, 'kim@evil.test@example.org', false],
 ])('the address %s, verified: %s', (given, verified, email, mayJoin) => {
-  expect(personIn(configOf({ domains: ['example.org'] }), { email: given, email_verified: verified })).toMatchObject({ email, mayJoin });
+  expect(personIn(configOf({ domains: ['example.org'] }), { email: given, email_verified: verified })).toMatchObject({
+    email,
+    mayJoin,
+  });
 });
 
 test('groups match as a whole, and a missing claim matches none', () => {
