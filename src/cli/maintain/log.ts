@@ -83,10 +83,10 @@ function entryOf(entry: Entry): string {
     case 'expire':
       return `expire ${entry.lock}`;
     case 'legacy-mentions':
+    case 'sign-in-rules':
     case 'sweep':
     case 'erase':
       return entry.type;
-    case 'sign-in-rules':
     case 'access': {
       const { mode, unlimited } = entry.rules;
       return `access ${mode}, ${unlimited.length} unlimited`;

@@ -53,7 +53,7 @@ export async function finishSignIn(): Promise<ErrorEvent | undefined> {
   void navigator.storage?.persist?.();
 }
 
-async function post<Answer extends object>(step: string, fields: Record<string, string>): Promise<Answer | ErrorEvent> {
+async function post<Body extends object>(step: string, fields: Record<string, string>): Promise<Body | ErrorEvent> {
   try {
     const headers = { [SIGN_IN_HEADER]: String(new URLSearchParams(fields)) };
     const response = await fetch(`sign-in/${step}`, { method: 'POST', headers });
