@@ -156,7 +156,7 @@ export class ServerCore {
       },
       log: (level, text) => send({ type: 'log', level, text }),
       unassign: (assignment) => {
-        this.clients.unassign(assignment);
+        if (this.clients.unassign(assignment)) this.balancers.onUnassigned(assignment);
         send({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
       },
       cut: (below) => this.execute(this.replica.cut(below, this.nowMs())),

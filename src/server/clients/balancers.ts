@@ -12,6 +12,8 @@ import { type AssignedClient, balancerOf } from './assigned';
 const UNANSWERED_BEATS = 8;
 /** When a balancer has been silent for this long, the clients still assigned through it are dropped. Milliseconds. */
 const ABANDONED_MS = 10_000;
+/** A balancer does not acknowledge `unassign`, so it is repeated after this many of its heartbeat replies. */
+export const UNASSIGN_REPEATS = 8;
 
 interface Balancer {
   readonly name: string;
@@ -23,8 +25,10 @@ interface Balancer {
   /** The state reported to the balancer in the last heartbeat. */
   reported: { readonly serving: boolean; readonly clients: number };
   refuses: boolean;
-  /** The assignments that were dropped because the balancer went silent; undefined while it is not silent. */
-  abandoned: readonly Assignment[] | undefined;
+  /** Whether the balancer is silent, and its clients were dropped for that. */
+  isAbandoned: boolean;
+  /** The assignments that this server has ended, and how many more times to tell the balancer. */
+  readonly unassigned: Map<Assignment, number>;
 }
 
 export class Balancers {
@@ -41,7 +45,8 @@ export class Balancers {
       beatDueMs: Number.NEGATIVE_INFINITY,
       reported: { serving: false, clients: 0 },
       refuses: false,
-      abandoned: undefined,
+      isAbandoned: false,
+      unassigned: new Map(),
     }));
   }
 
@@ -57,13 +62,22 @@ export class Balancers {
   /** Handles a heartbeat reply. A restarted balancer numbers its assignments from scratch, so its old ones are dropped. */
   onBeat(at: number, instance: string, nowMs: number): void {
     const balancer = this.get(at);
-    if (instance === balancer.instance) {
-      for (const assignment of balancer.abandoned ?? []) {
-        this.context.send({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
-      }
-    } else if (balancer.instance !== '') this.dropClients(at);
-    Object.assign(balancer, { instance, heardMs: nowMs, refuses: false, abandoned: undefined });
+    if (instance !== balancer.instance && balancer.instance !== '') {
+      this.dropClients(at);
+      balancer.unassigned.clear();
+    }
+    for (const [assignment, repeats] of balancer.unassigned) {
+      this.context.send({ type: 'toBalancer', frame: { type: 'unassign', assignment } });
+      if (repeats > 1) balancer.unassigned.set(assignment, repeats - 1);
+      else balancer.unassigned.delete(assignment);
+    }
+    Object.assign(balancer, { instance, heardMs: nowMs, refuses: false, isAbandoned: false });
     this.abandonSilent(nowMs);
+  }
+
+  /** Schedules repeats of `unassign`. If it were lost, a client that only listens would never learn that it has no server. */
+  onUnassigned(assignment: Assignment): void {
+    this.get(balancerOf(assignment)).unassigned.set(assignment, UNASSIGN_REPEATS);
   }
 
   /**
@@ -99,8 +113,9 @@ export class Balancers {
   /** Drops the clients of unresponsive balancers. Runs only when another balancer replies, so that they can reconnect there. */
   private abandonSilent(nowMs: number): void {
     for (const [at, balancer] of this.all.entries()) {
-      if (balancer.abandoned || nowMs - (balancer.heardMs ?? nowMs) < ABANDONED_MS) continue;
-      balancer.abandoned = this.dropClients(at);
+      if (balancer.isAbandoned || nowMs - (balancer.heardMs ?? nowMs) < ABANDONED_MS) continue;
+      balancer.isAbandoned = true;
+      for (const assignment of this.dropClients(at)) this.onUnassigned(assignment);
       this.context.log('warn', `${balancer.name} has not answered for ${ABANDONED_MS / 1000} s`);
     }
   }

@@ -1,5 +1,6 @@
 /** A server with two balancers. */
 import { assignmentOf } from '../../../src/server/clients/assigned';
+import { UNASSIGN_REPEATS } from '../../../src/server/clients/balancers';
 import { ServerHarness } from '../harness';
 
 /** Each balancer has assigned a client, under the same number. */
@@ -41,8 +42,20 @@ test('the clients of a silent one are given up, and it is told if it returns', (
   server.pass(10);
   expect(assigned()).toEqual([0]);
   expect([0, 1].map(lastBeat)).toMatchObject([{ frame: { serving: true } }, { frame: { serving: false } }]);
-  expect(beat(1)).toEqual([{ type: 'toBalancer', frame: { type: 'unassign', assignment: assignmentOf(1, 7) } }]);
+  for (let left = UNASSIGN_REPEATS; left > 0; left -= 1)
+    expect(beat(1)).toEqual([{ type: 'toBalancer', frame: { type: 'unassign', assignment: assignmentOf(1, 7) } }]);
   expect(beat(1)).toEqual([]);
+});
+
+test('the end of an assignment is repeated in case it was lost, but not to a restarted balancer', () => {
+  const server = new ServerHarness();
+  const beat = (instance: string) => server.core.onBalancer({ type: 'beat', instance, connected: 1, needed: 1 }, 0);
+  const unassign = { type: 'toBalancer', frame: { type: 'unassign', assignment: 7 } };
+  server.enter(7, 1, 'alice');
+  server.assign(8);
+  server.open(8, 1, 'alice', { position: 1, resume: true });
+  expect(beat('first')).toContainEqual(unassign);
+  expect(beat('second')).not.toContainEqual(unassign);
 });
 
 test('one that has never answered is told to send no clients, until it answers', () => {
