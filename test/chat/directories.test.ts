@@ -1,5 +1,6 @@
 /** What the dialogs of the page ask. access.test.ts says who gets an answer. */
 
+import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import { DIRECTORY_ROWS, MAX_RESULT_BYTES } from '../../src/chat/limits';
 import { answerQuery } from '../../src/chat/queries';
@@ -60,6 +61,23 @@ test('a list that is too large loses its free texts, and is then refused with it
   expect(listOf(5000)).toMatchObject([5000, { topic: 't'.repeat(400) }]);
   expect(listOf(6000)).toMatchObject([6000, { topic: '…' }]);
   expect(listOf(22_000)).toEqual({ code: 'too-many-rows', message: expect.stringContaining('has 22000 rows') });
+});
+
+test('a list near the size limit has all its rows and fits in one message, whatever its characters', () => {
+  fc.assert(
+    fc.property(fc.constantFrom('t', 'é', '語', '😀'), fc.integer({ min: 90, max: 110 }), (letter, percent) => {
+      const { state } = World.withTwo();
+      const [lobby, topic] = [state.roomsByKey.get('lobby') as Room, letter.repeat(1000)];
+      const length = Math.floor((MAX_RESULT_BYTES * percent) / 100 / Buffer.byteLength(topic));
+      for (let at = 1; at < length; at += 1) state.addRoom({ ...lobby, key: `r${at}`, name: `r${at}`, topic });
+      const { answer } = answerQuery('rooms', { state, person: keyFor(BOB), device: '', name: '' });
+      if ('code' in answer) throw new Error(answer.message);
+      expect(answer.rows.length).toBe(length);
+      const encoded = createClientCodec('').encodeMessage({ type: 'answer', id: 1, ...answer });
+      expect(encoded.length).toBeLessThan(MAX_RESULT_BYTES);
+    }),
+    { numRuns: 5, examples: [['語', 101]] },
+  );
 });
 
 test.each(['directory', 'room-directory'] as const)(

@@ -30,9 +30,9 @@ const LAST_PAGE = 'last page';
 /** The message was deleted just before, or is somebody else's; or the author has cancelled an upload. */
 const EXPECTED_ERRORS = ['no-such-message', 'not-author', 'cancelled'];
 
-/** It is no text, and has its mark in each chunk. */
+/** It is no text, and has its mark in each chunk. The larger ones have more chunks than a client sends at once. */
 function contentOf(mark: string): Buffer {
-  const parts = 1 + ((37 * Number(mark.replace(/\D/g, ''))) % 60);
+  const parts = 1 + ((187 * Number(mark.replace(/\D/g, ''))) % 230);
   return Buffer.from(Array.from({ length: parts }, (_, at) => `\xff${at} ${mark}`).join(''), 'latin1');
 }
 
@@ -223,7 +223,7 @@ export class Author {
     const kept = this.author.messages.filter(({ deleted }) => !deleted);
     const message = kept[randomInt(this.random, 0, Math.max(1, kept.length))];
     const dice = this.random.next();
-    if (dice > 0.42 && dice < 0.5) return this.upload();
+    if (this.made === 0 || (dice > 0.42 && dice < 0.5)) return this.upload();
     if (!message || dice < 0.5) return this.say(dice < 0.2 ? message?.index : undefined);
     const { index } = message;
     const edit: Command = {

@@ -30,6 +30,7 @@ import { GREEDY_KEY } from './greedy';
 import type { Posted } from './history';
 import { KeptFiles, type KeptMessage, readRoom } from './kept-files';
 import type { Rulings } from './member';
+import { Pages } from './pages';
 import { RarePaths } from './rare-paths';
 import { Repeats } from './repeats';
 import { Starts } from './starts';
@@ -124,6 +125,7 @@ export class Checks {
   private readonly promisers = new Map<string, Set<number>>();
   private readonly led = new Set<string>();
   private highestLed: Ballot = NO_BALLOT;
+  private readonly pages = new Pages();
   private readonly repeats = new Repeats();
   /** What admins did, as the record has it. */
   private ruled = 0;
@@ -202,6 +204,7 @@ export class Checks {
     const { id, core, disk } = server;
     this.starts.onStarted(server);
     this.paths.watch(core);
+    this.watchPages(server);
     const { memory } = (core as unknown as Opened).replica.context;
     const state = disk?.durable.state;
     // A snapshot of a peer may have brought it into a later generation just now.
@@ -559,6 +562,8 @@ export class Checks {
         if (kind === 'message') this.posts.push(this.greedy.has(author) ? nameOf(session, seq) : text);
         if (kind === 'message') this.messages.set(position, text);
         if (ALL_MESSAGE_KINDS.has(kind)) this.messagesIn(room).push({ position, index, text });
+        // Greedy accounts rename and delete their rooms.
+        if (!this.greedy.has(author)) this.pages.onEvent({ kind, room, position });
         if (kind === 'delete') this.paths.take('a message deleted');
         // In the round that ends an upgrade, only the state knows which rules applied.
         const isReplaced =
@@ -574,6 +579,20 @@ export class Checks {
       }
     }
     this.digests.push(this.reference.digest());
+  }
+
+  private watchPages({ id, core }: Watched): void {
+    const { context } = core as unknown as Opened;
+    const { sendTo } = context;
+    const checked: typeof sendTo = (client, message) => {
+      if (message.type === 'history') {
+        this.made += 1;
+        if (message.runs.some(({ kind }) => kind === 'omitted')) this.paths.take('a page with omitted events');
+        this.pages.check(id, message.room, message.runs, this.reference.floorOf(message.room));
+      }
+      sendTo(client, message);
+    };
+    Object.assign(context, { sendTo: checked });
   }
 
   /** A version is switched on only after all members have spoken it. One of them may have gone back since. */

@@ -19,7 +19,7 @@ import { KINDS } from '../../src/store/journal/files';
 import { memoryStorage, openDisk } from '../../src/store/journal/server-storage';
 import { type Storage, StorageError, type StorageIdentity } from '../../src/store/journal/storage';
 import type { IndexDatabase } from '../../src/store/search/database';
-import type { SearchIndex } from '../../src/store/search/tasks';
+import type { IndexTask, SearchIndex } from '../../src/store/search/tasks';
 import { person } from '../people';
 import { memoryDatabase } from '../store/search/in-memory';
 import { Agenda } from './agenda';
@@ -32,6 +32,7 @@ import { Member } from './member';
 import { Network } from './network';
 import { type Plan, streamOf } from './plan';
 import { EPOCH_MS, Host, VirtualProcess } from './process';
+import { checkIndex } from './search-index';
 import { tell } from './telling';
 import { type Trace, Violation } from './trace';
 import { VirtualTransport } from './virtual-transport';
@@ -348,8 +349,13 @@ export class VirtualCluster {
   private indexOf({ id }: ServerSlot, process: VirtualProcess): SearchIndex {
     const database = this.indexes.get(id) ?? memoryDatabase();
     this.indexes.set(id, database);
+    const run = (task: IndexTask) => {
+      const result = database.run(task);
+      this.check(() => checkIndex(id, database, task, result));
+      return result;
+    };
     return {
-      run: (task) => new Promise((resolve) => process.timers.after(INDEX_MS, () => resolve(database.run(task)))),
+      run: (task) => new Promise((resolve) => process.timers.after(INDEX_MS, () => resolve(run(task)))),
       close: async () => {},
     };
   }

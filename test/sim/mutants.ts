@@ -405,6 +405,46 @@ export const mutants: readonly Mutant[] = [
     from: "return !found.options.includes('invite-only') || reader?.rooms.has(room) === true;",
     to: 'return true;',
   }),
+  mutant('the-index-keeps-deleted-messages', {
+    path: 'src/store/search/database.ts',
+    from: 'messages.forEach(remove);',
+    to: '',
+  }),
+  mutant('the-index-keeps-the-words-of-one-message', {
+    path: 'src/store/search/database.ts',
+    from: 'for (const row of rows)\n      this.execute(',
+    to: 'for (const row of rows.slice(1))\n      this.execute(',
+  }),
+  mutant('a-rebuilt-index-table-keeps-its-words', {
+    path: 'src/store/search/database.ts',
+    from: "this.command(part, 'delete-all');",
+    to: '',
+  }),
+  mutant('a-page-omits-events-silently', {
+    path: 'src/store/history/reading.ts',
+    from: 'run === last || !dropped.has(run)',
+    to: '!dropped.has(run)',
+  }),
+  mutant('a-lost-batch-of-chunks-never-times-out', {
+    path: 'src/server/clients/uploads.ts',
+    from: 'this.isOver(this.flight.last)',
+    to: 'this.isStored(this.flight.last)',
+  }),
+  mutant('a-refused-chunk-counts-as-stored', {
+    path: 'src/client/session/transfers.ts',
+    from: 'let { chunks } = await first.answer;',
+    to: 'let chunks = Math.max(stored + 1, (await first.answer).chunks);',
+  }),
+  mutant('written-chunks-still-count-as-waiting', {
+    path: 'src/server/peers/fetching.ts',
+    from: 'this.unwritten -= 1;',
+    to: '',
+  }),
+  mutant('restores-without-the-first-part', {
+    path: 'src/server/peers/restoring.ts',
+    from: 'this.fetching.add(parts);',
+    to: 'this.fetching.add(parts.slice(1));',
+  }),
   // These were real, until the simulator found them.
   mutant('takes-an-overtaken-page-for-the-present', {
     path: 'src/client/session/reader.ts',

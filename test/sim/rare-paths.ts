@@ -49,6 +49,8 @@ export const RARE_PATHS = [
   'a message deleted',
   'an author told that all servers have erased',
   'a file read back',
+  'several chunks of a file in one round',
+  'a page with omitted events',
   'commands out of order refused as a gap',
   'the members changed',
   'a backup restored',
@@ -143,6 +145,8 @@ export class RarePaths {
   onChosen(round: number, batch: Batch | undefined, state: ChatState): void {
     this.proposed.delete(round);
     if (!batch) return this.take('a hole in the log filled with a Nop');
+    const files = batch.entries.flatMap((entry) => (entry.type === 'chunk' ? entry.file : []));
+    if (new Set(files).size < files.length) this.take('several chunks of a file in one round');
     const reached = new Map<string, number>();
     for (const entry of batch.entries) {
       const session = entry.type === 'group' ? state.sessions.get(entry.session) : undefined;

@@ -18,6 +18,8 @@ import { Host, type VirtualProcess } from './process';
 import { Violation } from './trace';
 
 const VISITOR = 'visitor';
+/** A room with more joins and leaves than a page of one message holds. */
+const PORCH = 'porch';
 const ACT_MS = 250;
 /** What the warden is told if somebody has not come yet, was removed, or is there already. */
 const EXPECTED_ERRORS = ['no-such-person', 'no-such-nick', 'nick-in-use', 'already-in-room'];
@@ -59,6 +61,9 @@ export class Warden {
       { type: 'leave', room, text: '' },
     );
     this.post({ type: 'join', room: VAULT }, { type: 'set-room-option', room: VAULT, option: 'invite-only', on: true });
+    this.post({ type: 'join', room: PORCH }, { type: 'say', room: PORCH, text: 'knock', kind: 'message' });
+    for (let left = 2; left > 0; left -= 1)
+      this.post({ type: 'leave', room: PORCH, text: '' }, { type: 'join', room: PORCH });
     this.process.timers.every(ACT_MS, () => this.act());
   }
 
@@ -90,6 +95,8 @@ export class Warden {
       this.count += 1;
       this.post({ type: 'remove-person', who: VISITOR, text: '' });
     }
+    if (dice > 0.8 && this.client.state.unanswered === 0)
+      this.client.sendQuery({ type: 'history', room: PORCH, before: 0, limit: 1 });
     // These are mostly in the same round as what came before.
     const text = () => `secret ${this.count} ${this.sent}`;
     this.post({ type: 'say', room: VAULT, text: text(), kind: 'message' });

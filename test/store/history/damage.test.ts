@@ -17,6 +17,13 @@ const PAGE = { events: 1e6, bytes: 1e9 };
 /** Where a bit is flipped: the segment, and the place in it, as shares of all. */
 const flips = fc.array(fc.tuple(fc.nat(999), fc.nat(999)), { minLength: 1, maxLength: 4 });
 
+async function flip(disk: MemoryDisk, segments: readonly SegmentInfo[], segment: number, place: number) {
+  const { name, bytes } = segments[Math.floor((segment * segments.length) / 1000)] as SegmentInfo;
+  const file = await disk.open(name, false);
+  const at = Math.floor((place * bytes) / 1000);
+  await file.write(at, [Uint8Array.of((await file.read(at, 1)).readUInt8() ^ 1)]);
+}
+
 test('repaired segments have every message that can be read, and one of its own kind for each other', async () => {
   await fc.assert(
     fc.asyncProperty(happenings, fc.integer({ min: 10, max: 300 }), flips, async (all, every, places) => {
@@ -35,12 +42,7 @@ test('repaired segments have every message that can be read, and one of its own 
       }
       await keep();
       const { segments } = history;
-      for (const [segment, place] of places) {
-        const { name, bytes } = segments[Math.floor((segment * segments.length) / 1000)] as SegmentInfo;
-        const file = await disk.open(name, false);
-        const at = Math.floor((place * bytes) / 1000);
-        await file.write(at, [Uint8Array.of((await file.read(at, 1)).readUInt8() ^ 1)]);
-      }
+      for (const [segment, place] of places) await flip(disk, segments, segment, place);
       const rooms: readonly RoomMessages[] = [...new Set(events.map(({ room }) => room))].map((room) => {
         const { index: messages, position, time } = events.findLast((event) => event.room === room) as ChatEvent;
         const floor = { position: 0, index: 0, time: 0 };
@@ -115,4 +117,46 @@ test('a message whose edit may be in a damaged file is marked', async () => {
     const { later } = await finish(readPageWithLater(one, { room: 'lobby', before: 2, limit: 1, floor: 0 }), storage);
     expect(later).toMatchObject([{ kind: 'incomplete', target: 1 }]);
   }
+});
+
+test('wherever bits flip, a message has its latest text and all its reactions, or is marked', async () => {
+  const MESSAGES = 70;
+  const change = fc.record({ kind: fc.constantFrom('edit', 'tags'), target: fc.integer({ min: 1, max: MESSAGES }) });
+  const segments = fc.array(fc.array(change, { minLength: 1 }), { minLength: 1, maxLength: 4 });
+  await fc.assert(
+    fc.asyncProperty(segments, flips, async (changes, places) => {
+      const disk = new MemoryDisk();
+      const storage = memoryStorage(disk);
+      const history = new History([], 0);
+      const keep = async (events: readonly ChatEvent[]) => {
+        history.append(runsFrom(events));
+        history.onKept(await finish(writeSegment(history.takeSegment() as Events), storage));
+      };
+      const messages = eventsFrom(Array.from({ length: MESSAGES + 1 }, () => ({ room: 0, kind: 0, text: 'old' })));
+      await keep(messages);
+      const all: ChatEvent[] = [];
+      for (const some of changes) {
+        for (const one of some) {
+          const position = messages.length + all.length + 1;
+          all.push({ ...(messages.at(-1) as ChatEvent), ...one, position, text: `new ${position}` });
+        }
+        await keep(all.slice(-some.length));
+      }
+      for (const [segment, place] of places) await flip(disk, history.segments.slice(1), segment, place);
+      // A restarted server has to read the segments' directories too.
+      for (const reader of [history, new History(history.segments, history.position)]) {
+        const query = { room: 'lobby', before: MESSAGES + 1, limit: MESSAGES, floor: 0 };
+        const { runs, later } = await finish(readPageWithLater(reader, query), storage);
+        const isWrong = ({ index, text }: ChatEvent) => {
+          const [made, got] = [all, later].map((events) => events.filter(({ target }) => target === index));
+          const latest = all.findLast(({ kind, target }) => kind === 'edit' && target === index)?.text ?? 'old';
+          const isWhole = text === latest && got?.length === made?.filter(({ kind }) => kind === 'tags').length;
+          return !isWhole && !got?.some(({ kind }) => kind === 'incomplete');
+        };
+        expect(eventsOf(runs)).toHaveLength(MESSAGES);
+        expect(eventsOf(runs).filter(isWrong)).toEqual([]);
+      }
+    }),
+    { numRuns: 30 },
+  );
 });

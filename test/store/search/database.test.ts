@@ -2,6 +2,7 @@
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import fc from 'fast-check';
 import { Database } from 'node-sqlite3-wasm';
 import { Erasure, type StoredErasure } from '../../../src/chat/erasure';
 import { runOf } from '../../../src/chat/events';
@@ -69,7 +70,7 @@ function indexesInFiles(): ReadonlySet<number> {
 
 /** Copies the files as a kill would leave them now. @returns a function that continues from that copy */
 function kill(): () => void {
-  const copy = `${folder}+`;
+  const copy = mkdtempSync(path.join(tmpdir(), 'synod-index-'));
   cpSync(folder, copy, { recursive: true });
   return () => {
     database.close();
@@ -267,6 +268,29 @@ test('an erasure reaches the messages of an open transaction, in all its tables'
   database.run({ type: 'erase', erasure: { ...new Erasure().stored, floors }, round: 9 });
   expect(find('all').found?.places).toMatchObject([{ messageIndex: 3000 }]);
   expect([MESSAGES + 1, 2999, 3000].map((index) => filesWith(folder, endOf(index)).length)).toEqual([0, 0, 1]);
+});
+
+test('wherever a kill interrupts an erasure, its words are in no file once the index reports it', () => {
+  const { exec } = Database.prototype;
+  const indexes = fc.uniqueArray(fc.integer({ min: 1, max: 300 }), { minLength: 1, maxLength: 8 });
+  fc.assert(
+    fc.property(indexes, fc.boolean(), fc.constantFrom('BEGIN', 'COMMIT', 'wal_checkpoint'), (gone, hasMore, step) => {
+      database.run({ type: 'clear', progress: NO_PROGRESS });
+      add(1, 300, [], hasMore);
+      let restart: (() => void) | undefined;
+      const spy = jest.spyOn(Database.prototype, 'exec').mockImplementation(function (this: Database, sql) {
+        exec.call(this, sql);
+        if (sql.includes(step)) restart ??= kill();
+      });
+      erase(gone);
+      spy.mockRestore();
+      (restart as () => void)();
+      if (check().progress.erased === 0) erase(gone);
+      expect([...indexesInFiles()].filter((index) => gone.includes(index))).toEqual([]);
+      expect(find('all').found?.places).toHaveLength(300 - gone.length);
+    }),
+    { numRuns: 8, examples: [[[7], false, 'COMMIT']] },
+  );
 });
 
 const DAMAGES = [0, 0.5, 0.9].flatMap((share) => [true, false].map((hasSum) => [share, hasSum] as const));
