@@ -425,10 +425,10 @@ export const mutants: readonly Mutant[] = [
     from: 'run === last || !dropped.has(run)',
     to: '!dropped.has(run)',
   }),
-  mutant('a-lost-batch-of-chunks-never-times-out', {
+  mutant('a-batch-of-chunks-is-proposed-backwards', {
     path: 'src/server/clients/uploads.ts',
-    from: 'this.isOver(this.flight.last)',
-    to: 'this.isStored(this.flight.last)',
+    from: 'this.flight.chunks.map(({ entry }) => entry)',
+    to: 'this.flight.chunks.map(({ entry }) => entry).reverse()',
   }),
   mutant('a-refused-chunk-counts-as-stored', {
     path: 'src/client/session/transfers.ts',
