@@ -4,6 +4,7 @@ import { away } from './away';
 import { bots } from './bots';
 import { consumers } from './consumers';
 import { devices } from './devices';
+import { identities } from './identities';
 import { inbox } from './inbox';
 import { invitations } from './invitations';
 import { locks } from './locks';
@@ -13,8 +14,10 @@ import { messages } from './messages';
 import { moderation } from './moderation';
 import { nicks } from './nicks';
 import { notifications } from './notifications';
+import { passkeys } from './passkeys';
 import { people } from './people';
 import { pins } from './pins';
+import { profiles } from './profiles';
 import { push } from './push';
 import { reactions } from './reactions';
 import { readMarkers } from './read-markers';
@@ -52,4 +55,7 @@ export const FEATURES = [
   inbox,
   threads,
   settings,
+  profiles,
+  identities,
+  passkeys,
 ] as const;

@@ -105,7 +105,7 @@ export class ClientRequests {
     }
     if ('bad' in request) this.sendError(client, 0, 'bad-request', request.bad);
     else if (request.type === 'greet') this.openings.onGreet(client);
-    else if (request.type === 'open') this.openings.onOpen(client, request);
+    else if (request.type === 'open' || request.type === 'open-with-passkey') this.openings.onOpen(client, request);
     else if (request.type === 'cluster') this.onClusterQuery(client, request);
     else if (request.type === 'content') this.onContent(client, request);
     else if (client.session === '' || client.opening) this.sendNotOpen(client, request);
@@ -135,7 +135,7 @@ export class ClientRequests {
 
   private onOpened(
     client: AssignedClient,
-    request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content'>>,
+    request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'open-with-passkey' | 'cluster' | 'content'>>,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
     const id = 'id' in request ? request.id : 0;
@@ -499,6 +499,7 @@ export class ClientRequests {
   private onQuery(client: AssignedClient, { id, what, name }: RequestOf<'query'>, done: Done): void {
     const state = this.context.chat;
     const device = state.sessions.get(client.session)?.device ?? '';
+    client.watchesProfiles ||= what === 'profiles';
     const { answer, scanned } = answerQuery(what, { state, person: client.person, device, name });
     if ('code' in answer) this.sendError(client, id, answer.code, answer.message);
     else this.context.sendTo(client, { type: 'answer', id, ...answer });

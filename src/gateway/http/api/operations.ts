@@ -111,6 +111,7 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   keyword: 'add a word that notifies you; on: false removes it',
   ignore: 'ignore somebody; on: false ends that',
   pause: 'pause your notifications; 0 minutes resumes them',
+  'set-profile': 'set your display name, title or time zone; with `who`, those of your bot or, as an admin, of anybody',
   'quiet-hours': 'pause your notifications each day, such as from 22:00 to 07:00; without times, end that',
   retain: 'set how much of a room is kept, such as "30d, 10MB"; older messages are deleted at once',
   invite: 'invite somebody into a room',
@@ -281,6 +282,10 @@ const INVITATIONS = [
   invitation(
     { type: 'add-device', fields: {}, action: () => invite({ type: 'invite' }) },
     'make a link for a new device of yours',
+  ),
+  invitation(
+    { type: 'add-recovery-code', fields: {}, action: () => invite({ type: 'add-recovery-code' }) },
+    'make a recovery code, which replaces your earlier one',
   ),
   invitation(secretForm('add-password'), 'make a password for IRC'),
   invitation(secretForm('add-token'), 'make one more token of your own'),
