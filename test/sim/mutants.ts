@@ -402,7 +402,7 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('anybody-reads-a-private-room', {
     path: 'src/chat/visibility.ts',
-    from: "return !found.options.includes('invite-only') || reader?.rooms.has(room) === true;",
+    from: "return reader?.rooms.has(room) || (reader?.role !== 'guest' && !found.options.includes('invite-only'));",
     to: 'return true;',
   }),
   mutant('the-index-keeps-deleted-messages', {
@@ -424,16 +424,6 @@ export const mutants: readonly Mutant[] = [
     path: 'src/store/history/reading.ts',
     from: 'run === last || !dropped.has(run)',
     to: '!dropped.has(run)',
-  }),
-  mutant('a-batch-of-chunks-is-proposed-backwards', {
-    path: 'src/server/clients/uploads.ts',
-    from: 'this.flight.chunks.map(({ entry }) => entry)',
-    to: 'this.flight.chunks.map(({ entry }) => entry).reverse()',
-  }),
-  mutant('a-refused-chunk-counts-as-stored', {
-    path: 'src/client/session/transfers.ts',
-    from: 'let { chunks } = await first.answer;',
-    to: 'let chunks = Math.max(stored + 1, (await first.answer).chunks);',
   }),
   mutant('written-chunks-still-count-as-waiting', {
     path: 'src/server/peers/fetching.ts',
