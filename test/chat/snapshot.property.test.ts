@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { hasAccess } from '../../src/chat/visibility';
 import { type Batch, GroupCommand, toGroupCommands } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
 import { ChatMachine } from '../../src/chat/machine';
@@ -172,7 +173,7 @@ test('the readable ranges after a position are those where the person was a memb
             position > after &&
             state.roomsByKey.has(room) &&
             !state.isWebhook(who) &&
-            state.people.get(who)?.state !== 'removed' &&
+            (hasAccess(state, who) || !state.people.has(who)) &&
             wasIn(state, who, room, position),
         );
         expect(read).toEqual(missed);
