@@ -2,6 +2,7 @@
 
 import type { AccessRules } from './access';
 import type { Open } from './commands';
+import { refuseOtherSignIn } from './identity-state';
 import { isPasskey, type PersonKey, recoveryCodeKey } from './ids';
 import { fold } from './names';
 import { hasDevice, type Person } from './people';
@@ -42,7 +43,7 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
   if (holder && !hasDevice(holder, open.key)) {
     // A passkey signs for one device key. Refusing a revoked key is what makes that signature count only once.
     if (owner && isPasskey(credential)) return refuseRevoked(state, owner, open);
-    return { kind: 'known', person: holder, credential };
+    return refuseOtherSignIn(state, holder.role) ?? { kind: 'known', person: holder, credential };
   }
   const invited = state.invitedBy(open.code, state.monotonicTime);
   if (owner && invited && owner !== invited) return otherPerson(owner);

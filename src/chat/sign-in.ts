@@ -3,6 +3,7 @@
  * devices, under keys that nobody can sign with, so whatever lists or revokes devices covers them too.
  */
 import type { Application } from './application';
+import { Identities, signInRules } from './identity-state';
 import { isPasskey, isRecoveryCode, type PersonKey, withoutCommand } from './ids';
 import {
   type Device,
@@ -51,6 +52,12 @@ export function endSessionsOf(application: Application, person: Person, device: 
   for (const session of state.sessionsOf(person.key)) {
     if (session.device === device.key) application.end(state.edit(session.id), { code: 'device-removed', message });
   }
+}
+
+/** Whether the person can sign in with single sign-on. */
+export function hasProvider(state: ChatState, { key }: Person): boolean {
+  const identity = state.table(Identities).of(key);
+  return identity?.issuer === signInRules(state).issuer && identity.origin !== 'unconfirmed';
 }
 
 /** The owner of a passkey or recovery code, unless it was revoked. */

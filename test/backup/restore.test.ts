@@ -11,6 +11,7 @@ import { loadStored } from '../../src/store/data-folder/load';
 import type { Snapshot } from '../../src/store/data-folder/snapshot-file';
 import { createStorage, openStorage } from '../../src/store/journal/server-storage';
 import { ALICE, BOB, code, id, verdicts, World } from '../chat/world';
+import { addPasskey } from '../passkey';
 import { keyFor } from '../people';
 import { backupOf, damage, load, newFolder } from './folders';
 
@@ -54,7 +55,7 @@ test('a restored folder is intact, has the people and rooms, and nothing of the 
   }
 });
 
-test('a restore ends all links and codes, but no password', async () => {
+test('a restore ends all links and codes, but no password or passkey', async () => {
   const world = talked().governedBy(ALICE);
   world.open(id(3), 'carol');
   world.does(
@@ -63,10 +64,17 @@ test('a restore ends all links and codes, but no password', async () => {
     { type: 'invite-person', nick: 'eve', code: code('eve') },
     { type: 'recover', nick: 'carol', code: code('carol') },
     { type: 'add-password', name: '', code: code('password') },
+    { type: 'add-recovery-code', code: code('recovery') },
+    addPasskey(1),
   );
   const { chat } = await restore(await backupOf(world));
   const works = ['device', 'eve', 'carol', 'password'].filter((one) => chat.invitedBy(code(one), chat.monotonicTime));
   expect([works, chat.linksOf(keyFor(ALICE))]).toEqual([['password'], []]);
+  expect(chat.people.get(keyFor(ALICE))?.devices.map(({ name }) => name)).toEqual([
+    'laptop',
+    'IRC password',
+    'passkey',
+  ]);
 });
 
 /** Alice opens a new session in a restored chat, at the time of the backup. */

@@ -22,6 +22,7 @@ import { FIRST_LIMITS } from '../../src/chat/limits';
 import type { QueryKind } from '../../src/chat/queries';
 import { conversationKey } from '../../src/chat/rooms';
 import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/client';
+import { addPasskey } from '../passkey';
 import { keyFor, personKey } from '../people';
 import { ServerHarness } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
@@ -80,6 +81,8 @@ const COMMANDS = `
   add-password       yes     yes    yes      yes       .     .    .     .      .        .      .       .
   remove-device      yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-token          yes     yes    yes      yes       .     .    .     .      .        .      .       .
+  add-passkey        yes     yes    yes      yes       .     .    .     .      .        .      .       .
+  add-recovery-code  yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-bot            yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-webhook        R..     RP.    R..      R..      ...   ...  ...   ...    ...      ...    ...     ...
   remove-bot         yes     yes     .        .        .     .    .     .      .        .      .       .
@@ -154,6 +157,7 @@ const QUERIES = `
   directory:removed  yes      .      .        .        .     .    .     .      .        .      .       .
   invitations        yes     yes     .        .        .     .    .     .      .        .      .       .
   devices            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
+  sign-in-methods    yes     yes    yes      yes       .     .    .     .      .        .      .       .
   bots               yes     yes     .        .        .     .    .     .      .        .      .       .
   webhooks           yes     yes     .        .        .     .    .     .      .        .      .       .
   owned-bots         yes     yes     .        .        .     .    .     .      .        .      .       .
@@ -363,6 +367,8 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'remove-person', who, text },
     { type: 'mute', who, on, text },
     { type: 'add-token', name: '', ...hash },
+    addPasskey(1),
+    { type: 'add-recovery-code', ...hash },
     subscribing('phone'),
     { type: 'unsubscribe', endpoint: text },
     { type: 'send-pushes', vapid: VAPID, position: 0 },
@@ -605,6 +611,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
       return lists('', 'invited');
     case 'account':
       return lists('dora', 'dora');
+    case 'sign-in-methods':
+      return JSON.stringify(query('')).includes('"passkey":');
     case 'devices':
       return lists('', who === 'bot' ? 'token' : 'laptop');
     case 'bots':

@@ -1,8 +1,10 @@
 /** Every change of the state must show as a new row object, or a snapshot would reuse the part that has the old row (ADR 54). */
+
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import { ChatMachine } from '../../src/chat/machine';
 import { LISTS } from '../../src/chat/snapshot';
+import { addPasskey } from '../passkey';
 import { programCommands } from './person-commands';
 import { RowWatcher } from './row-watcher';
 import { batchesOf, type Round } from './snapshot-log';
@@ -59,6 +61,8 @@ function logOf(seed: number): readonly Round[] {
   return [
     roundOf(1, [say(room, '@bob'), say(room, 'text')]),
     ...drawn.map(([session, sent, other]) => roundOf(session, [...sent, other])),
+    roundOf(1, [addPasskey(1), addPasskey(2)]),
+    roundOf(1, [{ type: 'remove-device', device: 'passkey' }]),
     roundOf(1, [{ type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true }]),
     { ms: 86_400_000, entries: [{ type: 'sweep' }, { type: 'erase' }] },
   ];

@@ -2,13 +2,15 @@
  * The first admin. While the faults come, it invites a visitor into a private room, recovers the account, and removes it.
  *
  * It counts each recovery and removal, and writes the count into every secret that it says. Its commands are applied in order. So a
- * device that it let in at one count may never get a secret with a higher one, and nobody else may get any.
+ * device that it let in at one count may never get a secret with a higher one, and nobody else may get any. That includes
+ * the devices that the visitor adds with a passkey or a recovery code.
  */
 
 import type { Command } from '../../src/chat/commands';
 import { Client, type ConnectOptions } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
 import type { Random } from '../../src/lib/prng';
+import { addPasskey, passkeyProof } from '../passkey';
 import { person } from '../people';
 import type { VirtualCluster } from './cluster';
 import { ADMINS, SHORT_LIVED, VAULT, WARDEN } from './config';
@@ -120,29 +122,39 @@ export class Warden {
     }
   }
 
-  private addDevice(code: string, count: number): void {
+  /** @param credential a code, or the number of a passkey @param isFirst whether the warden's own link lets it in */
+  private addDevice(credential: string | number, count: number, isFirst = true): void {
     const number = this.devices.length + 1;
     const process = this.cluster.process(new Host(`${VISITOR}-${number}`));
     const onEvent = (event: ClientEvent) => {
       const latest = Math.max(-1, ...secretsIn(event));
       if (latest > count)
         throw new Violation('readers', `a device that was put out at ${count + 1} got a secret of ${latest}`);
+      if (event.type === 'invited') this.addDevice(event.code, count, false);
+      if (event.type === 'ack' && event.id === 'passkey') this.addDevice(number, count, false);
       device.hasHeard ||= latest === count;
       if (event.type === 'error' && event.code.endsWith('removed')) this.cluster.checks.paths.take('a device put out');
       if (event.type !== 'ended') return;
       device.hasEnded = true;
       process.kill();
     };
-    const client = this.connect(process, WARDEN.number + number, { nick: '', code, onEvent });
+    const shown =
+      typeof credential === 'string'
+        ? { code: credential }
+        : { passkey: passkeyProof(credential, person(WARDEN.number + number).key, Math.floor(process.clock.wallMs())) };
+    const client = this.connect(process, WARDEN.number + number, { nick: '', ...shown, onEvent });
     const device = { count, client, process, hasEnded: false, hasHeard: false };
     this.devices.push(device);
     client.post({ type: 'join', room: VAULT });
+    if (!isFirst || this.isCalm) return;
+    if (count % 4 === 0) client.post(addPasskey(number), 'passkey');
+    if (count % 4 === 2) client.invite({ type: 'add-recovery-code' });
   }
 
   private connect(
     machine: VirtualProcess,
     number: number,
-    own: Pick<ConnectOptions, 'nick' | 'code' | 'onEvent'>,
+    own: Pick<ConnectOptions, 'nick' | 'code' | 'passkey' | 'onEvent'>,
   ): Client {
     const { balancers, cluster, limits } = this.cluster.config;
     const place = {

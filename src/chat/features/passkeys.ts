@@ -1,11 +1,12 @@
 /** Passkeys and recovery codes, with which a person signs in on a new device (sign-in.ts). `remove-device` revokes them. */
 import { flag, type Of, record, text, textLike, textTo } from '../../lib/schema';
 import { command, feature, internal, query, type Result, since } from '../feature';
+import { refuseOtherSignIn } from '../identity-state';
 import { CODE_HASH, isPasskey, isRecoveryCode, Name, PersonKey, passkeyKey, recoveryCodeKey } from '../ids';
 import { BUDGETS_VERSION } from '../limits';
 import { freeDeviceName, isBot, MAX_DEVICES_EVER, refuseDevice } from '../people';
 import { refuseCode } from '../preconditions';
-import { revokeRecoveryCode } from '../sign-in';
+import { hasProvider, revokeRecoveryCode } from '../sign-in';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
 
@@ -60,7 +61,7 @@ const addPasskey = command(
   { name: Name, id: textLike(CODE_HASH, 'the hash of a credential ID'), ...PUBLIC_PART },
   ({ application, state, person }, { name, id, origin, publicKey }): Result => {
     const key = passkeyKey(id);
-    const refusal = refuseDevice(person, person.code === '' ? 0 : 1);
+    const refusal = refuseOtherSignIn(state, person.role) ?? refuseDevice(person, person.code === '' ? 0 : 1);
     if (refusal) return refusal;
     if (state.people.has(state.personOf(key)))
       return { code: 'bad-code', message: 'this passkey was registered before; create a new one' };
@@ -80,7 +81,10 @@ const addRecoveryCode = command(
   { code: text },
   ({ application, state, person }, { code }): Result => {
     const hasOne = person.devices.some(({ key }) => isRecoveryCode(key));
-    const refusal = (hasOne ? undefined : refuseDevice(person, person.code === '' ? 0 : 1)) ?? refuseCode(state, code);
+    const refusal =
+      refuseOtherSignIn(state, person.role) ??
+      (hasOne ? undefined : refuseDevice(person, person.code === '' ? 0 : 1)) ??
+      refuseCode(state, code);
     if (refusal) return refusal;
     revokeRecoveryCode(state, person);
     state.trimRevoked(person, MAX_DEVICES_EVER / 2);
@@ -91,12 +95,15 @@ const addRecoveryCode = command(
 
 /** Whether the sender can sign in again without any of their devices. No row if passkeys and recovery codes are not for them. */
 const signInMethods = query('sign-in-methods', {
-  row: { passkey: flag, recoveryCode: flag },
+  row: { passkey: flag, recoveryCode: flag, provider: flag },
   answer: ({ state, person: key }) => {
     const person = state.people.get(key);
     if (!person || state.isLegacy || isBot(person) || person.role === 'anonymous') return [];
+    if (refuseOtherSignIn(state, person.role)) return [];
     const keys = person.devices.map((one) => one.key);
-    return [{ passkey: keys.some(isPasskey), recoveryCode: keys.some(isRecoveryCode) }];
+    return [
+      { passkey: keys.some(isPasskey), recoveryCode: keys.some(isRecoveryCode), provider: hasProvider(state, person) },
+    ];
   },
   format: (rows) =>
     rows.map(

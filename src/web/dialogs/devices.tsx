@@ -82,11 +82,13 @@ export function SignOut() {
   const { chat } = useDialogContext();
   const device = useRows('devices', '').rows?.find(({ current }) => current);
   const methods = useRows('sign-in-methods', '').rows?.[0];
-  const way = methods?.passkey
-    ? 'your passkey'
-    : methods?.recoveryCode
-      ? 'your recovery code'
-      : 'a link from another of your devices or from an admin';
+  const way = methods?.provider
+    ? 'single sign-on'
+    : methods?.passkey
+      ? 'your passkey'
+      : methods?.recoveryCode
+        ? 'your recovery code'
+        : 'a link from another of your devices or from an admin';
   const signOut = async () => {
     // On success the session ends, perhaps before the command is acknowledged.
     chat.onRevoked = () => {
@@ -101,7 +103,7 @@ export function SignOut() {
   return (
     <Group hint="Your drafts in this browser will be deleted, and unused links that you created will stop working.">
       {device && (
-        <Entry title={device.name} detail={`To sign in again, you need ${way}.`}>
+        <Entry title={device.name} detail={methods && `To sign in again, you need ${way}.`}>
           <Button label="Sign out" look="danger" action={signOut} />
         </Entry>
       )}

@@ -6,6 +6,7 @@ import { Catalogue, JSON_LINES } from '../../../src/backup/import/catalogue';
 import { linesOf, Sorter } from '../../../src/backup/import/files';
 import { importFiles } from '../../../src/backup/import/import';
 import { NewChat } from '../../../src/backup/import/new-chat';
+import { Passkeys } from '../../../src/chat/features/passkeys';
 import { Pins } from '../../../src/chat/features/pins';
 import { FIRST_LIMITS } from '../../../src/chat/limits';
 import { nickName, roomName, skeletonOf } from '../../../src/chat/names';
@@ -14,6 +15,7 @@ import { mayRead } from '../../../src/chat/visibility';
 import { translateRecord } from '../../../src/lib/legacy-names';
 import { listInvited, runQuery } from '../../chat/queries';
 import { ALICE, BOB, code, id, restored, say, verdicts, World } from '../../chat/world';
+import { addPasskey } from '../../passkey';
 import { keyFor } from '../../people';
 import { backupOf, exported, newFolder } from '../folders';
 import { imported, jsonl, me, OPTIONS } from './imported';
@@ -111,6 +113,15 @@ describe('JSON Lines', () => {
       ['alerts', 'webhook', 'active', 'bob'],
     ]);
     expect(chat.invitedBy(code('alerts'), chat.monotonicTime)?.nick).toBe('alerts');
+  });
+
+  test('passkeys come back, and recovery codes are not exported', async () => {
+    const world = World.withTwo();
+    world.does(BOB, addPasskey(1), { type: 'add-recovery-code', code: code('paper') });
+    const all = jsonl(...(await exported(await backupOf(world))));
+    expect(all).not.toContain(code('paper'));
+    const { chat } = await imported({ all });
+    expect(chat.table(Passkeys).rows()).toEqual([world.state.table(Passkeys).rows()[0]]);
   });
 
   test('fencing numbers do not go back in an import, even if they were ahead of the clock', async () => {

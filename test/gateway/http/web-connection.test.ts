@@ -5,6 +5,7 @@ import { WebConnection } from '../../../src/gateway/http/web-connection';
 import { LoginThrottle } from '../../../src/gateway/login-throttle';
 import { Output } from '../../../src/gateway/output';
 import { thisMachine } from '../../../src/lib/machine';
+import { keyText } from '../../../src/lib/signer';
 import type { Frames, OnConnectionChange, OnFrames } from '../../../src/protocol/transport/transport';
 import { type ClientRequest, createClientCodec, type ServerMessage } from '../../../src/protocol/wire/client';
 import { type ClientFrame, decodeToClient, encodeClient, encodeToClient } from '../../../src/protocol/wire/frames';
@@ -64,6 +65,7 @@ function assigned() {
   return {
     connection,
     time,
+    throttle: gateway.throttle,
     receive,
     onConnectionChange,
     send,
@@ -92,6 +94,18 @@ test('a stranger has a limited number of tries, and a minute', () => {
   send(codec.encodeRequest(OPEN));
   connection.tick();
   expect(connection.isGone).toBe(true);
+});
+
+test('codes and passkeys are limited even for a known device, which can still log in', () => {
+  const { throttle, send, requests } = assigned();
+  throttle.onOutcome(keyText(OPEN.key), '', true);
+  const passkey = { time: 0, clientData: Buffer.of(), signature: Buffer.of(), authenticatorData: Buffer.of(), id: '' };
+  for (let count = 0; count < 150; count += 1) {
+    send(codec.encodeRequest({ ...OPEN, code: 'guess' }));
+    send(codec.encodeRequest({ ...OPEN, type: 'open-with-passkey', passkey }));
+  }
+  send(codec.encodeRequest(OPEN));
+  expect(requests()).toHaveLength(201);
 });
 
 test('a payload that the balancer would not take ends only this browser', () => {

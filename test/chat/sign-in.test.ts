@@ -1,0 +1,104 @@
+/** Passkeys and recovery codes in the state machine. test/server/clients/passkeys.test.ts has the signatures. */
+import { MAX_PASSKEYS, Passkeys } from '../../src/chat/features/passkeys';
+import { IdentityProvider, signInRules } from '../../src/chat/identity-state';
+import { passkeyKey } from '../../src/chat/ids';
+import { MAX_DEVICES, MAX_DEVICES_EVER } from '../../src/chat/people';
+import { answerQuery } from '../../src/chat/queries';
+import { MAX_NAMESAKES } from '../../src/chat/sign-in';
+import { isMadePassword, newCode } from '../../src/client/session/invitations';
+import { parseToken } from '../../src/config/keys/token';
+import { addPasskey } from '../passkey';
+import { keyFor } from '../people';
+import { listDevices } from './queries';
+import { ALICE, audited, BOB, code, id, verdicts, World } from './world';
+
+const BY_PASSKEY = { code: passkeyKey(addPasskey(1).id), device: 'browser' };
+const BY_CODE = { code: code('paper'), device: 'browser' };
+
+/** Bob has a passkey and a recovery code. */
+function prepared(): World {
+  const world = World.withTwo().governedBy(ALICE);
+  world.does(BOB, addPasskey(1), { type: 'add-recovery-code', code: BY_CODE.code });
+  return world;
+}
+
+const names = ({ state }: World) => listDevices(state, keyFor(BOB)).map(({ name }) => name);
+const tryBoth = (world: World) => [world.knock(id(1), '', BY_PASSKEY), world.knock(id(2), '', BY_CODE)];
+const methods = ({ state }: World) =>
+  answerQuery('sign-in-methods', { state, person: keyFor(BOB), device: '', name: '' }).answer;
+
+test('a recovery code adds one device, which may retry', () => {
+  const world = prepared();
+  expect([1, 1, 2].map((number) => world.knock(id(number), '', BY_CODE))).toEqual(['in', 'in', 'bad-code']);
+  expect(names(world)).toEqual(['laptop', 'passkey', 'browser']);
+  expect(audited(world).at(-1)).toBe('bob has signed in with a recovery code');
+  expect(methods(world)).toMatchObject({ rows: [{ passkey: true, recoveryCode: false }] });
+});
+
+test('a new recovery code replaces the old one, and is neither a password nor a token', () => {
+  const world = prepared();
+  const next = newCode('add-recovery-code', { randomBytes: (count) => new Uint8Array(count) });
+  world.does(BOB, { type: 'add-recovery-code', code: code(next) });
+  expect([world.knock(id(1), '', BY_CODE), world.knock(id(2), '', { code: code(next) })]).toEqual(['bad-code', 'in']);
+  expect([isMadePassword(next), parseToken(next.replaceAll('-', ''))]).toEqual([false, undefined]);
+});
+
+test("a passkey's proof does not bring a removed device back", () => {
+  const world = prepared();
+  expect(world.knock(id(1), '', BY_PASSKEY)).toBe('in');
+  world.does(BOB, { type: 'remove-device', device: 'browser' });
+  expect([1, 2].map((number) => world.knock(id(number), '', BY_PASSKEY))).toEqual(['device-removed', 'in']);
+});
+
+test("nobody can register another person's credentials, or use them on their own device", () => {
+  const world = prepared();
+  const taken = world.does(ALICE, addPasskey(1), { type: 'add-recovery-code', code: BY_CODE.code });
+  expect(verdicts(taken)).toEqual(['bad-code', 'bad-code']);
+  for (const way of [BY_PASSKEY, BY_CODE])
+    expect(world.knock(id(3), '', { ...way, key: keyFor(ALICE) })).toBe('other-person');
+  expect(tryBoth(world)).toEqual(['in', 'in']);
+});
+
+test.each(
+  Object.entries<(world: World) => unknown>({
+    'their removal': (world) =>
+      ['passkey', 'recovery code'].map((device) => world.does(BOB, { type: 'remove-device', device })),
+    'a recovery of the account': (world) => world.does(ALICE, { type: 'recover', nick: 'bob', code: code('link') }),
+    'the removal of the person': (world) => world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' }),
+  }),
+)('both end with %s', (_, revoke) => {
+  const world = prepared();
+  revoke(world);
+  expect([...tryBoth(world), ...world.state.table(Passkeys).rows()]).toEqual(['bad-code', 'bad-code']);
+});
+
+test('while single sign-on is the only way in, they are not accepted, created or offered', () => {
+  const world = prepared();
+  world.state.table(IdentityProvider).update({ rules: { ...signInRules(world.state), isRequired: true } });
+  const created = world.does(BOB, addPasskey(2), { type: 'add-recovery-code', code: code('new') });
+  expect([...tryBoth(world), ...verdicts(created)]).toEqual(new Array(4).fill('not-allowed'));
+  expect(methods(world)).toMatchObject({ rows: [] });
+});
+
+test('passkeys are limited', () => {
+  const world = World.withTwo();
+  const all = Array.from({ length: MAX_PASSKEYS + 1 }, (_, at) => verdicts(world.does(BOB, addPasskey(at)))[0]);
+  expect(all.slice(-2)).toEqual(['ok', 'too-many-devices']);
+});
+
+test.each([
+  ['one name', MAX_DEVICES_EVER + 1, () => 'browser', 3 + MAX_NAMESAKES],
+  ['many names', 2 * MAX_DEVICES, (day: number) => `browser-${day}`, MAX_DEVICES],
+])('daily sign-ins on devices of %s never fill the account', (_, days, nameOf, kept) => {
+  const world = prepared();
+  for (let day = 0; day < days; day += 1) {
+    const session = id(0x100 + day);
+    world.timeMs += 1;
+    expect(world.knock(session, '', { ...BY_PASSKEY, device: nameOf(day) })).toBe('in');
+    world.does(session, { type: 'close' });
+  }
+  expect([names(world).length, ...names(world).slice(0, 3)]).toEqual([kept, 'laptop', 'passkey', 'recovery code']);
+  expect(verdicts(world.does(BOB, { type: 'invite', code: code('phone') }))).toEqual([
+    kept < MAX_DEVICES ? 'ok' : 'too-many-devices',
+  ]);
+});

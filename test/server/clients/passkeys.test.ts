@@ -1,0 +1,68 @@
+/** The server itself verifies a passkey. */
+import { generateKeyPairSync, sign } from 'node:crypto';
+import { passkeyKey } from '../../../src/chat/ids';
+import type { PasskeyProof } from '../../../src/protocol/wire/client';
+import { addPasskey, ORIGIN, passkeyProof } from '../../passkey';
+import { openRequest, person } from '../../people';
+import { ServerHarness } from '../harness';
+
+const NOW = 1_700_000_000_000;
+const [PASSKEY, DEVICE] = [9, 2];
+const { key } = person(DEVICE);
+const proof = (how?: Parameters<typeof passkeyProof>[3]) => passkeyProof(PASSKEY, key, NOW, how);
+
+/** Alice registers a passkey, and a new device presents a proof or a code. @returns whom it is signed in as, or the refusal's code */
+function outcomeOf(shown: PasskeyProof | string, registered = addPasskey(PASSKEY)) {
+  const server = new ServerHarness();
+  for (const assignment of [1, 2]) server.assign(assignment);
+  server.open(1, 1, 'alice');
+  server.pass(10);
+  server.submit(1, 1, 1, [registered]);
+  const open = openRequest(DEVICE, server.nonce(2), { nick: 'stranger' });
+  server.request(
+    2,
+    typeof shown === 'string' ? { ...open, code: shown } : { ...open, type: 'open-with-passkey', passkey: shown },
+  );
+  server.pass(20);
+  return server.toldTo(2, 'welcome')[0]?.nick ?? server.toldTo(2, 'refused')[0]?.code;
+}
+
+test('EdDSA, ES256 and RS256 sign in, and other keys do not', () => {
+  const outcomes = [
+    generateKeyPairSync('ec', { namedCurve: 'P-256' }),
+    generateKeyPairSync('rsa', { modulusLength: 1024 }),
+    generateKeyPairSync('ec', { namedCurve: 'P-521' }),
+  ].map((pair) => {
+    const publicKey = pair.publicKey.export({ format: 'der', type: 'spki' }).toString('base64url');
+    return outcomeOf(proof({ sign: (bytes) => sign('sha256', bytes, pair.privateKey) }), {
+      ...addPasskey(PASSKEY),
+      publicKey,
+    });
+  });
+  expect([outcomeOf(proof()), ...outcomes]).toEqual(['alice', 'alice', 'alice', 'bad-passkey']);
+  expect(outcomeOf(proof(), { ...addPasskey(PASSKEY), publicKey: 'no key' })).toBe('bad-passkey');
+});
+
+test.each(
+  Object.entries({
+    'is for another device': passkeyProof(PASSKEY, person(3).key, NOW),
+    'has expired': passkeyProof(PASSKEY, key, NOW - 11 * 60_000),
+    'is from the future': passkeyProof(PASSKEY, key, NOW + 11 * 60_000),
+    'was given a later time': { ...passkeyProof(PASSKEY, key, 1), time: NOW },
+    'names an unknown passkey': passkeyProof(8, key, NOW),
+    'was signed by another key': proof({ sign: person(8).sign }),
+    'was made at a subdomain': proof({ client: { origin: 'https://evil.chat.example.org' } }),
+    'was made at another port': proof({ client: { origin: `${ORIGIN}:8443` } }),
+    'was made in a frame': proof({ client: { crossOrigin: true } }),
+    'is a registration': proof({ client: { type: 'webauthn.create' } }),
+    'is for another relying party': proof({ host: 'example.org' }),
+    'lacks user verification': proof({ flags: 0b001 }),
+    'lacks user presence': proof({ flags: 0b100 }),
+    'is no JSON': { ...proof(), clientData: Buffer.of(1) },
+  }),
+)('a proof is refused if it %s', (_, bad) => expect(outcomeOf(bad)).toBe('bad-passkey'));
+
+test('the ID of a passkey is no code', () => {
+  const { id } = addPasskey(PASSKEY);
+  expect([outcomeOf(id), outcomeOf(passkeyKey(id))]).toEqual(['bad-code', 'bad-code']);
+});
