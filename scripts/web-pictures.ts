@@ -110,7 +110,7 @@ async function openLaunch(browser: Browser, port: number, maya: JsonClient, size
   const hours = ((new Date().getUTCHours() + 1) % 24) - 12;
   const page = await browser.newPage({ ...size, timezoneId: `Etc/GMT${hours < 0 ? '' : '+'}${hours}` });
   await page.goto(`http://127.0.0.1:${port}/${hash}&room=launch`);
-  for (const name of ['Join', 'Not now']) await page.getByRole('button', { name, exact: true }).dispatchEvent('click');
+  for (const name of ['Join', 'Not now', 'Get a recovery code', 'I have written it down']) await page.getByRole('button', { name, exact: true }).dispatchEvent('click');
   await page.locator('.message').first().waitFor();
   return page;
 }

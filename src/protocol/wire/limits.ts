@@ -12,7 +12,7 @@ export const MAX_DEPTH = 10;
 /** The maximum number of values in a payload, including those in nested arrays. */
 export const MAX_VALUES = 1024 * 1024;
 /** The maximum number of values in a client request. An encoded group of commands counts as one value. */
-export const MAX_REQUEST_VALUES = 24;
+export const MAX_REQUEST_VALUES = 32;
 /** The maximum number of msgpack values in a log entry: enough for the largest group of commands, at seven values each. */
 export const MAX_ENTRY_VALUES = 32 * 1024;
 /** The maximum number of clients that one payload may be addressed to. */

@@ -218,7 +218,7 @@ test('/devices lists devices, adds and removes them', () => {
   ]);
   for (const typed of ['/devices remove', '/devices add laptop', '/devices laptop']) {
     expect(rows(Story.online().enter(typed)).at(-1)).toBe(
-      '09:10 !! /devices takes add, recovery, password, token, or remove NAME',
+      '09:10 !! /devices takes add, recovery, password, token, remove NAME',
     );
   }
   const [since, lastUse] = [23, 24].map((day) => new Date(2026, 10, day).getTime()) as [number, number];
