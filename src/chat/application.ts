@@ -176,8 +176,8 @@ export class Application implements Applied {
     this.addEvent(roomOfKey(this.state, AUDIT_ROOM, AUDIT_ROOM), author, { kind: 'audit', text });
   }
 
-  /** Adds a person to a room. @param author the person's own join command; omitted if somebody else added them */
-  enter(person: EditablePerson, room: EditableRoom, author?: Author): undefined {
+  /** Adds a person to a room. @param author the person's own join command, if any @param by the nick of whoever added them */
+  enter(person: EditablePerson, room: EditableRoom, author?: Author, by?: string): undefined {
     room.members = [...room.members, person.key];
     room.invited = room.invited.filter((one) => one !== person.key);
     person.rooms.set(room.key, this.state.position + 1);
@@ -187,6 +187,8 @@ export class Application implements Applied {
       kind: 'join',
       anonymous: person.role === 'anonymous' || undefined,
       bot: isBot(person) || undefined,
+      asGuest: person.role === 'guest' || undefined,
+      by,
     } as const;
     if (author) this.addEvent(room, author, happening);
     else this.addAbout(room, person, happening);

@@ -45,6 +45,7 @@ import { type EditableSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
 import { cancelRescueLinks, forgetOverdue } from './temporary-accounts';
 import { clipped, Texts } from './text';
+import { removeEndedGuests } from './features/guests';
 
 /** The maximum length of a refusal message, in UTF-16 units. It is bounded because sessions store refusals with their outcomes. */
 const MAX_REFUSAL_UNITS = 300;
@@ -346,6 +347,7 @@ function applySweep(application: Application): void {
   for (const session of [...state.sessions.values()]) {
     if (state.isExpired(session, monotonicTime)) application.end(state.edit(session.id));
   }
+  removeEndedGuests(application);
   forgetOverdue(application);
   for (const table of state.tables) table.onSweep?.(monotonicTime);
   for (const room of state.roomsByKey.values()) {

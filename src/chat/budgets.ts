@@ -120,7 +120,7 @@ export function pathToRoot(state: ChatState, key: PersonKey): readonly PersonKey
   const path = [key];
   for (let person = state.people.get(key); person && path.length < MAX_DEPTH && isBranch(state, person); ) {
     person = state.people.get(person.inviter);
-    if (person?.role !== 'member' || person.state === 'removed') break;
+    if (!person || !isInTree(person)) break;
     path.push(person.key);
   }
   return path;
@@ -143,8 +143,12 @@ export function treeOf(
 }
 
 /** Whether a person's usage counts against the quota that their inviter shares with all invitees. */
-function isBranch(chat: ChatState, { key, role, state }: Person): boolean {
-  return role === 'member' && state !== 'removed' && !chat.table(OwnBudgets).has(key);
+function isBranch(chat: ChatState, person: Person): boolean {
+  return isInTree(person) && !chat.table(OwnBudgets).has(person.key);
+}
+
+function isInTree({ role, state }: Person): boolean {
+  return (role === 'member' || role === 'guest') && state !== 'removed';
 }
 
 /** How many more people this person may invite. The allowance halves at each level of invitation, to leave some for inviters. */

@@ -199,6 +199,7 @@ export const PLACEHOLDER: Command = { type: 'pushed', subscription: 0, result: '
 
 /** What a client sends instead of a command that is too new for the log. A reply is still posted, but is shown in the room. */
 export function fallbackFor(command: Command): Command {
+  if (command.type === 'add-to-room') return { ...command, type: 'invite-to-room' };
   if (carriedBy(command).some(({ type }) => SINCE.get(type))) return PLACEHOLDER;
   const inRoom = <One extends Command>(one: One): One => (staysInThread(one) ? { ...one, inRoom: true } : one);
   if (command.type === 'once') return { ...command, command: inRoom(command.command) };

@@ -60,6 +60,8 @@ export function otherPerson({ nick }: Person): Refusal {
 function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
   const { nick } = person;
   if (!isRequestedPerson(state, person, open)) return otherPerson(person);
+  if (person.state === 'removed' && person.role === 'guest')
+    return { code: 'removed', message: `the guest access of ${nick} has ended; an admin can restore it` };
   if (person.state === 'removed') return { code: 'removed', message: `an admin has removed ${nick} from this chat` };
   const advice = 'to sign in again, get a link from another of your devices (/devices add) or from an admin';
   return { code: 'device-removed', message: `this device was removed from the account of ${nick}; ${advice}` };

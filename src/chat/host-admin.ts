@@ -21,6 +21,8 @@ export const HOST_ADMIN_COMMANDS: ReadonlySet<string> = new Set([
   'invite-person',
   'uninvite',
   'role',
+  'invite-guest',
+  'make-guest',
   'recover',
   'remove-person',
   'erase-person',

@@ -198,6 +198,7 @@ function addDevice(application: Application, person: EditablePerson, { key, code
     const author = withoutCommand(person.nick, person.number);
     application.audit(author, `has joined, invited by ${state.nickOf(person.inviter)}`);
   }
+  if (person.role === 'guest') return;
   for (const room of state.autoJoinRooms.filter((one) => !person.rooms.has(one))) {
     if (person.rooms.size < state.limits.roomsPerPerson) application.enter(person, state.editRoom(room));
   }

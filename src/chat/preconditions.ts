@@ -142,7 +142,7 @@ export function invitedTo({ people }: ChatState, { key, options, moderators, inv
   if (!options.includes('invite-only')) return [];
   return [...new Set([...moderators, ...invited])].filter((one) => {
     const person = people.get(one);
-    return person !== undefined && person.state !== 'removed' && !person.rooms.has(key);
+    return person !== undefined && person.state !== 'removed' && person.role !== 'guest' && !person.rooms.has(key);
   });
 }
 
@@ -152,9 +152,9 @@ export function mayEnter(state: ChatState, room: Room, key: PersonKey): boolean 
   return invitedTo(state, room).includes(key);
 }
 
-/** The moderators of a room who still have an account in the chat. */
-function moderatorsOf({ people }: ChatState, { moderators }: Room): readonly PersonKey[] {
-  return moderators.filter((one) => (people.get(one)?.state ?? 'removed') !== 'removed');
+/** The moderators of a room who still have an account in the chat, and have not become guests. */
+function moderatorsOf(state: ChatState, { moderators }: Room): readonly PersonKey[] {
+  return moderators.filter((one) => (state.people.get(one)?.state ?? 'removed') !== 'removed' && !state.isGuest(one));
 }
 
 /** Requires a moderator or an admin, for irreversible actions. In a room without moderators, only an admin passes. */
@@ -179,6 +179,7 @@ export function requireLifecycleRight(state: ChatState, room: Room, key: PersonK
 
 /** Requires a moderator or an admin, unless the room has no moderators. @param what the action for the error, such as "set the topic" */
 export function requireModerator(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
+  if (state.isGuest(key)) return { code: 'missing-role', message: `guests may not ${what}` };
   const present = moderatorsOf(state, room);
   if (present.length === 0 || present.includes(key) || state.isAdmin(key)) return undefined;
   const nicks = present.map((one) => state.nickOf(one));

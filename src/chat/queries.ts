@@ -1,6 +1,6 @@
 /** The queries of all features, and their answers. */
 
-import { fromWireName, toWireName } from '../lib/legacy-names';
+import { fromWireAccount, toWireAccount, fromWireName, toWireName } from '../lib/legacy-names';
 import {
   converted,
   type Fields,
@@ -46,7 +46,9 @@ export function messageListOf(what: QueryKind): MessageList | undefined {
 }
 
 const tables = Array.from(BY_NUMBER, ([number, { what, row }]) => {
-  return [number, typed(what, { rows: listOf(record(row)) })] as const;
+  const isAccount = what === 'accounts' || what === 'account';
+  const sent = isAccount ? converted(record(row), fromWireAccount, toWireAccount) : record(row);
+  return [number, typed(what, { rows: listOf(sent) })] as const;
 });
 
 export const QueryResult = converted(

@@ -272,7 +272,11 @@ export class ChatState extends PeopleState {
 
   /** Resolves `lobby`, `#lobby` or `@bob`, as typed by this person, to a room key; undefined if there is no such room. */
   resolveRoom(person: PersonKey, name: string): string | undefined {
-    if (name !== AUDIT_ROOM && !isConversation(name)) return this.roomNamed(name)?.key;
+    if (name !== AUDIT_ROOM && !isConversation(name)) {
+      const key = this.roomNamed(name)?.key;
+      // For a guest no other room exists, so that not even the cost of a lookup reveals one.
+      return this.isGuest(person) && !this.people.get(person)?.rooms.has(key ?? '') ? undefined : key;
+    }
     const key = name === AUDIT_ROOM ? name : this.conversationWith(person, name.slice(1));
     return key !== undefined && this.roomsByKey.has(key) ? key : undefined;
   }

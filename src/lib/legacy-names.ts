@@ -45,6 +45,19 @@ export function fromWireName(sent: string): string {
   return NAMES_BY_WIRE_NAME.get(sent) ?? sent;
 }
 
+/**
+ * A row of the queries `accounts` and `account`, as it is sent. Clients of 0.2.0 cannot decode the role `guest`, so it travels as
+ * `anonymous`, which they call "guest", with a space after the inviter's nick.
+ */
+export function toWireAccount<Row extends Record<string, unknown>>(row: Row): Row {
+  return row.role === 'guest' ? { ...row, role: 'anonymous', inviter: `${row.inviter} ` } : row;
+}
+
+export function fromWireAccount<Row extends Record<string, unknown>>(row: Row): Row {
+  const inviter = String(row.inviter);
+  return row.role === 'anonymous' && inviter.endsWith(' ') ? { ...row, role: 'guest', inviter: inviter.slice(0, -1) } : row;
+}
+
 /** A client's limits under both the old and the new names. The web app and its gateway may be of different versions. */
 export function withLegacyLimits<Limits extends object>(limits: Limits): Limits {
   const { questionsAtOnce, resendMostMs, queriesAtOnce = questionsAtOnce, resendMaxMs = resendMostMs } = Object(limits);

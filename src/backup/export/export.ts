@@ -18,6 +18,7 @@ import { isIndex } from '../../store/history/target-index';
 import { finish } from '../../store/journal/file-tasks';
 import type { Backup } from '../folder';
 import { EXPORTED_MESSAGE_KINDS, isExported, VERSION, type WrittenRecord } from './records';
+import { GuestEndDates } from '../../chat/guest-end-dates';
 
 /** @throws ExitError before the first record if the backup is damaged */
 export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord> {
@@ -90,12 +91,14 @@ async function* chunksOfFile(
 function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
   for (const { key, nick, role, state, muted, formerNicks, devices, revoked, inviter } of chat.people.values()) {
     if (!isMember(chat, key)) continue;
+    const until = chat.table(GuestEndDates).of(key);
     yield {
       type: 'person',
       nick,
       otherNicks: [...formerNicks],
       key,
       ...(role !== 'member' && role !== 'anonymous' && { role }),
+      ...(until > 0 && { until: iso(until) }),
       ...(state === 'removed' && { removed: true }),
       ...(muted !== '' && { muted }),
       devices: devices.map((device) => ({ ...device, since: iso(device.since), lastUse: iso(device.lastUse) })),

@@ -60,6 +60,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     otherNicks: z.array(name).optional(),
     key: key.optional(),
     role: z.enum(['admin', 'member', 'guest', 'bot', 'webhook']).optional(),
+    until: time.optional(),
     removed: z.boolean().optional(),
     muted: z.string().optional(),
     devices: z

@@ -31,6 +31,7 @@ import { isKeyText, KEY_BYTES, keyText } from '../../lib/signer';
 import { badInput, clean, type RecordOf, shown } from '../export/records';
 import { type Catalogue, isPrivate, type PersonEntry, type RoomEntry } from './catalogue';
 import { Naming } from './naming';
+import { GuestEndDates } from '../../chat/guest-end-dates';
 
 /** The round of all imported messages. */
 export const IMPORT_ROUND = 0;
@@ -205,13 +206,14 @@ export class NewChat {
     // An account without devices can be claimed with an invitation link. Prevent that for bots and people with revoked devices.
     if (revoked.length > 0 || isBot(person)) state.setRights(person, role, 'active');
     if (record.ownBudget) state.table(OwnBudgets).set(key, true);
+    if (role === 'guest') state.table(GuestEndDates).set(key, record.until ?? 0);
     if (record.removed) this.remove(person);
     this.people.set(entry, key);
   }
 
   private remove(person: EditablePerson): void {
     this.state.revokeDevices(person, person.devices);
-    this.state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
+    this.state.setRights(person, person.role === 'admin' ? 'member' : person.role, 'removed');
   }
 
   /** Applies a moderation record of an old export: a ban or expulsion removes the person, and a mute mutes them. */
@@ -247,6 +249,7 @@ export class NewChat {
     if (!hasDevice(person, key))
       state.addDevice(person, { key, name: freeDeviceName(person, 'import'), since: state.time, lastUse: 0 });
     state.setRights(person, 'admin');
+    state.table(GuestEndDates).set(me, 0);
   }
 
   private addRoom(entry: RoomEntry, mayBePrivate: boolean): void {

@@ -9,7 +9,7 @@ import { fold, matches } from '../names';
 import { type Person, PersonState } from '../people';
 import { refuseMuted } from '../preconditions';
 import { excerpt, refuseNote, withReason } from '../text';
-import { mayRead } from '../visibility';
+import { maySee, visiblePerson, mayRead } from '../visibility';
 import { formatPerson, PERSON_ROW, personRow } from './membership';
 
 /** Sets the away text. An empty text clears the away status. */
@@ -25,13 +25,14 @@ const people = query('people', {
   row: PERSON_ROW,
   abridged: 'away',
   advice: 'give a pattern, such as a*',
-  answer: ({ state, name }) => {
+  answer: ({ state, person: viewer, name }) => {
     // Truncate the pattern, because the cost of matching grows with its length.
     const mask = fold(name.slice(0, MAX_NAME_UNITS));
     return [...state.people.values()]
       .filter(
         ({ key, nick }) => key !== HOST_ADMIN && state.isOnline(key) && (name === '' || matches(mask, fold(nick))),
       )
+      .filter(({ key }) => maySee(state, viewer, key))
       .map(({ key }) => personRow(state, key));
   },
   scans: ({ state }) => state.people.size,
@@ -42,7 +43,7 @@ const people = query('people', {
 const whois = query('whois', {
   row: { ...PERSON_ROW, key: PersonKey, sessions: count, rooms: listOf(text), moderatorOf: listOf(text) },
   answer: ({ state, person: viewer, name }) => {
-    const person = state.personNamed(name);
+    const person = visiblePerson(state, viewer, name);
     if (!person) return `nobody has the username ${excerpt(name)}`;
     if (person.state === 'removed') return `${person.nick} is no longer in this chat`;
     const { key } = person;
@@ -81,7 +82,7 @@ const directory = query('directory', {
   answer: ({ state, person: viewer, name }) => {
     const [part, role] = [fold(name.slice(0, MAX_NAME_UNITS)), state.people.get(viewer)?.role];
     const isListed = (key: PersonKey) =>
-      role === 'admin' || (role === 'member' ? state.people.get(key)?.state === 'active' : state.isOnline(key));
+      role === 'admin' || (role === 'member' || role === 'guest' ? state.people.get(key)?.state === 'active' && maySee(state, viewer, key) : state.isOnline(key));
     const found = state.nicks.holdersWith(part).filter(({ key }) => isListed(key));
     return firstOf(
       found,

@@ -25,6 +25,7 @@ import { settings } from './settings';
 import { threads } from './threads';
 import { topic } from './topic';
 import { uploads } from './uploads';
+import { guests } from './guests';
 
 export const FEATURES = [
   messages,
@@ -52,4 +53,5 @@ export const FEATURES = [
   inbox,
   threads,
   settings,
+  guests,
 ] as const;

@@ -23,8 +23,17 @@ export const LINK_MS = 7 * 24 * 3600 * 1000;
 /** A member may create this multiple of `invitedPerPerson` bots in total. Removed bots count, as their names stay reserved. */
 const BOT_NAMES_FACTOR = 4;
 
-/** Creates an account that the one-time code with hash `code` can claim. For an invitee who has not joined yet, replaces their link. */
-const invitePerson = command('invite-person', { nick: text, code: text }, (request, { nick, code }): Result => {
+const invitePerson = command(
+  'invite-person',
+  { nick: text, code: text },
+  (request, { nick, code }): Result => inviteAs(request, 'member', nick, code),
+);
+
+/**
+ * Creates an account that the one-time code with hash `code` can claim. For an invitee who has not joined yet, replaces their link,
+ * and keeps their role. @param detail appended to the record in the audit room
+ */
+export function inviteAs(request: Request, role: 'member' | 'guest', nick: string, code: string, detail = ''): Result {
   const { application, state, person: inviter, author } = request;
   const known = state.personNamed(nick);
   const key = known?.key ?? syntheticKey('link', author.session, application.round, author.seq);
@@ -36,16 +45,18 @@ const invitePerson = command('invite-person', { nick: text, code: text }, (reque
     // If an imported account already has the key generated for the invitee, force a refusal by passing an invalid code ('').
     refuseCode(state, !known && state.people.has(key) ? '' : code);
   if (refusal) return refusal;
+  if (known && role === 'guest' && known.role !== role)
+    return { code: 'nick-in-use', message: `${known.nick} is invited as a member; revoke that invitation first` };
   const until = application.monotonicTime + LINK_MS;
   const person = known
     ? state.editPerson(key)
-    : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), until });
+    : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), role, until });
   // Extend the account's expiry. An imported account has none (0), because it has messages and must never be deleted.
   if (person.until > 0) person.until = until;
   state.setInviter(person, inviter.key);
   state.setCode(person, code, until, inviter.key);
-  application.audit(author, `invited ${person.nick}`);
-});
+  application.audit(author, `invited ${person.nick}${detail}`);
+}
 
 /** Revokes an invitation link. If the account was created by that invitation, it is deleted and its nick becomes free. */
 const uninvite = command('uninvite', { nick: text }, ({ application, state, person, author }, { nick }): Result => {
@@ -107,7 +118,7 @@ function refuseNewLink(
   { nick, role, state: now, ...known }: Person,
 ): Refusal | undefined {
   const isAdmin = state.isAdmin(inviter.key);
-  if (now === 'invited' && (isAdmin || (known.inviter === inviter.key && known.until > 0 && role === 'member')))
+  if (now === 'invited' && (isAdmin || (known.inviter === inviter.key && known.until > 0 && role !== 'admin')))
     return undefined;
   const advice =
     isAdmin && role !== 'anonymous' && !isBot({ role })

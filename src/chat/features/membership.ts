@@ -48,6 +48,9 @@ const join = command('join', { room: text, create: optional(flag) }, (request, {
   if (name === undefined) return badRoom(requested, state.limits);
   const holder = state.roomNamed(name);
   const known = holder && fold(holder.name) === fold(name) ? holder : undefined;
+  // A guest gets the same answer whether or not the room exists.
+  if (person.role === 'guest' && (create || !person.rooms.has(holder?.key ?? '')))
+    return { code: 'invite-only', message: 'guests cannot join or create rooms; ask a member to add you' };
   if (known && create) return nameTaken(known.name);
   if (known && person.rooms.has(known.key)) return undefined;
   if (!create && ownRoomFormerlyNamed(state, person.key, name)) return undefined;
@@ -256,9 +259,10 @@ export const membership = feature({
   commands: [join, leave, internal(close), internal(depart)],
   events: [
     event('join', {
-      details: { anonymous: optional(flag), bot: optional(flag) },
-      format: ({ nick, anonymous, bot }) =>
-        `${nick} has joined${anonymous ? ' as an anonymous user' : bot ? ' as a bot' : ''}`,
+      // The detail `guest` is taken: it is the stored name of `anonymous`.
+      details: { anonymous: optional(flag), bot: optional(flag), asGuest: optional(flag), by: optional(text) },
+      format: ({ nick, anonymous, bot, asGuest, by }) =>
+        `${nick} ${by ? `was added by ${by}` : 'has joined'}${anonymous ? ' as an anonymous user' : bot ? ' as a bot' : asGuest ? ' as a guest' : ''}`,
     }),
     event('leave', { format: hasLeft }),
     // `quit` is emitted in each room of a person who left the chat: an anonymous user who is gone, or a person who was removed.

@@ -117,11 +117,15 @@ function replyIn(state: ChatState, room: Room | undefined, sent: ReplyFields) {
  * The key of the conversation with these people, or a refusal. Removed accounts and webhooks cannot read: a new conversation may
  * include none of them, and an existing one needs at least one recipient who can read.
  */
-export function conversationFor(state: ChatState, { key }: Person, named: string): string | Refusal {
+export function conversationFor(state: ChatState, { key, role, rooms }: Person, named: string): string | Refusal {
   const isReading = (one: string) => (state.people.get(one)?.state ?? 'removed') !== 'removed' && !state.isWebhook(one);
   const nicks = nicksIn(`@${named}`);
   const found = state.conversationWith(key, named);
   const people = found === undefined ? [] : conversationOf(found);
+  // A guest must neither find out who else has an account, nor introduce people from different rooms to each other.
+  const hasAll = (room: string) => people.every((one) => state.people.get(one)?.rooms.has(room));
+  if (role === 'guest' && !(found && (state.roomsByKey.has(found) || [...rooms.keys()].some(hasAll))))
+    return { code: 'no-such-nick', message: `none of your rooms has ${excerpt(named)}; guests can write only to the people there` };
   if (Math.max(people.length, nicks.length) > MAX_IN_CONVERSATION) {
     return {
       code: 'too-many-people',

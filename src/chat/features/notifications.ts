@@ -10,6 +10,7 @@ import { listenersOf } from '../rooms';
 import type { ChatState } from '../state';
 import { withReason } from '../text';
 import { listOwnRooms } from './read-markers';
+import { visiblePerson } from '../visibility';
 
 /** Sets the sender's notification level for a room. The level is private, so no event is emitted. */
 const setLevel = command('level', { room: text, level: Level }, (request, { room: name, level }): Result => {
@@ -75,7 +76,7 @@ const absent = query('absent', {
     const room = readableRoom({ ...context, name });
     if (!room) return noSuchRoom(name);
     return nicks.flatMap((nick) => {
-      const person = state.personNamed(nick);
+      const person = visiblePerson(state, context.person, nick);
       if (person?.state !== 'active') return [];
       const isIn = isConversation(room.key) ? listenersOf(room).includes(person.key) : person.rooms.has(room.key);
       const why = !isIn ? 'outside' : person.away ? 'away' : state.isOnline(person.key) ? undefined : 'offline';
@@ -87,7 +88,7 @@ const absent = query('absent', {
     rows.map(({ name, room, why, away, private: hidden }) => {
       if (why !== 'outside') return withReason(`${name} is ${why}`, away);
       if (isConversation(room)) return `${name} is not in this direct message, and cannot read it`;
-      return `${name} is not in #${room}, and ${hidden ? 'cannot read it' : 'is not notified'}; /invite ${name} invites them`;
+      return `${name} is not in #${room}, and ${hidden ? 'cannot read it' : 'is not notified'}; /invite ${name} adds them`;
     }),
 });
 

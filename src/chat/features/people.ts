@@ -55,6 +55,7 @@ import { DEVICE_ROW, deviceRows, formatDeviceUse } from './devices';
 import { LINK_MS } from './invitations';
 import { endClaimsOf } from './locks';
 import { type AdminResult, adminCommand, reason } from './moderation';
+import { GuestEndDates } from '../guest-end-dates';
 
 /** When a person is erased, at most this many rooms and conversations get an event about it. */
 const MAX_NOTIFIED_ROOMS = 768;
@@ -87,6 +88,7 @@ const setRole = adminCommand(
     const bots = ownedBy(state, found.key);
     const announceMuted = watchForMuting(application, bots);
     state.setRights(state.editPerson(found.key), role);
+    state.table(GuestEndDates).set(found.key, 0);
     announceMuted(request.author, `its owner, ${found.nick}, is no longer an admin`);
     if (role === 'admin') state.editPerson(found.key).muted = '';
     else removeStrayBots(application, roomsOfAll(bots));
@@ -183,7 +185,7 @@ function removeAll(request: Request, people: readonly Person[], text: string): v
   release(request, new Set(formerRooms.keys()));
   for (const [key, former] of formerRooms) {
     // An invitee who never joined may already have been forgotten when their inviter was removed earlier in this loop.
-    if (state.people.has(key)) expel(request, state.editPerson(key), text, former);
+    if (state.people.has(key)) expel(application, state.editPerson(key), ...removalTexts(author, text), former);
   }
 }
 
@@ -195,21 +197,24 @@ export function remove(request: Request, person: EditablePerson, text: string): 
   announceOwnerGone(application, author, person, 'was removed');
   const bots = ownedBy(state, person.key).map(({ key }) => key);
   if (!state.isLegacy) release(request, new Set([person.key, ...bots]));
-  expel(request, person, text, formerRoomsOf(state, person));
+  expel(application, person, ...removalTexts(author, text));
   return `removed ${person.nick}`;
 }
 
-function expel(
-  { application, state, author }: Request,
+function removalTexts({ nick }: Author, reason: string): [why: string, message: string] {
+  return [`was removed by ${nick}`, withReason(`${nick} has removed you from this chat`, reason)];
+}
+
+/** Locks a person out, and takes them out of their rooms. @param why what those rooms are told @param message what the person is told */
+export function expel(
+  application: Application,
   person: EditablePerson,
-  text: string,
-  formerRooms: Person['formerRooms'],
+  why: string,
+  message: string,
+  formerRooms = formerRoomsOf(application.state, person),
 ): void {
-  const refusal: Refusal = {
-    code: 'removed',
-    message: withReason(`${author.nick} has removed you from this chat`, text),
-  };
-  const why = `was removed by ${author.nick}`;
+  const { state } = application;
+  const refusal: Refusal = { code: 'removed', message };
   if (person.until > 0) return forget(application, person, why, refusal);
   lockOut(application, person, refusal);
   person.formerRooms = formerRooms;
@@ -218,7 +223,7 @@ function expel(
   if (state.isLegacy) endClaimsOf(application, new Set([person.key]));
   application.removeEverywhere(person, why, 'quit');
   if (person.role === 'admin') disownInvitees(state, person);
-  state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
+  state.setRights(person, person.role === 'admin' ? 'member' : person.role, 'removed');
   for (const table of state.tables) table.onPersonRemoved?.(person);
   if (state.isLegacy || !isBot(person)) return;
   // Give the bot its own budget, so that its leftover files and rooms do not count against the admin who owns it now.
@@ -329,6 +334,7 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
   const person = state.editPerson(key);
   const done = recoverPerson(application, person, rescue.code, author);
   state.setRights(person, 'admin');
+  state.table(GuestEndDates).set(key, 0);
   person.muted = '';
   application.audit(author, `${done} as an ${auditTerm(state, 'admin')}`);
 }
@@ -387,7 +393,7 @@ function isPrivate({ roomsByKey }: ChatState, room: string): boolean {
   return roomsByKey.get(room)?.options.includes('invite-only') ?? false;
 }
 
-function refuseNonMember({ nick, role }: Person): Refusal | undefined {
+export function refuseNonMember({ nick, role }: Person): Refusal | undefined {
   if (isBot({ role }))
     return {
       code: 'no-such-person',

@@ -8,7 +8,7 @@
 import { count, flag, listOf, text, withDefault } from '../../lib/schema';
 import { type Request, roomOfKey } from '../application';
 import { isStray, removeStrayBots, watchForMuting } from '../bot-owners';
-import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
+import { since, command, event, feature, listed, messageKind, query, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { isConversation, roomLabel } from '../names';
 import { findPresent } from '../nicks';
@@ -35,6 +35,9 @@ import type { ChatState } from '../state';
 import { dropForgotten } from '../temporary-accounts';
 import { withReason } from '../text';
 import { formatPerson, MEMBER_ROW, memberRow } from './membership';
+import { BUDGETS_VERSION } from '../limits';
+import { Settings } from './settings';
+import { maySee } from '../visibility';
 
 /** The maximum length of each of a room's lists: moderators, muted people and speakers. */
 const MAX_LISTED = 64;
@@ -42,6 +45,10 @@ const MAX_LISTED = 64;
 const MAX_INVITED = 500;
 /** For rate limiting, checking whether one bot may post costs as much as scanning this many table entries. */
 const VOICE_CHECK_ENTRIES = 8;
+/** Others may add a person to this many rooms before they have joined the chat. Revoking their invitation adds an event to each. */
+const MAX_ROOMS_OF_INVITEE = 16;
+/** A member may add a person to this many of the rooms that the member has created. */
+const MAX_ADDED_BY_FOUNDER = 32;
 const on = withDefault(flag, true);
 
 /**
@@ -70,6 +77,8 @@ function changeList<Type extends keyof typeof LISTS>(type: Type) {
     const refusal =
       type === 'set-moderator' ? requireStrictModerator(state, room, request.person.key, what) : undefined;
     if (refusal) return refusal;
+    if (type === 'set-moderator' && change.on && state.isGuest(key))
+      return { code: 'not-allowed', message: `${state.nickOf(key)} is a guest, and cannot be a moderator` };
     dropForgotten(state, room.key);
     const others = room[list].filter((one) => one !== key);
     if (change.on === room[list].includes(key)) return undefined;
@@ -134,8 +143,21 @@ function refuseAutoJoin(state: ChatState, room: Room, options: readonly RoomOpti
   };
 }
 
-/** Invites a person into a room, with a direct message from the inviter. A bot is added to the room immediately instead. */
-const inviteToRoom = command('invite-to-room', { room: text, nick: text }, (request, { room: name, nick }): Result => {
+/** Invites a person into a room, with a direct message from the inviter. Bots and guests cannot join, so they are added instead. */
+const inviteToRoom = command(
+  'invite-to-room',
+  { room: text, nick: text },
+  (request, { room, nick }): Result => letIn(request, room, nick, false),
+);
+
+/** Adds a person to a room, without their having to accept. Where `refuseAdding` forbids that, they are invited instead. */
+const addToRoom = command(
+  'add-to-room',
+  { room: text, nick: text },
+  (request, { room, nick }): Result => letIn(request, room, nick, true),
+);
+
+function letIn(request: Request, name: string, nick: string, isAdding: boolean): Result {
   const { application, state, person } = request;
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
@@ -151,6 +173,10 @@ const inviteToRoom = command('invite-to-room', { room: text, nick: text }, (requ
     return { code: 'already-in-room', message: `${state.nickOf(key)} is in #${room.name} already` };
   }
   if (isBot(invited)) return letBotIn(request, invited, room);
+  const add = () => application.enter(state.editPerson(key), room, undefined, person.nick);
+  if (invited.role === 'guest')
+    return refuseGuestIn(state, person, room) ?? refuseAdding(state, person, invited, room) ?? add();
+  if (isAdding && !refuseAdding(state, person, invited, room)) return add();
   const conversation = conversationKey(person.key, key);
   const full = refuseRoom(application, conversation, person);
   if (full) return full;
@@ -160,7 +186,32 @@ const inviteToRoom = command('invite-to-room', { room: text, nick: text }, (requ
     room.invited = [...room.invited, key];
   }
   return request.emit(roomOfKey(state, conversation, conversation, person), { kind: 'invitation', text: room.name });
-});
+}
+
+/** A guest is an outsider who gets to read the whole history, so even a public room needs a moderator to add one. */
+export function refuseGuestIn(state: ChatState, { key }: Person, room: Room): Result {
+  return requireModerator(state, room, key, 'add guests');
+}
+
+/**
+ * Refuses to put somebody into a room without their consent. Members cannot use up a person's quota of rooms, flood their sidebar,
+ * pull them back into a room, or reach somebody who ignores them. All of that gets one refusal, because ignoring is private.
+ */
+export function refuseAdding(state: ChatState, by: Person, person: Person, room: Room): Result {
+  const { key, nick, role, rooms, past, until } = person;
+  const max = Math.min(state.limits.roomsPerPerson, until > 0 ? MAX_ROOMS_OF_INVITEE : Number.POSITIVE_INFINITY);
+  if (rooms.size >= max)
+    return { code: 'too-many-rooms', message: `${nick} is in ${rooms.size} rooms, the most allowed` };
+  const founded = [...rooms.keys()].filter((one) => state.roomsByKey.get(one)?.founder === by.key);
+  const isWelcome =
+    by.role === 'member' &&
+    rooms.size + past.length < state.limits.roomsPerPerson / 2 &&
+    founded.length < MAX_ADDED_BY_FOUNDER &&
+    (role === 'guest' || !past.some((one) => one.room === room.key)) &&
+    !state.table(Settings).of(key).ignored.includes(by.number);
+  if (isWelcome || state.isAdmin(by.key)) return undefined;
+  return { code: 'not-allowed', message: `you cannot add ${nick} to #${room.name}; ask an admin` };
+}
 
 /** Adds a bot to a room directly. Unlike a person, a bot gets no invitation to accept. */
 function letBotIn({ application, state, person }: Request, bot: Person, room: Room): Result {
@@ -225,7 +276,7 @@ const settings = query('settings', {
     return [
       {
         ...{ name, options, pauseMs, retention, messages: room.messages - room.floor.index },
-        muted: room.quiet.flatMap((key) => state.people.get(key)?.nick ?? []),
+        muted: room.quiet.filter((key) => maySee(state, person, key)).flatMap((key) => state.people.get(key)?.nick ?? []),
         mayModerate: may(requireModerator),
         maySetModerator: may(requireStrictModerator),
         mayDelete: may(requireLifecycleRight),
@@ -261,7 +312,7 @@ export function actorEvent<const Kind extends string>(kind: Kind, format: (nick:
 }
 
 export const roomOptions = feature({
-  commands: [changeList('set-moderator'), changeList('silence'), changeList('let-speak'), setRoomOption, inviteToRoom],
+  commands: [changeList('set-moderator'), changeList('silence'), changeList('let-speak'), setRoomOption, inviteToRoom, since(BUDGETS_VERSION, addToRoom)],
   events: [
     actorEvent('moderator', (nick, by) => `${nick} was made a moderator here by ${by}`),
     actorEvent('no-moderator', (nick, by) => `${by} removed ${nick} as a moderator here`),

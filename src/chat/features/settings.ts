@@ -31,6 +31,7 @@ import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
 import { excerpt, refuseNote } from '../text';
 import { Pushes } from './push';
+import { maySee } from '../visibility';
 
 export const MAX_FAVOURITES = 64;
 export const MAX_KEYWORDS = 20;
@@ -198,13 +199,11 @@ const keyword = command('keyword', { text, on }, (request, { text: word, on }): 
 const ignore = command('ignore', { nick: text, on }, (request, { nick, on }): Result => {
   const { state, person } = request;
   const other = state.personNamed(nick);
-  if (!other) return { code: 'no-such-nick', message: `nobody has the username ${excerpt(nick)}` };
+  const { ignored } = state.table(Settings).of(person.key);
+  if (!other || !(ignored.includes(other.number) || maySee(state, person.key, other.key))) return { code: 'no-such-nick', message: `nobody has the username ${excerpt(nick)}` };
   if (other.key === person.key) return { code: 'not-allowed', message: 'you cannot ignore yourself' };
   // Anonymous users whose accounts were deleted must not fill the list.
-  const others = state
-    .table(Settings)
-    .of(person.key)
-    .ignored.filter((one) => one !== other.number && state.personNumbered(one));
+  const others = ignored.filter((one) => one !== other.number && state.personNumbered(one));
   if (on && others.length >= MAX_IGNORED) return full(MAX_IGNORED, 'ignored people');
   return save(request, { ignored: on ? [...others, other.number] : others });
 });

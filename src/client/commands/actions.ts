@@ -10,6 +10,8 @@ import type { Query } from '../session/queries';
 export type Action =
   /** Post a command to the log. */
   | { readonly type: 'command'; readonly command: Command }
+  /** Post several commands, each of which succeeds or fails by itself. */
+  | { readonly type: 'commands'; readonly commands: readonly Command[] }
   /** Switch to a room that is open, or to a conversation. */
   | { readonly type: 'switch'; readonly room: string }
   /** Send a query to the server. */

@@ -1,14 +1,15 @@
 /** `/people`: lists who is here, and offers the functions of `synod invite` and `synod people`. */
 
-import { optional, text } from '../../lib/schema';
+import { count, withDefault, optional, text } from '../../lib/schema';
 import type { Query } from '../session/queries';
-import { type Action, bareNick, invite, needs, post, queryRows } from './actions';
+import { roomOnly, type Action, bareNick, invite, needs, post, queryRows } from './actions';
 import { type CommandEntry, type JsonForm, jsonForm } from './entry';
+import { endOfDay } from '../text/dates';
 
 export const PEOPLE: CommandEntry = {
   name: 'people',
   usage: '[MASK|invite NICK]',
-  help: 'list who is here, or only usernames like al*; invite creates a link for a new person',
+  help: 'list who is here, or only usernames like al*; invite creates a link for a new person; invite NICK guest [LAST-DAY] for a guest of this room',
   action: people,
 };
 
@@ -17,6 +18,8 @@ export const PEOPLE_FOR_ADMINS = [
   ['/people list', 'list everybody, with role and last visit'],
   ['/people show NICK', "show somebody's devices, who invited them, and whom they invited"],
   ['/people role NICK admin|member', 'give somebody that role'],
+  ['/people role NICK guest [LAST-DAY]', 'limit somebody to the rooms that they are in, or change their end date'],
+  ['/people guests', 'list the guests, with their rooms and end dates'],
   ['/people recover NICK', 'revoke all their devices and passwords, and create a new link for them; undoes remove'],
   ['/people remove NICK [WHY]', 'remove somebody from the chat; their messages and username stay'],
   [
@@ -54,14 +57,25 @@ export const PEOPLE_JSON: readonly JsonForm[] = [
   jsonForm('accounts', { after: optional(text) }, ({ after = '' }) => queryRows('accounts', after)),
   jsonForm('account', { nick: text }, ({ nick }) => queryRows('account', nick)),
   jsonForm('invite-person', { nick: text }, ({ nick }) => invite({ type: 'invite-person', nick })),
+  jsonForm('invite-guest', { nick: text, room: text, until: withDefault(count, 0) }, (guest) => invite({ ...guest, type: 'invite-guest' })),
+  jsonForm('guests', { nick: optional(text) }, ({ nick = '' }) => queryRows('guests', nick)),
   jsonForm('recover', { nick: text }, ({ nick }) => invite({ type: 'recover', nick })),
 ];
 
-function people(typed: string): Action {
+function people(typed: string, _: unknown, room: string): Action {
   const [, verb = '', who = '', rest = ''] = /^(\S*)\s*(\S*)\s*(.*)$/s.exec(typed) ?? [];
   const nick = bareNick(who);
   const withNick = (action: Action) => (nick === '' || rest !== '' ? needs(`people ${verb}`, 'NICK') : action);
+  const [isGuest, day] = /^guest(?:\s+(.*))?$/.exec(rest) ?? [];
+  if (isGuest && (verb === 'invite' || verb === 'role')) {
+    const until = day ? endOfDay(day) : 0;
+    if (until === undefined) return needs(`people ${verb}`, 'the last day as YYYY-MM-DD');
+    if (verb === 'role') return post({ type: 'make-guest', who: nick, until });
+    return roomOnly('guests', room, (name) => invite({ type: 'invite-guest', nick, room: name, until }));
+  }
   switch (verb) {
+    case 'guests':
+      return queryRows('guests', nick);
     case 'list':
       return queryRows('accounts', nick);
     case 'show':
@@ -79,7 +93,7 @@ function people(typed: string): Action {
     case 'erase':
       return withNick(post({ type: 'erase-person', who: nick, confirmed: true }));
     case 'role':
-      if (rest !== 'admin' && rest !== 'member') return needs('people role', 'NICK, and admin or member');
+      if (rest !== 'admin' && rest !== 'member') return needs('people role', 'NICK, and admin, member or guest');
       return post({ type: 'role', who: nick, role: rest });
     default:
       return who === ''

@@ -18,13 +18,14 @@ export const OPTIONS: ReadonlyMap<string, RoomOption> = new Map([
 export const ROOM_OPTIONS: readonly CommandEntry[] = [
   {
     name: 'invite',
-    usage: '[NICK]',
-    help: 'add somebody to this room; without NICK, list its pending invitations',
-    action: (nick, _, room) => {
-      if (nick === '') return roomOnly('invitations', room, (name) => queryRows('invited', name));
+    usage: '[NICK…]',
+    help: 'add people to this room; without NICK, list its pending invitations',
+    action: (typed, _, room) => {
+      const nicks = typed.match(/[^\s,]+/g)?.map(bareNick);
+      if (!nicks) return roomOnly('invitations', room, (name) => queryRows('invited', name));
       if (isConversation(room))
         return problem('you cannot add people to a direct message; /msg with all their usernames starts a new one');
-      return inRoom(room, (name) => post({ type: 'invite-to-room', room: name, nick: bareNick(nick) }));
+      return inRoom(room, (name) => ({ type: 'commands', commands: nicks.map((nick) => ({ type: 'add-to-room', room: name, nick })) }));
     },
     json: jsonForm('invite', { room: text, nick: text }, ({ room, nick }) =>
       post({ type: 'invite-to-room', room, nick }),

@@ -150,6 +150,9 @@ class Headless {
         if (action.command.type === 'join' && this.options.input.isTTY)
           this.output.write(this.options.format.switched(action.command.room));
         return this.post(this.withConfirmation(action.command, text, line), origin);
+      case 'commands':
+        for (const command of action.commands) this.post(command, origin);
+        return;
       case 'switch':
         this.currentRoom.room = action.room;
         return this.output.write(this.options.format.switched(action.room));

@@ -129,10 +129,10 @@ export function onAbsent(model: ChatModel, { rows }: AnswerEvent<'absent'>): Cha
   return { ...model, outsiders: outside[0] && { room: outside[0].room, nicks: outside.map(({ name }) => name) } };
 }
 
-/** Invites the people whom the user's last message named to its room. */
+/** Adds the people whom the user's last message named to its room. */
 export function addOutsiders(model: ChatModel): Updated {
   const { room = '', nicks = [] } = model.outsiders ?? {};
-  const effects = nicks.map((nick) => sendCommand({ type: 'invite-to-room', room, nick }));
+  const effects = nicks.map((nick) => sendCommand({ type: 'add-to-room', room, nick }));
   return { model: { ...model, outsiders: undefined }, effects };
 }
 

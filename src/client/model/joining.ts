@@ -37,8 +37,8 @@ export function queriesAbout(name: string): readonly Effect[] {
 
 /** Handles the user's join of a room, on this or another device: switches to the room, or else adds a notice. */
 export function onEntered(model: ChatModel, event: RoomEvent): ChatModel {
-  const { room } = event;
-  return showJoined(model, event) ?? notice(model, `you joined ${roomLabel(room)}: /join ${room} shows it`);
+  const { room, by } = event;
+  return showJoined(model, event) ?? notice(model, `${by ? `${by} added you to` : 'you joined'} ${roomLabel(room)}: /join ${room} shows it`);
 }
 
 /**

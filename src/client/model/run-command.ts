@@ -174,6 +174,8 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
   switch (action.type) {
     case 'command':
       return runCommand(model, action.command);
+    case 'commands':
+      return { model, effects: action.commands.map((command) => sendCommand(command)) };
     case 'switch':
       return noEffects(switchTo(model, normalizeName(model, action.room)));
     case 'query':

@@ -6,7 +6,7 @@ import type { InvitedEvent } from './events';
 type WithoutCode<One> = One extends unknown ? Omit<One, 'code'> : never;
 /** A command that creates a credential, without its code. The type `invite` adds another device for the same user. */
 export type Invitation = WithoutCode<
-  CommandOf<'invite' | 'add-password' | 'add-token' | 'add-bot' | 'add-webhook' | 'invite-person' | 'recover'>
+  CommandOf<'invite' | 'add-password' | 'add-token' | 'add-bot' | 'add-webhook' | 'invite-person' | 'invite-guest' | 'recover'>
 >;
 
 /** The characters of a code, without look-alikes such as 0 and O. Each carries 5 bits. */

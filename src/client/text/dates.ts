@@ -24,6 +24,12 @@ export function dateOf(time: number): string {
   return `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
 }
 
+/** The last millisecond of a day that is written as `2026-11-24`; undefined if there is no such day. */
+export function endOfDay(day: string): number | undefined {
+  const time = Date.parse(`${day}T23:59:59.999`);
+  return time > 0 && dateOf(time) === day ? time : undefined;
+}
+
 /** Formats a time of day as `09:10` or `09:10:30`. */
 export function clockOf(time: number, to: 'minutes' | 'seconds' = 'minutes'): string {
   const date = toDate(time);

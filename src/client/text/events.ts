@@ -141,7 +141,7 @@ export function eventText(event: RoomEvent): string {
 export function formatInvitation({ what, nick }: Pick<InvitedEvent, 'what' | 'nick'>): string {
   const works = `it works once, within ${what === 'invite' ? 'ten minutes' : 'a week'}, in a browser or as synod chat LINK`;
   const ended = what === 'recover' ? `all devices and passwords of ${nick} have stopped working; ` : '';
-  return sanitizeLine(`${ended}whoever uses this link is signed in as ${what === 'invite' ? 'you' : nick}; ${works}`);
+  return sanitizeLine(`${ended}whoever uses this link is signed in as ${what === 'invite' ? 'you' : nick}${what === 'invite-guest' ? ', a guest' : ''}; ${works}`);
 }
 
 /** The instructions shown with a new code, link or token. Whatever the user must copy is on a line of its own. */

@@ -9,6 +9,7 @@ import { addTo } from '../../lib/multimap';
 import type { Presence } from '../../protocol/wire/client';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
+import { maySee } from '../../chat/visibility';
 
 const BATCH_INTERVAL_MS = 300;
 /** The maximum number of people in one batch of updates. The rest wait for the next batch. */
@@ -60,7 +61,7 @@ export class PresenceUpdates {
       this.send(listeners, [...updates]);
     }
     for (const client of clients.all()) {
-      const updates = client.watched.flatMap((nick) => [...(byNick.get(nick) ?? [])]);
+      const updates = client.watched.flatMap((nick) => [...(byNick.get(nick) ?? [])]).filter(({ person }) => maySee(chat, client.person, chat.personNumbered(person)?.key ?? ''));
       if (client.live && updates.length > 0) this.send([client], [...new Set(updates)]);
     }
   }

@@ -24,6 +24,7 @@ import { toRow } from '../../lib/schema';
 import { editedMessage, messageAt, readPageWithLater } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../context';
+import { visiblePerson } from '../../chat/visibility';
 
 export type ResolvedGroup = Omit<Extract<Entry, { readonly type: 'resolved' }>, 'type'>;
 type Store = Pick<ServerContext, 'chat' | 'history'>;
@@ -75,12 +76,13 @@ export function refersToMessages(chat: ChatState, { commands }: Group): boolean 
 /** Finds the mentions and keywords in a text. @param room a room's key */
 export function resolveText(
   chat: ChatState,
+  sender: PersonKey,
   room: string,
   text: string,
 ): Pick<Resolution, 'mentions' | 'everyone' | 'keyword'> {
   const { keywords } = chat.table(Settings);
   const owners = keywords.owners.size === 0 ? [] : keywords.ownersIn(text).map((key) => chat.people.get(key));
-  const { mentions, everyone } = findMentions(text, (nick) => chat.personNamed(nick)?.number);
+  const { mentions, everyone } = findMentions(text, (nick) => visiblePerson(chat, sender, nick)?.number);
   return {
     mentions,
     everyone,
@@ -116,7 +118,7 @@ export function resolveTexts(
       for (const [offset, post] of posts.entries()) {
         // A text that is too long will be refused, so it is not worth parsing.
         const text = post.text.length > chat.limits.textBytes ? '' : post.text;
-        const { mentions, everyone, keyword } = resolveText(chat, keyOf(post.room), text);
+        const { mentions, everyone, keyword } = resolveText(chat, sender, keyOf(post.room), text);
         if (resolvesAll || post.index || mentions.length + keyword.length > 0)
           found.push({ seq: seq + offset, part, mentions, everyone, keyword: keyword.slice(0, max), post, max });
       }
@@ -143,7 +145,7 @@ export function* resolveWithHistory(store: Store, sender: PersonKey, group: Grou
       // Edits of further messages are refused (message-checks.ts).
       const key = `${index} ${room?.key}`;
       if (room && !edited.has(key) && edited.size < MAX_LOOKUPS)
-        edited.set(key, yield* unlessDamaged(beforeEdit(store, room.key, index)));
+        edited.set(key, yield* unlessDamaged(beforeEdit(store, sender, room.key, index)));
       const before = edited.get(key);
       found.push({
         ...resolution,
@@ -157,12 +159,12 @@ export function* resolveWithHistory(store: Store, sender: PersonKey, group: Grou
   return found;
 }
 
-function* beforeEdit({ chat, history }: Store, room: string, index: number): Work<Resolution['edited']> {
+function* beforeEdit({ chat, history }: Store, sender: PersonKey, room: string, index: number): Work<Resolution['edited']> {
   const message = yield* editedMessage(history, room, index);
   if (!message) return undefined;
   const { root = message.target ?? 0, threadOnly = false, notified = {}, ...stored } = storedDetails(message);
   // The text is parsed again because a message of 0.2.0 has recorded nothing.
-  const { mentions, keyword, ...parsed } = resolveText(chat, room, message.texts.at(0).slice(0, REPARSED_UNITS));
+  const { mentions, keyword, ...parsed } = resolveText(chat, sender, room, message.texts.at(0).slice(0, REPARSED_UNITS));
   const everyone = stored.everyone ?? parsed.everyone;
   const named = [
     notified.mention ?? [],

@@ -275,6 +275,7 @@ function secretForm(type: 'add-password' | 'add-token'): JsonForm {
 
 const INVITATIONS = [
   invitation(formOf('invite-person'), 'make a link for somebody new'),
+  invitation(formOf('invite-guest'), 'make a link for a guest of a room; `until` is in milliseconds since 1970'),
   invitation(formOf('recover'), "end all of somebody's devices, and make a new link for them"),
   invitation(formOf('add-bot'), 'make a bot and its token; with renew, a new token for one that exists'),
   invitation(formOf('add-webhook'), 'make a webhook and its address; with renew, a new address for one that exists'),

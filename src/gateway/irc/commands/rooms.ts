@@ -42,6 +42,7 @@ export const ROOM_COMMANDS: Commands = {
   LIST: { help: 'LIST [mask|>n|<n]: all rooms, or those with such a name or so many people', run: list },
   KICK: { help: 'KICK #room nick [:why]: remove somebody from a room that you moderate', min: 2, run: kick },
   INVITE: { help: 'INVITE nick #room: invite somebody into a room', run: invite },
+  SAJOIN: { help: 'SAJOIN nick[,nick] #room: add people to a room; they need not accept', min: 2, run: addPeople },
   MODE: {
     help: 'MODE #room [+|-][i][m][t][o nick][v nick]: invite-only, moderated, topic for moderators; moderators, speakers. I: who is invited',
     min: 1,
@@ -224,9 +225,20 @@ async function invite(connection: Connection, { params: [nick, target = ''], rep
   if (room === undefined) return reply.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room');
   const outcome = await connection.session.say({ type: 'invite-to-room', room, nick }, () => {});
   if (outcome.type === 'ack') return reply.numeric(RPL.INVITING, nick, target);
+  refuseInvitation(reply, nick, target, outcome);
+}
+
+async function addPeople(connection: Connection, { params: [nicks = '', target = ''], reply }: Call): Promise<void> {
+  for (const nick of listOf(nicks)) {
+    const outcome = await connection.session.post({ type: 'add-to-room', room: roomIn(target) ?? '', nick });
+    if (outcome.type === 'error') refuseInvitation(reply, nick, target, outcome);
+  }
+}
+
+function refuseInvitation(reply: Reply, nick: string, target: string, refusal: Refusal): void {
   const about =
-    outcome.code === 'already-in-room' ? [nick, target] : outcome.code === 'no-such-person' ? [nick] : [target];
-  refuse(reply, outcome, ...about);
+    refusal.code === 'already-in-room' ? [nick, target] : refusal.code === 'no-such-person' ? [nick] : [target];
+  refuse(reply, refusal, ...about);
 }
 
 /** Sends the error for a KICK or MODE. IRC has separate numerics for an unknown room, an unknown nick and a non-member. */

@@ -1,0 +1,123 @@
+/**
+ * Guests: invited people who see only the rooms that they were added to, and the people there. This file has how somebody becomes
+ * a guest, and their end date. visibility.ts has what they see, and guest-rights.ts what they may do.
+ */
+
+import { count, listOf, text, withDefault } from '../../lib/schema';
+import type { Application } from '../application';
+import { ownedBy } from '../bot-owners';
+import { command, feature, internal, listed, query, type Result, since } from '../feature';
+import { GuestEndDates } from '../guest-end-dates';
+import { HOST_ADMIN, withoutCommand } from '../ids';
+import { BUDGETS_VERSION } from '../limits';
+import { findPerson, noSuchPerson } from '../nicks';
+import type { Person } from '../people';
+import { notInRoom, roomOf } from '../preconditions';
+import { cancelLinksOf } from '../temporary-accounts';
+import { inviteAs } from './invitations';
+import { endClaimsOf } from './locks';
+import { type AdminResult, adminCommand, anyRoom } from './moderation';
+import { expel, refuseNonMember } from './people';
+import { refuseAdding, refuseGuestIn } from './room-options';
+import { nickName } from '../names';
+
+/** The end date, in milliseconds since the epoch; 0 for none. */
+const until = withDefault(count, 0);
+
+/** Like `invite-person`, and adds the guest to their first room. A new link for the same guest keeps their end date unless one is given. */
+const inviteGuest = command(
+  'invite-guest',
+  { nick: text, room: text, until, code: text },
+  (request, { nick, room: name, until, code }): Result => {
+    const { application, state, person, author } = request;
+    const room = person.key === HOST_ADMIN ? anyRoom(state, name) : roomOf(state, person, name);
+    if (!room) return notInRoom(name);
+    const known = state.personNamed(nick);
+    const isIn = known?.rooms.has(room.key);
+    const refusal =
+      refuseEndDate(application, until) ??
+      refuseGuestIn(state, person, room) ??
+      (known?.state === 'invited' && !isIn ? refuseAdding(state, person, known, room) : undefined) ??
+      inviteAs(request, 'guest', nick, code, ` as a guest of #${room.name}${formatEndDate(until)}`);
+    if (refusal) return refusal;
+    const guest = state.editPerson(state.nicks.holderOf(nickName(nick, state.limits) as string) as string);
+    if (until > 0) state.table(GuestEndDates).set(guest.key, until);
+    if (!isIn) application.enter(guest, room, undefined, author.nick);
+  },
+);
+
+/** Turns a member into a guest of the rooms that they are in, or changes a guest's end date. `role` turns a guest into a member. */
+const makeGuest = adminCommand('make-guest', { who: text, until }, (request, { who, until }): AdminResult => {
+  const { application, state } = request;
+  const found = findPerson(state, who);
+  if (!found) return noSuchPerson(who);
+  const { key, nick, role, rooms } = found;
+  const refusal = refuseNonMember(found) ?? refuseEndDate(application, until);
+  if (refusal) return refusal;
+  if (role === 'admin') return { code: 'is-admin', message: `${nick} is an admin; make them a member first` };
+  const [bot] = ownedBy(state, key);
+  if (bot) {
+    const message = `a guest cannot own the ${bot.role} ${bot.nick}; remove it, or give it a new token with /${bot.role} renew ${bot.nick}`;
+    return { code: 'not-allowed', message };
+  }
+  if (role !== 'guest') {
+    // The guest could use one of their unused invitations to come back as a member.
+    cancelLinksOf(application, key);
+    endClaimsOf(application, new Set([key]));
+    for (const room of Array.from(rooms.keys(), (one) => state.editRoom(one)))
+      room.moderators = room.moderators.filter((one) => one !== key);
+    state.setRights(state.editPerson(key), 'guest');
+  }
+  state.table(GuestEndDates).set(key, until);
+  return `made ${nick} a guest${formatEndDate(until)}`;
+});
+
+function refuseEndDate({ time }: Application, until: number): Result {
+  if (until === 0 || (until > time && until < Date.UTC(10_000))) return undefined;
+  return { code: 'not-allowed', message: 'the end date must be in the future, and before the year 10000' };
+}
+
+function formatEndDate(until: number): string {
+  return until === 0 ? '' : ` until ${new Date(until).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+}
+
+/** Removes the guests whose end date has passed, as an admin would. Recovering such an account gives it its rooms back. */
+export function removeEndedGuests(application: Application): void {
+  const { state, monotonicTime, work } = application;
+  const author = withoutCommand('end-date');
+  for (const key of state.table(GuestEndDates).passed(monotonicTime)) {
+    if (work.isSpent) return;
+    const guest = state.editPerson(key);
+    state.table(GuestEndDates).set(key, 0);
+    if (guest.state === 'removed') continue;
+    application.audit(author, `removed the guest ${guest.nick}`);
+    expel(application, guest, 'their guest access has ended', 'your guest access has ended; an admin can restore it');
+  }
+}
+
+/** Lists the guests with their end dates and rooms, or the one with this nick. For admins. */
+const list = query('guests', {
+  row: { name: text, until: count, rooms: listOf(text) },
+  advice: 'give a username',
+  answer: ({ state, person, name }) => {
+    if (!state.isAdmin(person)) return 'only admins may list the guests';
+    return (name === '' ? [...state.people.values()] : [state.personNamed(name)])
+      .filter((one): one is Person => one?.role === 'guest' && one.state !== 'removed')
+      .map(({ key, nick, rooms }) => ({
+        name: nick,
+        until: state.table(GuestEndDates).of(key),
+        rooms: Array.from(rooms.keys(), (room) => state.nameOf(room)),
+      }));
+  },
+  scans: ({ state, name }) => (name === '' ? state.people.size : 0),
+  format: (rows, _, dateOf) =>
+    listed('guests', rows, ({ name, until, rooms }) => {
+      return `${name}: ${until ? `until ${dateOf(until)}` : 'no end date'}, in ${rooms.join(' ') || 'no room'}`;
+    }),
+});
+
+export const guests = feature({
+  commands: [since(BUDGETS_VERSION, internal(inviteGuest)), since(BUDGETS_VERSION, makeGuest)],
+  queries: [list],
+  tables: [GuestEndDates],
+});
