@@ -181,8 +181,8 @@ export class Application implements Applied {
     room.members = [...room.members, person.key];
     room.invited = room.invited.filter((one) => one !== person.key);
     person.rooms.set(room.key, this.state.position + 1);
-    // Send a presence update: the room's members may not have the newcomer's away text yet.
-    if (person.away !== '') this.onChanged(person);
+    // Send a presence update: the room's members may not have the newcomer's away text yet, and take them for online.
+    if (person.away !== '' || (by && !this.state.isOnline(person.key))) this.onChanged(person);
     const happening = {
       kind: 'join',
       anonymous: person.role === 'anonymous' || undefined,

@@ -42,6 +42,7 @@ const CONFIG = 'the configuration file or its folder (default: SYNOD_CONFIG, els
 const CONNECT =
   'the addresses of the balancers: tcp://host:port, separated by commas (default: from the configuration)';
 const IDENTITY = 'the file with your own key, created on first use (default: SYNOD_IDENTITY, else in your data folder)';
+const LAST_DAY = "a guest's last day, as YYYY-MM-DD";
 const URL =
   'where browsers reach the web app of synod gateway (default: url of the configuration, else http://localhost:6680)';
 const NICK = 'your username (default: that of your account, else your login name)';
@@ -133,6 +134,8 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .argument('<nick>', 'their username, or your own to add a device')
     .option('--url <address>', URL)
     .option('-r, --room <room>', 'a room that they join at once')
+    .option('--guest', 'as a guest, who sees only that room and those that they are added to')
+    .option('--until <day>', LAST_DAY)
     .option('--revoke', 'revoke the invitation')
     .action(async (nick, flags) => (await import('./chat/invite')).invite(nick, flags));
   botCommands(program);
@@ -262,8 +265,9 @@ function peopleCommands(people: Command): void {
   add('show <nick>', "show somebody's devices, who invited them, and whom they invited").action(async (nick, flags) =>
     (await load()).show(nick, flags),
   );
-  add('role <nick>', 'make somebody an admin or a member')
-    .addArgument(new Argument('<role>').choices(['admin', 'member']))
+  add('role <nick>', 'make somebody an admin, a member, or a guest of the rooms that they are in')
+    .addArgument(new Argument('<role>').choices(['admin', 'member', 'guest']))
+    .option('--until <day>', LAST_DAY)
     .action(async (nick, role, flags) => (await load()).role(nick, role, flags));
   add(
     'recover <nick>',

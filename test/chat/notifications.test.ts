@@ -82,5 +82,5 @@ test('a writer can find out who will not read a mention', () => {
       '',
       String,
     ),
-  ).toEqual(['bob is away: lunch', 'carol is not in #lobby, and is not notified; /invite carol invites them']);
+  ).toEqual(['bob is away: lunch', 'carol is not in #lobby, and is not notified; /invite carol adds them']);
 });

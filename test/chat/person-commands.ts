@@ -20,6 +20,7 @@ export const CODES = ['one', 'two', 'three'].map(code);
 const hash = fc.constantFrom(...CODES);
 const secret = fc.constantFrom('a'.repeat(32), 'b'.repeat(32));
 const file = secret.map(idOfSecret);
+const until = fc.constantFrom(0, 2000, 50_000);
 const NAMES = ['laptop', 'phone'];
 /** Sessions that are not open at first, and the keys of their devices, which belong to nobody yet. */
 export const SPARE = [0xd1, 0xd2].map(id);
@@ -90,7 +91,9 @@ export function personCommands(
       who,
       on: fc.boolean(),
     }),
-    fc.record({ type: fc.constant('invite-to-room' as const), room, nick: who }),
+    fc.record({ type: fc.constantFrom('invite-to-room' as const, 'add-to-room' as const), room, nick: who }),
+    fc.record({ type: fc.constant('invite-guest' as const), room, nick, until, code: hash }),
+    fc.record({ type: fc.constant('make-guest' as const), who, until }),
     fc.record({
       type: fc.constant('set-room-option' as const),
       room,

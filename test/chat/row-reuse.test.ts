@@ -58,6 +58,8 @@ function logOf(seed: number): readonly Round[] {
   return [
     roundOf(1, [say(room, '@bob'), say(room, 'text')]),
     ...drawn.map(([session, sent, other]) => roundOf(session, [...sent, other])),
+    roundOf(1, [{ type: 'invite-guest', nick: 'gus', room, until: 1e13, code: 'a'.repeat(32) }]),
+    roundOf(1, [{ type: 'make-guest', who: 'gus', until: 2e13 }]),
     roundOf(1, [{ type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true }]),
     { ms: 86_400_000, entries: [{ type: 'sweep' }, { type: 'erase' }] },
   ];

@@ -48,7 +48,7 @@ export interface Appetite {
   readonly files?: { readonly chance: number; readonly bytes: number };
   readonly random: Random;
   readonly sessions: number;
-  /** How many bots it makes, and how many people it invites. Each is greedy too, in one session. An invitee has a bot and an invitee. */
+  /** How many bots it makes, and how many people it invites. Each is greedy too, in one session. An invitee has a bot and a guest. */
   readonly accounts: { readonly bots: number; readonly invitees: number };
   /** Commands in one burst, at most. */
   readonly burst: number;
@@ -107,7 +107,7 @@ export class GreedyMember {
       const commands = this.greed.burst(randomInt(random, 1, burst + 1), holdings);
       this.remember(
         commands.flatMap((one) =>
-          one.type === 'invite-person' || one.type === 'add-bot' || one.type === 'add-webhook' ? [one.nick] : [],
+          one.type === 'invite-person' || one.type === 'invite-guest' || one.type === 'add-bot' || one.type === 'add-webhook' ? [one.nick] : [],
         ),
       );
       // A client that posted these like other commands would repeat them in each new session, and do nothing else.
@@ -132,8 +132,10 @@ export class GreedyMember {
         (digit) => 'abcdefghjk'[Number(digit)] as string,
       );
       const code = hashOfCode(nick);
+      const invitation: Command = this.seat.code === undefined ? { type: 'invite-person', nick, code } : { type: 'invite-guest', nick, room: nick, until: 0, code };
+      if (at >= bots && invitation.type === 'invite-guest') client.post({ type: 'join', room: nick }, 'greedy');
       client.post(
-        at < bots ? { type: 'add-bot', nick, room: HOME, renew: false, code } : { type: 'invite-person', nick, code },
+        at < bots ? { type: 'add-bot', nick, room: HOME, renew: false, code } : invitation,
         nick,
       );
       wanted.set(nick, { ...this.seat, nick, code: nick, signer: person(FIRST_ACCOUNT + this.tally.requested) });

@@ -38,6 +38,7 @@ interface Room {
 class Model {
   readonly rooms: Room[] = [];
   readonly admins = new Set(['ann']);
+  readonly guests = new Set<string>();
   readonly owners = new Map<string, string>();
   /** The rooms that a recovery gives back to somebody who was removed. */
   readonly removed = new Map<string, { room: Room; wasPrivate: boolean }[]>();
@@ -46,7 +47,7 @@ class Model {
 
   mayRead(nick: string, room: Room): boolean {
     const owner = this.owners.get(nick);
-    if (owner === undefined) return !this.removed.has(nick) && (!room.isPrivate || room.members.has(nick));
+    if (owner === undefined) return !this.removed.has(nick) && ((!room.isPrivate && !this.guests.has(nick)) || room.members.has(nick));
     return nick !== 'alerts' && room.bots.has(nick) && (this.admins.has(owner) || this.mayRead(owner, room));
   }
 
@@ -107,7 +108,9 @@ const ACTS = {
     s.does('ann', { type: 'kick', room: room.name, who: person, text: '' }) && room.members.delete(person),
   invite: (s, { person }, room) =>
     s.does('ann', { type: 'invite-to-room', room: room.name, nick: person }) &&
-    s.model.known.get(person)?.add(room.name),
+    (s.model.guests.has(person) ? room.members.add(person) : s.model.known.get(person)?.add(room.name)),
+  add: (s, { person }, room) => s.does('ann', { type: 'add-to-room', room: room.name, nick: person }) && room.members.add(person),
+  makeGuest: (s, { person }) => s.does('ann', { type: 'make-guest', who: person, until: 0 }) && s.model.guests.add(person),
   privacy: (s, { on }, room) =>
     s.does('ann', { type: 'set-room-option', room: room.name, option: 'invite-only', on }) &&
     Object.assign(room, { isPrivate: on }),
@@ -117,7 +120,7 @@ const ACTS = {
   },
   role: (s, { person, on }) =>
     s.does('ann', { type: 'role', who: person, role: on ? 'admin' : 'member' }) &&
-    s.model.admins[on ? 'add' : 'delete'](person),
+    [s.model.admins[on ? 'add' : 'delete'](person), s.model.guests.delete(person)],
   recover: (s, { person }) =>
     s.letsIn('ann', person, (code) => ({ type: 'recover', nick: person, code })) && s.model.recover(person),
   remove: (s, { person }) => s.does('ann', { type: 'remove-person', who: person, text: '' }) && s.model.remove(person),
@@ -384,6 +387,13 @@ test('whatever happens to rooms, people and bots, every read path gives each acc
     await scene.checkPushes();
   });
   await fc.assert(property, { numRuns: 5 });
+});
+
+test('a guest reads a public room only while they are in it', async () => {
+  const scene = new Scene();
+  for (const act of ['makeGuest', 'kick', 'join', 'push', 'add'] as const)
+    await scene.take({ act, person: 'ivy', bot: 'helper', room: 0, on: true });
+  expect([...scene.model.guests]).toEqual(['ivy']);
 });
 
 test('a bot whose token had ended does not replay what was said after its room became private', async () => {

@@ -18,6 +18,7 @@ import { Host, type VirtualProcess } from './process';
 import { Violation } from './trace';
 
 const VISITOR = 'visitor';
+const ADD_VISITOR: Command = { type: 'add-to-room', room: VAULT, nick: VISITOR };
 const ACT_MS = 250;
 /** What the warden is told if somebody has not come yet, was removed, or is there already. */
 const EXPECTED_ERRORS = ['no-such-person', 'no-such-nick', 'nick-in-use', 'already-in-room'];
@@ -90,6 +91,9 @@ export class Warden {
       this.count += 1;
       this.post({ type: 'remove-person', who: VISITOR, text: '' });
     }
+    // The visitor is a guest about half of the time.
+    if (dice > 0.9 && dice < 1) this.post({ type: 'make-guest', who: VISITOR, until: 0 }, ADD_VISITOR);
+    else if (dice > 0.8 && dice < 1) this.post({ type: 'role', who: VISITOR, role: 'member' }, ADD_VISITOR);
     // These are mostly in the same round as what came before.
     const text = () => `secret ${this.count} ${this.sent}`;
     this.post({ type: 'say', room: VAULT, text: text(), kind: 'message' });

@@ -22,7 +22,7 @@ const BUTTONS: Readonly<Record<string, readonly [dialog: string, ...labels: stri
   'delete-room': ['room', 'Delete'],
   level: ['room', 'Notify me of'],
   names: ['members', 'Find a member'],
-  invite: ['members', 'Invite', 'Revoke'],
+  invite: ['members', 'Add', 'Revoke'],
   msg: ['person', 'Message'],
   people: ['person', 'Admin', 'Recover', 'Remove', 'Erase'],
   whois: ['person', 'Rooms'],

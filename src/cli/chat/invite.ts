@@ -6,15 +6,21 @@ import { print, tell } from '../context';
 import { asMember } from './admin-session';
 import { roomOf, targetOf } from './target';
 import type { SessionFlags, UserSession } from './user-session';
+import { EXIT, ExitError } from '../../lib/exit';
+import { endOfDay } from '../../client/text/dates';
 
 export interface InviteFlags extends SessionFlags {
   readonly room?: string;
+  readonly guest?: boolean;
+  readonly until?: string;
   readonly revoke?: boolean;
 }
 
 export async function invite(nick: string, flags: InviteFlags): Promise<void> {
   const target = targetOf(flags);
   const room = flags.room === undefined ? undefined : roomOf(flags.room, target.limits);
+  const until = endDateOf(flags.until, flags.guest === true);
+  if (flags.guest && room === undefined) throw new ExitError(EXIT.usage, 'a guest needs a room; add --room ROOM');
   await asMember(target, flags, 'command', async (user) => {
     const { session, done } = user;
     const isSelf = fold(nick) === fold(session.nick);
@@ -22,10 +28,22 @@ export async function invite(nick: string, flags: InviteFlags): Promise<void> {
       await done(session.post(isSelf ? { type: 'invite', code: '' } : { type: 'uninvite', nick }));
       return tell(`the link for ${nick} no longer works`);
     }
+    if (flags.guest && room !== undefined) {
+      const guest = await done(session.invite({ type: 'invite-guest', nick, room, until }));
+      return printLink(nick, guest.link ?? '', formatInvitation(guest), flags);
+    }
     const invited = await done(session.invite(isSelf ? { type: 'invite' } : { type: 'invite-person', nick }, room));
     if (!isSelf && room !== undefined) await inviteToRoom(user, nick, room);
     printLink(nick, invited.link ?? '', formatInvitation(invited), flags);
   });
+}
+
+/** Parses `--until`. @returns the end of that day in this host's time zone; 0 without the flag */
+export function endDateOf(day: string | undefined, isGuest: boolean): number {
+  const until = day === undefined ? 0 : endOfDay(day);
+  if (until === undefined) throw new ExitError(EXIT.usage, `--until ${day} is not a day; write it as YYYY-MM-DD`);
+  if (until > 0 && !isGuest) throw new ExitError(EXIT.usage, '--until is only for guests');
+  return until;
 }
 
 /** Prints the link on standard output and its explanation on standard error. A terminal also gets a QR code. */

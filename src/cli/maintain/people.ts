@@ -11,7 +11,7 @@ import { answerLines, erasedText, formatInvitation } from '../../client/text/eve
 import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
 import { asAdmin } from '../chat/admin-session';
-import { printLink } from '../chat/invite';
+import { endDateOf, printLink } from '../chat/invite';
 import { targetOf } from '../chat/target';
 import type { SessionFlags, UserSession } from '../chat/user-session';
 import { configOf, print, printResult, tell } from '../context';
@@ -54,12 +54,14 @@ export function show(nick: string, flags: SessionFlags): Promise<void> {
     if (flags.json) return print(JSON.stringify(answer.rows[0]));
     const bots = await sendQuery(user, 'owned-bots', nick);
     print(...answerLines(answer), ...(bots.rows.length > 0 ? answerLines(bots) : []));
+    if (answer.rows[0]?.role === 'guest') print(...answerLines(await sendQuery(user, 'guests', nick)).slice(1));
   });
 }
 
-export function role(nick: string, wanted: 'admin' | 'member', flags: SessionFlags): Promise<void> {
+export function role(nick: string, wanted: 'admin' | 'member' | 'guest', flags: SessionFlags & { readonly until?: string }): Promise<void> {
+  const until = endDateOf(flags.until, wanted === 'guest');
   return asAdmin(flags, 'command', async ({ session, done }) => {
-    await done(session.post({ type: 'role', who: nick, role: wanted }));
+    await done(session.post(wanted === 'guest' ? { type: 'make-guest', who: nick, until } : { type: 'role', who: nick, role: wanted }));
     printResult(flags, { nick, role: wanted }, `${nick} is ${wanted === 'admin' ? 'an' : 'a'} ${wanted} now`);
   });
 }

@@ -160,7 +160,7 @@ function windowAfter(state: WindowState, event: ClientEvent): WindowState {
 /** A notice that names the key with which the user can act on an event; undefined if there is no such key. */
 function keyHint(chat: ChatModel, event: ClientEvent): string | undefined {
   if (event.type === 'answer' && event.what === 'absent' && chat.outsiders)
-    return `Alt-V invites ${chat.outsiders.nicks.join(', ')}`;
+    return `Alt-V adds ${chat.outsiders.nicks.join(', ')}`;
   if (event.type === 'invited' && (event.link ?? event.token))
     return `F3 lets you copy the ${event.token ? 'token' : 'link'}`;
   if (event.type !== 'message' || event.invitation === undefined) return undefined;

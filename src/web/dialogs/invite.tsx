@@ -8,11 +8,15 @@ import { Button, Field, Form } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
 import { Entry, Group, List, normalizeName, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';
+import { useState } from 'preact/hooks';
+import { LastDayField } from './guests';
+import { endOfDay } from '../../client/text/dates';
 
 export function Invite() {
   const { chat, me } = useDialogContext();
   const { requests, model } = chat;
   const invitations = useRows('invitations', '', true);
+  const [asGuest, setAsGuest] = useState(false);
   if (!me) return <Placeholder />;
   const rooms = roomsOf(model).filter(
     ({ name, isPrivate }) =>
@@ -20,7 +24,8 @@ export function Invite() {
   );
   // The current room comes first, which makes it the default.
   rooms.sort((a, b) => Number(b === model.current) - Number(a === model.current));
-  const invite = async (nick: string, room: string) => {
+  const invite = async (nick: string, room: string, until = 0) => {
+    if (asGuest) return requests.invite({ type: 'invite-guest', nick, room, until });
     const invited = await requests.invite({ type: 'invite-person', nick }, room || undefined);
     if (invited.type === 'error' || !findRoom(model, room)?.isPrivate) return invited;
     // A private room needs its own invitation. If that fails, still show the link, which is valid for joining the chat.
@@ -31,11 +36,11 @@ export function Invite() {
   };
   return (
     <>
-      <Group hint="You get a link and a QR code. They only need a browser, and can change their username later.">
+      <Group hint={asGuest ? 'A guest sees only the rooms that they are added to, with their whole history, and the people there.' : 'You get a link and a QR code. They only need a browser, and can change their username later.'}>
         <Form
           label="Create link"
           look="primary"
-          action={(value) => invite(normalizeName(value('nick')), value('room'))}
+          action={(value) => invite(normalizeName(value('nick')), value('room'), endOfDay(value('until')))}
         >
           <Field label="Their username" name="nick" required placeholder="maria" focusOnMount />
           {rooms.length > 0 && (
@@ -50,6 +55,14 @@ export function Invite() {
               </select>
             </label>
           )}
+          <label class="field">
+            <span>Their role</span>
+            <select value={asGuest ? 'guest' : 'member'} onChange={(event) => setAsGuest(event.currentTarget.value === 'guest')}>
+              <option value="member">Member</option>
+              <option value="guest">Guest</option>
+            </select>
+          </label>
+          {asGuest && <LastDayField />}
         </Form>
       </Group>
       <List title="Pending invitations" {...invitations} empty="No pending invitations." filter="Find an invitation">

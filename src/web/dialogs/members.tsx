@@ -89,27 +89,27 @@ export function AddPeople() {
       beside={<DialogButton chat={chat} to="invite" label="Invite someone new" class="primary" />}
       keeps={({ name, state, bot }) => state !== 'removed' && !bot && !inside.has(name)}
     >
-      {(row) => <InviteToRoom room={settings.name} nick={row.name} {...personSummary(row)} />}
+      {(row) => <AddToRoom room={settings.name} nick={row.name} {...personSummary(row)} />}
     </Directory>
   );
 }
 
-/** An entry with a button that invites somebody into a room. */
-export function InviteToRoom({
+/** An entry with a button that adds somebody to a room. The entry then disappears, unless they could only be invited. */
+export function AddToRoom({
   room,
   nick,
   ...summary
 }: { room: string; nick: string } & ComponentProps<typeof Entry>) {
   const { requests } = useDialogContext().chat;
   const [isSent, setSent] = useState(false);
-  const invite = async () => {
-    const outcome = await requests.post({ type: 'invite-to-room', room, nick });
+  const add = async () => {
+    const outcome = await requests.post({ type: 'add-to-room', room, nick });
     setSent(outcome.type === 'ack');
     return outcome;
   };
   return (
     <Entry {...summary}>
-      <Button label={isSent ? 'Invited ✓' : 'Invite'} of={nick} action={isSent ? async () => undefined : invite} />
+      <Button label={isSent ? 'Invited ✓' : 'Add'} of={nick} action={isSent ? async () => undefined : add} />
     </Entry>
   );
 }

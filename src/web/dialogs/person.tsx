@@ -9,10 +9,11 @@ import { DialogButton } from './catalog';
 import { Button, Switch } from './controls';
 import { formatDevice, relative } from './format';
 import { DialogHeader, Entry, Group, Placeholder } from './layout';
-import { InviteToRoom } from './members';
+import { AddToRoom } from './members';
 import { goTo, personSummary } from './people';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
+import { GuestAccess } from './guests';
 
 export function Person({ nick: requested }: { nick: string }) {
   const { chat, me } = useDialogContext();
@@ -65,7 +66,7 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
     if (person.bot || !mayAddMembers(settings)) return null;
     return (
       <Group title={`In #${room}`}>
-        <InviteToRoom room={room} nick={who} title="Not in this room" />
+        <AddToRoom room={room} nick={who} title="Not in this room" />
       </Group>
     );
   }
@@ -122,7 +123,7 @@ const RECOVER = { title: 'Recover the account', detail: 'Signs out all their dev
 function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boolean }) {
   const { requests, model } = useDialogContext().chat;
   const { name: who, role, state, muted, inviter, invited, formerNicks, devices, linkUntil } = account;
-  const [isPerson, isRemoved] = [role === 'member' || role === 'admin', state === 'removed'];
+  const [isPerson, isRemoved] = [role === 'member' || role === 'admin' || role === 'guest', state === 'removed'];
   const isProgram = role === 'bot' || role === 'webhook';
   const program = useRows('owned-bots', isProgram && inviter ? inviter : undefined).rows?.find(
     ({ name }) => name === who,
@@ -150,7 +151,8 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
         )}
       </Group>
       <Group title="In the whole chat">
-        {isPerson && !isRemoved && (
+        {isPerson && !isRemoved && role !== 'admin' && <GuestAccess who={who} isGuest={role === 'guest'} />}
+        {isPerson && !isRemoved && role !== 'guest' && (
           <Switch
             title="Admin"
             detail="Can manage all people and rooms"

@@ -21,6 +21,7 @@ function textsFor({ what, nick }: InvitedEvent): readonly [string, string, strin
         'Anyone who opens this link is signed in as you. It works once and expires in ten minutes.',
       ];
     case 'invite-person':
+    case 'invite-guest':
       return [`Invitation for ${nick}`, 'Link', week];
     case 'recover':
       return [`New link for ${nick}`, 'Link', week];
@@ -43,7 +44,7 @@ function exampleFor({ what, link, token }: InvitedEvent): string | undefined {
 /** Polls until the link has been used, and then returns a message that names the new device or person; '' until then. */
 function useArrival({ what, nick }: InvitedEvent): string {
   const devices = useRows('devices', what === 'invite' ? '' : undefined, true).rows;
-  const [person] = useRows('whois', what === 'invite-person' || what === 'recover' ? nick : undefined, true).rows ?? [];
+  const [person] = useRows('whois', what === 'invite-person' || what === 'invite-guest' || what === 'recover' ? nick : undefined, true).rows ?? [];
   const [before, arrival] = [useRef(devices), useRef('')];
   before.current ??= devices;
   const added = devices?.find(({ key }) => !before.current?.some((one) => one.key === key));

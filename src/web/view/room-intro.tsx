@@ -41,7 +41,7 @@ export function RoomIntro({ chat }: { chat: Chat }) {
           : 'Everybody in this chat can join this room.'}
       </p>
       <div class="choices">
-        <DialogButton chat={chat} to={isPrivate ? 'add-people' : 'invite'} label="Add people" />
+        <DialogButton chat={chat} to="add-people" />
       </div>
     </div>
   );

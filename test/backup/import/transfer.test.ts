@@ -26,6 +26,16 @@ const message = (more: object) => ({ type: 'message', room: 'lobby', time, nick:
 const exportedAgain = ([head, ...rest]: readonly object[]) => [{ ...head, fenceAbove: expect.any(Number) }, ...rest];
 
 describe('JSON Lines', () => {
+  test('guests keep their rooms and end dates, and their role even if they were removed', async () => {
+    const world = World.withTwo().governedBy(ALICE);
+    world.open(id(3), 'gone');
+    for (const who of ['bob', 'gone']) world.does(ALICE, { type: 'make-guest', who, until: 1e13 });
+    world.does(ALICE, { type: 'remove-person', who: 'gone', text: '' }, { type: 'invite-guest', nick: 'never', room: 'lobby', until: 0, code: code('x') });
+    const { chat } = await imported({ all: jsonl(...(await exported(await backupOf(world)))) });
+    expect(runQuery(chat, keyFor(ALICE), 'guests')).toEqual([{ name: 'bob', until: 1e13, rooms: ['lobby'] }]);
+    expect([...chat.people.values()].map(({ role }) => role)).toEqual(['admin', 'guest', 'guest']);
+  });
+
   test('an imported export gives the same export, which lacks deleted messages', async () => {
     const world = World.withTwo().governedBy(ALICE);
     world.open(id(3), 'mallory');

@@ -1,8 +1,9 @@
 /** Who is told that somebody comes or goes, and what a cluster does while nobody does. */
 import { encodeEntry } from '../../../src/protocol/wire/batch';
-import { sessionId } from '../../people';
+import { personKey, sessionId } from '../../people';
 import { LIMITS, ServerHarness } from '../harness';
 import { VirtualCluster } from '../virtual';
+import { OPEN_TO_ALL } from '../../../src/chat/access';
 
 const NICKS = ['ann', 'neighbour', 'partner', 'watcher', 'stranger'];
 
@@ -33,6 +34,13 @@ test('presence goes to the person, their rooms and conversations, and who has as
   expect(toldOf(server, 'ann')).toEqual(['ann', 'neighbour', 'partner', 'watcher']);
   server.submit(5, 5, 3, [{ type: 'away', text: 'lunch' }]);
   expect(toldOf(server, 'stranger')).toEqual(['stranger']);
+});
+
+test('a guest can watch only people whom they may see', () => {
+  const server = withFive();
+  server.propose(encodeEntry({ type: 'access', rules: { ...OPEN_TO_ALL, firstAdmin: personKey(1) } }));
+  server.submit(1, 1, 2, [{ type: 'make-guest', who: 'watcher', until: 0 }, { type: 'away', text: 'lunch' }]);
+  expect(toldOf(server, 'ann')).toEqual(['ann', 'neighbour', 'partner']);
 });
 
 test('a room learns that somebody who joins it is away', () => {

@@ -229,7 +229,7 @@ async function invite(connection: Connection, { params: [nick, target = ''], rep
 }
 
 async function addPeople(connection: Connection, { params: [nicks = '', target = ''], reply }: Call): Promise<void> {
-  for (const nick of listOf(nicks)) {
+  for (const nick of targetsIn(reply, nicks, MAX_ROOMS)) {
     const outcome = await connection.session.post({ type: 'add-to-room', room: roomIn(target) ?? '', nick });
     if (outcome.type === 'error') refuseInvitation(reply, nick, target, outcome);
   }

@@ -1,0 +1,37 @@
+/** The controls for a guest's role and end date. */
+
+import { dateOf, endOfDay } from '../../client/text/dates';
+import { Field, Form, Switch } from './controls';
+import { useDialogContext, useRows } from './queries';
+
+/** A form's field `until`. Browsers submit it as a valid day, or empty. */
+export function LastDayField({ until }: { until?: number }) {
+  const range = { min: dateOf(useDialogContext().chat.model.time), max: '9998-12-31' };
+  return (
+    <Field label="Last day (optional)" name="until" type="date" defaultValue={until ? dateOf(until) : ''} {...range} />
+  );
+}
+
+/** For admins: turns a member into a guest or back, and sets a guest's end date. */
+export function GuestAccess({ who, isGuest }: { who: string; isGuest: boolean }) {
+  const { requests } = useDialogContext().chat;
+  const [guest] = useRows('guests', isGuest ? who : undefined).rows ?? [];
+  const makeGuest = (until = 0) => requests.post({ type: 'make-guest', who, until });
+  return (
+    <>
+      <Switch
+        title="Guest"
+        detail={guest ? `Sees only these rooms: ${guest.rooms.join(', ') || 'none'}` : 'Sees only their own rooms'}
+        value={isGuest}
+        confirmOn={`${who} keeps their rooms and direct messages, and will see no others.`}
+        confirmOff={`${who} will see everybody, and can read all public rooms.`}
+        set={(on) => (on ? makeGuest() : requests.post({ type: 'role', who, role: 'member' }))}
+      />
+      {isGuest && guest && (
+        <Form label="Save" of="Last day" done="Saved." action={(value) => makeGuest(endOfDay(value('until')))}>
+          <LastDayField until={guest.until} />
+        </Form>
+      )}
+    </>
+  );
+}

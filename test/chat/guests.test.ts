@@ -1,0 +1,177 @@
+import fc from 'fast-check';
+import { type Command, fallbackFor, GroupCommand } from '../../src/chat/commands';
+import { GUEST_COMMANDS, GUEST_QUERIES } from '../../src/chat/guest-rights';
+import { type ChatLimits, FIRST_LIMITS } from '../../src/chat/limits';
+import { answerQuery, isQueryKind, QUERIES, QueryResult } from '../../src/chat/queries';
+import { mayRead, maySee } from '../../src/chat/visibility';
+import { toRow } from '../../src/lib/schema';
+import { resolveText } from '../../src/server/clients/resolve';
+import { ARB } from '../described';
+import { keyFor } from '../people';
+import { runQuery } from './queries';
+import { ALICE, audited, BOB, code, id, restored, say, told, verdicts, World } from './world';
+
+const [CAROL, GUS, DAN] = [id(0xc), id(0x6), id(0xd)];
+const add = (nick: string, room = 'project'): Command => ({ type: 'add-to-room', room, nick });
+const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'hi', kind: 'message' });
+const makeGuest = (who: string, until = 0): Command => ({ type: 'make-guest', who, until });
+const inviteGuest = (nick: string, until = 0): Command => ({ type: 'invite-guest', nick, room: 'project', until, code: code(nick + until) });
+const roomsOf = ({ state }: World, nick: string) => [...(state.personNamed(nick)?.rooms.keys() ?? [])];
+
+/** Alice is an admin. Bob moderates #project, where Gus is a guest. Carol moderates #board. */
+function withGuest({ carol = 'carol', board = 'board', until = 0 } = {}, limits: Partial<ChatLimits> = {}) {
+  const world = World.withTwo({ ...FIRST_LIMITS, ...limits }).governedBy(ALICE);
+  world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'auto-join', on: true });
+  world.open(CAROL, carol);
+  world.does(CAROL, { type: 'join', room: board }, say(board, `@gus ${board}`), add('bob', board));
+  world.does(BOB, { type: 'join', room: 'project' }, say('project', 'hello'), inviteGuest('gus', until));
+  world.open(GUS, '', { code: code(`gus${until}`) });
+  return { world, state: world.state, gus: world.state.personOf(keyFor(GUS)) };
+}
+
+describe('a guest', () => {
+  test('starts in one room, and sees only that room and its people, until they leave it', () => {
+    const { world, state, gus } = withGuest();
+    const seen = () => (['rooms', 'directory'] as const).flatMap((what) => runQuery(state, gus, what)?.map(({ name }) => name));
+    expect(seen()).toEqual(['project', 'bob', 'gus']);
+    expect(audited(world)).toContain('bob invited gus as a guest of #project');
+    const back = world.does(GUS, { type: 'leave', room: 'project', text: '' }, { type: 'join', room: 'project' });
+    expect([verdicts(back), seen()]).toEqual([['ok', 'invite-only'], ['gus']]);
+  });
+
+  test('may use only commands and queries that exist', () => {
+    expect(GroupCommand.members.map(({ type }) => type)).toEqual(expect.arrayContaining([...GUEST_COMMANDS]));
+    expect([...GUEST_QUERIES].filter((what) => !isQueryKind(what))).toEqual([]);
+  });
+
+  test('cannot tell two chats apart that differ only in other rooms and people', () => {
+    const names = ['', 'carol', '@carol', 'bob,carol', '@bob,carol', 'caro', 'board', '#board', 'board 99', 'project carol', 'project', 'bob'];
+    const commands = GroupCommand.members
+      .filter(({ type }) => !['messages', 'close', 'depart'].includes(type))
+      .flatMap((schema) => fc.sample(ARB<object>(schema as never), { seed: 1, numRuns: 1 }))
+      .flatMap((sample) =>
+        // Leaving #project would make all later commands fail for that reason.
+        names.slice(0, Object(sample).type === 'leave' ? -2 : undefined).flatMap((name) => {
+          const valid = { nick: name, who: name, name, room: name, text: 'text', index: 1, tags: undefined, target: undefined };
+          const command = { ...sample, ...valid, create: undefined };
+          return [command, { ...command, create: true, ...(('who' in sample || 'nick' in sample) && { room: 'project' }) }];
+        }),
+      ) as unknown as Command[];
+    const observe = ({ world, state, gus }: ReturnType<typeof withGuest>) => [
+      ...[...commands, ...names.map((name) => say(name, 'text'))].map((command) => {
+        const done = world.does(GUS, command);
+        return [command.type, done.outcomes[0]?.refusal, told(done)];
+      }),
+      ...[...QUERIES.keys()].flatMap((what) =>
+        [...names, '1 2 3 4'].map((name) => answerQuery(what, { state, person: gus, device: keyFor(GUS), name }).answer),
+      ),
+      resolveText(state, gus, 'project', '@carol @bob'),
+      roomsOf(world, 'gus'),
+    ];
+    const observed = observe(withGuest());
+    expect(observed).toEqual(observe(withGuest({ carol: 'xavier', board: 'finance' })));
+    expect(observed.at(-1)).toEqual(['project']);
+  });
+
+  test('writes to the people of one room, and answers whoever has written first', () => {
+    const { world, state, gus } = withGuest();
+    expect(verdicts(world.does(GUS, direct('bob'), direct('alice')))).toEqual(['ok', 'no-such-nick']);
+    world.does(ALICE, direct('gus'));
+    expect(verdicts(world.does(GUS, direct('alice'), direct('alice,bob')))).toEqual(['ok', 'no-such-nick']);
+    expect([ALICE, CAROL].map((one) => maySee(state, gus, keyFor(one)))).toEqual([true, false]);
+  });
+
+  test('is added only by a moderator, and never moderates', () => {
+    const { world } = withGuest();
+    const promote: Command = { type: 'set-moderator', room: 'project', who: 'gus', on: true };
+    expect(verdicts(world.does(BOB, add('gus', 'board'), promote))).toEqual(['missing-role', 'not-allowed']);
+    expect(verdicts(world.does(CAROL, { type: 'join', room: 'project' }, inviteGuest('ivy')))).toEqual(['ok', 'missing-role']);
+    expect(told(world.does(CAROL, { type: 'invite-to-room', room: 'board', nick: 'gus' }))).toEqual(['join board gus: asGuest: carol']);
+    world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
+    expect(verdicts(world.does(GUS, { type: 'topic', room: 'project', text: 'mine' }))).toEqual(['missing-role']);
+  });
+
+  test('is removed after the end date, and is still a guest when recovered', () => {
+    const { world, state, gus } = withGuest({ until: 500 });
+    expect([500, 501].map((time) => restored(state).sweepDue(time))).toEqual([false, true]);
+    expect(world.sweep(500).closed).toEqual([]);
+    expect(world.sweep(1).closed).toMatchObject([{ session: GUS, refusal: { code: 'removed' } }]);
+    expect([world.knock(GUS, 'gus'), mayRead(state, gus, 'project'), state.sweepDue(501)]).toEqual(['removed', false, false]);
+    world.does(ALICE, { type: 'recover', nick: 'gus', code: code('again') });
+    world.sweep(1);
+    expect(runQuery(state, keyFor(ALICE), 'guests')).toEqual([{ name: 'gus', until: 0, rooms: ['project'] }]);
+  });
+
+  test('who becomes a member loses the end date', () => {
+    const { world, state, gus } = withGuest({ until: 500 });
+    world.does(ALICE, { type: 'role', who: 'gus', role: 'member' });
+    world.sweep(501);
+    expect(mayRead(state, gus, 'board')).toBe(true);
+  });
+
+  test('who never joins keeps role and end date with a new link, and leaves nothing behind', () => {
+    const { world, state } = withGuest();
+    world.timeMs = 10;
+    const again: Command = { type: 'invite-person', nick: 'ivy', code: code('again') };
+    const done = world.does(BOB, inviteGuest('ivy', 5), inviteGuest('ivy', 500), inviteGuest('ivy'), again, inviteGuest('carol'));
+    expect(verdicts(done)).toEqual(['not-allowed', 'ok', 'ok', 'ok', 'nick-in-use']);
+    expect(runQuery(state, keyFor(ALICE), 'guests', 'ivy')).toEqual([{ name: 'ivy', until: 500, rooms: ['project'] }]);
+    world.does(BOB, { type: 'uninvite', nick: 'ivy' });
+    expect(restored(state).roomNamed('project')?.members).toHaveLength(2);
+  });
+
+  test('who was a member keeps no way back in', () => {
+    const { world, state } = withGuest();
+    world.does(CAROL, { type: 'invite-person', nick: 'twin', code: code('twin') }, { type: 'add-bot', nick: 'spy', room: 'lobby', renew: false, code: code('spy') });
+    const done = world.does(ALICE, makeGuest('alice'), makeGuest('carol'), { type: 'remove-bot', nick: 'spy' }, makeGuest('carol'));
+    expect(verdicts(done)).toEqual(['is-admin', 'not-allowed', 'ok', 'ok']);
+    expect(world.knock(DAN, '', { code: code('twin') })).toBe('bad-code');
+    expect([state.roomNamed('board')?.moderators, mayRead(state, keyFor(CAROL), 'project')]).toEqual([[], false]);
+  });
+
+  test('is listed with a role that clients of 0.2.0 can decode', () => {
+    const rows = runQuery(withGuest().state, keyFor(ALICE), 'accounts', 'carol') ?? [];
+    const sent = toRow(QueryResult, { what: 'accounts', rows });
+    expect(JSON.stringify(sent)).toContain('"gus",4,2,');
+    expect(QueryResult.read(sent, 0, '').rows).toMatchObject([{ role: 'guest', inviter: 'bob' }]);
+  });
+});
+
+describe('adding somebody to a room', () => {
+  const kinds = (world: World, by: string, command: Command) => world.does(by, command).events.map(({ kind }) => kind);
+
+  test('needs no answer, and tells the room if they are offline', () => {
+    const { world } = withGuest();
+    world.unassign(CAROL);
+    const done = world.does(BOB, { type: 'set-room-option', room: 'project', option: 'invite-only', on: true }, add('carol'));
+    expect([told(done)[1], ...done.changed.values()]).toEqual(['join project carol: bob', 'carol']);
+  });
+
+  test('only invites them if they have just left, ignore the sender, or the sender is no member', () => {
+    const { world } = withGuest();
+    world.does(BOB, { type: 'leave', room: 'board', text: '' });
+    expect(kinds(world, CAROL, add('bob', 'board'))).toEqual(['invitation']);
+    world.does(CAROL, { type: 'ignore', nick: 'bob', on: true });
+    expect(kinds(world, BOB, add('carol'))).toEqual(['invitation']);
+    world.open(DAN, 'dan', { visit: 'passer-by' });
+    world.join(DAN, 'spam');
+    expect(kinds(world, DAN, add('carol', 'spam'))).toEqual(['invitation']);
+  });
+
+  test.each([
+    ['carol', 16, 8],
+    ['gus', 16, 8],
+    ['carol', 256, 2 + 32],
+    ['ivy', 256, 16],
+  ])('leaves %s, with a quota of %i rooms, in at most %i', (nick, roomsPerPerson, max) => {
+    const { world } = withGuest({}, { roomsPerPerson });
+    world.does(BOB, inviteGuest('ivy'));
+    for (const room of Array.from({ length: 40 }, (_, at) => `room-${at}`))
+      world.does(BOB, { type: 'join', room }, add(nick, room), { type: 'leave', room, text: '' });
+    expect(roomsOf(world, nick)).toHaveLength(max);
+  });
+
+  test('is an invitation until all servers are upgraded', () => {
+    expect(fallbackFor(add('bob'))).toEqual({ ...add('bob'), type: 'invite-to-room' });
+  });
+});
