@@ -58,6 +58,8 @@ const COMMANDS = `
   join               RP.     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   leave              R..     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   invite-to-room     R..     RP.    R..      R..      R..   ...  ...   ...    ...      ...    ...     ...
+  add-to-room        R..     RP.    R..      R..      R..   ...  ...   ...    ...      ...    ...     ...
+  invite-guest       R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   topic              R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   retain             R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   set-moderator      R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
@@ -93,6 +95,7 @@ const COMMANDS = `
   invite-person      yes     yes    yes      yes       .     .    .     .      .        .      .       .
   uninvite           yes     yes     .        .        .     .    .     .      .        .      .       .
   role               yes      .      .        .        .     .    .     .      .        .      .       .
+  make-guest         yes      .      .        .        .     .    .     .      .        .      .       .
   recover            yes      .      .        .        .     .    .     .      .        .      .       .
   remove-person      yes      .      .        .        .     .    .     .      .        .      .       .
   erase-person       yes      .      .        .        .     .    .     .      .        .      .       .
@@ -157,6 +160,7 @@ const QUERIES = `
   consumers          yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   locks              R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   accounts           yes      .      .        .        .     .    .     .      .        .      .       .
+  guests             yes      .      .        .        .     .    .     .      .        .      .       .
   account            yes      .      .        .        .     .    .     .      .        .      .       .
   push                .       .      .        .        .     .    .     .      .        .      .       .
   pushes              .       .      .        .        .     .    .     .      .        .      .       .
@@ -340,6 +344,9 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: 'UTC' },
     { type: 'join', room },
     { type: 'invite-to-room', room, nick: 'erin' },
+    { type: 'add-to-room', room, nick: 'erin' },
+    { type: 'invite-guest', room, nick: 'other', until: 0, ...hash },
+    { type: 'make-guest', who, until: 0 },
     { type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true },
     { type: 'set-room-option', room, option: 'moderated', on },
     { type: 'rename-room', room, name: 'other' },
@@ -563,6 +570,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'options':
     case 'invited':
     case 'absent':
+    case 'guests':
     case 'settings':
       return query(room).length > 0;
     case 'pins':

@@ -6,7 +6,7 @@ import { answerQuery, isQueryKind, QUERIES, QueryResult } from '../../src/chat/q
 import { mayRead, maySee } from '../../src/chat/visibility';
 import { toRow } from '../../src/lib/schema';
 import { resolveText } from '../../src/server/clients/resolve';
-import { ARB } from '../described';
+import { valuesOf } from '../lib/values';
 import { keyFor } from '../people';
 import { runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, restored, say, told, verdicts, World } from './world';
@@ -48,7 +48,7 @@ describe('a guest', () => {
     const names = ['', 'carol', '@carol', 'bob,carol', '@bob,carol', 'caro', 'board', '#board', 'board 99', 'project carol', 'project', 'bob'];
     const commands = GroupCommand.members
       .filter(({ type }) => !['messages', 'close', 'depart'].includes(type))
-      .flatMap((schema) => fc.sample(ARB<object>(schema as never), { seed: 1, numRuns: 1 }))
+      .flatMap((schema) => fc.sample(valuesOf(schema), { seed: 1, numRuns: 1 }))
       .flatMap((sample) =>
         // Leaving #project would make all later commands fail for that reason.
         names.slice(0, Object(sample).type === 'leave' ? -2 : undefined).flatMap((name) => {

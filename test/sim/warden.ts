@@ -20,8 +20,8 @@ import { Violation } from './trace';
 const VISITOR = 'visitor';
 const ADD_VISITOR: Command = { type: 'add-to-room', room: VAULT, nick: VISITOR };
 const ACT_MS = 250;
-/** What the warden is told if somebody has not come yet, was removed, or is there already. */
-const EXPECTED_ERRORS = ['no-such-person', 'no-such-nick', 'nick-in-use', 'already-in-room'];
+/** What the warden is told if somebody has not come yet, was removed, or is there already, or if the servers are too old for guests. */
+const EXPECTED_ERRORS = ['no-such-person', 'no-such-nick', 'nick-in-use', 'already-in-room', 'upgrading'];
 
 interface Device {
   readonly count: number;

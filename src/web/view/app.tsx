@@ -199,7 +199,7 @@ function Outsiders({ chat }: { chat: Chat }) {
         <bdi>{sanitize(nicks.join(', '))}</bdi>
       </p>
       <button type="button" onClick={() => chat.act(addOutsiders)}>
-        Invite them
+        Add them
       </button>
       <button type="button" onClick={() => chat.act((model) => ({ ...model, outsiders: undefined }))}>
         Dismiss

@@ -66,7 +66,7 @@ export const KEYS: Sections = {
     ),
     ['Alt-T', 'switch timestamps: time, seconds, log position'],
     ['Enter', 'on an empty line: open the selected thread, or load a gap'],
-    ['Alt-V', 'invite those whom you mentioned, but who are not in the room'],
+    ['Alt-V', 'add those whom you mentioned, but who are not in the room'],
   ],
   'Keys: in a thread': [
     ['Alt-S', 'also send the next reply to the room'],
