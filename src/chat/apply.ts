@@ -22,6 +22,7 @@ import {
 import type { Outcome } from './events';
 import { applyAdvance, applyOnce } from './exactly-once';
 import type { CommandDescription, Result } from './feature';
+import { removeEndedGuests } from './features/guests';
 import { applyExpire } from './features/locks';
 import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
@@ -45,7 +46,6 @@ import { type EditableSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
 import { cancelRescueLinks, forgetOverdue } from './temporary-accounts';
 import { clipped, Texts } from './text';
-import { removeEndedGuests } from './features/guests';
 
 /** The maximum length of a refusal message, in UTF-16 units. It is bounded because sessions store refusals with their outcomes. */
 const MAX_REFUSAL_UNITS = 300;

@@ -1,6 +1,6 @@
 /** The queries of all features, and their answers. */
 
-import { fromWireAccount, toWireAccount, fromWireName, toWireName } from '../lib/legacy-names';
+import { fromWireAccount, fromWireName, toWireAccount, toWireName } from '../lib/legacy-names';
 import {
   converted,
   type Fields,

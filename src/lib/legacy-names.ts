@@ -55,7 +55,9 @@ export function toWireAccount<Row extends Record<string, unknown>>(row: Row): Ro
 
 export function fromWireAccount<Row extends Record<string, unknown>>(row: Row): Row {
   const inviter = String(row.inviter);
-  return row.role === 'anonymous' && inviter.endsWith(' ') ? { ...row, role: 'guest', inviter: inviter.slice(0, -1) } : row;
+  return row.role === 'anonymous' && inviter.endsWith(' ')
+    ? { ...row, role: 'guest', inviter: inviter.slice(0, -1) }
+    : row;
 }
 
 /** A client's limits under both the old and the new names. The web app and its gateway may be of different versions. */

@@ -15,7 +15,13 @@ const [CAROL, GUS, DAN] = [id(0xc), id(0x6), id(0xd)];
 const add = (nick: string, room = 'project'): Command => ({ type: 'add-to-room', room, nick });
 const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'hi', kind: 'message' });
 const makeGuest = (who: string, until = 0): Command => ({ type: 'make-guest', who, until });
-const inviteGuest = (nick: string, until = 0): Command => ({ type: 'invite-guest', nick, room: 'project', until, code: code(nick + until) });
+const inviteGuest = (nick: string, until = 0): Command => ({
+  type: 'invite-guest',
+  nick,
+  room: 'project',
+  until,
+  code: code(nick + until),
+});
 const roomsOf = ({ state }: World, nick: string) => [...(state.personNamed(nick)?.rooms.keys() ?? [])];
 
 /** Alice is an admin. Bob moderates #project, where Gus is a guest. Carol moderates #board. */
@@ -32,7 +38,8 @@ function withGuest({ carol = 'carol', board = 'board', until = 0 } = {}, limits:
 describe('a guest', () => {
   test('starts in one room, and sees only that room and its people, until they leave it', () => {
     const { world, state, gus } = withGuest();
-    const seen = () => (['rooms', 'directory'] as const).flatMap((what) => runQuery(state, gus, what)?.map(({ name }) => name));
+    const seen = () =>
+      (['rooms', 'directory'] as const).flatMap((what) => runQuery(state, gus, what)?.map(({ name }) => name));
     expect(seen()).toEqual(['project', 'bob', 'gus']);
     expect(audited(world)).toContain('bob invited gus as a guest of #project');
     const back = world.does(GUS, { type: 'leave', room: 'project', text: '' }, { type: 'join', room: 'project' });
@@ -45,16 +52,41 @@ describe('a guest', () => {
   });
 
   test('cannot tell two chats apart that differ only in other rooms and people', () => {
-    const names = ['', 'carol', '@carol', 'bob,carol', '@bob,carol', 'caro', 'board', '#board', 'board 99', 'project carol', 'project', 'bob'];
+    const names = [
+      '',
+      'carol',
+      '@carol',
+      'bob,carol',
+      '@bob,carol',
+      'caro',
+      'board',
+      '#board',
+      'board 99',
+      'project carol',
+      'project',
+      'bob',
+    ];
     const commands = GroupCommand.members
       .filter(({ type }) => !['messages', 'close', 'depart'].includes(type))
       .flatMap((schema) => fc.sample(valuesOf(schema), { seed: 1, numRuns: 1 }))
       .flatMap((sample) =>
         // Leaving #project would make all later commands fail for that reason.
         names.slice(0, Object(sample).type === 'leave' ? -2 : undefined).flatMap((name) => {
-          const valid = { nick: name, who: name, name, room: name, text: 'text', index: 1, tags: undefined, target: undefined };
+          const valid = {
+            nick: name,
+            who: name,
+            name,
+            room: name,
+            text: 'text',
+            index: 1,
+            tags: undefined,
+            target: undefined,
+          };
           const command = { ...sample, ...valid, create: undefined };
-          return [command, { ...command, create: true, ...(('who' in sample || 'nick' in sample) && { room: 'project' }) }];
+          return [
+            command,
+            { ...command, create: true, ...(('who' in sample || 'nick' in sample) && { room: 'project' }) },
+          ];
         }),
       ) as unknown as Command[];
     const observe = ({ world, state, gus }: ReturnType<typeof withGuest>) => [
@@ -63,7 +95,9 @@ describe('a guest', () => {
         return [command.type, done.outcomes[0]?.refusal, told(done)];
       }),
       ...[...QUERIES.keys()].flatMap((what) =>
-        [...names, '1 2 3 4'].map((name) => answerQuery(what, { state, person: gus, device: keyFor(GUS), name }).answer),
+        [...names, '1 2 3 4'].map(
+          (name) => answerQuery(what, { state, person: gus, device: keyFor(GUS), name }).answer,
+        ),
       ),
       resolveText(state, gus, 'project', '@carol @bob'),
       roomsOf(world, 'gus'),
@@ -85,8 +119,13 @@ describe('a guest', () => {
     const { world } = withGuest();
     const promote: Command = { type: 'set-moderator', room: 'project', who: 'gus', on: true };
     expect(verdicts(world.does(BOB, add('gus', 'board'), promote))).toEqual(['missing-role', 'not-allowed']);
-    expect(verdicts(world.does(CAROL, { type: 'join', room: 'project' }, inviteGuest('ivy')))).toEqual(['ok', 'missing-role']);
-    expect(told(world.does(CAROL, { type: 'invite-to-room', room: 'board', nick: 'gus' }))).toEqual(['join board gus: asGuest: carol']);
+    expect(verdicts(world.does(CAROL, { type: 'join', room: 'project' }, inviteGuest('ivy')))).toEqual([
+      'ok',
+      'missing-role',
+    ]);
+    expect(told(world.does(CAROL, { type: 'invite-to-room', room: 'board', nick: 'gus' }))).toEqual([
+      'join board gus: asGuest: carol',
+    ]);
     world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
     expect(verdicts(world.does(GUS, { type: 'topic', room: 'project', text: 'mine' }))).toEqual(['missing-role']);
   });
@@ -96,7 +135,11 @@ describe('a guest', () => {
     expect([500, 501].map((time) => restored(state).sweepDue(time))).toEqual([false, true]);
     expect(world.sweep(500).closed).toEqual([]);
     expect(world.sweep(1).closed).toMatchObject([{ session: GUS, refusal: { code: 'removed' } }]);
-    expect([world.knock(GUS, 'gus'), mayRead(state, gus, 'project'), state.sweepDue(501)]).toEqual(['removed', false, false]);
+    expect([world.knock(GUS, 'gus'), mayRead(state, gus, 'project'), state.sweepDue(501)]).toEqual([
+      'removed',
+      false,
+      false,
+    ]);
     world.does(ALICE, { type: 'recover', nick: 'gus', code: code('again') });
     world.sweep(1);
     expect(runQuery(state, keyFor(ALICE), 'guests')).toEqual([{ name: 'gus', until: 0, rooms: ['project'] }]);
@@ -113,7 +156,14 @@ describe('a guest', () => {
     const { world, state } = withGuest();
     world.timeMs = 10;
     const again: Command = { type: 'invite-person', nick: 'ivy', code: code('again') };
-    const done = world.does(BOB, inviteGuest('ivy', 5), inviteGuest('ivy', 500), inviteGuest('ivy'), again, inviteGuest('carol'));
+    const done = world.does(
+      BOB,
+      inviteGuest('ivy', 5),
+      inviteGuest('ivy', 500),
+      inviteGuest('ivy'),
+      again,
+      inviteGuest('carol'),
+    );
     expect(verdicts(done)).toEqual(['not-allowed', 'ok', 'ok', 'ok', 'nick-in-use']);
     expect(runQuery(state, keyFor(ALICE), 'guests', 'ivy')).toEqual([{ name: 'ivy', until: 500, rooms: ['project'] }]);
     world.does(BOB, { type: 'uninvite', nick: 'ivy' });
@@ -122,8 +172,18 @@ describe('a guest', () => {
 
   test('who was a member keeps no way back in', () => {
     const { world, state } = withGuest();
-    world.does(CAROL, { type: 'invite-person', nick: 'twin', code: code('twin') }, { type: 'add-bot', nick: 'spy', room: 'lobby', renew: false, code: code('spy') });
-    const done = world.does(ALICE, makeGuest('alice'), makeGuest('carol'), { type: 'remove-bot', nick: 'spy' }, makeGuest('carol'));
+    world.does(
+      CAROL,
+      { type: 'invite-person', nick: 'twin', code: code('twin') },
+      { type: 'add-bot', nick: 'spy', room: 'lobby', renew: false, code: code('spy') },
+    );
+    const done = world.does(
+      ALICE,
+      makeGuest('alice'),
+      makeGuest('carol'),
+      { type: 'remove-bot', nick: 'spy' },
+      makeGuest('carol'),
+    );
     expect(verdicts(done)).toEqual(['is-admin', 'not-allowed', 'ok', 'ok']);
     expect(world.knock(DAN, '', { code: code('twin') })).toBe('bad-code');
     expect([state.roomNamed('board')?.moderators, mayRead(state, keyFor(CAROL), 'project')]).toEqual([[], false]);
@@ -143,7 +203,11 @@ describe('adding somebody to a room', () => {
   test('needs no answer, and tells the room if they are offline', () => {
     const { world } = withGuest();
     world.unassign(CAROL);
-    const done = world.does(BOB, { type: 'set-room-option', room: 'project', option: 'invite-only', on: true }, add('carol'));
+    const done = world.does(
+      BOB,
+      { type: 'set-room-option', room: 'project', option: 'invite-only', on: true },
+      add('carol'),
+    );
     expect([told(done)[1], ...done.changed.values()]).toEqual(['join project carol: bob', 'carol']);
   });
 

@@ -47,7 +47,8 @@ class Model {
 
   mayRead(nick: string, room: Room): boolean {
     const owner = this.owners.get(nick);
-    if (owner === undefined) return !this.removed.has(nick) && ((!room.isPrivate && !this.guests.has(nick)) || room.members.has(nick));
+    if (owner === undefined)
+      return !this.removed.has(nick) && ((!room.isPrivate && !this.guests.has(nick)) || room.members.has(nick));
     return nick !== 'alerts' && room.bots.has(nick) && (this.admins.has(owner) || this.mayRead(owner, room));
   }
 
@@ -109,8 +110,10 @@ const ACTS = {
   invite: (s, { person }, room) =>
     s.does('ann', { type: 'invite-to-room', room: room.name, nick: person }) &&
     (s.model.guests.has(person) ? room.members.add(person) : s.model.known.get(person)?.add(room.name)),
-  add: (s, { person }, room) => s.does('ann', { type: 'add-to-room', room: room.name, nick: person }) && room.members.add(person),
-  makeGuest: (s, { person }) => s.does('ann', { type: 'make-guest', who: person, until: 0 }) && s.model.guests.add(person),
+  add: (s, { person }, room) =>
+    s.does('ann', { type: 'add-to-room', room: room.name, nick: person }) && room.members.add(person),
+  makeGuest: (s, { person }) =>
+    s.does('ann', { type: 'make-guest', who: person, until: 0 }) && s.model.guests.add(person),
   privacy: (s, { on }, room) =>
     s.does('ann', { type: 'set-room-option', room: room.name, option: 'invite-only', on }) &&
     Object.assign(room, { isPrivate: on }),
@@ -119,8 +122,10 @@ const ACTS = {
     return s.does('ann', { type: 'rename-room', room: room.name, name }) && Object.assign(room, { name });
   },
   role: (s, { person, on }) =>
-    s.does('ann', { type: 'role', who: person, role: on ? 'admin' : 'member' }) &&
-    [s.model.admins[on ? 'add' : 'delete'](person), s.model.guests.delete(person)],
+    s.does('ann', { type: 'role', who: person, role: on ? 'admin' : 'member' }) && [
+      s.model.admins[on ? 'add' : 'delete'](person),
+      s.model.guests.delete(person),
+    ],
   recover: (s, { person }) =>
     s.letsIn('ann', person, (code) => ({ type: 'recover', nick: person, code })) && s.model.recover(person),
   remove: (s, { person }) => s.does('ann', { type: 'remove-person', who: person, text: '' }) && s.model.remove(person),

@@ -16,12 +16,13 @@ import { secretsIn } from './history';
 import { streamOf } from './plan';
 import { Host, type VirtualProcess } from './process';
 import { Violation } from './trace';
+import { NOT_UPGRADED } from '../../src/client/session/posts';
 
 const VISITOR = 'visitor';
 const ADD_VISITOR: Command = { type: 'add-to-room', room: VAULT, nick: VISITOR };
 const ACT_MS = 250;
-/** What the warden is told if somebody has not come yet, was removed, or is there already, or if the servers are too old for guests. */
-const EXPECTED_ERRORS = ['no-such-person', 'no-such-nick', 'nick-in-use', 'already-in-room', 'upgrading'];
+/** What the warden is told if somebody has not come yet, was removed, or is there already. */
+const EXPECTED_ERRORS = ['no-such-person', 'no-such-nick', 'nick-in-use', 'already-in-room'];
 
 interface Device {
   readonly count: number;
@@ -119,7 +120,7 @@ export class Warden {
   private onEvent(event: ClientEvent): void {
     if (event.type === 'invited') this.addDevice(event.code, Number.parseInt(event.id ?? '', 10));
     else if (event.type === 'ack') this.awaited.delete(event.id);
-    else if (event.type === 'error' && !EXPECTED_ERRORS.includes(event.code)) {
+    else if (event.type === 'error' && !EXPECTED_ERRORS.includes(event.code) && event.message !== NOT_UPGRADED) {
       throw new Violation('no errors', `the warden was told ${event.code}: ${event.message}`);
     }
   }

@@ -5,6 +5,7 @@ import { OwnBudgets } from '../../chat/budgets';
 import { decodeDetails } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
 import { Files, type StoredFile } from '../../chat/features/uploads';
+import { GuestEndDates } from '../../chat/guest-end-dates';
 import { HOST_ADMIN, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
@@ -18,7 +19,6 @@ import { isIndex } from '../../store/history/target-index';
 import { finish } from '../../store/journal/file-tasks';
 import type { Backup } from '../folder';
 import { EXPORTED_MESSAGE_KINDS, isExported, VERSION, type WrittenRecord } from './records';
-import { GuestEndDates } from '../../chat/guest-end-dates';
 
 /** @throws ExitError before the first record if the backup is damaged */
 export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord> {

@@ -11,6 +11,7 @@ import { OwnBudgets } from '../../chat/budgets';
 import type { EventRun } from '../../chat/events';
 import { ReadMarkers } from '../../chat/features/read-markers';
 import { applyChunk, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
+import { GuestEndDates } from '../../chat/guest-end-dates';
 import { NO_SESSION, type PersonKey } from '../../chat/ids';
 import type { ChatLimits } from '../../chat/limits';
 import { ChatMachine } from '../../chat/machine';
@@ -31,7 +32,6 @@ import { isKeyText, KEY_BYTES, keyText } from '../../lib/signer';
 import { badInput, clean, type RecordOf, shown } from '../export/records';
 import { type Catalogue, isPrivate, type PersonEntry, type RoomEntry } from './catalogue';
 import { Naming } from './naming';
-import { GuestEndDates } from '../../chat/guest-end-dates';
 
 /** The round of all imported messages. */
 export const IMPORT_ROUND = 0;

@@ -10,6 +10,7 @@ import { command, feature, internal, listed, query, type Result, since } from '.
 import { GuestEndDates } from '../guest-end-dates';
 import { HOST_ADMIN, withoutCommand } from '../ids';
 import { BUDGETS_VERSION } from '../limits';
+import { nickName } from '../names';
 import { findPerson, noSuchPerson } from '../nicks';
 import type { Person } from '../people';
 import { notInRoom, roomOf } from '../preconditions';
@@ -19,8 +20,10 @@ import { endClaimsOf } from './locks';
 import { type AdminResult, adminCommand, anyRoom } from './moderation';
 import { expel, refuseNonMember } from './people';
 import { refuseAdding, refuseGuestIn } from './room-options';
-import { nickName } from '../names';
+import { toDate } from '../../lib/format';
 
+/** Exports cannot represent later times. */
+const YEAR_10000 = 253_402_300_800_000;
 /** The end date, in milliseconds since the epoch; 0 for none. */
 const until = withDefault(count, 0);
 
@@ -73,12 +76,12 @@ const makeGuest = adminCommand('make-guest', { who: text, until }, (request, { w
 });
 
 function refuseEndDate({ time }: Application, until: number): Result {
-  if (until === 0 || (until > time && until < Date.UTC(10_000))) return undefined;
+  if (until === 0 || (until > time && until < YEAR_10000)) return undefined;
   return { code: 'not-allowed', message: 'the end date must be in the future, and before the year 10000' };
 }
 
 function formatEndDate(until: number): string {
-  return until === 0 ? '' : ` until ${new Date(until).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+  return until === 0 ? '' : ` until ${toDate(until).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
 }
 
 /** Removes the guests whose end date has passed, as an admin would. Recovering such an account gives it its rooms back. */

@@ -4,6 +4,7 @@ import { away } from './away';
 import { bots } from './bots';
 import { consumers } from './consumers';
 import { devices } from './devices';
+import { guests } from './guests';
 import { inbox } from './inbox';
 import { invitations } from './invitations';
 import { locks } from './locks';
@@ -15,6 +16,7 @@ import { nicks } from './nicks';
 import { notifications } from './notifications';
 import { people } from './people';
 import { pins } from './pins';
+import { profiles } from './profiles';
 import { push } from './push';
 import { reactions } from './reactions';
 import { readMarkers } from './read-markers';
@@ -25,7 +27,6 @@ import { settings } from './settings';
 import { threads } from './threads';
 import { topic } from './topic';
 import { uploads } from './uploads';
-import { guests } from './guests';
 
 export const FEATURES = [
   messages,
@@ -53,5 +54,6 @@ export const FEATURES = [
   inbox,
   threads,
   settings,
+  profiles,
   guests,
 ] as const;

@@ -26,7 +26,14 @@ const tags = optional(textTo(MAX_TAGS_BYTES));
 /** The index of the message replied to, even a deleted one. An invalid index is refused, or ignored if IRC `tags` are set. */
 const target = WireTarget;
 /** Extra fields of a message. `edited` marks a stored message returned with its latest text, and `bot` a bot or webhook post. */
-const DETAILS = { tags, edited: optional(flag), bot: optional(flag), ...REPLY_DETAILS, ...MENTION_DETAILS };
+const DETAILS = {
+  tags,
+  displayName: optional(text),
+  edited: optional(flag),
+  bot: optional(flag),
+  ...REPLY_DETAILS,
+  ...MENTION_DETAILS,
+};
 
 /** The client-side form of a message to a room. On the wire, consecutive ones are batched into one command. */
 export const Say = typedPost('say', { room: text, text, kind: MessageKind, tags, target });
@@ -125,7 +132,10 @@ export function conversationFor(state: ChatState, { key, role, rooms }: Person, 
   // A guest must neither find out who else has an account, nor introduce people from different rooms to each other.
   const hasAll = (room: string) => people.every((one) => state.people.get(one)?.rooms.has(room));
   if (role === 'guest' && !(found && (state.roomsByKey.has(found) || [...rooms.keys()].some(hasAll))))
-    return { code: 'no-such-nick', message: `none of your rooms has ${excerpt(named)}; guests can write only to the people there` };
+    return {
+      code: 'no-such-nick',
+      message: `none of your rooms has ${excerpt(named)}; guests can write only to the people there`,
+    };
   if (Math.max(people.length, nicks.length) > MAX_IN_CONVERSATION) {
     return {
       code: 'too-many-people',

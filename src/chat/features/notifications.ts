@@ -9,8 +9,8 @@ import { noSuchRoom, notInRoom, readableRoom, roomOrConversation } from '../prec
 import { listenersOf } from '../rooms';
 import type { ChatState } from '../state';
 import { withReason } from '../text';
-import { listOwnRooms } from './read-markers';
 import { visiblePerson } from '../visibility';
+import { listOwnRooms } from './read-markers';
 
 /** Sets the sender's notification level for a room. The level is private, so no event is emitted. */
 const setLevel = command('level', { room: text, level: Level }, (request, { room: name, level }): Result => {

@@ -30,6 +30,7 @@ import { OwnBudgets, treeOf } from '../budgets';
 import { HAS_ADMIN } from '../events';
 import { setConsumers } from '../exactly-once';
 import { event, feature, internal, listed, type QueryContext, query, since } from '../feature';
+import { GuestEndDates } from '../guest-end-dates';
 import { addHostToken } from '../host-admin';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, type PersonKey, syntheticKey, withoutCommand } from '../ids';
 import { BUDGETS_VERSION, PEOPLE_ROWS } from '../limits';
@@ -55,7 +56,6 @@ import { DEVICE_ROW, deviceRows, formatDeviceUse } from './devices';
 import { LINK_MS } from './invitations';
 import { endClaimsOf } from './locks';
 import { type AdminResult, adminCommand, reason } from './moderation';
-import { GuestEndDates } from '../guest-end-dates';
 
 /** When a person is erased, at most this many rooms and conversations get an event about it. */
 const MAX_NOTIFIED_ROOMS = 768;

@@ -13,7 +13,7 @@ import { nameTaken, notInRoom, refuseMuted, refuseTakeover, requireLifecycleRigh
 import type { Refusal } from '../refusals';
 import { endOf } from '../retention';
 import { type EditableRoom, namesOf } from '../rooms';
-import { maySee, mayRead } from '../visibility';
+import { mayRead, maySee } from '../visibility';
 
 const MAX_SUGGESTED = 3;
 

@@ -8,8 +8,9 @@
 import { count, flag, listOf, text, withDefault } from '../../lib/schema';
 import { type Request, roomOfKey } from '../application';
 import { isStray, removeStrayBots, watchForMuting } from '../bot-owners';
-import { since, command, event, feature, listed, messageKind, query, type Result } from '../feature';
+import { command, event, feature, listed, messageKind, query, type Result, since } from '../feature';
 import type { PersonKey } from '../ids';
+import { BUDGETS_VERSION } from '../limits';
 import { isConversation, roomLabel } from '../names';
 import { findPresent } from '../nicks';
 import { isBot, type Person } from '../people';
@@ -34,10 +35,9 @@ import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type
 import type { ChatState } from '../state';
 import { dropForgotten } from '../temporary-accounts';
 import { withReason } from '../text';
-import { formatPerson, MEMBER_ROW, memberRow } from './membership';
-import { BUDGETS_VERSION } from '../limits';
-import { Settings } from './settings';
 import { maySee } from '../visibility';
+import { formatPerson, MEMBER_ROW, memberRow } from './membership';
+import { Settings } from './settings';
 
 /** The maximum length of each of a room's lists: moderators, muted people and speakers. */
 const MAX_LISTED = 64;
@@ -276,7 +276,9 @@ const settings = query('settings', {
     return [
       {
         ...{ name, options, pauseMs, retention, messages: room.messages - room.floor.index },
-        muted: room.quiet.filter((key) => maySee(state, person, key)).flatMap((key) => state.people.get(key)?.nick ?? []),
+        muted: room.quiet
+          .filter((key) => maySee(state, person, key))
+          .flatMap((key) => state.people.get(key)?.nick ?? []),
         mayModerate: may(requireModerator),
         maySetModerator: may(requireStrictModerator),
         mayDelete: may(requireLifecycleRight),
@@ -312,7 +314,14 @@ export function actorEvent<const Kind extends string>(kind: Kind, format: (nick:
 }
 
 export const roomOptions = feature({
-  commands: [changeList('set-moderator'), changeList('silence'), changeList('let-speak'), setRoomOption, inviteToRoom, since(BUDGETS_VERSION, addToRoom)],
+  commands: [
+    changeList('set-moderator'),
+    changeList('silence'),
+    changeList('let-speak'),
+    setRoomOption,
+    inviteToRoom,
+    since(BUDGETS_VERSION, addToRoom),
+  ],
   events: [
     actorEvent('moderator', (nick, by) => `${nick} was made a moderator here by ${by}`),
     actorEvent('no-moderator', (nick, by) => `${by} removed ${nick} as a moderator here`),

@@ -30,8 +30,8 @@ import { conversationOf, maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
 import { excerpt, refuseNote } from '../text';
-import { Pushes } from './push';
 import { maySee } from '../visibility';
+import { Pushes } from './push';
 
 export const MAX_FAVOURITES = 64;
 export const MAX_KEYWORDS = 20;
@@ -41,7 +41,7 @@ export const MAX_IGNORED = 200;
 export const MAX_PAUSE_MINUTES = 90 * 24 * 60;
 
 const TIME_OF_DAY = /^([01]\d|2[0-3]):[0-5]\d$/;
-const TimeZone = textTo(64);
+export const TimeZone = textTo(64);
 
 /** The fields that the table and the query have in common. */
 const COMMON_FIELDS = {
@@ -50,7 +50,7 @@ const COMMON_FIELDS = {
   pausedUntil: count,
   /** The daily period without notifications, such as 22:00 to 07:00. It includes `from`, but not `to`. */
   quietHours: optional(record({ from: textTo(5), to: textTo(5) })),
-  /** The IANA time zone of the quiet hours; '' without them. */
+  /** The person's IANA time zone, for their quiet hours and their profile; '' if it is not set. */
   timeZone: TimeZone,
 };
 
@@ -200,7 +200,8 @@ const ignore = command('ignore', { nick: text, on }, (request, { nick, on }): Re
   const { state, person } = request;
   const other = state.personNamed(nick);
   const { ignored } = state.table(Settings).of(person.key);
-  if (!other || !(ignored.includes(other.number) || maySee(state, person.key, other.key))) return { code: 'no-such-nick', message: `nobody has the username ${excerpt(nick)}` };
+  if (!other || !(ignored.includes(other.number) || maySee(state, person.key, other.key)))
+    return { code: 'no-such-nick', message: `nobody has the username ${excerpt(nick)}` };
   if (other.key === person.key) return { code: 'not-allowed', message: 'you cannot ignore yourself' };
   // Anonymous users whose accounts were deleted must not fill the list.
   const others = ignored.filter((one) => one !== other.number && state.personNumbered(one));
@@ -222,14 +223,23 @@ const quietHours = command(
   'quiet-hours',
   { from: withDefault(text, ''), to: withDefault(text, ''), timeZone: withDefault(TimeZone, '') },
   (request, { from, to, timeZone }): Result => {
-    if (from === '' && to === '') return save(request, { quietHours: undefined, timeZone: '' });
+    if (from === '' && to === '') return save(request, { quietHours: undefined });
     if (!TIME_OF_DAY.test(from) || !TIME_OF_DAY.test(to) || from === to)
       return { code: 'bad-text', message: 'quiet hours need two different times, such as 22:00 and 07:00' };
-    if (!/^[\w/+-]+$/.test(timeZone))
-      return { code: 'bad-text', message: 'quiet hours need a time zone, such as Europe/Paris' };
-    return save(request, { quietHours: { from, to }, timeZone });
+    const before = request.state.table(Settings).of(request.person.key).timeZone;
+    const zone = timeZone || before;
+    if (zone !== before) request.state.onPersonChanged(request.person);
+    return refuseTimeZone(zone, true) ?? save(request, { quietHours: { from, to }, timeZone: zone });
   },
 );
+
+export function refuseTimeZone(timeZone: string, hasQuietHours: boolean): Refusal | undefined {
+  if (timeZone === '' ? !hasQuietHours : /^[\w/+-]+$/.test(timeZone)) return undefined;
+  return {
+    code: 'bad-text',
+    message: `${hasQuietHours ? 'quiet hours need' : 'give'} a time zone, such as Europe/Paris`,
+  };
+}
 
 // ---- The query ----------------------------------------------------------------------------------------------------
 

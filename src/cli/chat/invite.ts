@@ -1,13 +1,13 @@
 /** `synod invite`: prints an invitation link that works in a browser or a terminal, or revokes one. */
 import { encode } from 'uqr';
 import { fold } from '../../chat/names';
+import { endOfDay } from '../../client/text/dates';
 import { formatInvitation } from '../../client/text/events';
+import { EXIT, ExitError } from '../../lib/exit';
 import { print, tell } from '../context';
 import { asMember } from './admin-session';
 import { roomOf, targetOf } from './target';
 import type { SessionFlags, UserSession } from './user-session';
-import { EXIT, ExitError } from '../../lib/exit';
-import { endOfDay } from '../../client/text/dates';
 
 export interface InviteFlags extends SessionFlags {
   readonly room?: string;

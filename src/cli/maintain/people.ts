@@ -58,10 +58,18 @@ export function show(nick: string, flags: SessionFlags): Promise<void> {
   });
 }
 
-export function role(nick: string, wanted: 'admin' | 'member' | 'guest', flags: SessionFlags & { readonly until?: string }): Promise<void> {
+export function role(
+  nick: string,
+  wanted: 'admin' | 'member' | 'guest',
+  flags: SessionFlags & { readonly until?: string },
+): Promise<void> {
   const until = endDateOf(flags.until, wanted === 'guest');
   return asAdmin(flags, 'command', async ({ session, done }) => {
-    await done(session.post(wanted === 'guest' ? { type: 'make-guest', who: nick, until } : { type: 'role', who: nick, role: wanted }));
+    await done(
+      session.post(
+        wanted === 'guest' ? { type: 'make-guest', who: nick, until } : { type: 'role', who: nick, role: wanted },
+      ),
+    );
     printResult(flags, { nick, role: wanted }, `${nick} is ${wanted === 'admin' ? 'an' : 'a'} ${wanted} now`);
   });
 }

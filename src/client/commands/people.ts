@@ -1,10 +1,10 @@
 /** `/people`: lists who is here, and offers the functions of `synod invite` and `synod people`. */
 
-import { count, withDefault, optional, text } from '../../lib/schema';
+import { count, optional, text, withDefault } from '../../lib/schema';
 import type { Query } from '../session/queries';
-import { roomOnly, type Action, bareNick, invite, needs, post, queryRows } from './actions';
-import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 import { endOfDay } from '../text/dates';
+import { type Action, bareNick, invite, needs, post, queryRows, roomOnly } from './actions';
+import { type CommandEntry, type JsonForm, jsonForm } from './entry';
 
 export const PEOPLE: CommandEntry = {
   name: 'people',
@@ -57,7 +57,9 @@ export const PEOPLE_JSON: readonly JsonForm[] = [
   jsonForm('accounts', { after: optional(text) }, ({ after = '' }) => queryRows('accounts', after)),
   jsonForm('account', { nick: text }, ({ nick }) => queryRows('account', nick)),
   jsonForm('invite-person', { nick: text }, ({ nick }) => invite({ type: 'invite-person', nick })),
-  jsonForm('invite-guest', { nick: text, room: text, until: withDefault(count, 0) }, (guest) => invite({ ...guest, type: 'invite-guest' })),
+  jsonForm('invite-guest', { nick: text, room: text, until: withDefault(count, 0) }, (guest) =>
+    invite({ ...guest, type: 'invite-guest' }),
+  ),
   jsonForm('guests', { nick: optional(text) }, ({ nick = '' }) => queryRows('guests', nick)),
   jsonForm('recover', { nick: text }, ({ nick }) => invite({ type: 'recover', nick })),
 ];

@@ -25,7 +25,10 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
       if (!nicks) return roomOnly('invitations', room, (name) => queryRows('invited', name));
       if (isConversation(room))
         return problem('you cannot add people to a direct message; /msg with all their usernames starts a new one');
-      return inRoom(room, (name) => ({ type: 'commands', commands: nicks.map((nick) => ({ type: 'add-to-room', room: name, nick })) }));
+      return inRoom(room, (name) => ({
+        type: 'commands',
+        commands: nicks.map((nick) => ({ type: 'add-to-room', room: name, nick })),
+      }));
     },
     json: jsonForm('invite', { room: text, nick: text }, ({ room, nick }) =>
       post({ type: 'invite-to-room', room, nick }),

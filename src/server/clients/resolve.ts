@@ -20,11 +20,11 @@ import { MAX_RESOLVED, Resolution, storedDetails } from '../../chat/notified';
 import { isReachable } from '../../chat/notify';
 import { listenersOf } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
+import { visiblePerson } from '../../chat/visibility';
 import { toRow } from '../../lib/schema';
 import { editedMessage, messageAt, readPageWithLater } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../context';
-import { visiblePerson } from '../../chat/visibility';
 
 export type ResolvedGroup = Omit<Extract<Entry, { readonly type: 'resolved' }>, 'type'>;
 type Store = Pick<ServerContext, 'chat' | 'history'>;
@@ -159,12 +159,22 @@ export function* resolveWithHistory(store: Store, sender: PersonKey, group: Grou
   return found;
 }
 
-function* beforeEdit({ chat, history }: Store, sender: PersonKey, room: string, index: number): Work<Resolution['edited']> {
+function* beforeEdit(
+  { chat, history }: Store,
+  sender: PersonKey,
+  room: string,
+  index: number,
+): Work<Resolution['edited']> {
   const message = yield* editedMessage(history, room, index);
   if (!message) return undefined;
   const { root = message.target ?? 0, threadOnly = false, notified = {}, ...stored } = storedDetails(message);
   // The text is parsed again because a message of 0.2.0 has recorded nothing.
-  const { mentions, keyword, ...parsed } = resolveText(chat, sender, room, message.texts.at(0).slice(0, REPARSED_UNITS));
+  const { mentions, keyword, ...parsed } = resolveText(
+    chat,
+    sender,
+    room,
+    message.texts.at(0).slice(0, REPARSED_UNITS),
+  );
   const everyone = stored.everyone ?? parsed.everyone;
   const named = [
     notified.mention ?? [],

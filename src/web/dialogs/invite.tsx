@@ -1,16 +1,16 @@
 /** The dialog for creating an invitation link, and for listing the unused ones. */
 
+import { useState } from 'preact/hooks';
 import { isConversation } from '../../chat/names';
 import { findRoom, NO_ROOM, roomsOf } from '../../client/model/rooms';
+import { endOfDay } from '../../client/text/dates';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
+import { LastDayField } from './guests';
 import { Entry, Group, List, normalizeName, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';
-import { useState } from 'preact/hooks';
-import { LastDayField } from './guests';
-import { endOfDay } from '../../client/text/dates';
 
 export function Invite() {
   const { chat, me } = useDialogContext();
@@ -36,7 +36,13 @@ export function Invite() {
   };
   return (
     <>
-      <Group hint={asGuest ? 'A guest sees only the rooms that they are added to, with their whole history, and the people there.' : 'You get a link and a QR code. They only need a browser, and can change their username later.'}>
+      <Group
+        hint={
+          asGuest
+            ? 'A guest sees only the rooms that they are added to, with their whole history, and the people there.'
+            : 'You get a link and a QR code. They only need a browser, and can change their username later.'
+        }
+      >
         <Form
           label="Create link"
           look="primary"
@@ -57,7 +63,10 @@ export function Invite() {
           )}
           <label class="field">
             <span>Their role</span>
-            <select value={asGuest ? 'guest' : 'member'} onChange={(event) => setAsGuest(event.currentTarget.value === 'guest')}>
+            <select
+              value={asGuest ? 'guest' : 'member'}
+              onChange={(event) => setAsGuest(event.currentTarget.value === 'guest')}
+            >
               <option value="member">Member</option>
               <option value="guest">Guest</option>
             </select>

@@ -95,11 +95,7 @@ export function AddPeople() {
 }
 
 /** An entry with a button that adds somebody to a room. The entry then disappears, unless they could only be invited. */
-export function AddToRoom({
-  room,
-  nick,
-  ...summary
-}: { room: string; nick: string } & ComponentProps<typeof Entry>) {
+export function AddToRoom({ room, nick, ...summary }: { room: string; nick: string } & ComponentProps<typeof Entry>) {
   const { requests } = useDialogContext().chat;
   const [isSent, setSent] = useState(false);
   const add = async () => {

@@ -8,12 +8,12 @@ import { AffectedBots } from './bots';
 import { DialogButton } from './catalog';
 import { Button, Switch } from './controls';
 import { formatDevice, relative } from './format';
+import { GuestAccess } from './guests';
 import { DialogHeader, Entry, Group, Placeholder } from './layout';
 import { AddToRoom } from './members';
 import { goTo, personSummary } from './people';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
-import { GuestAccess } from './guests';
 
 export function Person({ nick: requested }: { nick: string }) {
   const { chat, me } = useDialogContext();
