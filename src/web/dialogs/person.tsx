@@ -5,7 +5,7 @@ import type { RowOf } from '../../chat/queries';
 import { isIgnored } from '../../client/text/relevance';
 import { Avatar } from '../view/avatar';
 import { AffectedBots } from './bots';
-import { DialogButton } from './catalog';
+import { isGuest, DialogButton } from './catalog';
 import { Button, Switch } from './controls';
 import { formatDevice, relative } from './format';
 import { GuestAccess } from './guests';
@@ -48,7 +48,7 @@ export function Person({ nick: requested }: { nick: string }) {
           )}
         </Group>
       )}
-      {person && <InRoom person={person} isSelf={isSelf} />}
+      {person && !isGuest(chat) && <InRoom person={person} isSelf={isSelf} />}
       {account && <Account account={account} isSelf={isSelf} />}
     </>
   );

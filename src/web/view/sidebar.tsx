@@ -9,7 +9,7 @@ import type { RoomModel } from '../../client/model/room';
 import { NO_ROOM } from '../../client/model/rooms';
 import { formatPauseEnd, roomsBySection, sectionOf } from '../../client/model/settings';
 import type { Chat } from '../chat';
-import { DialogButton, dialogChoice } from '../dialogs/catalog';
+import { DialogButton, dialogChoices } from '../dialogs/catalog';
 import { CONTROL } from '../screen';
 import { Avatar, Nick } from './avatar';
 import { focusRoom } from './focus';
@@ -27,7 +27,7 @@ const MAX_START_MS = 2000;
 const SETTINGS = ['profile', 'notifications', 'devices', 'invite', 'people', 'bots', 'locks', 'help'] as const;
 
 export function settingsOf(chat: Chat) {
-  return SETTINGS.map((name) => dialogChoice(chat, name));
+  return dialogChoices(chat, ...SETTINGS);
 }
 
 /** The sidebar's entries in order. */
