@@ -8,6 +8,7 @@
 import type { Command } from '../../src/chat/commands';
 import { Client, type ConnectOptions } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
+import { NOT_UPGRADED } from '../../src/client/session/posts';
 import type { Random } from '../../src/lib/prng';
 import { person } from '../people';
 import type { VirtualCluster } from './cluster';
@@ -16,7 +17,6 @@ import { secretsIn } from './history';
 import { streamOf } from './plan';
 import { Host, type VirtualProcess } from './process';
 import { Violation } from './trace';
-import { NOT_UPGRADED } from '../../src/client/session/posts';
 
 const VISITOR = 'visitor';
 const ADD_VISITOR: Command = { type: 'add-to-room', room: VAULT, nick: VISITOR };

@@ -83,7 +83,10 @@ const directory = query('directory', {
   answer: ({ state, person: viewer, name }) => {
     const [part, role] = [fold(name.slice(0, MAX_NAME_UNITS)), state.people.get(viewer)?.role];
     const isListed = (key: PersonKey) =>
-      role === 'admin' || (role === 'member' || role === 'guest' ? state.people.get(key)?.state === 'active' && maySee(state, viewer, key) : state.isOnline(key));
+      role === 'admin' ||
+      (role === 'member' || role === 'guest'
+        ? state.people.get(key)?.state === 'active' && maySee(state, viewer, key)
+        : state.isOnline(key));
     const found = state.nicks
       .holdersWith(part, state.table(Profiles).namedLike(name))
       .filter(({ key }) => isListed(key));

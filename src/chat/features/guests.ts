@@ -3,6 +3,7 @@
  * a guest, and their end date. visibility.ts has what they see, and guest-rights.ts what they may do.
  */
 
+import { toDate } from '../../lib/format';
 import { count, listOf, text, withDefault } from '../../lib/schema';
 import type { Application } from '../application';
 import { ownedBy } from '../bot-owners';
@@ -20,7 +21,6 @@ import { endClaimsOf } from './locks';
 import { type AdminResult, adminCommand, anyRoom } from './moderation';
 import { expel, refuseNonMember } from './people';
 import { refuseAdding, refuseGuestIn } from './room-options';
-import { toDate } from '../../lib/format';
 
 /** Exports cannot represent later times. */
 const YEAR_10000 = 253_402_300_800_000;

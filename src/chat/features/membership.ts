@@ -260,7 +260,13 @@ export const membership = feature({
   events: [
     event('join', {
       // The detail `guest` is taken: it is the stored name of `anonymous`.
-      details: { anonymous: optional(flag), bot: optional(flag), displayName: optional(text), asGuest: optional(flag), by: optional(text) },
+      details: {
+        anonymous: optional(flag),
+        bot: optional(flag),
+        displayName: optional(text),
+        asGuest: optional(flag),
+        by: optional(text),
+      },
       format: ({ nick, anonymous, bot, asGuest, by }) =>
         `${nick} ${by ? `was added by ${by}` : 'has joined'}${anonymous ? ' as an anonymous user' : bot ? ' as a bot' : asGuest ? ' as a guest' : ''}`,
     }),

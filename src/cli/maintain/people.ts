@@ -152,7 +152,7 @@ async function recoverByServerKey(nick: string, flags: SessionFlags): Promise<vo
   tell(`any webhooks and bots of ${nick} have stopped; synod webhook take-over and synod bot renew restore them`);
 }
 
-async function sendQuery<What extends 'accounts' | 'account' | 'owned-bots'>(
+async function sendQuery<What extends 'accounts' | 'account' | 'owned-bots' | 'guests'>(
   { session, done }: UserSession,
   what: What,
   name: string,

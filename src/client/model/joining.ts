@@ -37,7 +37,8 @@ export function queriesAbout(name: string): readonly Effect[] {
 
 /** Handles the user's join of a room, on this or another device: switches to the room, or else adds a notice. */
 export function onEntered(model: ChatModel, event: RoomEvent): ChatModel {
-  const { room, by } = event;
+  const { room } = event;
+  const by = event.event === 'join' && event.by;
   return (
     showJoined(model, event) ??
     notice(model, `${by ? `${by} added you to` : 'you joined'} ${roomLabel(room)}: /join ${room} shows it`)

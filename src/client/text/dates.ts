@@ -26,7 +26,8 @@ export function dateOf(time: number): string {
 
 /** The last millisecond of a day that is written as `2026-11-24`; undefined if there is no such day. */
 export function endOfDay(day: string): number | undefined {
-  const time = Date.parse(`${day}T23:59:59.999`);
+  const [year = 0, month = 0, date = 0] = day.split('-').map(Number);
+  const time = toDate(toDate(0).setFullYear(year, month - 1, date)).setHours(23, 59, 59, 999);
   return time > 0 && dateOf(time) === day ? time : undefined;
 }
 

@@ -49,5 +49,7 @@ export function DialogButton(props: { chat: Chat; to: DialogName; label?: string
 
 /** The menu entries that open these dialogs. */
 export function dialogChoices(chat: Chat, ...names: readonly DialogName[]) {
-  return names.filter((name) => isOffered(chat, name)).map((name) => ({ icon: DIALOGS[name].icon, label: DIALOGS[name].title, act: () => chat.show(name) }));
+  return names
+    .filter((name) => isOffered(chat, name))
+    .map((name) => ({ icon: DIALOGS[name].icon, label: DIALOGS[name].title, act: () => chat.show(name) }));
 }

@@ -7,7 +7,7 @@ import { sanitizeLine } from '../../client/text/sanitize';
 import { Filter } from '../view/filter';
 import { Icon, type IconName } from '../view/icon';
 import type { Dialog } from './catalog';
-import { isOffered, DIALOGS } from './catalog';
+import { DIALOGS, isOffered } from './catalog';
 import { type Rows, useDialogContext } from './queries';
 
 /** How many rows of a list are rendered at first, and added by each click on "Show more". */

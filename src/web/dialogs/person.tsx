@@ -5,7 +5,7 @@ import type { RowOf } from '../../chat/queries';
 import { isIgnored } from '../../client/text/relevance';
 import { Avatar } from '../view/avatar';
 import { AffectedBots } from './bots';
-import { isGuest, DialogButton } from './catalog';
+import { DialogButton, isGuest } from './catalog';
 import { Button, Switch } from './controls';
 import { formatDevice, relative } from './format';
 import { GuestAccess } from './guests';
