@@ -4,9 +4,10 @@ import { type Attachment, isOfFile } from '../../chat/attachments';
 import { OwnBudgets } from '../../chat/budgets';
 import { decodeDetails } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
+import { Passkeys } from '../../chat/features/passkeys';
 import { Files, type StoredFile } from '../../chat/features/uploads';
 import { GuestEndDates } from '../../chat/guest-end-dates';
-import { HOST_ADMIN, type PersonKey } from '../../chat/ids';
+import { HOST_ADMIN, isRecoveryCode, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
 import { replyDetailsIn } from '../../chat/replies';
@@ -101,7 +102,15 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
       ...(until > 0 && { until: iso(until) }),
       ...(state === 'removed' && { removed: true }),
       ...(muted !== '' && { muted }),
-      devices: devices.map((device) => ({ ...device, since: iso(device.since), lastUse: iso(device.lastUse) })),
+      // A recovery code is left out, because it may be used after the export, and must not work again after an import.
+      devices: devices
+        .filter((device) => !isRecoveryCode(device.key))
+        .map((device) => ({
+          ...device,
+          ...chat.table(Passkeys).get(device.key),
+          since: iso(device.since),
+          lastUse: iso(device.lastUse),
+        })),
       removedDevices: [...revoked],
       ...(inviter !== '' && { inviter }),
       ...(chat.table(OwnBudgets).has(key) && { ownBudget: true }),

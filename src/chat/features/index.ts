@@ -15,6 +15,7 @@ import { messages } from './messages';
 import { moderation } from './moderation';
 import { nicks } from './nicks';
 import { notifications } from './notifications';
+import { passkeys } from './passkeys';
 import { people } from './people';
 import { pins } from './pins';
 import { profiles } from './profiles';
@@ -57,5 +58,6 @@ export const FEATURES = [
   settings,
   profiles,
   identities,
+  passkeys,
   guests,
 ] as const;

@@ -26,8 +26,7 @@ export function dateOf(time: number): string {
 
 /** The last millisecond of a day that is written as `2026-11-24`; undefined if there is no such day. */
 export function endOfDay(day: string): number | undefined {
-  const [year = 0, month = 0, date = 0] = day.split('-').map(Number);
-  const time = toDate(toDate(0).setFullYear(year, month - 1, date)).setHours(23, 59, 59, 999);
+  const time = toDate(`${day}T23:59:59.999`).getTime();
   return time > 0 && dateOf(time) === day ? time : undefined;
 }
 
