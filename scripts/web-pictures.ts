@@ -110,7 +110,7 @@ async function openLaunch(browser: Browser, port: number, maya: JsonClient, size
   const hours = ((new Date().getUTCHours() + 1) % 24) - 12;
   const page = await browser.newPage({ ...size, timezoneId: `Etc/GMT${hours < 0 ? '' : '+'}${hours}` });
   await page.goto(`http://127.0.0.1:${port}/${hash}&room=launch`);
-  for (const name of ['Join', 'Not now', 'Get a recovery code', 'I have written it down']) await page.getByRole('button', { name, exact: true }).dispatchEvent('click');
+  for (const name of ['Join', 'Not now']) await page.getByRole('button', { name, exact: true }).dispatchEvent('click');
   await page.locator('.message').first().waitFor();
   return page;
 }
@@ -144,6 +144,8 @@ export async function livedIn(cluster: Cluster, browser: Browser) {
       await client.command(`/${nick === 'maya' ? 'create' : 'join'} ${room}`);
   }
   const maya = team.get('maya') as JsonClient;
+  // With a recovery code, Maya's pages do not offer one.
+  await maya.command('/devices recovery');
   await maya.command('/private on', 'on-call');
   await maya.command('/msg priya Thanks for the review!');
   const talk = async (steps: readonly Step[]) => {

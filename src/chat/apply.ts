@@ -22,6 +22,7 @@ import {
 import type { Outcome } from './events';
 import { applyAdvance, applyOnce } from './exactly-once';
 import { type CommandDescription, isFromGateway, type Result } from './feature';
+import { removeEndedGuests } from './features/guests';
 import { applyExpire } from './features/locks';
 import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
@@ -349,6 +350,7 @@ function applySweep(application: Application): void {
   for (const session of [...state.sessions.values()]) {
     if (state.isExpired(session, monotonicTime)) application.end(state.edit(session.id));
   }
+  removeEndedGuests(application);
   forgetOverdue(application);
   for (const table of state.tables) table.onSweep?.(monotonicTime);
   for (const room of state.roomsByKey.values()) {

@@ -60,6 +60,8 @@ const COMMANDS = `
   join               RP.     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   leave              R..     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   invite-to-room     R..     RP.    R..      R..      R..   ...  ...   ...    ...      ...    ...     ...
+  add-to-room        R..     RP.    R..      R..      R..   ...  ...   ...    ...      ...    ...     ...
+  invite-guest       R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   topic              R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   retain             R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   set-moderator      R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
@@ -97,6 +99,7 @@ const COMMANDS = `
   invite-person      yes     yes    yes      yes       .     .    .     .      .        .      .       .
   uninvite           yes     yes     .        .        .     .    .     .      .        .      .       .
   role               yes      .      .        .        .     .    .     .      .        .      .       .
+  make-guest         yes      .      .        .        .     .    .     .      .        .      .       .
   recover            yes      .      .        .        .     .    .     .      .        .      .       .
   remove-person      yes      .      .        .        .     .    .     .      .        .      .       .
   erase-person       yes      .      .        .        .     .    .     .      .        .      .       .
@@ -164,6 +167,7 @@ const QUERIES = `
   consumers          yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   locks              R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   accounts           yes      .      .        .        .     .    .     .      .        .      .       .
+  guests             yes      .      .        .        .     .    .     .      .        .      .       .
   account            yes      .      .        .        .     .    .     .      .        .      .       .
   push                .       .      .        .        .     .    .     .      .        .      .       .
   pushes              .       .      .        .        .     .    .     .      .        .      .       .
@@ -348,6 +352,9 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: 'UTC' },
     { type: 'join', room },
     { type: 'invite-to-room', room, nick: 'erin' },
+    { type: 'add-to-room', room, nick: 'erin' },
+    { type: 'invite-guest', room, nick: 'other', until: 0, ...hash },
+    { type: 'make-guest', who, until: 0 },
     { type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true },
     { type: 'set-room-option', room, option: 'moderated', on },
     { type: 'rename-room', room, name: 'other' },
@@ -573,6 +580,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'options':
     case 'invited':
     case 'absent':
+    case 'guests':
     case 'settings':
       return query(room).length > 0;
     case 'profiles':
@@ -636,7 +644,7 @@ describe('the query', () => {
     const queries = FEATURES.flatMap((one): readonly { what: string }[] => one.queries).map(({ what }) => what);
     const requests = ClientRequest.members
       .map(({ type }) => type)
-      .filter((type) => !/^(greet|open|submit|query)$/.test(type));
+      .filter((type) => !/^(greet|open|open-with-passkey|submit|query)$/.test(type));
     expect(namesIn(QUERIES)).toEqual(new Set([...queries, ...requests, 'deliver']));
   });
 

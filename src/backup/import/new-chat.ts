@@ -12,6 +12,7 @@ import type { EventRun } from '../../chat/events';
 import { Passkeys } from '../../chat/features/passkeys';
 import { ReadMarkers } from '../../chat/features/read-markers';
 import { applyChunk, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
+import { GuestEndDates } from '../../chat/guest-end-dates';
 import { NO_SESSION, type PersonKey } from '../../chat/ids';
 import type { ChatLimits } from '../../chat/limits';
 import { ChatMachine } from '../../chat/machine';
@@ -207,13 +208,14 @@ export class NewChat {
     // An account without devices can be claimed with an invitation link. Prevent that for bots and people with revoked devices.
     if (revoked.length > 0 || isBot(person)) state.setRights(person, role, 'active');
     if (record.ownBudget) state.table(OwnBudgets).set(key, true);
+    if (role === 'guest') state.table(GuestEndDates).set(key, record.until ?? 0);
     if (record.removed) this.remove(person);
     this.people.set(entry, key);
   }
 
   private remove(person: EditablePerson): void {
     this.state.revokeDevices(person, person.devices);
-    this.state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
+    this.state.setRights(person, person.role === 'admin' ? 'member' : person.role, 'removed');
   }
 
   /** Applies a moderation record of an old export: a ban or expulsion removes the person, and a mute mutes them. */
@@ -249,6 +251,7 @@ export class NewChat {
     if (!hasDevice(person, key))
       state.addDevice(person, { key, name: freeDeviceName(person, 'import'), since: state.time, lastUse: 0 });
     state.setRights(person, 'admin');
+    state.table(GuestEndDates).set(me, 0);
   }
 
   private addRoom(entry: RoomEntry, mayBePrivate: boolean): void {
