@@ -144,6 +144,8 @@ export async function livedIn(cluster: Cluster, browser: Browser) {
       await client.command(`/${nick === 'maya' ? 'create' : 'join'} ${room}`);
   }
   const maya = team.get('maya') as JsonClient;
+  // With a recovery code, Maya's pages do not offer one.
+  await maya.command('/devices recovery');
   await maya.command('/private on', 'on-call');
   await maya.command('/msg priya Thanks for the review!');
   const talk = async (steps: readonly Step[]) => {

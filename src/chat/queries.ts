@@ -1,6 +1,6 @@
 /** The queries of all features, and their answers. */
 
-import { fromWireName, toWireName } from '../lib/legacy-names';
+import { fromWireAccount, fromWireName, toWireAccount, toWireName } from '../lib/legacy-names';
 import {
   converted,
   type Fields,
@@ -12,14 +12,7 @@ import {
   typed,
   type ValuesOf,
 } from '../lib/schema';
-import {
-  type DateOf,
-  isFromGateway,
-  type MessageList,
-  numbered,
-  type QueryContext,
-  type QueryDescription,
-} from './feature';
+import { type DateOf, type MessageList, numbered, type QueryContext, type QueryDescription } from './feature';
 import { FEATURES } from './features';
 import { GUEST_QUERIES, NOT_FOR_GUESTS } from './guest-rights';
 import { MAX_RESULT_BYTES } from './limits';
@@ -53,7 +46,9 @@ export function messageListOf(what: QueryKind): MessageList | undefined {
 }
 
 const tables = Array.from(BY_NUMBER, ([number, { what, row }]) => {
-  return [number, typed(what, { rows: listOf(record(row)) })] as const;
+  const isAccount = what === 'accounts' || what === 'account';
+  const sent = isAccount ? converted(record(row), fromWireAccount, toWireAccount) : record(row);
+  return [number, typed(what, { rows: listOf(sent) })] as const;
 });
 
 export const QueryResult = converted(
@@ -78,8 +73,8 @@ export function answerQuery(
 ): { readonly answer: QueryResult | QueryRefusal; readonly scanned: number } {
   if (context.state.isGuest(context.person) && !GUEST_QUERIES.has(what))
     return { answer: { code: 'not-found', message: NOT_FOR_GUESTS.message }, scanned: 0 };
-  const { answer, scans, abridged, advice, isForGateways } = QUERIES.get(what) as QueryDescription<QueryKind, Fields>;
-  const all = isForGateways && !isFromGateway(context) ? 'only a gateway may ask that' : answer(context);
+  const { answer, scans, abridged, advice } = QUERIES.get(what) as QueryDescription<QueryKind, Fields>;
+  const all = answer(context);
   const scanned = scans?.(context) ?? 0;
   if (typeof all === 'string') return { answer: { code: 'not-found', message: all }, scanned };
   if (fitsInResponse(all)) return { answer: { what, rows: all } as QueryResult, scanned };

@@ -22,6 +22,7 @@ import { FIRST_LIMITS } from '../../src/chat/limits';
 import type { QueryKind } from '../../src/chat/queries';
 import { conversationKey } from '../../src/chat/rooms';
 import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/client';
+import { addPasskey } from '../passkey';
 import { keyFor, personKey } from '../people';
 import { ServerHarness } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
@@ -60,6 +61,8 @@ const COMMANDS = `
   join               RP.     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   leave              R..     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   invite-to-room     R..     RP.    R..      R..      R..   ...  ...   ...    ...      ...    ...     ...
+  add-to-room        R..     RP.    R..      R..      R..   ...  ...   ...    ...      ...    ...     ...
+  invite-guest       R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   topic              R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   retain             R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   set-moderator      R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
@@ -81,6 +84,8 @@ const COMMANDS = `
   add-password       yes     yes    yes      yes       .     .    .     .      .        .      .       .
   remove-device      yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-token          yes     yes    yes      yes       .     .    .     .      .        .      .       .
+  add-passkey        yes     yes    yes      yes       .     .    .     .      .        .      .       .
+  add-recovery-code  yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-bot            yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-webhook        R..     RP.    R..      R..      ...   ...  ...   ...    ...      ...    ...     ...
   remove-bot         yes     yes     .        .        .     .    .     .      .        .      .       .
@@ -95,6 +100,7 @@ const COMMANDS = `
   invite-person      yes     yes    yes      yes       .     .    .     .      .        .      .       .
   uninvite           yes     yes     .        .        .     .    .     .      .        .      .       .
   role               yes      .      .        .        .     .    .     .      .        .      .       .
+  make-guest         yes      .      .        .        .     .    .     .      .        .      .       .
   recover            yes      .      .        .        .     .    .     .      .        .      .       .
   remove-person      yes      .      .        .        .     .    .     .      .        .      .       .
   erase-person       yes      .      .        .        .     .    .     .      .        .      .       .
@@ -160,6 +166,7 @@ const QUERIES = `
   directory:removed  yes      .      .        .        .     .    .     .      .        .      .       .
   invitations        yes     yes     .        .        .     .    .     .      .        .      .       .
   devices            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
+  sign-in-methods    yes     yes    yes      yes       .     .    .     .      .        .      .       .
   sign-on            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   bots               yes     yes     .        .        .     .    .     .      .        .      .       .
   webhooks           yes     yes     .        .        .     .    .     .      .        .      .       .
@@ -167,6 +174,7 @@ const QUERIES = `
   consumers          yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   locks              R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   accounts           yes      .      .        .        .     .    .     .      .        .      .       .
+  guests             yes      .      .        .        .     .    .     .      .        .      .       .
   account            yes      .      .        .        .     .    .     .      .        .      .       .
   sign-on:other      yes      .      .        .        .     .    .     .      .        .      .       .
   push                .       .      .        .        .     .    .     .      .        .      .       .
@@ -354,6 +362,9 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: 'UTC' },
     { type: 'join', room },
     { type: 'invite-to-room', room, nick: 'erin' },
+    { type: 'add-to-room', room, nick: 'erin' },
+    { type: 'invite-guest', room, nick: 'other', until: 0, ...hash },
+    { type: 'make-guest', who, until: 0 },
     { type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true },
     { type: 'set-room-option', room, option: 'moderated', on },
     { type: 'rename-room', room, name: 'other' },
@@ -373,6 +384,8 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'remove-person', who, text },
     { type: 'mute', who, on, text },
     { type: 'add-token', name: '', ...hash },
+    addPasskey(1),
+    { type: 'add-recovery-code', ...hash },
     subscribing('phone'),
     { type: 'unsubscribe', endpoint: text },
     vouching('new', id(0x5501)),
@@ -581,6 +594,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'options':
     case 'invited':
     case 'absent':
+    case 'guests':
     case 'settings':
       return query(room).length > 0;
     case 'profiles':
@@ -619,6 +633,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
       return lists('', 'invited');
     case 'account':
       return lists('dora', 'dora');
+    case 'sign-in-methods':
+      return JSON.stringify(query('')).includes('"passkey":');
     case 'devices':
       return lists('', who === 'bot' ? 'token' : 'laptop');
     case 'bots':
@@ -651,7 +667,7 @@ describe('the query', () => {
     const queries = FEATURES.flatMap((one): readonly { what: string }[] => one.queries).map(({ what }) => what);
     const requests = ClientRequest.members
       .map(({ type }) => type)
-      .filter((type) => !/^(greet|open|submit|query)$/.test(type));
+      .filter((type) => !/^(greet|open|open-with-passkey|submit|query)$/.test(type));
     expect(namesIn(QUERIES)).toEqual(new Set([...queries, ...requests, 'deliver']));
   });
 

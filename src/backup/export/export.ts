@@ -6,6 +6,7 @@ import { decodeDetails } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
 import { Passkeys } from '../../chat/features/passkeys';
 import { Files, type StoredFile } from '../../chat/features/uploads';
+import { GuestEndDates } from '../../chat/guest-end-dates';
 import { EmailAddresses, Identities } from '../../chat/identity-state';
 import { HOST_ADMIN, isRecoveryCode, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
@@ -92,12 +93,14 @@ async function* chunksOfFile(
 function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
   for (const { key, nick, role, state, muted, formerNicks, devices, revoked, inviter } of chat.people.values()) {
     if (!isMember(chat, key)) continue;
+    const until = chat.table(GuestEndDates).of(key);
     yield {
       type: 'person',
       nick,
       otherNicks: [...formerNicks],
       key,
       ...(role !== 'member' && role !== 'anonymous' && { role }),
+      ...(until > 0 && { until: iso(until) }),
       ...(state === 'removed' && { removed: true }),
       ...signOnOf(chat, key),
       ...(muted !== '' && { muted }),

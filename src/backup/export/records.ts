@@ -63,6 +63,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     otherNicks: z.array(name).optional(),
     key: key.optional(),
     role: z.enum(['admin', 'member', 'guest', 'bot', 'webhook']).optional(),
+    until: time.optional(),
     email: z.string().regex(EMAIL_ADDRESS, 'expected an e-mail address').toLowerCase().optional(),
     identity: z
       .strictObject({

@@ -14,6 +14,7 @@ export type Invitation = WithoutCode<
     | 'add-bot'
     | 'add-webhook'
     | 'invite-person'
+    | 'invite-guest'
     | 'recover'
   >
 >;

@@ -26,9 +26,21 @@ export type DialogName = keyof typeof DIALOGS;
 /** Identifies a dialog: one of `DIALOGS`, or the profile card of the person with this nick. */
 export type Dialog = DialogName | { readonly nick: string };
 
+/** Whether the user is a guest. */
+export function isGuest({ model }: Chat): boolean {
+  return model.profiles?.of(model.nick)?.guest === true;
+}
+
+/** Whether to offer a dialog. The servers would refuse a guest everything in some of them. */
+export function isOffered(chat: Chat, dialog: Dialog): boolean {
+  const forMembers: readonly Dialog[] = ['invite', 'rooms', 'new-room', 'add-people', 'bots', 'locks'];
+  return !(forMembers.includes(dialog) && isGuest(chat));
+}
+
 /** A button that opens a dialog. Its label defaults to the dialog's title. */
 export function DialogButton(props: { chat: Chat; to: DialogName; label?: string; class?: string }) {
   const { icon, title } = DIALOGS[props.to];
+  if (!isOffered(props.chat, props.to)) return null;
   return (
     <button type="button" class={props.class} onClick={() => props.chat.show(props.to)}>
       <Icon name={icon} /> {props.label ?? title}
@@ -36,7 +48,9 @@ export function DialogButton(props: { chat: Chat; to: DialogName; label?: string
   );
 }
 
-/** A menu entry that opens a dialog. */
-export function dialogChoice(chat: Chat, name: DialogName) {
-  return { icon: DIALOGS[name].icon, label: DIALOGS[name].title, act: () => chat.show(name) };
+/** The menu entries that open these dialogs. */
+export function dialogChoices(chat: Chat, ...names: readonly DialogName[]) {
+  return names
+    .filter((name) => isOffered(chat, name))
+    .map((name) => ({ icon: DIALOGS[name].icon, label: DIALOGS[name].title, act: () => chat.show(name) }));
 }

@@ -7,7 +7,7 @@ import { sanitizeLine } from '../../client/text/sanitize';
 import { Filter } from '../view/filter';
 import { Icon, type IconName } from '../view/icon';
 import type { Dialog } from './catalog';
-import { DIALOGS } from './catalog';
+import { DIALOGS, isOffered } from './catalog';
 import { type Rows, useDialogContext } from './queries';
 
 /** How many rows of a list are rendered at first, and added by each click on "Show more". */
@@ -75,6 +75,7 @@ export function Entry({ children, ...summary }: SummaryProps & { children?: Comp
 /** An entry that opens another dialog. It shows that dialog's title and icon by default. */
 export function DialogLink({ to, ...summary }: Partial<SummaryProps> & { to: Dialog }) {
   const { chat } = useDialogContext();
+  if (!isOffered(chat, to)) return null;
   return (
     <button type="button" class="entry way" onClick={() => chat.show(to)}>
       <Summary {...(typeof to === 'string' ? DIALOGS[to] : { title: to.nick })} {...summary} />

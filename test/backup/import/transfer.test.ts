@@ -6,6 +6,7 @@ import { Catalogue, JSON_LINES } from '../../../src/backup/import/catalogue';
 import { linesOf, Sorter } from '../../../src/backup/import/files';
 import { importFiles } from '../../../src/backup/import/import';
 import { NewChat } from '../../../src/backup/import/new-chat';
+import { Passkeys } from '../../../src/chat/features/passkeys';
 import { Pins } from '../../../src/chat/features/pins';
 import { FIRST_LIMITS } from '../../../src/chat/limits';
 import { nickName, roomName, skeletonOf } from '../../../src/chat/names';
@@ -15,6 +16,7 @@ import { translateRecord } from '../../../src/lib/legacy-names';
 import { listInvited, runQuery } from '../../chat/queries';
 import { checking, RULES, vouching } from '../../chat/vouching';
 import { ALICE, BOB, code, id, restored, say, verdicts, World } from '../../chat/world';
+import { addPasskey } from '../../passkey';
 import { keyFor } from '../../people';
 import { backupOf, exported, newFolder } from '../folders';
 import { imported, jsonl, me, OPTIONS } from './imported';
@@ -27,6 +29,20 @@ const message = (more: object) => ({ type: 'message', room: 'lobby', time, nick:
 const exportedAgain = ([head, ...rest]: readonly object[]) => [{ ...head, fenceAbove: expect.any(Number) }, ...rest];
 
 describe('JSON Lines', () => {
+  test('guests keep their rooms and end dates, and their role even if they were removed', async () => {
+    const world = World.withTwo().governedBy(ALICE);
+    world.open(id(3), 'gone');
+    for (const who of ['bob', 'gone']) world.does(ALICE, { type: 'make-guest', who, until: 1e13 });
+    world.does(
+      ALICE,
+      { type: 'remove-person', who: 'gone', text: '' },
+      { type: 'invite-guest', nick: 'never', room: 'lobby', until: 0, code: code('x') },
+    );
+    const { chat } = await imported({ all: jsonl(...(await exported(await backupOf(world)))) });
+    expect(runQuery(chat, keyFor(ALICE), 'guests')).toEqual([{ name: 'bob', until: 1e13, rooms: ['lobby'] }]);
+    expect([...chat.people.values()].map(({ role }) => role)).toEqual(['admin', 'guest', 'guest']);
+  });
+
   test('an export keeps addresses, identities and suspensions, but no refresh token', async () => {
     const [gateway, maria] = [id(0xd00), id(3)];
     const world = World.withTwo().governedBy(ALICE, { gatewayKey: keyFor(gateway) });
@@ -137,6 +153,15 @@ describe('JSON Lines', () => {
       ['alerts', 'webhook', 'active', 'bob'],
     ]);
     expect(chat.invitedBy(code('alerts'), chat.monotonicTime)?.nick).toBe('alerts');
+  });
+
+  test('passkeys come back, and recovery codes are not exported', async () => {
+    const world = World.withTwo();
+    world.does(BOB, addPasskey(1), { type: 'add-recovery-code', code: code('paper') });
+    const all = jsonl(...(await exported(await backupOf(world))));
+    expect(all).not.toContain(code('paper'));
+    const { chat } = await imported({ all });
+    expect(chat.table(Passkeys).rows()).toEqual([world.state.table(Passkeys).rows()[0]]);
   });
 
   test('fencing numbers do not go back in an import, even if they were ahead of the clock', async () => {
