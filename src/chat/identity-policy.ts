@@ -71,10 +71,14 @@ export function judge(
   }
   if (refusedAt === 0) return { ...standing, refusedAt: now, graceUntil: 0 };
   const all = everybody().filter((one) => one.graceUntil === 0);
-  const areMajority = ({ length }: readonly Standing[]) => length >= (all.length > 2 ? 3 : 2) && 2 * length > all.length;
+  const areMajority = ({ length }: readonly Standing[]) =>
+    length >= (all.length > 2 ? 3 : 2) && 2 * length > all.length;
   if (areMajority(all.filter((one) => one.refusedAt > 0))) return 'suspect-provider';
   // While most people have not been confirmed since the first refusal, they may yet turn out to be refused too.
-  return { ...standing, isSuspended: !areMajority(all.filter((one) => one.refusedAt > 0 || one.confirmedAt < refusedAt)) };
+  return {
+    ...standing,
+    isSuspended: !areMajority(all.filter((one) => one.refusedAt > 0 || one.confirmedAt < refusedAt)),
+  };
 }
 
 function hasOtherCause({ confirmedAt, mayBeStale }: Standing, result: CheckResult, now: number): boolean {

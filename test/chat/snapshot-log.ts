@@ -64,7 +64,10 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   { weight: 16, arbitrary: personCommands(nick, who, room, text) },
   { weight: 14, arbitrary: programCommands(nick, room, text) },
   { weight: 4, arbitrary: fc.oneof(subscriberCommands, senderCommands) },
-  { weight: 2, arbitrary: signOnCommands.chain((all) => fc.constantFrom<Command>(...all, { type: 'unlink-identity', who: 'cy' })) },
+  {
+    weight: 2,
+    arbitrary: signOnCommands.chain((all) => fc.constantFrom<Command>(...all, { type: 'unlink-identity', who: 'cy' })),
+  },
   {
     weight: 6,
     arbitrary: fc.record({

@@ -1,10 +1,9 @@
 import fc from 'fast-check';
-import { hasAccess } from '../../src/chat/visibility';
 import { type Batch, GroupCommand, toGroupCommands } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
 import { ChatMachine } from '../../src/chat/machine';
 import { type Chunk, type SnapshotWalk, TABLES } from '../../src/chat/snapshot';
-import { missedRanges } from '../../src/chat/visibility';
+import { hasAccess, missedRanges } from '../../src/chat/visibility';
 import { toRow } from '../../src/lib/schema';
 import { pack, unpack } from '../../src/protocol/wire/msgpack';
 import { brokenPromises } from './promises';

@@ -193,7 +193,10 @@ export class SingleSignOn {
     if (answer.code === 'not-found') throw new HttpError({ code: 'not-allowed', message: answer.message });
     throw new HttpError({
       code: 'unavailable',
-      message: answer.code === 'upgrading' ? answer.message : 'the servers refuse this gateway, so an admin must check people.gatewayKey',
+      message:
+        answer.code === 'upgrading'
+          ? answer.message
+          : 'the servers refuse this gateway, so an admin must check people.gatewayKey',
     });
   }
 

@@ -11,7 +11,7 @@ import { Files, isWhole } from '../../chat/features/uploads';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { MAX_NAME_UNITS, MAX_WATCHED } from '../../chat/limits';
 import { fold } from '../../chat/names';
-import { QUERIES, answerQuery } from '../../chat/queries';
+import { answerQuery, QUERIES } from '../../chat/queries';
 import { MAX_THREAD_MESSAGES } from '../../chat/replies';
 import type { Room } from '../../chat/rooms';
 import { withoutErased } from '../../chat/scrub';
@@ -142,7 +142,8 @@ export class ClientRequests {
     if (request.type !== 'read' && request.type !== 'chunk' && this.context.chat.isWebhook(client.person)) {
       return this.sendError(client, id, 'not-allowed', 'a webhook can only post, not read');
     }
-    const isForGateways = request.type === 'query' ? QUERIES.get(request.what)?.isForGateways === true : request.type === 'pushes';
+    const isForGateways =
+      request.type === 'query' ? QUERIES.get(request.what)?.isForGateways === true : request.type === 'pushes';
     if (request.type !== 'read' && isForGateways !== maySend(this.context.chat, client.session)) {
       const message = 'only a gateway may ask about pushes and sign-ins, and its own session may ask nothing else';
       return this.sendError(client, id, 'not-allowed', message);
