@@ -176,17 +176,19 @@ export class Application implements Applied {
     this.addEvent(roomOfKey(this.state, AUDIT_ROOM, AUDIT_ROOM), author, { kind: 'audit', text });
   }
 
-  /** Adds a person to a room. @param author the person's own join command; omitted if somebody else added them */
-  enter(person: EditablePerson, room: EditableRoom, author?: Author): undefined {
+  /** Adds a person to a room. @param author the person's own join command, if any @param by the nick of whoever added them */
+  enter(person: EditablePerson, room: EditableRoom, author?: Author, by?: string): undefined {
     room.members = [...room.members, person.key];
     room.invited = room.invited.filter((one) => one !== person.key);
     person.rooms.set(room.key, this.state.position + 1);
-    // Send a presence update: the room's members may not have the newcomer's away text yet.
-    if (person.away !== '') this.onChanged(person);
+    // Send a presence update: the room's members may not have the newcomer's away text yet, and take them for online.
+    if (person.away !== '' || (by && !this.state.isOnline(person.key))) this.onChanged(person);
     const happening = {
       kind: 'join',
       anonymous: person.role === 'anonymous' || undefined,
       bot: isBot(person) || undefined,
+      asGuest: person.role === 'guest' || undefined,
+      by,
     } as const;
     if (author) this.addEvent(room, author, happening);
     else this.addAbout(room, person, happening);

@@ -25,7 +25,7 @@ import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } 
 import { refuseNewPerson } from './preconditions';
 import type { Refusal } from './refusals';
 import { newSession, SESSION_GONE, type Session } from './sessions';
-import { addSignedInDevice, redeemCredential } from './sign-in';
+import { addSignedInDevice, enterAutoJoinRooms, redeemCredential } from './sign-in';
 import type { ChatState } from './state';
 import { refuseAccess } from './visibility';
 
@@ -222,10 +222,7 @@ function addDevice(application: Application, person: EditablePerson, { key, code
     const how = link ? ` with join link ${link.number}` : '';
     application.audit(author, `has joined, invited by ${state.nickOf(person.inviter)}${how}`);
   }
-  const rooms = new Set([...(link ? links.roomsOf(link) : []), ...state.autoJoinRooms]);
-  for (const room of [...rooms].filter((one) => !person.rooms.has(one))) {
-    if (person.rooms.size < state.limits.roomsPerPerson) application.enter(person, state.editRoom(room));
-  }
+  enterAutoJoinRooms(application, person, link && links.roomsOf(link));
 }
 
 /** Drops the records of rooms that the person has left, once none of their clients needs to catch up on events there. */

@@ -16,6 +16,7 @@ import { Ending, Joining, Waiting } from './view/welcome';
 /** The pause between renders, as a multiple of the last render's duration. It keeps typing responsive in a message flood. */
 const PAUSE_FACTOR = 2;
 
+const ProviderAnswer = lazy(async () => (await import('./sign-in/signed-out')).ProviderAnswer);
 const JoinTeam = lazy(async () => (await import('./sign-in/join-team')).JoinTeam);
 
 async function start(getKey = deviceKey): Promise<void> {
@@ -61,6 +62,7 @@ addEventListener('hashchange', () => location.hash.startsWith('#join=') && locat
 // Start in a microtask. Chromium may capture a stack trace when a WebSocket is created. If that trace includes top-level code,
 // Chromium parses the whole script twice more, which slows the page load.
 queueMicrotask(() => {
+  if (location.hash.startsWith('#sign-in=')) return render(<ProviderAnswer onSignedIn={start} />, document.body);
   if (!location.hash.startsWith('#join=')) return start();
   const link = linkParts(location.hash.slice(1));
   if (link.has('for')) return render(<JoinTeam code={link.get('join') ?? ''} />, document.body);

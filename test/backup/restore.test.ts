@@ -12,6 +12,7 @@ import type { Snapshot } from '../../src/store/data-folder/snapshot-file';
 import { createStorage, openStorage } from '../../src/store/journal/server-storage';
 import { JoinLinks } from '../../src/chat/join-link-table';
 import { ALICE, BOB, code, id, verdicts, World } from '../chat/world';
+import { addPasskey } from '../passkey';
 import { keyFor } from '../people';
 import { backupOf, damage, load, newFolder } from './folders';
 
@@ -55,7 +56,7 @@ test('a restored folder is intact, has the people and rooms, and nothing of the 
   }
 });
 
-test('a restore ends all links and codes, but no password', async () => {
+test('a restore ends all links and codes, but no password or passkey', async () => {
   const world = talked().governedBy(ALICE);
   world.open(id(3), 'carol');
   world.does(
@@ -65,11 +66,18 @@ test('a restore ends all links and codes, but no password', async () => {
     { type: 'add-join-link', days: 1, uses: 1, rooms: [], code: code('team') },
     { type: 'recover', nick: 'carol', code: code('carol') },
     { type: 'add-password', name: '', code: code('password') },
+    { type: 'add-recovery-code', code: code('recovery') },
+    addPasskey(1),
   );
   const { chat } = await restore(await backupOf(world));
   const works = ['device', 'eve', 'carol', 'password'].filter((one) => chat.invitedBy(code(one), chat.monotonicTime));
   expect(chat.table(JoinLinks).rows()).toMatchObject([{ isRevoked: true }]);
   expect([works, chat.linksOf(keyFor(ALICE))]).toEqual([['password'], []]);
+  expect(chat.people.get(keyFor(ALICE))?.devices.map(({ name }) => name)).toEqual([
+    'laptop',
+    'IRC password',
+    'passkey',
+  ]);
 });
 
 /** Alice opens a new session in a restored chat, at the time of the backup. */

@@ -1,12 +1,15 @@
 /** Every change of the state must show as a new row object, or a snapshot would reuse the part that has the old row (ADR 54). */
+
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import { ChatMachine } from '../../src/chat/machine';
 import { LISTS } from '../../src/chat/snapshot';
+import { addPasskey } from '../passkey';
 import { programCommands } from './person-commands';
 import { RowWatcher } from './row-watcher';
 import { batchesOf, type Round } from './snapshot-log';
 import { subscriberCommands } from './subscribing';
+import { checking, vouching } from './vouching';
 import { id, restored, say } from './world';
 
 const room = 'lobby';
@@ -58,9 +61,17 @@ function logOf(seed: number): readonly Round[] {
   const drawn = fc.sample(fc.tuple(fc.constantFrom(1, 2), commands, others), { seed, numRuns: 30 });
   return [
     roundOf(1, [say(room, '@bob'), say(room, 'text')]),
+    ...[[vouching('eve', id(9))], checking('eve', 'denied'), checking('eve', 'denied')].map((sent) =>
+      roundOf(0xd00, sent),
+    ),
+    ...['one', 'two'].map((name) => roundOf(1, [{ type: 'set-email', who: 'bob', email: `${name}@example.org` }])),
     roundOf(1, [{ type: 'add-join-link', days: 1, uses: 1, rooms: [room], code: 'f'.repeat(32) }]),
     roundOf(1, [{ type: 'revoke-join-link', number: 1 }]),
     ...drawn.map(([session, sent, other]) => roundOf(session, [...sent, other])),
+    roundOf(1, [{ type: 'invite-guest', nick: 'gus', room, until: 1e13, code: 'a'.repeat(32) }]),
+    roundOf(1, [{ type: 'make-guest', who: 'gus', until: 2e13 }]),
+    roundOf(1, [addPasskey(1), addPasskey(2)]),
+    roundOf(1, [{ type: 'remove-device', device: 'passkey' }]),
     roundOf(1, [{ type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true }]),
     { ms: 86_400_000, entries: [{ type: 'sweep' }, { type: 'erase' }] },
   ];

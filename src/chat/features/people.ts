@@ -30,7 +30,9 @@ import { OwnBudgets, treeOf } from '../budgets';
 import { HAS_ADMIN } from '../events';
 import { setConsumers } from '../exactly-once';
 import { event, feature, internal, listed, type QueryContext, query, since } from '../feature';
+import { GuestEndDates } from '../guest-end-dates';
 import { addHostToken } from '../host-admin';
+import { Identities } from '../identity-state';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, type PersonKey, syntheticKey, withoutCommand } from '../ids';
 import { BUDGETS_VERSION, PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
@@ -51,6 +53,7 @@ import { conversationKey } from '../rooms';
 import type { ChatState } from '../state';
 import { cancelLinksOf, forget } from '../temporary-accounts';
 import { formatNames, withReason } from '../text';
+import { hasAccess } from '../visibility';
 import { DEVICE_ROW, deviceRows, formatDeviceUse } from './devices';
 import { LINK_MS } from './invitations';
 import { endClaimsOf } from './locks';
@@ -78,21 +81,27 @@ const setRole = adminCommand(
     if (!found) return noSuchPerson(who);
     const refusal =
       refuseNonMember(found) ?? (role === 'admin' ? refusePromotion(state, found) : refuseLastAdmin(state, found));
-    if (refusal) return refusal;
-    // Cancel a demoted admin's outstanding links: one of them may give access to somebody else's account.
-    if (role === 'member' && found.role === 'admin') {
-      cancelLinksOf(application, found.key);
-      disownInvitees(state, found);
-    }
-    const bots = ownedBy(state, found.key);
-    const announceMuted = watchForMuting(application, bots);
-    state.setRights(state.editPerson(found.key), role);
-    announceMuted(request.author, `its owner, ${found.nick}, is no longer an admin`);
-    if (role === 'admin') state.editPerson(found.key).muted = '';
-    else removeStrayBots(application, roomsOfAll(bots));
-    return `made ${found.nick} ${role === 'admin' ? `an ${auditTerm(state, 'admin')}` : 'a member'}`;
+    return refusal ?? changeRole(application, request.author, found, role);
   },
 );
+
+/** @returns the text for the audit room */
+export function changeRole(application: Application, author: Author, found: Person, role: 'admin' | 'member'): string {
+  const { state } = application;
+  // Cancel a demoted admin's outstanding links: one of them may give access to somebody else's account.
+  if (role === 'member' && found.role === 'admin') {
+    cancelLinksOf(application, found.key);
+    disownInvitees(state, found);
+  }
+  const bots = ownedBy(state, found.key);
+  const announceMuted = watchForMuting(application, bots);
+  state.setRights(state.editPerson(found.key), role);
+  state.table(GuestEndDates).set(found.key, 0);
+  announceMuted(author, `its owner, ${found.nick}, is no longer an admin`);
+  if (role === 'admin') state.editPerson(found.key).muted = '';
+  else removeStrayBots(application, roomsOfAll(bots));
+  return `made ${found.nick} ${role === 'admin' ? `an ${auditTerm(state, 'admin')}` : 'a member'}`;
+}
 
 /** Gives each invitee of a demoted or removed admin their own quota, because the invitees of a non-admin share a single one. */
 function disownInvitees(state: ChatState, admin: Person): void {
@@ -183,7 +192,7 @@ function removeAll(request: Request, people: readonly Person[], text: string): v
   release(request, new Set(formerRooms.keys()));
   for (const [key, former] of formerRooms) {
     // An invitee who never joined may already have been forgotten when their inviter was removed earlier in this loop.
-    if (state.people.has(key)) expel(request, state.editPerson(key), text, former);
+    if (state.people.has(key)) expel(application, state.editPerson(key), ...removalTexts(author, text), former);
   }
 }
 
@@ -195,21 +204,24 @@ export function remove(request: Request, person: EditablePerson, text: string): 
   announceOwnerGone(application, author, person, 'was removed');
   const bots = ownedBy(state, person.key).map(({ key }) => key);
   if (!state.isLegacy) release(request, new Set([person.key, ...bots]));
-  expel(request, person, text, formerRoomsOf(state, person));
+  expel(application, person, ...removalTexts(author, text));
   return `removed ${person.nick}`;
 }
 
-function expel(
-  { application, state, author }: Request,
+function removalTexts({ nick }: Author, reason: string): [why: string, message: string] {
+  return [`was removed by ${nick}`, withReason(`${nick} has removed you from this chat`, reason)];
+}
+
+/** Locks a person out, and takes them out of their rooms. @param why what those rooms are told @param message what the person is told */
+export function expel(
+  application: Application,
   person: EditablePerson,
-  text: string,
-  formerRooms: Person['formerRooms'],
+  why: string,
+  message: string,
+  formerRooms = formerRoomsOf(application.state, person),
 ): void {
-  const refusal: Refusal = {
-    code: 'removed',
-    message: withReason(`${author.nick} has removed you from this chat`, text),
-  };
-  const why = `was removed by ${author.nick}`;
+  const { state } = application;
+  const refusal: Refusal = { code: 'removed', message };
   if (person.until > 0) return forget(application, person, why, refusal);
   lockOut(application, person, refusal);
   person.formerRooms = formerRooms;
@@ -218,7 +230,7 @@ function expel(
   if (state.isLegacy) endClaimsOf(application, new Set([person.key]));
   application.removeEverywhere(person, why, 'quit');
   if (person.role === 'admin') disownInvitees(state, person);
-  state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
+  state.setRights(person, person.role === 'admin' ? 'member' : person.role, 'removed');
   for (const table of state.tables) table.onPersonRemoved?.(person);
   if (state.isLegacy || !isBot(person)) return;
   // Give the bot its own budget, so that its leftover files and rooms do not count against the admin who owns it now.
@@ -328,7 +340,9 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
     });
   const person = state.editPerson(key);
   const done = recoverPerson(application, person, rescue.code, author);
+  state.table(Identities).onRescued(key, monotonicTime);
   state.setRights(person, 'admin');
+  state.table(GuestEndDates).set(key, 0);
   person.muted = '';
   application.audit(author, `${done} as an ${auditTerm(state, 'admin')}`);
 }
@@ -349,6 +363,7 @@ function recoverPerson(
   lockOut(application, person, { code: 'device-removed', message });
   // A thief may have used up the account's lifetime limit of devices. Drop old revoked keys so that the owner can add one.
   state.trimRevoked(person, MAX_DEVICES_EVER / 2);
+  state.table(Identities).onRecovered(key, monotonicTime);
   state.setCode(person, code, monotonicTime + LINK_MS, by?.key ?? '');
   if (person.until > 0) person.until = person.codeUntil;
   if (before === 'invited') {
@@ -387,7 +402,7 @@ function isPrivate({ roomsByKey }: ChatState, room: string): boolean {
   return roomsByKey.get(room)?.options.includes('invite-only') ?? false;
 }
 
-function refuseNonMember({ nick, role }: Person): Refusal | undefined {
+export function refuseNonMember({ nick, role }: Person): Refusal | undefined {
   if (isBot({ role }))
     return {
       code: 'no-such-person',
@@ -398,9 +413,10 @@ function refuseNonMember({ nick, role }: Person): Refusal | undefined {
     : undefined;
 }
 
-function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusal | undefined {
-  // Count only other admins who have a device. The rest may need a login link from this admin, which this change would cancel.
-  const canTakeOver = (other: string) => other !== key && state.people.get(other)?.devices.length !== 0;
+export function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusal | undefined {
+  // Count only other admins who have access and a device. The rest may need a login link from this admin, which this change would cancel.
+  const canTakeOver = (other: string) =>
+    other !== key && hasAccess(state, other) && state.people.get(other)?.devices.length !== 0;
   if (!state.isAdmin(key) || [...state.admins].some(canTakeOver)) return undefined;
   return { code: 'last-admin', message: `${nick} is the last admin; give somebody else that role first` };
 }

@@ -13,7 +13,7 @@
  * Only the last has the form of a hash, so only it can open a session.
  */
 import { oneOf, text, textLike, textTo } from '../../lib/schema';
-import { command, feature, gatewayCommand, internal, isFromGateway, query, type Result, since } from '../feature';
+import { command, feature, gatewayCommand, internal, query, type Result, since } from '../feature';
 import { CODE_HASH } from '../ids';
 import { BUDGETS_VERSION, MAX_TERMINAL_NAME } from '../limits';
 import { refuseDevice } from '../people';
@@ -56,9 +56,8 @@ const waiting = query('terminal', {
 /** For gateways: the stage of a terminal's sign-in. `name`: the short code, the hash and the device, separated by spaces. */
 const progress = query('terminal-stage', {
   row: { stage: oneOf(['expected', 'announced', 'approved']), nick: text },
-  answer: (context) => {
-    if (!isFromGateway(context)) return 'only a gateway may ask about the sign-in of a terminal';
-    const { state, name } = context;
+  isForGateways: true,
+  answer: ({ state, name }) => {
     const [code, hash = '', ...device] = name.split(' ');
     const codes = { approved: hash, announced: [hash, ...device].join(' '), expected: `?${code}` };
     for (const stage of ['approved', 'announced', 'expected'] as const) {

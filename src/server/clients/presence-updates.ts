@@ -5,6 +5,7 @@
 import type { PersonKey } from '../../chat/ids';
 import { fold } from '../../chat/names';
 import { listenersOf } from '../../chat/rooms';
+import { maySee } from '../../chat/visibility';
 import { addTo } from '../../lib/multimap';
 import type { Presence } from '../../protocol/wire/client';
 import type { ServerContext } from '../context';
@@ -60,7 +61,9 @@ export class PresenceUpdates {
       this.send(listeners, [...updates]);
     }
     for (const client of clients.all()) {
-      const updates = client.watched.flatMap((nick) => [...(byNick.get(nick) ?? [])]);
+      const updates = client.watched
+        .flatMap((nick) => [...(byNick.get(nick) ?? [])])
+        .filter(({ person }) => maySee(chat, client.person, chat.personNumbered(person)?.key ?? ''));
       if (client.live && updates.length > 0) this.send([client], [...new Set(updates)]);
     }
   }
