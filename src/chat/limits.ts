@@ -1,5 +1,5 @@
 /** All limits of the chat. */
-import { count, countFrom, record, type Schema, listOf, text, withDefault } from '../lib/schema';
+import { count, countFrom, listOf, record, type Schema, text, withDefault } from '../lib/schema';
 
 /** The maximum UTF-8 bytes of any one string: a text, a name or a reason. */
 export const MAX_STRING_BYTES = 64 * 1024;

@@ -47,7 +47,11 @@ function deviceToEvict(state: ChatState, person: Person, name: string): Device |
 }
 
 /** Puts a newcomer into the rooms that members start in. @param first the keys of further rooms, from a join link */
-export function enterAutoJoinRooms(application: Application, person: EditablePerson, first: readonly string[] = []): void {
+export function enterAutoJoinRooms(
+  application: Application,
+  person: EditablePerson,
+  first: readonly string[] = [],
+): void {
   const { state } = application;
   if (person.role === 'guest') return;
   for (const room of [...new Set([...first, ...state.autoJoinRooms])].filter((one) => !person.rooms.has(one))) {

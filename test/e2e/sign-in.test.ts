@@ -1,14 +1,11 @@
 /** Signing in, in a real browser. All tests share one closed cluster of three servers with two gateways, so each uses its own nicks. */
 
-import { fork } from 'node:child_process';
+import { execFile, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
-import path from 'node:path';
-import { execFile } from 'node:child_process';
 import { hostname } from 'node:os';
+import path from 'node:path';
 import { promisify } from 'node:util';
-import { synod } from './cluster';
-import { BIN } from './constants';
 import type { Page } from 'playwright-core';
 import { freePorts } from '../../bench/lib/ports';
 import {
@@ -27,6 +24,7 @@ import {
   visit,
 } from './browser';
 import { synod } from './cluster';
+import { BIN } from './constants';
 import { closedLater } from './programs';
 
 /** The URLs of the two gateways. Passkeys need a host name. */

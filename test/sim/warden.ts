@@ -72,7 +72,9 @@ export class Warden {
     this.post({ type: 'join', room: PORCH }, { type: 'say', room: PORCH, text: 'knock', kind: 'message' });
     for (let left = 2; left > 0; left -= 1)
       this.post({ type: 'leave', room: PORCH, text: '' }, { type: 'join', room: PORCH });
-    this.process.timers.after(JOIN_LINK_MS, () => this.client.invite({ type: 'add-join-link', days: 1, uses: 1, rooms: [] }, { id: 'join link', line: 0 }));
+    this.process.timers.after(JOIN_LINK_MS, () =>
+      this.client.invite({ type: 'add-join-link', days: 1, uses: 1, rooms: [] }, { id: 'join link', line: 0 }),
+    );
     this.process.timers.every(ACT_MS, () => this.act());
   }
 

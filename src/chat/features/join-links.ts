@@ -8,7 +8,6 @@ import { BUDGETS_VERSION, DAY_MS, JOIN_LINK_FIELDS, JOIN_LINKS } from '../limits
 import { noSuchRoom, refuseCode } from '../preconditions';
 import { type AdminResult, adminCommand } from './moderation';
 
-
 const add = adminCommand(
   'add-join-link',
   { ...JOIN_LINK_FIELDS, code: text },

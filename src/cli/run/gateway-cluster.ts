@@ -69,7 +69,8 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
       machine: thisMachine,
       log,
     });
-  const http = loaded && new loaded.HttpService(connection, { url, singleSignOn, sessionOf: irc.sessionOf, gatewaySession }, log);
+  const http =
+    loaded && new loaded.HttpService(connection, { url, singleSignOn, sessionOf: irc.sessionOf, gatewaySession }, log);
   return {
     /** The address of the web app. */
     url: url.replace(/#.*/, '') || DEFAULT_URL,

@@ -1,8 +1,7 @@
 /** `/people`: lists who is here, and offers the functions of `synod invite` and `synod people`. */
 
+import { JOIN_LINK_FIELDS, JOIN_LINKS } from '../../chat/limits';
 import { count, optional, text, withDefault } from '../../lib/schema';
-import { JOIN_LINK_FIELDS } from '../../chat/limits';
-import { JOIN_LINKS } from '../../chat/limits';
 import type { Query } from '../session/queries';
 import { endOfDay } from '../text/dates';
 import { type Action, bareNick, invite, needs, post, queryRows, roomOnly } from './actions';

@@ -28,7 +28,10 @@ export class HttpService {
 
   constructor(
     private readonly connection: ClusterConnection,
-    options: { readonly gatewaySession: GatewaySession; readonly singleSignOn?: typeof NO_PROVIDER | undefined } & FileOptions,
+    options: {
+      readonly gatewaySession: GatewaySession;
+      readonly singleSignOn?: typeof NO_PROVIDER | undefined;
+    } & FileOptions,
     log: Logger,
   ) {
     this.requests = new Requests(connection.machine.timers, log);

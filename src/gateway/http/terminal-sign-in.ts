@@ -1,6 +1,7 @@
 /** The endpoint that a terminal polls while it waits for approval (chat/features/terminals.ts). Any gateway can answer any poll. */
-import { sha256 } from '#crypto';
+
 import { Hono } from 'hono';
+import { sha256 } from '#crypto';
 import { MAX_TERMINAL_NAME } from '../../chat/limits';
 import { codeOfBytes, isMadePassword, linkOf } from '../../client/session/invitations';
 import { SchemaError } from '../../lib/schema';
