@@ -328,7 +328,7 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
     .option('--check', 'for monitoring: print one line, and exit with 0 only if everything is well')
     .addOption(insecure())
     .action(async (flags) => onEnd(await (await import('./maintain/status')).status(flags)));
-  clusterCommand(program, 'doctor', 'check ports, keys, clocks, disks and certificates; suggest fixes')
+  clusterCommand(program, 'doctor', 'check ports, keys, clocks, disks, certificates and single sign-on; suggest fixes')
     .option('--json', 'print one JSON object per line')
     .addOption(insecure())
     .action(async (flags) => onEnd(await (await import('./maintain/doctor')).doctor(flags)));

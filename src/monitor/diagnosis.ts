@@ -28,6 +28,7 @@ export interface Examination {
   readonly problems: readonly string[];
   readonly electionTimeoutMs: number;
   readonly gateway?: GatewayCheck;
+  readonly signIn?: readonly Verdict[] | undefined;
 }
 
 /** The results of checking a gateway as its users see it: the web app and the TLS certificates. */
@@ -38,7 +39,7 @@ export interface GatewayCheck {
   readonly certificate?: (Validity & { readonly file: string }) | undefined;
 }
 
-interface Verdict {
+export interface Verdict {
   readonly level: 'ok' | 'warning' | 'problem';
   readonly text: string;
   /** What the operator should do about a warning or problem. */
@@ -50,7 +51,14 @@ export type Finding = Verdict & { readonly subject: string };
 type Checked = Checkup & Pick<Host, 'name' | 'isServer'>;
 
 /** Lists the results of all checks, likely root causes first. Checks for which no data were collected are omitted. */
-export function diagnose({ hosts, ports, problems, electionTimeoutMs, gateway }: Examination): readonly Finding[] {
+export function diagnose({
+  hosts,
+  ports,
+  problems,
+  electionTimeoutMs,
+  gateway,
+  signIn,
+}: Examination): readonly Finding[] {
   const checked = hosts.flatMap(({ name, isServer, checkup }) =>
     typeof checkup === 'string' ? [] : [{ name, isServer, ...checkup }],
   );
@@ -66,6 +74,7 @@ export function diagnose({ hosts, ports, problems, electionTimeoutMs, gateway }:
     cluster: ofCluster(problems, hosts),
     web: gateway?.webApp ? [ofWebApp(gateway.webApp)] : [],
     tls: gateway ? ofCertificates(gateway) : [],
+    'sign-in': signIn ?? [],
   };
   return Object.entries(subjects).flatMap(([subject, verdicts]) => verdicts.map((one) => ({ subject, ...one })));
 }
@@ -234,16 +243,16 @@ function ofCertificates({ nowMs, webApp, certificate }: GatewayCheck): readonly 
   ];
 }
 
-function ok(text: string): Verdict {
+export function ok(text: string): Verdict {
   return { level: 'ok', text };
 }
 
-function warning(text: string, advice: string): Verdict {
+export function warning(text: string, advice: string): Verdict {
   return { level: 'warning', text, advice };
 }
 
-function problem(text: string, advice: string): Verdict {
-  return { level: 'problem', text, advice };
+export function problem(text: string, advice?: string): Verdict {
+  return { level: 'problem', text, ...(advice && { advice }) };
 }
 
 function orElse(verdicts: readonly Verdict[], allIsWell: string): readonly Verdict[] {

@@ -28,12 +28,14 @@ export async function doctor(flags: ReportFlags): Promise<number> {
   const config = configOf(flags);
   const keys = serverKeys(config, flags);
   const { limits } = config;
+  const oidc = config.signIn?.oidc;
   // Do not log refused connections: `synod doctor` lists them in its report instead.
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security: keys.security });
   const ports = portsOf(config);
   const withKey = ports.filter(({ domain }) => domain === 'servers' || keys.balancer);
-  const [gateway, report, checkup, ...servers] = await Promise.all([
+  const [gateway, signIn, report, checkup, ...servers] = await Promise.all([
     checkGateway(config),
+    oidc && import('./doctor-sign-in').then(({ checkSignIn }) => checkSignIn(config, oidc, flags)),
     fetchReport(config, transport, keys),
     checkHost(config, transport, withKey),
     ...config.servers.map((server) => examine(config, server, transport)),
@@ -44,6 +46,7 @@ export async function doctor(flags: ReportFlags): Promise<number> {
     problems: problemsOf(report, limits.server.servingLagRounds),
     electionTimeoutMs: limits.paxos.electionTimeoutMs,
     gateway,
+    signIn,
   });
   const lines = flags.json ? findings.map((finding) => JSON.stringify(finding)) : showFindings(findings);
   print(...lines);

@@ -96,7 +96,7 @@ export function secretOf(flags: GatewayFlags): Uint8Array {
   return readGatewaySecret(file);
 }
 
-function connectAsGateway(connection: ClusterConnection, secret: Uint8Array) {
+export function connectAsGateway(connection: Omit<ClusterConnection, 'sharedConnection'>, secret: Uint8Array) {
   const visit = { signer: gatewaySigner(secret), nick: '', device: 'gateway', history: 0, visit: 'reading' } as const;
   return (hooks: SessionHooks) => new Client({ ...connection, ...visit, ...hooks });
 }

@@ -8,6 +8,8 @@ import { type Claims, isInGroups, isInRequiredGroups } from './claims';
 const TIMEOUT_SECONDS = 10;
 /** A token this close to its expiry may have expired by the provider's clock. */
 const EXPIRY_MARGIN_MS = 60_000;
+/** Gitea answers `unauthorized_client` also for a bad code or token. Only these descriptions tell that from a wrong secret. */
+const GITEA_BAD_GRANTS = ['token was already used', 'unable to parse refresh token', 'client is not authorized'];
 
 /** What is needed to ask the provider about a person later. */
 export interface Grant {
@@ -105,8 +107,11 @@ export class Provider {
       if (status === 0 || (status >= 500 && status !== 503)) return { result: 'lost', problem: describeError(error) };
       if (status === 400 && expiresAt !== undefined && expiresAt - EXPIRY_MARGIN_MS < this.clock.wallMs())
         return { result: 'expired' };
-      if (!(error instanceof client.ResponseBodyError) || error.error !== 'invalid_grant')
-        return { result: 'failed', problem: describeError(error) };
+      if (!isRefusalOfGrant(error)) return { result: 'failed', problem: describeError(error) };
+      // Such a token will never work again. As `failed`, it would leave its person unchecked for ever.
+      if (error.error !== 'invalid_grant') return { result: 'expired' };
+      // Keycloak's offline tokens state no expiry, so after an outage only this description rules that cause out.
+      if (error.error_description === 'User disabled') return { result: 'denied' };
       return { result: expiresAt === undefined ? 'invalid' : 'revoked' };
     }
     const grant = this.grantOf(tokens, subject) ?? before;
@@ -117,7 +122,9 @@ export class Provider {
       const result = isInRequiredGroups(this.config, claims) ? 'confirmed' : 'denied';
       return { result, grant, inAdminGroup: isInGroups(this.config, claims, [this.config.adminGroup]) };
     } catch (error) {
-      if (isRefusalOfPerson(error)) return { result: 'denied', grant };
+      const signed: Claims = tokens.claims() ?? {};
+      const hasLeft = this.config.groupsClaim in signed && !isInRequiredGroups(this.config, signed);
+      if (hasLeft || isRefusalOfPerson(error)) return { result: 'denied', grant };
       return { result: 'confirmed', grant, problem: describeError(error) };
     }
   }
@@ -145,9 +152,17 @@ function expiryInside(token: string): number | undefined {
   return 1000 * Number(seconds) || undefined;
 }
 
-/** Whether userinfo has refused an access token that was just issued. */
+/** Whether the token endpoint has accepted the client, but not its code or refresh token. */
+function isRefusalOfGrant(error: unknown): error is client.ResponseBodyError {
+  if (!(error instanceof client.ResponseBodyError)) return false;
+  return error.error === 'invalid_grant' || GITEA_BAD_GRANTS.includes(error.error_description ?? '');
+}
+
+/** Whether userinfo has refused an access token that was just issued. Gitea does so with a web page and status 200. */
 function isRefusalOfPerson(error: unknown): boolean {
-  return statusOf(error) === 401 || statusOf(error) === 403;
+  const { cause } = error as { cause?: Partial<Response> };
+  const isPage = cause?.status === 200 && cause.headers?.get('content-type')?.startsWith('text/html');
+  return isPage || statusOf(error) === 401 || statusOf(error) === 403;
 }
 
 /** The HTTP status of the provider's error response; 0 if there was none. */
@@ -160,6 +175,9 @@ function statusOf(error: unknown): number {
 /** One line without tokens or secrets. The provider's own description is left out, because it may quote them. */
 export function describeError(thrown: unknown): string {
   const { message, error, cause } = thrown as Error & { error?: unknown };
+  const { attribute, body } = (cause ?? {}) as { attribute?: string; body?: Claims };
+  if (attribute === 'issuer') return `its issuer is ${JSON.stringify(body?.issuer).slice(0, 200)}; use exactly that`;
+  if (isRefusalOfGrant(thrown)) return 'its code has expired or was already used; sign in again';
   if (error === 'invalid_client' || error === 'unauthorized_client' || statusOf(thrown) === 401)
     return "it refuses the chat's client; an admin must check clientId and the client secret";
   if (typeof error === 'string') return `it answered ${/^\w{1,40}$/.test(error) ? error : 'with an error'}`;
