@@ -31,15 +31,12 @@ export function simplify(text: string): string {
 }
 
 /**
- * The comparison forms of a display name: two names look alike if they share one. The words are joined in each way that a nick
- * could join them. Applying a round must not use this function.
+ * The comparison forms of a display name, with and without accents, each as a list of words. Applying a round must not use them.
  * @returns none if the name has no letters, or has characters whose lookalikes are unknown, such as symbols
  */
-export function skeletonsOfName(name: string): readonly string[] {
-  const spellings = [name, name.normalize('NFKD').replace(/\p{M}/gu, '')].map(
-    (one) => one.normalize('NFKC').match(/(?:(?!\u200c|\u200d)[^ ,.'’·・_-])+/g) ?? [],
-  );
-  if (spellings.some((words) => words.length === 0 || !NAME_CHARACTERS.test(words.join('')))) return [];
-  const nicks = new Set(spellings.flatMap((words) => ['', '-', '_', '.'].map((separator) => words.join(separator))));
-  return [...new Set([...nicks].flatMap(skeletonsOf))];
+export function skeletonsOfName(name: string): readonly (readonly string[])[] {
+  const plain = name.normalize('NFKC').replace(/(?:[ ,.'’·・_-]|\u200c|\u200d)+/g, ' ').trim();
+  const bare = plain.normalize('NFD').replace(/\p{M}/gu, '').normalize('NFC');
+  if (bare.trim() === '' || !NAME_CHARACTERS.test(plain.replaceAll(' ', ''))) return [];
+  return [...new Set([plain, bare])].flatMap(skeletonsOf).map((skeleton) => skeleton.split(' '));
 }

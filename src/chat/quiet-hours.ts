@@ -6,7 +6,7 @@ import type { OwnSettings } from './features/settings';
 const clocks = new Map<string, Intl.DateTimeFormat>();
 
 /** Formats a time of day in this zone as `07:05`; undefined if there is no such zone. */
-function clockIn(timeZone: string): Intl.DateTimeFormat | undefined {
+export function clockIn(timeZone: string): Intl.DateTimeFormat | undefined {
   const key = timeZone.toLowerCase();
   try {
     if (!clocks.has(key))

@@ -17,7 +17,7 @@ import { errorNotice, findRoom, NO_ROOM, notice, showRoom, viewerOf } from '../c
 import { run } from '../client/model/run-command';
 import { closeThread, inThread, openThread, threadAsCurrent } from '../client/model/thread';
 import { afterChange, onFocus, onTick, opening } from '../client/model/update';
-import { Client } from '../client/session/client';
+import { Client, type ConnectOptions } from '../client/session/client';
 import {
   type AnswerEvent,
   type ClientEvent,
@@ -29,6 +29,7 @@ import type { DeviceKey } from '../client/session/identity';
 import { Requests } from '../client/session/requests';
 import type { Outbox } from '../client/session/saved-session';
 import { folded } from '../client/text/folding';
+import { nameOf } from '../client/text/names';
 import { isOfOthers, notifies } from '../client/text/relevance';
 import { DEFAULT_PREFERENCES, type Preferences } from '../config/preferences';
 import { linkParts } from '../lib/format';
@@ -118,7 +119,16 @@ export class Chat {
     // Only a new session can redeem an invitation code. So with a code, take the last outbox, which has no saved session.
     const outbox = options.outboxes.at(code === '' ? 0 : -1) as Outbox;
     this.orphanedOutboxes = options.outboxes.filter((other) => other !== outbox && other.saved);
-    this.client = this.connect(options.socket, outbox, code, (event) => this.onEvent(event));
+    this.client = this.connect(
+      options.socket,
+      outbox,
+      code,
+      (event) => this.onEvent(event),
+      (profiles) => {
+        this.act((model) => ({ ...model, profiles }));
+        this.offlineCopy.saveSoon();
+      },
+    );
     for (const effect of effects) this.execute(effect);
     this.listen();
     // An invitation code may switch this browser to another person, who must not see the previous user's saved messages.
@@ -270,7 +280,13 @@ export class Chat {
     return 'problem' in result ? result.problem : '';
   }
 
-  private connect(transport: GatewaySocket, outbox: Outbox, code: string, onEvent: Chat['onEvent']): Client {
+  private connect(
+    transport: GatewaySocket,
+    outbox: Outbox,
+    code: string,
+    onEvent: Chat['onEvent'],
+    onProfiles?: ConnectOptions['onProfiles'],
+  ): Client {
     const { greeting, signer } = this.options;
     return new Client({
       endpoints: [location.host],
@@ -287,6 +303,7 @@ export class Chat {
       machine: transport.machine,
       outbox,
       onEvent,
+      onProfiles,
     });
   }
 
@@ -373,7 +390,7 @@ export class Chat {
     }
     if (isAccessRevoked(event)) withPush((push) => push.closeNotifications());
     if (event.type === 'message' && !event.earlier && !event.deleted && isOfOthers(viewerOf(before), event)) {
-      const announcement = `${event.nick}: ${folded(event.text)?.start ?? event.text}`;
+      const announcement = `${nameOf(before.profiles, event)}: ${folded(event.text)?.start ?? event.text}`;
       const isShown = !event.threadOnly || rootOf(event) === before.thread?.root;
       if (event.room === before.current.name && isShown) this.announce(announcement);
       else if (notifies(event, findRoom(this.model, event.room)?.level ?? 'muted'))

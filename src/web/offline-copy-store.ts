@@ -42,7 +42,11 @@ export class OfflineCopyStore {
     // Save at once after a deletion or an edit, so that the old text does not stay in storage if the tab is killed.
     if (event.type === 'room-event' && ERASING.includes(event.event)) return this.saveAfter(0);
     const isChange = CHANGES.includes(event.type) || (event.type === 'room-event' && event.room !== '');
-    if (isChange && !this.saving) this.saveAfter(SAVE_AFTER_MS);
+    if (isChange) this.saveSoon();
+  }
+
+  saveSoon(): void {
+    if (!this.saving) this.saveAfter(SAVE_AFTER_MS);
   }
 
   private saveAfter(ms: number): void {

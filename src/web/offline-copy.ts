@@ -2,7 +2,9 @@
  * The offline copy: the rooms and recent messages that the web app shows until it connects. It is for display only. Once the
  * servers respond it is discarded, and the messages come from the log as usual. Pure functions.
  */
-import { fold, isConversation } from '../chat/names';
+
+import type { Profile } from '../chat/features/profiles';
+import { fold, isConversation, nicksIn } from '../chat/names';
 import { List } from '../client/model/list';
 import type { RoomEntry } from '../client/model/messages';
 import type { ChatModel } from '../client/model/model';
@@ -24,6 +26,8 @@ interface SeenRoom extends Pick<RoomModel, 'name' | 'topic' | 'isPrivate' | 'lev
 export interface OfflineCopy {
   readonly nick: string;
   readonly rooms: readonly SeenRoom[];
+  /** The profiles that the sidebar shows. Messages have their authors' names themselves. */
+  readonly people?: readonly Profile[];
 }
 
 export function offlineCopyOf(model: ChatModel): OfflineCopy {
@@ -38,7 +42,12 @@ export function offlineCopyOf(model: ChatModel): OfflineCopy {
       entries: lastMessages(entries, MAX_UNITS / loaded, model.settings.ignored),
     };
   });
-  return { nick: model.nick, rooms };
+  const nicks = new Set([model.nick, ...rooms.flatMap(({ name }) => (isConversation(name) ? nicksIn(name) : []))]);
+  return {
+    nick: model.nick,
+    rooms,
+    people: [...nicks].flatMap((nick) => model.profiles?.search().get(fold(nick)) ?? []),
+  };
 }
 
 function lastMessages(entries: List<RoomEntry>, units: number, ignored: Ignored): readonly RoomEntry[] {
@@ -54,7 +63,9 @@ function lastMessages(entries: List<RoomEntry>, units: number, ignored: Ignored)
 }
 
 /** Adds the offline copy to a model that has not received anything from the servers yet. */
-export function withOfflineCopy(model: ChatModel, { nick, rooms }: OfflineCopy): ChatModel {
+export function withOfflineCopy(model: ChatModel, { nick, rooms, people = [] }: OfflineCopy): ChatModel {
+  const byNick = new Map(people.map((one) => [fold(one.nick), one]));
+  const profiles = { of: (one: string) => byNick.get(fold(one)), search: () => byNick };
   // Do not auto-join the default room if the offline copy has it: if the room was deleted since, the join would recreate it.
   const isDefault = (name: string) => fold(name) === fold(model.defaultRoom ?? '');
   const names = rooms.map(({ name }) => name).filter((name) => !isConversation(name));
@@ -67,7 +78,7 @@ export function withOfflineCopy(model: ChatModel, { nick, rooms }: OfflineCopy):
         ...seen,
         entries: List.of([...seen.entries, ...room.entries]),
       })),
-    { ...model, nick, defaultRoom, assumedRooms: [...model.assumedRooms, ...assumed] } as ChatModel,
+    { ...model, nick, profiles, defaultRoom, assumedRooms: [...model.assumedRooms, ...assumed] } as ChatModel,
   );
   const listed = rooms.flatMap(({ name }) => findRoom(filled, name) ?? []);
   return inOrder(filled, [...new Set([...listed, ...roomsOf(filled)])]);

@@ -345,6 +345,25 @@ test('why somebody wanted a lock is erased with them', async () => {
   expect(await scene.inFiles()).not.toContain(SECRET);
 });
 
+test('a profile is erased with its person', async () => {
+  const profile = { type: 'set-profile', who: '', name: SECRET, title: SECRET, timeZone: 'Africa/Lagos' } as const;
+  const scene = new Scene({ snapshotBytes: 2000 }).does(BOB, profile, say('hi')).does(ANN, say('x'.repeat(2000)));
+  await scene.settle();
+  expect(await scene.inFiles()).toContain(SECRET);
+  await scene.does(ANN, { type: 'erase-person', who: 'bob', confirmed: true }).settle();
+  expect(await scene.inFiles()).not.toMatch(new RegExp(`${SECRET}|Lagos`));
+});
+
+test('a guest is sent changes only of the profiles of people in their rooms', () => {
+  const scene = new Scene().does(ANN, { type: 'make-guest', who: 'bob', until: 0 });
+  scene.request(BOB, { type: 'query', id: 1, what: 'profiles', name: '' });
+  scene.does(ANN, { type: 'set-profile', who: '', name: 'Ann Lee' }).pass(1000);
+  scene.does(ANN, { type: 'leave', room: 'lobby', text: '' }, { type: 'set-profile', who: '', name: SECRET }).pass(1000);
+  for (const what of ['profiles', 'find-profiles'] as const) scene.request(BOB, { type: 'query', id: 2, what, name: 'ann' });
+  expect(JSON.stringify(scene.toldTo(BOB, 'answer'))).toContain('Ann Lee');
+  expect(JSON.stringify(scene.toldTo(BOB, 'answer'))).not.toContain(SECRET);
+});
+
 describe('threads', () => {
   const reply = (target: number, text = 'reply'): Command => ({
     type: 'say',

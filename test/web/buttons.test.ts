@@ -30,6 +30,7 @@ const BUTTONS: Readonly<Record<string, readonly [dialog: string, ...labels: stri
   voice: ['person', 'Voice'],
   kick: ['person', 'Kick'],
   mute: ['person', 'Muted here', 'Mute', 'Unmute'],
+  profile: ['profile', 'Full name', 'Title', 'Time zone'],
   nick: ['profile', 'Username'],
   away: ['profile', 'Set away', 'I am back'],
   set: ['profile', 'Notify me', 'Show who joins and leaves'],

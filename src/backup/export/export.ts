@@ -4,10 +4,13 @@ import { type Attachment, isOfFile } from '../../chat/attachments';
 import { OwnBudgets } from '../../chat/budgets';
 import { decodeDetails } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
+import { Profiles } from '../../chat/features/profiles';
+import { Settings } from '../../chat/features/settings';
 import { Files, type StoredFile } from '../../chat/features/uploads';
 import { HOST_ADMIN, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
+import { isTimeZone } from '../../chat/quiet-hours';
 import { replyDetailsIn } from '../../chat/replies';
 import { conversationOf } from '../../chat/rooms';
 import { runsOf } from '../../store/history/block';
@@ -90,9 +93,13 @@ async function* chunksOfFile(
 function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
   for (const { key, nick, role, state, muted, formerNicks, devices, revoked, inviter } of chat.people.values()) {
     if (!isMember(chat, key)) continue;
+    const [{ name, title }, { timeZone }] = [chat.table(Profiles).of(key), chat.table(Settings).of(key)];
     yield {
       type: 'person',
       nick,
+      ...(name && { name }),
+      ...(title && { title }),
+      ...(timeZone && isTimeZone(timeZone) && { timeZone }),
       otherNicks: [...formerNicks],
       key,
       ...(role !== 'member' && role !== 'anonymous' && { role }),

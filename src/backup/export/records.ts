@@ -4,6 +4,7 @@ import * as z from 'zod';
 import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../../chat/event-kinds';
 import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../../chat/limits';
 import { MAX_DEVICES } from '../../chat/people';
+import { isTimeZone } from '../../chat/quiet-hours';
 import { ROOM_OPTIONS } from '../../chat/rooms';
 import { excerpt } from '../../chat/text';
 import { showPath } from '../../config/problems';
@@ -57,6 +58,9 @@ export const ChatRecord = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('person'),
     nick: name,
+    name: z.string().optional(),
+    title: z.string().optional(),
+    timeZone: z.string().max(64).refine(isTimeZone, 'expected a time zone like Europe/Paris').optional(),
     otherNicks: z.array(name).optional(),
     key: key.optional(),
     role: z.enum(['admin', 'member', 'guest', 'bot', 'webhook']).optional(),

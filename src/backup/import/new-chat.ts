@@ -9,7 +9,9 @@ import type { AccessRules } from '../../chat/access';
 import { roomOfKey } from '../../chat/application';
 import { OwnBudgets } from '../../chat/budgets';
 import type { EventRun } from '../../chat/events';
+import { Profiles } from '../../chat/features/profiles';
 import { ReadMarkers } from '../../chat/features/read-markers';
+import { Settings } from '../../chat/features/settings';
 import { applyChunk, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
 import { NO_SESSION, type PersonKey } from '../../chat/ids';
 import type { ChatLimits } from '../../chat/limits';
@@ -204,6 +206,9 @@ export class NewChat {
     }
     // An account without devices can be claimed with an invitation link. Prevent that for bots and people with revoked devices.
     if (revoked.length > 0 || isBot(person)) state.setRights(person, role, 'active');
+    const { name, title, timeZone } = record;
+    if (name || title) state.table(Profiles).set(key, { name, title });
+    if (timeZone) state.table(Settings).set(key, { timeZone });
     if (record.ownBudget) state.table(OwnBudgets).set(key, true);
     if (record.removed) this.remove(person);
     this.people.set(entry, key);

@@ -17,7 +17,7 @@ import {
   withDefault,
 } from '../../lib/schema';
 import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS, simplify, skeletonsOfName } from '../display-names';
-import { command, feature, listed, query, type Result, since } from '../feature';
+import { command, feature, query, type Result, since } from '../feature';
 import { PersonKey } from '../ids';
 import { BUDGETS_VERSION, MAX_NAME_UNITS } from '../limits';
 import { skeletonsOf } from '../names';
@@ -26,7 +26,6 @@ import type { Person } from '../people';
 import { mayManageBot, noSuchRoom, readableRoom, refuseMuted, requireAdmin } from '../preconditions';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
-import { withReason } from '../text';
 import { visiblePerson } from '../visibility';
 import { Pushes } from './push';
 import { refuseTimeZone, Settings, TimeZone } from './settings';
@@ -41,6 +40,15 @@ const StoredProfile = record({
 type StoredProfile = Of<typeof StoredProfile>;
 type ProfileFields = Omit<StoredProfile, 'key'>;
 const EMPTY: ProfileFields = { name: '', title: '', photo: '' };
+
+interface NameForms {
+  /** For searching. */
+  readonly simple: string;
+  /** Two names look alike if they share one of these. */
+  readonly skeletons: readonly string[];
+  /** The skeletons of the nicks that the name looks like. */
+  readonly asNicks: readonly string[];
+}
 
 export class Profiles implements Table<StoredProfile> {
   static readonly format: TableFormat<StoredProfile> = {
@@ -57,7 +65,7 @@ export class Profiles implements Table<StoredProfile> {
   readonly changed = new Set<PersonKey>();
   private readonly table = new Map<PersonKey, StoredProfile>();
   // Two indexes of the names. Applying a round must not use them, as they depend on the Unicode version.
-  private readonly forms = new Map<PersonKey, { readonly simple: string; readonly skeletons: readonly string[] }>();
+  private readonly forms = new Map<PersonKey, NameForms>();
   private readonly bySkeleton = new Map<string, Set<PersonKey>>();
 
   constructor(private readonly state: ChatState) {}
@@ -99,10 +107,10 @@ export class Profiles implements Table<StoredProfile> {
    * somebody else's name or nick. For non-members it always does, or they could find out who is in the chat by trying names.
    */
   displayNameOf({ key, nick, role }: Person): string {
-    const { skeletons } = this.forms.get(key) ?? {};
+    const { skeletons, asNicks = [] } = this.forms.get(key) ?? {};
     if (!skeletons) return '';
-    const isOwn = (one: string) => this.bySkeleton.get(one)?.size === 1 && !this.state.nicks.hasOtherLike(one, key);
-    const isDistinct = (role === 'member' || role === 'admin') && skeletons.length > 0 && skeletons.every(isOwn);
+    const isOwn = (one: string) => this.bySkeleton.get(one)?.size === 1;
+    const isDistinct = (role === 'member' || role === 'admin') && skeletons.length > 0 && skeletons.every(isOwn) && !asNicks.some((one) => this.state.nicks.hasOtherLike(one, key));
     return this.of(key).name + (isDistinct ? '' : ` (@${nick})`);
   }
 
@@ -115,12 +123,14 @@ export class Profiles implements Table<StoredProfile> {
   }
 
   private index(key: PersonKey, name: string): void {
-    const [before, skeletons] = [this.forms.get(key)?.skeletons ?? [], skeletonsOfName(name)];
+    const [before, spellings] = [this.forms.get(key)?.skeletons ?? [], skeletonsOfName(name)];
+    const joinedBy = (separator: string) => spellings.map((words) => words.join(separator));
+    const skeletons = joinedBy('');
     for (const one of before) removeFrom(this.bySkeleton, one, key);
     this.touchNamesakes([...before, ...skeletons]);
     for (const one of skeletons) addTo(this.bySkeleton, one, key);
     if (name === '') this.forms.delete(key);
-    else this.forms.set(key, { simple: simplify(name), skeletons });
+    else this.forms.set(key, { simple: simplify(name), skeletons, asNicks: ['', '-', '_', '.'].flatMap(joinedBy) });
   }
 
   /** Reports the people who gain or lose their only lookalike. Names that several people share are shown with nicks anyway. */
@@ -135,7 +145,7 @@ export class Profiles implements Table<StoredProfile> {
 
   onPersonChanged({ key, nick, formerNicks }: Person): void {
     this.changed.add(key);
-    if (this.forms.size > 0) this.touchNamesakes([nick, ...formerNicks.slice(-1)].flatMap(skeletonsOf));
+    if (this.forms.size > 0) this.touchNamesakes([nick, ...formerNicks.slice(-1)].flatMap((one) => skeletonsOf(one.replace(/[_.-]/g, ''))));
   }
 
   onPersonErased(number: number): void {
@@ -198,8 +208,10 @@ export function profileRow(state: ChatState, person: Person): Profile {
 }
 
 export function formatProfiles(rows: readonly Profile[]): readonly string[] {
-  return listed('profiles', rows, ({ nick, name, title, timeZone }) =>
-    withReason(nick, [name, title, timeZone].filter(Boolean).join(' · ')),
+  if (rows.length === 0) return ['nobody was found'];
+  return rows.map(
+    ({ nick, name, title, timeZone }) =>
+      `${nick}: ${[name, title, timeZone].filter(Boolean).join(' · ') || 'no profile yet'}`,
   );
 }
 

@@ -1,5 +1,6 @@
 /** Slash commands for the settings that follow a person to all their devices. */
 import { MAX_PAUSE_MINUTES } from '../../chat/features/settings';
+import { text, withDefault } from '../../lib/schema';
 import { localTimeZone } from '../text/dates';
 import { bareNick, inRoom, needs, onOrOff, post, queryRows } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
@@ -8,6 +9,22 @@ const SHOW = queryRows('own-settings');
 const MINUTES_IN: Readonly<Record<string, number>> = { m: 1, h: 60, d: 24 * 60 };
 
 export const SETTINGS: readonly CommandEntry[] = [
+  {
+    name: 'profile',
+    usage: '[TEXT]',
+    help: 'show or find profiles; /profile name|title|zone VALUE sets yours, - clears',
+    action: (typed) => {
+      const [, who = '', field, value] = /^(?:(\S+) +)??(name|title|zone) +(.+)$/s.exec(typed) ?? [];
+      if (/^(name|title|zone)$/.test(typed)) return needs(`profile ${typed}`, 'a value, or - to clear it');
+      if (!field) return queryRows(/^(#|$)/.test(typed) ? 'profiles' : 'find-profiles', bareNick(typed));
+      return post({
+        type: 'set-profile',
+        who: bareNick(who),
+        [field === 'zone' ? 'timeZone' : field]: value === '-' ? '' : value,
+      });
+    },
+    json: jsonForm('profiles', { name: withDefault(text, '') }, ({ name }) => queryRows('profiles', name)),
+  },
   {
     name: 'favourite',
     usage: '[off]',

@@ -5,6 +5,7 @@ import { type Level, usualLevel } from '../../chat/notification-levels';
 import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { linkTo } from '../commands/history-location';
 import type { AnswerEvent, InboxEvent, TypingEvent } from '../session/events';
+import { nameOf } from '../text/names';
 import { isIgnored } from '../text/relevance';
 import { noEffects, sendCommand, type Updated } from './effects';
 import { goToPlace } from './goto';
@@ -149,10 +150,10 @@ export function onTyping(
 }
 
 /** The text of the typing indicator for the current room; '' if nobody is typing. */
-export function formatTyping({ typists, current, time }: ChatModel): string {
+export function formatTyping({ typists, current, time, profiles }: ChatModel): string {
   // An absolute difference, because this machine's clock may have been set back.
   const here = typists.filter((one) => one.room === current.key && Math.abs(time - one.time) < TYPING_MS);
-  const nicks = here.map(({ nick }) => nick).sort();
+  const nicks = here.map(({ nick }) => nameOf(profiles, { nick })).sort();
   if (nicks.length > MAX_NAMED) return 'several people are typing';
   return nicks.length === 0 ? '' : `${nicks.join(' and ')} ${nicks.length === 1 ? 'is' : 'are'} typing`;
 }

@@ -3,6 +3,7 @@
  * selected one is inserted into the draft. Pure.
  */
 
+import { simplify } from '../../chat/display-names';
 import { MAX_NAME_UNITS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
 import { LEVELS } from '../../chat/notification-levels';
@@ -11,6 +12,7 @@ import { OPTIONS } from '../commands/room-options';
 import { COMMANDS, expandAlias } from '../commands/table';
 import type { AnswerEvent } from '../session/events';
 import { emojiNamed } from '../text/emoji';
+import { searchNames } from '../text/names';
 import { setDraft } from './drafts';
 import { type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { messagesIn } from './messages';
@@ -61,6 +63,7 @@ export const searchRooms = (name: string): Effect =>
 
 /** Matches while somebody types the name of a room to join. */
 const JOINING = /^\/join +\S*$/i;
+const PERSON_ARGUMENT = /^\/(msg|whois|profile) +\S*$/i;
 
 /** For commands with completable arguments: a pattern for the text before the cursor, and the candidates that it offers. */
 const ARGUMENTS: readonly (readonly [before: RegExp, words: (model: ChatModel) => readonly string[]])[] = [
@@ -75,7 +78,7 @@ const ARGUMENTS: readonly (readonly [before: RegExp, words: (model: ChatModel) =
   [/^\/goto +\S*$/i, () => ['unread', 'today', 'yesterday', 'synod://']],
   [/^\/level +\S*$/i, () => LEVELS],
   [/^\/options +\S*$/i, () => [...OPTIONS.keys()]],
-  [/^\/(msg|whois) +\S*$/i, rankedNicks],
+  [PERSON_ARGUMENT, rankedNicks],
   [
     /^\/ignore +\S*$/i,
     (model) => [...new Set([...rankedNicks(model), ...model.settings.ignored.map(({ nick }) => nick)])],
@@ -173,10 +176,23 @@ function candidatesFor(before: string, model: ChatModel): readonly Candidate[] {
   const [, name] = /^:([a-z0-9_+-]*):?$/i.exec(word) ?? [];
   if (name !== undefined) return emojiCandidates(name.toLowerCase());
   const isCommandName = word.startsWith('/') && before === word;
+  const isPerson = isConversation(word) || PERSON_ARGUMENT.test(before);
+  const nameFor = searchNames(isPerson ? model.profiles : undefined, word);
   const all = isCommandName
     ? COMMANDS.map(({ name, usage, help }) => ({ text: `/${name}`, note: `${usage}  ${help}`.trimStart() }))
-    : wordsFor(withCanonicalName(before), word, model).map((text) => ({ text, note: '' }));
-  return all.filter(({ text }) => text.toLowerCase().startsWith(word.toLowerCase())).slice(0, MAX_CANDIDATES);
+    : wordsFor(withCanonicalName(before), word, model).map((text) => ({ text, note: nameFor(text.replace(/^@/, '')) }));
+  const byText = all.filter(({ text }) => text.toLowerCase().startsWith(word.toLowerCase()));
+  // Any word of a name matches. Names in scripts without spaces match anywhere.
+  const start = simplify(word.replace(/^@/, '')).replace(/^\w/, ' $&');
+  const byName = all.filter(({ note }) => isPerson && ` ${simplify(note)}`.replaceAll('-', ' ').includes(start));
+  return [...new Set([...byText, ...byName])].slice(0, MAX_CANDIDATES);
+}
+
+/** Fetches the names that Tab would complete, so that they are known by the time it is pressed. */
+export function prefetchNames(model: ChatModel): void {
+  const { before } = typedIn(model);
+  const word = lastWord(before);
+  if (isConversation(word) || PERSON_ARGUMENT.test(before)) searchNames(model.profiles, word);
 }
 
 /** Replaces a command alias with the command's canonical name, if the text continues after it. */

@@ -36,7 +36,18 @@ export interface OutageEntry {
 /** The fields needed to display a message, shared by real messages, local echoes and failed posts. */
 export type DisplayedMessage = Pick<
   MessageEvent,
-  'nick' | 'nickNow' | 'bot' | 'text' | 'action' | 'notice' | 'target' | 'edited' | 'deleted' | 'file' | 'mentions'
+  | 'nick'
+  | 'nickNow'
+  | 'displayName'
+  | 'bot'
+  | 'text'
+  | 'action'
+  | 'notice'
+  | 'target'
+  | 'edited'
+  | 'deleted'
+  | 'file'
+  | 'mentions'
 >;
 
 /** The nick to display. An old message shows its author's current nick, because somebody else may have the old one now. */

@@ -8,6 +8,7 @@ import { rootOf } from '../../chat/replies';
 import { counted } from '../../lib/format';
 import type { MessageEvent, RoomEvent } from '../session/events';
 import { afterLater } from '../session/rooms';
+import { nameOf } from '../text/names';
 import { isIgnored, isOfOthers, NOTIFY_PAUSE_MS, notifies } from '../text/relevance';
 import { sanitizeLine } from '../text/sanitize';
 import { onTyping } from './attention';
@@ -124,7 +125,12 @@ function notificationOf(model: ChatModel, event: MessageEvent, viewer: RoomViewe
   const short = (text: string) =>
     [...sanitizeLine(text.slice(0, 4 * MAX_NOTIFICATION_CHARS))].slice(0, MAX_NOTIFICATION_CHARS).join('');
   const title = isConversation(event.room) ? 'synod' : `synod #${short(event.room)}`;
-  return { type: 'notify', how: preferences.notify, title, text: short(`${event.nick}: ${event.text}`) };
+  return {
+    type: 'notify',
+    how: preferences.notify,
+    title,
+    text: short(`${nameOf(model.profiles, event)}: ${event.text}`),
+  };
 }
 
 /** Notifies the user of an edit that adds them to a loaded message. @param before the model before the edit */

@@ -313,8 +313,16 @@ export function asPast(entry: RoomEntry): RoomEntry {
   const { time } = entry;
   if (entry.type === 'room-event') return { type: 'notice', text: eventText(entry), time };
   if (entry.type !== 'message') return entry;
-  const { nick, bot } = entry;
-  return { type: 'past', nick, ...(bot && { bot }), text: shownText(entry), ...marksOf(kindOf(entry)), time };
+  const { nick, displayName, bot } = entry;
+  return {
+    type: 'past',
+    nick,
+    ...(displayName && { displayName }),
+    ...(bot && { bot }),
+    text: shownText(entry),
+    ...marksOf(kindOf(entry)),
+    time,
+  };
 }
 
 /** Updates the member list when somebody comes online, goes offline or marks themselves away. */

@@ -35,7 +35,7 @@ export interface ConnectOptions
   readonly sharedConnection?: SharedConnection;
   readonly onEvent: (event: ClientEvent) => void;
   /** For a UI: receives the cache of profiles once the session is open, and after each change. */
-  readonly onProfiles?: (profiles: ProfileLookup) => void;
+  readonly onProfiles?: ((profiles: ProfileLookup) => void) | undefined;
   /** The web app's URL with the cluster's connection details. Without it, invitations are bare codes and files have no `url`. */
   readonly baseLink?: () => string;
   /** Saves the session for the next process. Without it, unconfirmed posts are lost when this process ends. */
@@ -247,6 +247,7 @@ export class Client {
   private emit(event: ClientEvent): void {
     if (this.profiles) {
       if (event.type === 'answer' && event.what === 'profiles' && event.isNews) return this.profiles.add(event.rows);
+      if (event.type === 'room-event' && event.event === 'join') this.profiles.expire(event.nick);
       if (event.type === 'welcome') this.profiles.refresh();
       if (event.type === 'error' && isOtherLog(event.code)) this.profiles.refresh(true);
     }

@@ -6,6 +6,7 @@
 import type { Profile } from '../../chat/features/profiles';
 import { MAX_NAME_UNITS } from '../../chat/limits';
 import { fold } from '../../chat/names';
+import { isSendableName } from '../../config/client-limits';
 
 /** A view of the cache. Each change gives a new object, so comparing two shows whether to draw again. */
 export interface ProfileLookup {
@@ -40,6 +41,11 @@ export class ProfileCache {
     this.add([]);
   }
 
+  /** Fetches a profile again when it is next looked up. Somebody who joins a room may be new, or newly visible to a guest. */
+  expire(nick: string): void {
+    this.requested.delete(fold(nick));
+  }
+
   add(rows: readonly Profile[]): void {
     const { byNick, byNumber } = this;
     for (const row of rows) {
@@ -62,7 +68,7 @@ export class ProfileCache {
   }
 
   private request(key: string): void {
-    if (key === '' || key.length > MAX_NAME_UNITS || this.requested.has(key)) return;
+    if (key === '' || !isSendableName(key) || this.requested.has(key)) return;
     this.requested.add(key);
     if (this.waiting.push(key) === 1) this.source.soon(() => this.fetchNext());
   }

@@ -5,6 +5,7 @@
 
 import { fold } from '../../chat/names';
 import { formatTyping } from '../model/attention';
+import { prefetchNames } from '../model/completion';
 import { andThen, noEffects } from '../model/effects';
 import { answeredBy, changeMessages } from '../model/message-changes';
 import type { ChatModel } from '../model/model';
@@ -36,6 +37,7 @@ export type WindowEvent =
   | { readonly type: 'paste'; readonly text: string; readonly time: number }
   /** The result of an effect `edit-draft`. */
   | ({ readonly type: 'draft-edited'; readonly time: number } & EditedDraft)
+  | { readonly type: 'profiles'; readonly profiles: ChatModel['profiles'] }
   | { readonly type: 'resize'; readonly size: Size }
   /** Sent once a second. `nextTryMs` is the time until the next attempt to reconnect, if one is scheduled. */
   | { readonly type: 'tick'; readonly time: number; readonly nextTryMs: number | undefined }
@@ -78,6 +80,7 @@ export function update(before: WindowState, event: WindowEvent): WindowUpdated {
     // The room has opened at its first unread message, so other messages are visible now.
     return andThen(shown, (next) => withChat(next, afterChange(after.model, next.chat, visibleIn(next), cause)));
   });
+  if (event.type === 'key') prefetchNames({ ...updated.model.chat, current: focusOf(updated.model.chat) });
   return andThen(updated, refreshUnreadThreads);
 }
 
@@ -123,6 +126,8 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
       return onPaste(state, event.text);
     case 'draft-edited':
       return onEditedDraft(state, event);
+    case 'profiles':
+      return noEffects({ ...state, chat: { ...chat, profiles: event.profiles } });
     case 'resize':
       return noEffects({ ...state, size: event.size });
     case 'tick':

@@ -52,7 +52,11 @@ export interface UserFiles {
 
 export interface WindowParts extends Opening, UserFiles {
   readonly wallMs: () => number;
-  readonly connect: (onEvent: (event: ClientEvent) => void, ready: ConnectOptions['ready']) => WindowClient;
+  readonly connect: (
+    onEvent: (event: ClientEvent) => void,
+    ready: ConnectOptions['ready'],
+    onProfiles: NonNullable<ConnectOptions['onProfiles']>,
+  ) => WindowClient;
 }
 
 export type WindowOptions = Opening & UserFiles & Omit<ConnectOptions, 'onEvent' | 'ready'>;
@@ -80,7 +84,7 @@ export function runWindow(options: WindowOptions): Promise<number> {
   return showWindow({
     ...options,
     wallMs: () => options.machine.clock.wallMs(),
-    connect: (onEvent, ready) => new Client({ ...options, onEvent, ready }),
+    connect: (onEvent, ready, onProfiles) => new Client({ ...options, onEvent, ready, onProfiles }),
   });
 }
 
@@ -135,6 +139,7 @@ class ChatWindow {
         if (event.type === 'ended') this.exitStatus.resolve(this.signalStatus ?? event.status);
       },
       () => pauses.next(),
+      (profiles) => this.handle({ type: 'profiles', profiles }),
     );
     this.client.active();
     this.execute(first.effects);

@@ -19,13 +19,13 @@ function rankOf(name: string, wanted: string): number {
     from = name.indexOf(character, from) + 1;
     if (from === 0) return -1;
   }
-  const spellings = [name, name.replace(/^[#@]/, '')];
+  const spellings = [name, name.replace(/^[#@]/, ''), ...(/^@(\S+)/.exec(name) ?? [])];
   const words = name.match(/[\p{L}\p{N}]+/gu) ?? [];
   const initials = words.map(([first]) => first).join('');
   return [
     spellings.includes(wanted),
     spellings.some((spelling) => spelling.startsWith(wanted)),
-    [...words, initials].some((word) => word.startsWith(wanted)),
+    [...words, initials].some((word) => word.startsWith(wanted.replace(/^@/, ''))),
     name.includes(wanted),
     true,
   ].indexOf(true);

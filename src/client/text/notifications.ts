@@ -4,6 +4,7 @@ import { clipped } from '../../chat/text';
 import { linkTo } from '../commands/history-location';
 import type { MessageEvent } from '../session/events';
 import { plainOf } from './markdown';
+import { nameOf } from './names';
 import { sanitizeLine } from './sanitize';
 
 /** Length limits for a notification's fields, in UTF-16 units. They keep the payload within Web Push's 4,096 bytes. */
@@ -42,15 +43,16 @@ export function tagOf({ position, time }: Pick<MessageEvent, 'position' | 'time'
 /** Builds the notification for a message. @param reader the recipient's nick */
 export function noteOf(message: MessageEvent, reader: string): Note {
   const { room, index, position, time, nick, text, file, action, invitation } = message;
+  const name = nameOf(undefined, message);
   const others = nicksIn(room).filter((one) => one !== nick);
   const place = isGroup(room) ? ` with ${others.join(', ')}` : isConversation(room) ? '' : ` in #${room}`;
   const description =
     invitation === undefined ? plainOf(clipped(text, 2 * BODY_UNITS)) : `invites you to #${invitation}`;
-  const excerpt = clipped(`${action ? `${nick} ` : ''}${description || file?.name || ''}`, BODY_UNITS);
+  const excerpt = clipped(`${action ? `${name} ` : ''}${description || file?.name || ''}`, BODY_UNITS);
   const link = linkTo(room, position, reader);
   return {
     tag: tagOf(message),
-    title: clipped(nick + place, TITLE_UNITS),
+    title: clipped(name + place, TITLE_UNITS),
     body: sanitizeLine(excerpt.replace(/\s+/g, ' ')),
     time,
     room: clipped(room, TITLE_UNITS),

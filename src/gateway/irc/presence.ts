@@ -1,10 +1,14 @@
-/** Tells one IRC client who is online (MONITOR) and who is away (away-notify). */
+/** Tells one IRC client who is online (MONITOR), who is away (away-notify) and who has a new name (setname). */
 
+import type { Profile } from '../../chat/features/profiles';
 import { fold } from '../../chat/names';
 import type { RoomEvent } from '../../client/session/events';
+import { setBounded } from '../../lib/bounded-map';
 import type { Who } from './cache';
 import type { Connection } from './connection';
 import { RPL } from './numerics';
+
+const MAX_NAMES = 64;
 
 export class Presence {
   /** The client's MONITOR list, by case-folded nick. */
@@ -13,12 +17,36 @@ export class Presence {
   private readonly online = new Set<string>();
   /** The nick and text of the last AWAY sent to the client, to suppress duplicates. */
   private lastAway = '';
+  /** The names last sent with SETNAME, by the person's number, to suppress duplicates. */
+  private readonly names = new Map<number, string>();
+  /** The user's own display name, for their JOIN lines. */
+  ownName = '';
 
   constructor(private readonly connection: Connection) {}
 
   /** Asks the servers for the presence events of the nicks on the MONITOR list. */
   subscribe(): void {
     this.connection.session.watch([...this.monitored.values()]);
+  }
+
+  /** Subscribes to changes of profiles, if the client shows real names. A new server needs a new subscription. */
+  async watchNames(): Promise<void> {
+    const { capabilities, session } = this.connection;
+    if (capabilities.has('setname') || capabilities.has('extended-join'))
+      for (const own of (await session.query('profiles')) ?? []) this.onProfile(own);
+  }
+
+  onProfile({ nick, person, name }: Profile): void {
+    const { connection } = this;
+    const isOwn = person === connection.person;
+    if (isOwn) this.ownName = name;
+    if (!connection.capabilities.has('setname') || name === (this.names.get(person) ?? '')) return;
+    if (isOwn || this.follows(nick)) this.reportName({ nick, author: person }, name);
+  }
+
+  reportName(who: Who, name: string, reply = this.connection.unlabeled): void {
+    setBounded(this.names, who.author ?? 0, name, MAX_NAMES);
+    reply.send({ source: this.connection.cache.sourceOf(who), command: 'SETNAME', params: [name || who.nick] });
   }
 
   unmonitor(nicks: readonly string[]): void {

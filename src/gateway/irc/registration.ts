@@ -64,7 +64,7 @@ export class Registration {
     if (opened.type === 'error') return this.onRefused(opened);
     this.becomeRegistered();
     showWelcome(connection);
-    await connection.delivery.restoreRooms(opened);
+    await Promise.all([connection.presence.watchNames(), connection.delivery.restoreRooms(opened)]);
   }
 
   private becomeRegistered(): void {

@@ -156,9 +156,13 @@ function linesIn(text: string, splits = ''): readonly Part[] {
 }
 
 /** The JOIN message for a person, with account and real name if the client has extended-join. */
-export function lineOfJoin(who: Who, room: string, { cache, capabilities }: Recipient): OutgoingMessage {
+export function lineOfJoin(
+  who: Who & Pick<MessageEvent, 'displayName'>,
+  room: string,
+  { cache, capabilities }: Recipient,
+): OutgoingMessage {
   const { account, realName } = cache.profileOf(who);
-  const more = capabilities.has('extended-join') ? [account || '*', realName] : [];
+  const more = capabilities.has('extended-join') ? [account || '*', who.displayName?.split(' (@')[0] || realName] : [];
   return { source: cache.sourceOf(who), command: 'JOIN', params: [targetOf(room), ...more] };
 }
 

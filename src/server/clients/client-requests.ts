@@ -40,7 +40,7 @@ import type { ServerContext } from '../context';
 import type { PushRequests } from '../push/push-requests';
 import { serverSummaries } from '../reports/server-summaries';
 import type { Indexer } from '../search/indexer';
-import { readFound, searchedRooms } from '../search/results';
+import { authorsNamed, readFound, searchedRooms } from '../search/results';
 import type { AssignedClient } from './assigned';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { readContent } from './downloads';
@@ -67,6 +67,8 @@ const SCAN_BYTES = 64;
 
 /** The maximum number of results in one search response. */
 const MAX_FOUND = 100;
+/** The maximum number of people whose names a `from:` filter may match. */
+const MAX_NAMED = 200;
 /** Each millisecond of a search counts as this many bytes against the rate limit, so that nobody can monopolize the index. */
 const INDEX_BYTES_PER_MS = 32 * 1024;
 /** A search is charged to the rate limit for at most this much of its duration. */
@@ -358,12 +360,14 @@ export class ClientRequests {
   private onSearch(client: AssignedClient, request: RequestOf<'search'>, done: Done): void {
     const { id, room: name, onlyJoined, ...query } = request;
     const { person, session } = client;
-    const problem = refuseQuery(request);
+    const named = authorsNamed(this.context.chat, person, query.from);
+    const problem = named.length > MAX_NAMED ? 'from: matches too many people; give a username' : refuseQuery(request);
+    const scannedPeople = query.from === '' ? 0 : this.context.chat.people.size;
     if (problem) this.sendError(client, id, 'bad-text', problem);
     const room = name === '' || problem ? '' : this.readable(client, id, name);
-    if (room === undefined || problem) return done(0);
+    if (room === undefined || problem) return done(SCAN_BYTES * scannedPeople);
     const { position, namedRooms } = this.context.chat;
-    const scanned = namedRooms.size + this.context.chat.conversations(person).length;
+    const scanned = scannedPeople + namedRooms.size + this.context.chat.conversations(person).length;
     let requestedAtMs = 0;
     const task = (): Find => {
       const { chat } = this.context;
@@ -371,7 +375,7 @@ export class ClientRequests {
       const rooms = room === '' ? searchedRooms(chat, person, onlyJoined) : [room];
       const author = chat.people.get(chat.nicks.holderOf(query.from) ?? '')?.number ?? 0;
       const limit = Math.min(Math.max(query.limit, 1), MAX_FOUND);
-      return { ...query, type: 'find', rooms, author, before: query.before || position + 1, limit };
+      return { ...query, type: 'find', rooms, author, named, before: query.before || position + 1, limit };
     };
     this.indexer.find(task, (result) => {
       const cost =

@@ -2,11 +2,12 @@
 
 import { decodeDetails } from '../../chat/event-kinds';
 import type { EventRun } from '../../chat/events';
+import { Profiles } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
 import { AUDIT_ROOM } from '../../chat/names';
 import { placesOf, searchedText, termsOf } from '../../chat/search-words';
 import type { ChatState } from '../../chat/state';
-import { mayRead } from '../../chat/visibility';
+import { mayRead, maySee, visiblePerson } from '../../chat/visibility';
 import type { History } from '../../store/history/history';
 import { editedMessage } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
@@ -47,4 +48,11 @@ export function* readFound(
     if (bytes >= maxBytes) return { runs, before: position, bytes };
   }
   return { runs, before: 0, bytes };
+}
+
+/** The numbers of the people whose display names match a `from:` filter that is nobody's nick. */
+export function authorsNamed(chat: ChatState, person: PersonKey, from: string): readonly number[] {
+  if (from === '' || visiblePerson(chat, person, from)) return [];
+  const keys = [...chat.table(Profiles).namedLike(from)].filter((key) => maySee(chat, person, key));
+  return keys.flatMap((key) => chat.people.get(key)?.number ?? []);
 }

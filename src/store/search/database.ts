@@ -450,11 +450,12 @@ function isRebuildCheaper(part: Part, stale: Stale): boolean {
 }
 
 /** Builds the FTS5 MATCH expression. Words need no escaping, because they never contain quotation marks. */
-function matchOf({ text, from, author, hasFile, hasLink }: Find, rooms: readonly number[]): string {
+function matchOf({ text, from, author, named = [], hasFile, hasLink }: Find, rooms: readonly number[]): string {
   const all = termsOf(text).map(({ words, isPrefix }) => `"${words.join('" AND "')}"${isPrefix ? '*' : ''}`);
   const byNick = `"@${hashOfNick(from)}"`;
   // Imported messages may have a nick but no person (author 0), so match those by nick.
-  if (from !== '') all.push(author === 0 ? byNick : `("=${author}" OR (${byNick} AND "=0"))`);
+  const byAuthor = author === 0 ? byNick : `"=${author}" OR (${byNick} AND "=0")`;
+  if (from !== '') all.push(`(${[byAuthor, ...named.map((one) => `"=${one}"`)].join(' OR ')})`);
   if (rooms.length === 1) all.push(`"#${rooms[0]}"`);
   if (hasFile) all.push('"!file"');
   if (hasLink) all.push('"!link"');

@@ -23,6 +23,8 @@ export interface Find extends Omit<ParsedQuery, 'room' | 'onlyJoined'> {
   readonly rooms: readonly string[];
   /** The ID of the person whose nick is in the query's `from` filter, or 0 if nobody has that nick. */
   readonly author: number;
+  /** The numbers of further people whose messages match `from`, because of their display names. */
+  readonly named?: readonly number[];
   readonly before: number;
   readonly limit: number;
 }

@@ -1,9 +1,11 @@
 /** The building blocks of dialogs: groups of entries, and paged lists. */
 
 import type { ComponentChildren, RenderableProps } from 'preact';
-import { useState } from 'preact/hooks';
+import { useContext, useState } from 'preact/hooks';
 import { fold } from '../../chat/names';
+import { personFilter } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
+import { Profiles } from '../view/avatar';
 import { Filter } from '../view/filter';
 import { Icon, type IconName } from '../view/icon';
 import type { Dialog } from './catalog';
@@ -30,17 +32,21 @@ interface SummaryProps {
   /** Shown if there is no `icon`. Usually an avatar. */
   readonly picture?: ComponentChildren;
   readonly title: string;
+  /** Whether `title` is a nick. The person's name and job title are then shown with it. */
+  readonly isPerson?: boolean;
   readonly tags?: readonly (string | false | undefined)[];
   readonly detail?: string | false | undefined;
 }
 
-export function Summary({ icon, picture, title, tags = [], detail }: SummaryProps) {
+export function Summary({ icon, picture, title, isPerson, tags = [], detail: given }: SummaryProps) {
+  const profile = useContext(Profiles)?.of(isPerson ? title : '');
+  const detail = [profile?.name && `@${title}`, profile?.title, given].filter(Boolean).join(' · ');
   return (
     <span class="what">
       {icon ? <Tile icon={icon} /> : picture}
       <span>
         <span class="what-title">
-          <bdi>{sanitizeLine(title)}</bdi>
+          <bdi>{sanitizeLine(profile?.name || title)}</bdi>
           {tags.filter(Boolean).map((tag) => [
             ' ',
             <small key={tag} class="tag">
@@ -115,6 +121,8 @@ interface ListProps<Row> extends Rows<Row> {
   readonly empty?: string;
   /** The label of the name filter. The filter appears only if this is set and the list is long. */
   readonly filter?: string;
+  /** Whether the rows are people, so that the filter matches display names too. */
+  readonly ofPeople?: boolean;
   /** The hint shown if the servers may have truncated the result. */
   readonly moreHint?: string;
   readonly hint?: string;
@@ -128,7 +136,10 @@ export function List<Row extends { readonly name: string }>(props: ListProps<Row
   const [typed, setTyped] = useState('');
   const [max, setMax] = useState(PAGE_ROWS);
   const part = fold(normalizeName(typed));
-  const found = (part === '' ? rows : rows?.filter(({ name }) => fold(name).includes(part))) ?? [];
+  const isNamed = personFilter(useContext(Profiles), props.ofPeople ? part : '');
+  const found =
+    (part === '' ? rows : rows?.filter(({ name }) => (props.ofPeople ? isNamed(name) : fold(name).includes(part)))) ??
+    [];
   const more = found.length - max;
   return (
     <section>

@@ -34,7 +34,7 @@ export function Members() {
         </p>
         {mayAddMembers(settings) && <DialogButton chat={chat} to="add-people" class="primary" />}
       </div>
-      <List {...members} rows={sorted} empty="Nobody is here." filter="Find a member">
+      <List {...members} rows={sorted} empty="Nobody is here." filter="Find a member" ofPeople>
         {(row) => {
           const shown = personSummary(row);
           const tags = [...shown.tags, row.speaker && options.includes('moderated') && 'voice'];

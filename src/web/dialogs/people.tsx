@@ -20,7 +20,7 @@ const STATES = { active: '', invited: 'Invited, has not joined yet', removed: 'R
 export function personSummary(row: RowOf<'names' | 'people'> & Partial<Listed>) {
   const { name, online, away, state = 'active' } = row;
   const picture = <Avatar nick={name} bot={row.bot} presence={online ? (away ? 'away' : 'here') : undefined} />;
-  return { picture, title: name, tags: [roleOf(row)], detail: STATES[state] || formatPresence(row) };
+  return { picture, title: name, isPerson: true, tags: [roleOf(row)], detail: STATES[state] || formatPresence(row) };
 }
 
 /** Closes all dialogs, and shows a room or a conversation. */
@@ -49,8 +49,8 @@ export function Directory({ beside, keeps = () => true, children }: DirectoryPro
         rows={rows?.filter(keeps)}
         refusal={refusal}
         hasMore={hasMore}
-        empty={typed === '' ? 'There is nobody else.' : 'Nobody has that username.'}
-        moreHint="There are more people. Type part of a username to find them."
+        empty={typed === '' ? 'There is nobody else.' : 'Nobody has that name.'}
+        moreHint="There are more people. Type part of a name to find them."
       >
         {children}
       </List>

@@ -2,6 +2,7 @@
 
 import { fold } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
+import { clockIn } from '../../chat/quiet-hours';
 import { isIgnored } from '../../client/text/relevance';
 import { Avatar } from '../view/avatar';
 import { AffectedBots } from './bots';
@@ -11,6 +12,7 @@ import { formatDevice, relative } from './format';
 import { DialogHeader, Entry, Group, Placeholder } from './layout';
 import { InviteToRoom } from './members';
 import { goTo, personSummary } from './people';
+import { ProfileForm } from './profile';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 
@@ -21,6 +23,8 @@ export function Person({ nick: requested }: { nick: string }) {
   const nick = person?.name ?? account?.name;
   if (nick === undefined) return <Placeholder refusal={refusal} />;
   const isSelf = nick === chat.model.nick;
+  const zone = chat.model.profiles?.of(nick)?.timeZone ?? '';
+  const localTime = clockIn(zone)?.format(chat.model.time);
   const shown = person
     ? personSummary({ ...person, ...(account && { state: account.state }) })
     : { picture: <Avatar nick={nick} />, title: nick, detail: 'Removed' };
@@ -36,6 +40,7 @@ export function Person({ nick: requested }: { nick: string }) {
       </DialogHeader>
       {person && (
         <Group>
+          {localTime && <Entry title="Local time" detail={`${localTime} (${zone})`} />}
           <Entry title="Rooms" detail={person.rooms.map((room) => `#${room}`).join(', ') || 'None that you can see'} />
           {!isSelf && (
             <Switch
@@ -48,6 +53,7 @@ export function Person({ nick: requested }: { nick: string }) {
         </Group>
       )}
       {person && <InRoom person={person} isSelf={isSelf} />}
+      {account && person && !person.anonymous && !isSelf && <ProfileForm nick={nick} />}
       {account && <Account account={account} isSelf={isSelf} />}
     </>
   );

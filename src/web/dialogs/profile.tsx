@@ -1,5 +1,6 @@
 /** The dialogs for the user's own profile and notification settings. */
 
+import { MAX_PROFILE_UNITS } from '../../chat/display-names';
 import { fold, roomLabel } from '../../chat/names';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
 import { formatPauseEnd } from '../../client/model/settings';
@@ -11,7 +12,7 @@ import { canNotify } from '../view/bell';
 import { Button, Field, Form, type Outcome, Switch, useSetting } from './controls';
 import { formatPresence, roleOf } from './format';
 import { DialogHeader, DialogLink, Entry, Group, List, normalizeName, Summary } from './layout';
-import { useDialogContext } from './queries';
+import { useDialogContext, useRows } from './queries';
 
 export function Profile() {
   const { chat, me } = useDialogContext();
@@ -22,9 +23,11 @@ export function Profile() {
       <DialogHeader
         picture={<Avatar nick={nick} />}
         title={nick}
+        isPerson
         tags={[me && roleOf(me)]}
         detail={me && formatPresence(me)}
       />
+      <ProfileForm nick={nick} />
       <Group>
         <Form
           label="Save"
@@ -52,6 +55,37 @@ export function Profile() {
         {me?.admin && <DialogLink to="audit" detail="What admins did, and who invited whom" />}
       </Group>
     </>
+  );
+}
+
+/** Edits the user's own profile or, for an admin, somebody else's. */
+export function ProfileForm({ nick }: { nick: string }) {
+  const { requests, model } = useDialogContext().chat;
+  const [profile] = useRows('profiles', nick).rows ?? [];
+  const zone = profile?.timeZone || (nick === model.nick ? localTimeZone() : '');
+  const save = (value: (name: string) => string) =>
+    requests.post({
+      type: 'set-profile',
+      who: nick,
+      name: value('name'),
+      title: value('title'),
+      timeZone: value('zone'),
+    });
+  const input = { maxLength: MAX_PROFILE_UNITS, autocapitalize: 'words' } as const;
+  if (!profile) return null;
+  return (
+    <Group>
+      <Form label="Save" of="Profile" done="Saved." action={save}>
+        <Field label="Full name" name="name" defaultValue={profile.name} {...input} />
+        <Field label="Title" name="title" defaultValue={profile.title} placeholder="Designer" {...input} />
+        <Field label="Time zone" name="zone" defaultValue={zone} list="zones" />
+        <datalist id="zones">
+          {Intl.supportedValuesOf('timeZone').map((one) => (
+            <option key={one} value={one} />
+          ))}
+        </datalist>
+      </Form>
+    </Group>
   );
 }
 
@@ -138,7 +172,7 @@ export function Notifications() {
       </List>
       <Group title="People you ignore" hint="Their messages are hidden on all your devices. They are not told.">
         {ignored.map(({ nick }) => (
-          <Entry key={nick} picture={<Avatar nick={nick} />} title={nick}>
+          <Entry key={nick} picture={<Avatar nick={nick} />} title={nick} isPerson>
             <Button label="Stop ignoring" of={nick} action={() => requests.post({ type: 'ignore', nick, on: false })} />
           </Entry>
         ))}
@@ -174,14 +208,15 @@ function Pause() {
 function QuietHours() {
   const { requests, model } = useDialogContext().chat;
   const { quietHours, timeZone } = model.settings;
-  const here = localTimeZone();
-  const set = (from: string, to: string) => requests.post({ type: 'quiet-hours', from, to, timeZone: here });
-  const zone = timeZone === here ? timeZone : `${timeZone}. Saving changes it to ${here}`;
+  const zone = timeZone || localTimeZone();
+  const set = (from: string, to: string) => requests.post({ type: 'quiet-hours', from, to, timeZone: zone });
   return (
     <>
       <Switch
         title="Quiet hours"
-        detail={quietHours ? `Each day, in the time zone ${zone}` : 'A daily pause, such as at night'}
+        detail={
+          quietHours ? `Each day, in the time zone ${zone}, as in your profile` : 'A daily pause, such as at night'
+        }
         value={quietHours !== undefined}
         set={(on) => (on ? set('22:00', '07:00') : set('', ''))}
       />

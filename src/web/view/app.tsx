@@ -9,12 +9,13 @@ import { leaveRoom } from '../../client/model/drafts';
 import type { ChatModel } from '../../client/model/model';
 import { isJoined, nicksOf } from '../../client/model/room';
 import { findRoom, roomsOf } from '../../client/model/rooms';
+import { namedLabel } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import { type GatewayCheck, NO_WEBSOCKETS } from '../gateway-check';
 import { sentence } from '../notice-text';
 import { screenSize, watchScreen } from '../screen';
-import { Nicks } from './avatar';
+import { Nicks, Profiles } from './avatar';
 import { NotificationOffer } from './bell';
 import { Composer } from './composer';
 import { Conversation } from './conversation';
@@ -64,7 +65,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   const { name } = model.current;
   const unread = rooms.reduce((sum, room) => sum + countsOf(room).unread, 0);
   const plus = rooms.some((room) => countsOf(room).isCapped) ? '+' : '';
-  const title = `${roomLabel(name) || 'No room'}${unread > 0 ? ` (${unread}${plus})` : ''} – Synod`;
+  const title = `${namedLabel(model.profiles, name) || 'No room'}${unread > 0 ? ` (${unread}${plus})` : ''} – Synod`;
   if (document.title !== title) document.title = title;
   const nicks = nicksOf(team, model.nick);
   const isThreadAlone = chat.navigation.panel === 'thread' && screenSize() !== 'wide';
@@ -77,31 +78,33 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   );
   return (
     <Nicks.Provider value={nicks.join()}>
-      <div class="app">
-        <div class="ruler" ref={ruler} />
-        {screenSize() !== 'narrow' && <Sidebar chat={chat} />}
-        <main>
-          <div class="room">
-            <Header chat={chat} />
-            <NotificationOffer chat={chat} />
-            <Conversation key={name} chat={chat} pane="room" />
-            <p class="typing truncated" aria-hidden="true">
-              {sanitize(formatTyping(model))}
-            </p>
-            <MissingRoom chat={chat} />
-            <Kicked chat={chat} />
-            {!isThreadAlone && notices}
-            <Composer chat={chat} pane="room" />
-          </div>
-          {panelOf(chat, isThreadAlone && notices)}
-          <div class="sr-only" role="log" aria-label="New messages">
-            {announcements.map(([key, text]) => (
-              <p key={key}>{text}</p>
-            ))}
-          </div>
-        </main>
-      </div>
-      <Overlays chat={chat} />
+      <Profiles.Provider value={model.profiles}>
+        <div class="app">
+          <div class="ruler" ref={ruler} />
+          {screenSize() !== 'narrow' && <Sidebar chat={chat} />}
+          <main>
+            <div class="room">
+              <Header chat={chat} />
+              <NotificationOffer chat={chat} />
+              <Conversation key={name} chat={chat} pane="room" />
+              <p class="typing truncated" aria-hidden="true">
+                {sanitize(formatTyping(model))}
+              </p>
+              <MissingRoom chat={chat} />
+              <Kicked chat={chat} />
+              {!isThreadAlone && notices}
+              <Composer chat={chat} pane="room" />
+            </div>
+            {panelOf(chat, isThreadAlone && notices)}
+            <div class="sr-only" role="log" aria-label="New messages">
+              {announcements.map(([key, text]) => (
+                <p key={key}>{text}</p>
+              ))}
+            </div>
+          </main>
+        </div>
+        <Overlays chat={chat} />
+      </Profiles.Provider>
     </Nicks.Provider>
   );
 }

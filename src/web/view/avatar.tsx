@@ -1,8 +1,10 @@
-/** The components for a person's avatar (initials on a colour) and nick. */
+/** The components for a person's avatar (initials on a colour) and name. */
 
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
+import type { ProfileLookup } from '../../client/session/profiles';
 import { colourNumber } from '../../client/text/events';
+import { type Named, nameParts, profileOf } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
 import { Icon } from './icon';
 
@@ -25,22 +27,31 @@ const COLOURS = [
 /** The nicks that should get distinct colours. A comma-separated string, so that an unchanged list causes no re-render. */
 export const Nicks = createContext('');
 
-interface AvatarProps {
+/** The model's profiles. As a context, a change reaches rows that are otherwise not rendered again. */
+export const Profiles = createContext<ProfileLookup | undefined>(undefined);
+
+interface PersonProps {
   readonly nick: string;
   readonly bot?: boolean | undefined;
+  /** The message that the person wrote. */
+  readonly of?: Named | undefined;
+}
+
+interface AvatarProps extends PersonProps {
   /** Whether the person is online or away, shown as a coloured dot. */
   readonly presence?: 'here' | 'away' | undefined;
   readonly size?: 'small';
 }
 
 /** An avatar is decorative and hidden from screen readers, so always render the nick next to it. */
-export function Avatar({ nick, bot, presence, size }: AvatarProps) {
+export function Avatar({ nick, of = { nick }, bot, presence, size }: AvatarProps) {
   const nicks = useContext(Nicks);
+  const profiles = useContext(Profiles);
   return (
     <span
       class={`avatar ${size ?? ''} ${presence ?? ''}`}
       style={COLOURS[colourNumber(nick, nicks ? nicks.split(',') : [], COLOURS.length)]}
-      data-initials={bot ? undefined : initialsOf(nick)}
+      data-initials={bot ? undefined : initialsOf(nameParts(profiles, of)[0])}
       aria-hidden="true"
     >
       {bot && <Icon name="bot" />}
@@ -50,16 +61,22 @@ export function Avatar({ nick, bot, presence, size }: AvatarProps) {
 
 /** `AL` for ada_lovelace, `Ad` for ada. */
 function initialsOf(nick: string): string {
-  const [[first = '', next = ''] = '', [second] = ''] = nick.match(/[\p{L}\p{N}]+/gu) ?? [];
+  const [[first = '', next = ''] = '', [second] = ''] = nick.match(/[\p{L}\p{M}\p{N}]+/gu) ?? [];
   return first.toUpperCase() + (second?.toUpperCase() ?? (/[a-z0-9]/i.test(next) ? next : ''));
 }
 
-export function Nick({ nick, bot }: { nick: string; bot?: boolean | undefined }) {
+/** A person's name, with their username if the name is ambiguous, and a tag for a bot or guest. */
+export function Nick({ nick, of = { nick }, bot }: PersonProps) {
+  const profiles = useContext(Profiles);
+  const [name, username] = nameParts(profiles, of);
+  const tag = bot ? 'bot' : profileOf(profiles, of)?.guest && 'guest';
   return (
     <>
-      <bdi class="nick">{sanitize(nick)}</bdi>
-      {bot && ' '}
-      {bot && <small class="tag">bot</small>}
+      <bdi class="nick">{sanitize(name)}</bdi>
+      {username && ' '}
+      {username && <bdi class="muted">@{username}</bdi>}
+      {tag && ' '}
+      {tag && <small class="tag">{tag}</small>}
     </>
   );
 }

@@ -1,12 +1,13 @@
 /** The message input of a room or a thread. The browser handles the editing, and the model supplies the completions. */
 
 import { Component, createRef } from 'preact';
-import { isConversation, roomLabel } from '../../chat/names';
+import { isConversation } from '../../chat/names';
 import { accept, type Menu, menuFor } from '../../client/model/completion';
 import { lastMessageOf } from '../../client/model/messages';
 import { setInRoom } from '../../client/model/thread';
 import { isInCodeBlock } from '../../client/text/code';
 import { quotation } from '../../client/text/events';
+import { namedLabel } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { type Chat, chooseFiles } from '../chat';
 import { type Draft, type Pane, withDraft } from '../drafts';
@@ -176,7 +177,11 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
     const { text, about, isEdit } = draft;
     const files = isEdit ? [] : chat.attachments.waitingIn(chat.drafts.keyOf(pane));
     const label =
-      pane === 'thread' ? 'Reply in the thread' : name ? `Message ${roomLabel(name)}` : 'Join a room to send messages';
+      pane === 'thread'
+        ? 'Reply in the thread'
+        : name
+          ? `Message ${namedLabel(chat.model.profiles, name)}`
+          : 'Join a room to send messages';
     return (
       <form class="composer" onSubmit={this.onSubmit}>
         {menu && <Completions menu={menu} onChoose={(at) => this.complete({ ...menu, at })} />}

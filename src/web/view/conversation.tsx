@@ -104,10 +104,10 @@ export class Conversation extends Component<{ chat: Chat; pane: Pane }> {
     const { model } = this;
     const { drafts, toReveal, visible } = this.props.chat;
     const { draft, cursor, people, ...room } = model.current;
-    const { nick, preferences, settings, destination, time } = model;
+    const { nick, preferences, settings, destination, time, profiles } = model;
     const { about } = drafts.read(this.props.pane);
     const view = [about, toReveal, room.unread > 0 && visible?.range[0], this.lastEntries];
-    return [...Object.values(room), nick, preferences, settings, destination, dateOf(time), ...view];
+    return [...Object.values(room), nick, preferences, settings, profiles, destination, dateOf(time), ...view];
   }
 
   private get model(): ChatModel {

@@ -1,9 +1,12 @@
 /** Renders a message's Markdown. Untrusted text only ever becomes text nodes, or links with a safe scheme. */
 
 import type { ComponentChildren } from 'preact';
+import { useContext } from 'preact/hooks';
 import { splitAtLinks, withScheme } from '../../client/text/links';
 import type { Block, Span } from '../../client/text/markdown';
+import { mentionText } from '../../client/text/names';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
+import { Profiles } from './avatar';
 import { lazy } from './lazy';
 
 const Highlighted = lazy(async () => (await import('./highlighter')).Highlighted);
@@ -67,11 +70,15 @@ function spanOf(
   let drawn = code ? sanitizeWithTabs(text) : withLinks(text);
   if (href !== undefined && !isMasked) drawn = linkTo(href, sanitizeWithTabs(text));
   if (code) drawn = <code>{drawn}</code>;
-  if (mention !== undefined) drawn = <span class="mention">{drawn}</span>;
+  if (mention !== undefined) drawn = <Mention text={text} mention={mention} />;
   if (italic) drawn = <em>{drawn}</em>;
   if (strike) drawn = <s>{drawn}</s>;
   if (bold) drawn = <strong>{drawn}</strong>;
   return isMasked && all[at + 1]?.href !== href ? [drawn, ' (', linkTo(href), ')'] : drawn;
+}
+
+function Mention(span: Span) {
+  return <bdi class="mention">{sanitizeWithTabs(mentionText(useContext(Profiles), span))}</bdi>;
 }
 
 export function withLinks(text: string): ComponentChildren {

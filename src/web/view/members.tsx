@@ -8,6 +8,9 @@ import { Avatar, Nick } from './avatar';
 import { Panel } from './panel';
 import { onlineFirst, presenceOf } from './people';
 
+/** Each row fetches a profile, so a longer list is left to the dialog, which has pages and a filter. */
+const MAX_SHOWN = 200;
+
 export function Members({ chat }: { chat: Chat }) {
   const { people } = chat.model.current;
   const online = people.filter(({ offline }) => !offline).length;
@@ -20,12 +23,13 @@ export function Members({ chat }: { chat: Chat }) {
     </li>
   );
   // Memoized, because a room may have thousands of members.
-  const list = useMemo(() => <ul>{people.toSorted(onlineFirst).map(rowOf)}</ul>, [people]);
+  const list = useMemo(() => <ul>{people.toSorted(onlineFirst).slice(0, MAX_SHOWN).map(rowOf)}</ul>, [people]);
   return (
     <Panel chat={chat} title="Members" note={`${online} of ${people.length} are here`}>
       <div class="cards">
         <DialogButton chat={chat} to="add-people" class="item muted" />
         {list}
+        {people.length > MAX_SHOWN && <DialogButton chat={chat} to="members" label="Show all" class="item muted" />}
       </div>
     </Panel>
   );

@@ -13,11 +13,12 @@ import {
   shownNick,
 } from '../../client/model/messages';
 import { changeCurrent } from '../../client/model/rooms';
-import type { MessageEvent } from '../../client/session/events';
+import type { MessageEvent, RoomEvent } from '../../client/session/events';
 import { clockOf, formatDay } from '../../client/text/dates';
 import { eventText, outageText, quotation } from '../../client/text/events';
 import { folded } from '../../client/text/folding';
 import { blocksOf, plainOf } from '../../client/text/markdown';
+import { nameOf, profileOf } from '../../client/text/names';
 import { type Ignored, isIgnored } from '../../client/text/relevance';
 import { sanitize, sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
@@ -70,7 +71,7 @@ export class EntryView extends Pure<Props, { isHovered: boolean }> {
       <article
         class={`room-entry ${entry.type}${isContinued ? '' : ' first'}`}
         tabIndex={-1}
-        aria-label={`${sanitize(shownNick(entry))}, ${clockOf(entry.time)}`}
+        aria-label={`${sanitize(nameOf(chat.model.profiles, entry))}, ${clockOf(entry.time)}`}
         data-index={message?.index}
         onPointerEnter={this.onPointer}
         onPointerLeave={this.onPointer}
@@ -150,6 +151,10 @@ function Failed({ chat, pane, entry }: { chat: Chat; pane: Pane; entry: FailedEn
   );
 }
 
+/** In other events, such as a kick, `author` is who acted, and `nick` is who was affected. */
+const isAboutAuthor = (event: RoomEvent) =>
+  event.event === 'topic' || event.event === 'leave' || (event.event === 'join' && event.displayName !== undefined);
+
 function EventRow({ entry }: { entry: Exclude<RoomEntry, { type: 'message' | 'past' | 'failed' }> }) {
   const text =
     entry.type === 'room-event' ? eventText(entry) : entry.type === 'notice' ? entry.text : outageText(entry.outage);
@@ -157,7 +162,10 @@ function EventRow({ entry }: { entry: Exclude<RoomEntry, { type: 'message' | 'pa
   return (
     <p class={`room-entry event-row ${entry.type}`}>
       <span class="time">{clockOf(entry.time)}</span>
-      <bdi class="nick">{nick}</bdi>
+      <Nick
+        nick={nick}
+        of={nick && entry.type === 'room-event' && isAboutAuthor(entry) ? entry : { nick, time: entry.time }}
+      />
       {withLinks(text.slice(nick.length))}
     </p>
   );
@@ -167,9 +175,14 @@ function Heading({ chat, message, time }: { chat: Chat; message: DisplayedMessag
   const nick = shownNick(message);
   return (
     <div class="head">
-      <button type="button" class="author" tabIndex={-1} onClick={() => chat.show({ nick })}>
-        <Avatar nick={nick} bot={message.bot} />
-        <Nick nick={nick} bot={message.bot} />
+      <button
+        type="button"
+        class="author"
+        tabIndex={-1}
+        onClick={() => chat.show({ nick: profileOf(chat.model.profiles, message)?.nick ?? nick })}
+      >
+        <Avatar nick={nick} of={message} bot={message.bot} />
+        <Nick nick={nick} of={message} bot={message.bot} />
       </button>{' '}
       {time}
     </div>
@@ -183,7 +196,7 @@ function Quote(props: Pick<Props, 'chat' | 'answered'> & { target: number; onCli
   return (
     <button type="button" class="quote" tabIndex={-1} title="Show the thread" onClick={onClick}>
       <span class="truncated">
-        <Nick nick={nick} />{' '}
+        <Nick nick={nick} of={isKnown ? answered : undefined} />{' '}
         <bdi>
           {isKnown ? sanitizeLine(plainOf(quotation(target, answered).slice(nick.length + 2))) : 'An earlier message'}
         </bdi>
@@ -201,7 +214,7 @@ function Text({ message, isUnfolded }: { message: DisplayedMessage; isUnfolded?:
   const style = action ? ' action' : notice ? ' muted' : ONLY_EMOJI.test(text) ? ' emoji' : '';
   return (
     <div class={`text${style}`}>
-      {action && <bdi>{sanitize(shownNick(message))} </bdi>}
+      {action && <bdi>{sanitize(nameOf(undefined, message))} </bdi>}
       <Blocks blocks={blocksOf((isUnfolded ? undefined : folded(text)?.start) ?? text, message.mentions)} />
       {edited && <small> (edited)</small>}
     </div>

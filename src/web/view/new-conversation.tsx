@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks';
 import { MAX_IN_CONVERSATION } from '../../chat/limits';
-import { fold } from '../../chat/names';
+import { namesOf, personFilter } from '../../client/text/names';
 import type { Chat } from '../chat';
 import { Filter } from './filter';
 import { PersonRow } from './members';
@@ -16,7 +16,8 @@ export function NewConversation({ chat }: { chat: Chat }) {
   const [typed, setTyped] = useState('');
   const [chosen, setChosen] = useState<readonly string[]>([]);
   const name = typed.trim().replace(/^@/, '');
-  const found = usePeople(chat, name).filter(({ nick }) => fold(nick).includes(fold(name)));
+  const matches = personFilter(chat.model.profiles, name);
+  const found = usePeople(chat, name).filter(({ nick }) => matches(nick));
   // Fall back to the typed name, because the servers may not have responded yet.
   const nicks = chosen.length > 0 || name === '' ? chosen : [found[0]?.nick ?? name];
   const toggle = (nick: string) =>
@@ -30,7 +31,7 @@ export function NewConversation({ chat }: { chat: Chat }) {
       <form onSubmit={onSubmit}>
         <Filter label="Find a person" value={typed} onInput={setTyped} focusOnMount />
         <div class="people">
-          {found.length === 0 && <p class="empty">{name ? 'Nobody has that username.' : 'Nobody else is here yet.'}</p>}
+          {found.length === 0 && <p class="empty">{name ? 'Nobody has that name.' : 'Nobody else is here yet.'}</p>}
           {found.slice(0, MAX_SHOWN).map((person) => (
             <label key={person.nick} class="item">
               <PersonRow person={person} />
@@ -42,12 +43,12 @@ export function NewConversation({ chat }: { chat: Chat }) {
               />
             </label>
           ))}
-          {found.length > MAX_SHOWN && (
-            <p class="empty">There are more people. Type part of a username to find them.</p>
-          )}
+          {found.length > MAX_SHOWN && <p class="empty">There are more people. Type part of a name to find them.</p>}
         </div>
         <button type="submit" class="primary" disabled={nicks.length === 0}>
-          {nicks.length === 0 ? 'Choose one or more people' : `Message ${nicks.join(', ')}`}
+          {nicks.length === 0
+            ? 'Choose one or more people'
+            : `Message ${namesOf(chat.model.profiles, nicks).join(', ')}`}
         </button>
       </form>
     </Modal>

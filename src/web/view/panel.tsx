@@ -109,9 +109,9 @@ export function MessageCard(props: { chat: Chat; message: ListedMessage; newRepl
           {message.unread && <b class="count notifying">new</b>}
           {dayOf(message.time, model.time, 'short')}, {clockOf(message.time)}
         </small>
-        <Avatar nick={nick} bot={message.bot} />
+        <Avatar nick={nick} of={message} bot={message.bot} />
         <span>
-          <Nick nick={nick} bot={message.bot} />
+          <Nick nick={nick} of={message} bot={message.bot} />
         </span>
         <bdi>{parts.map((part, at) => (at % 2 === 0 ? part : <mark key={at}>{part}</mark>))}</bdi>
       </button>

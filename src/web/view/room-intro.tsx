@@ -1,5 +1,6 @@
 import { isConversation, nicksIn } from '../../chat/names';
 import { NO_ROOM } from '../../client/model/rooms';
+import { namesOf } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import { DialogButton } from '../dialogs/catalog';
@@ -24,7 +25,7 @@ export function RoomIntro({ chat }: { chat: Chat }) {
       <div class="beginning empty">
         <Icon name="thread" />
         <h2>
-          You and <bdi>{sanitize(nicksIn(name).join(', '))}</bdi>
+          You and <bdi>{sanitize(namesOf(chat.model.profiles, nicksIn(name)).join(', '))}</bdi>
         </h2>
         <p>This is the beginning of your direct messages.</p>
       </div>

@@ -1,6 +1,8 @@
+import { useContext } from 'preact/hooks';
 import { isConversation, nicksIn } from '../../chat/names';
+import { guestMark, nameOf } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
-import { Avatar } from './avatar';
+import { Avatar, Profiles } from './avatar';
 import { Icon } from './icon';
 
 interface Props {
@@ -13,6 +15,8 @@ interface Props {
 /** A room's name with a hash or lock icon, or a direct conversation's nicks with an avatar or a group icon. */
 export function RoomName({ name, isPrivate, presence }: Props) {
   const nicks = isConversation(name) ? nicksIn(name) : undefined;
+  const profiles = useContext(Profiles);
+  const names = nicks?.map((nick) => nameOf(profiles, { nick }) + guestMark(profiles, { nick }));
   return (
     <span class="room-name">
       {nicks?.length === 1 ? (
@@ -21,7 +25,7 @@ export function RoomName({ name, isPrivate, presence }: Props) {
         <Icon name={nicks ? 'people' : isPrivate ? 'lock' : 'hash'} {...(isPrivate && { label: 'private' })} />
       )}
       <span class="sr-only">{nicks ? '@' : '#'}</span>
-      <bdi class="truncated">{sanitize(nicks?.join(', ') ?? name)}</bdi>
+      <bdi class="truncated">{sanitize(names?.join(', ') ?? name)}</bdi>
     </span>
   );
 }

@@ -10,6 +10,7 @@ import type { Person } from '../../client/model/room';
 import { findRoom, NO_ROOM } from '../../client/model/rooms';
 import { startSearch } from '../../client/model/search';
 import { fuzzyFilter } from '../../client/text/fuzzy';
+import { searchNames } from '../../client/text/names';
 import type { Chat } from '../chat';
 import { dialogChoice } from '../dialogs/catalog';
 import { rowsOf, useAnswer } from '../dialogs/queries';
@@ -94,7 +95,10 @@ function useRooms(chat: Chat, typed: string): readonly string[] {
 /** The entries that match the typed text, best match first. */
 function matchingTargets(chat: Chat, typed: string, all: readonly Target[]): readonly Target[] {
   const part = fold(typed);
-  const best = fuzzyFilter(all, typed, ({ name }) => name).slice(0, MAX_SHOWN);
+  const nameFor = searchNames(chat.model.profiles, typed);
+  const best = fuzzyFilter(all, typed, ({ name }) =>
+    isConversation(name) ? `${name} ${nameFor(name.slice(1))}` : name,
+  ).slice(0, MAX_SHOWN);
   if (typed === '') return best;
   const search = () => {
     chat.act((model) => startSearch(model, typed));

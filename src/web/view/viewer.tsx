@@ -47,9 +47,9 @@ export function Viewer({ chat, message }: { chat: Chat; message: MessageEvent })
       {/* biome-ignore lint/a11y/noStaticElementInteractions: handles key events that bubble up from the buttons inside */}
       <div onKeyDown={({ key }) => isZoomed || show({ ArrowLeft: previous, ArrowRight: next }[key])}>
         <div class="bar">
-          <Avatar nick={nick} bot={message.bot} />
+          <Avatar nick={nick} of={message} bot={message.bot} />
           <p>
-            <Nick nick={nick} bot={message.bot} />
+            <Nick nick={nick} of={message} bot={message.bot} />
             <small>
               {dayOf(message.time, chat.model.time, 'short')}, {clockOf(message.time)} · <bdi>{name}</bdi> ·{' '}
               {formatBytes(bytes)}

@@ -28,6 +28,7 @@ const exportedAgain = ([head, ...rest]: readonly object[]) => [{ ...head, fenceA
 describe('JSON Lines', () => {
   test('an imported export gives the same export, which lacks deleted messages', async () => {
     const world = World.withTwo().governedBy(ALICE);
+    const profile = { name: 'Alice 李', title: 'CTO', timeZone: 'Asia/Tokyo' };
     world.open(id(3), 'mallory');
     world.join(ALICE, 'Secret');
     world.does(
@@ -35,6 +36,7 @@ describe('JSON Lines', () => {
       { type: 'set-room-option', room: 'secret', option: 'invite-only', on: true },
       { type: 'invite-to-room', room: 'secret', nick: 'bob' },
       { type: 'topic', room: 'lobby', text: 'welcome' },
+      { type: 'set-profile', who: '', ...profile },
       { type: 'retain', room: 'secret', ageMs: 0, count: 1, bytes: 0, confirmed: true },
       { type: 'remove-person', who: 'mallory', text: 'spam' },
       { type: 'invite-person', nick: 'carol', code: code('x') },
@@ -53,6 +55,7 @@ describe('JSON Lines', () => {
     const records = await exported(await backupOf(world));
     const { folder, said, told, chat } = await imported({ all: jsonl(...records) });
     expect(await exported(folder)).toEqual(exportedAgain(records));
+    expect(records.find(({ type }) => type === 'person')).toMatchObject(profile);
     expect(records.filter(({ type }) => type === 'event')).toMatchObject([{ target: 1, details: { emoji: 'on 2' } }]);
     expect(said.filter((one) => !one.startsWith('!audit'))).toEqual([
       'alice,robert invitation alice: Secret',

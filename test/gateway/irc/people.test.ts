@@ -1,5 +1,5 @@
 /** What an IRC client gets when rooms and people change. */
-import { runs, type TestGateway, withAdmin, withGateway } from '../test-gateway';
+import { register, runs, type TestGateway, withAdmin, withGateway } from '../test-gateway';
 
 /** Somebody who logs in. */
 async function logIn(gateway: TestGateway, name: string, password: string) {
@@ -57,3 +57,16 @@ test('a password that the chat made works under the present nick only, until its
       expect(await outcome(after)).toBe(' 904 ');
     }),
   ));
+
+test('the display name is the real name, and SETNAME changes it', () =>
+  withGateway(async (gateway, enter, room) => {
+    const login = await register(gateway, enter('bob'));
+    const [ann, bob, name] = [gateway.client(), gateway.client(), `Bob Okafor ${runs}`];
+    await ann.does('CAP REQ :setname extended-join', 'CAP END', ...enter('ann'));
+    await bob.does(...login, 'CAP END', ...enter('bob'));
+    expect((await bob.does('SETNAME :a@b')).join()).toContain('FAIL SETNAME INVALID_REALNAME');
+    await bob.does(`SETNAME :${name}`, `PART ${room}`, `JOIN ${room}`);
+    await ann.gets(`JOIN ${room} bob${runs} :${name}`);
+    await ann.gets(`SETNAME :${name}`);
+    for (const line of [`WHO ${room}`, 'WHO bob*', `WHOIS bob${runs}`]) expect((await ann.does(line)).join()).toContain(name);
+  }));

@@ -14,6 +14,7 @@ import { startSearch } from '../../model/search';
 import { closeThread } from '../../model/thread';
 import type { ClientEvent } from '../../session/events';
 import { fuzzyFilter } from '../../text/fuzzy';
+import { searchNames } from '../../text/names';
 import type { WindowState, WindowUpdated } from '../state';
 import { graphemes } from '../view/cells';
 import { formatCounts } from '../view/status';
@@ -94,7 +95,10 @@ export function setTyped(state: WindowState, switcher: Switcher, typed: string):
 export function switcherChoices(chat: ChatModel, switcher: Switcher): readonly Choice[] {
   const typed = switcher.typed.trim();
   const names = [...new Set(switcher.names)].filter((name) => name !== NO_ROOM && name !== `@${chat.nick}`);
-  const places = names.filter((name) => typed !== '' || findRoom(chat, name)).map((name) => placeChoice(chat, name));
+  const nameFor = searchNames(chat.profiles, typed);
+  const places = names
+    .filter((name) => typed !== '' || findRoom(chat, name))
+    .map((name) => placeChoice(chat, name, isConversation(name) ? nameFor(name.slice(1)) : ''));
   // Scattered letters do not match an action: a mistyped name must not run one.
   const isNamed = ({ label }: Choice) => fold(` ${label}`).includes(fold(` ${typed}`));
   const all = [...places, ...messageActions(chat).filter(isNamed), ...generalActions(chat).filter(isNamed)];
@@ -103,10 +107,10 @@ export function switcherChoices(chat: ChatModel, switcher: Switcher): readonly C
   return typed === '' ? found : [...found, search];
 }
 
-function placeChoice(chat: ChatModel, name: string): Choice {
+function placeChoice(chat: ChatModel, name: string, displayName: string): Choice {
   const room = findRoom(chat, name);
   const note = room ? formatCounts(room).trim() : isConversation(name) ? 'new direct message' : 'join';
-  return { label: roomLabel(name), note, act: (now) => goTo(closeThread(now), name) };
+  return { label: `${roomLabel(name)} ${displayName}`.trimEnd(), note, act: (now) => goTo(closeThread(now), name) };
 }
 
 function goTo(chat: ChatModel, room: string): Updated {

@@ -3,10 +3,12 @@
 import type { ThemeName } from '../../../config/preferences';
 import { formatBytes } from '../../../lib/format';
 import type { DisplayedMessage } from '../../model/messages';
+import type { ProfileLookup } from '../../session/profiles';
 import { shownText } from '../../text/events';
 import { folded } from '../../text/folding';
 import { markLinks } from '../../text/links';
 import { type Block, blocksOf, type Span } from '../../text/markdown';
+import { mentionText } from '../../text/names';
 import { cellsOf, graphemes, printable, wrap } from './cells';
 import { withLinks } from './links';
 import { ACCENT_STYLES, CODE_STYLES, type Glyphs, SGR } from './style';
@@ -20,6 +22,7 @@ export interface Frame {
   readonly width: number;
   readonly glyphs: Glyphs;
   readonly isUnfolded: boolean;
+  readonly profiles?: ProfileLookup | undefined;
 }
 
 /** During wrapping, a style change is encoded as one zero-width character, whose code is `PLAIN` plus the flags below. */
@@ -38,7 +41,10 @@ const MAX_FRAMES = 4;
 export function messageRows(message: DisplayedMessage, frame: Frame): readonly string[] {
   if (message.text.length < MIN_CACHED_UNITS) return rowsOf(message, frame);
   const known = cache.get(message) ?? new Map<string, readonly string[]>();
-  const key = [frame.head, frame.margin, frame.width, frame.isUnfolded].join();
+  const names = message.mentions?.map(({ person, from, to }) =>
+    mentionText(frame.profiles, { text: message.text.slice(from, to), mention: person }),
+  );
+  const key = [frame.head, frame.margin, frame.width, frame.isUnfolded, names].join();
   const rows = known.get(key) ?? rowsOf(message, frame);
   if (known.size >= MAX_FRAMES && !known.has(key)) known.clear();
   cache.set(message, known.set(key, rows));
@@ -60,7 +66,7 @@ function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
   const short = isUnfolded ? undefined : folded(message.text);
   const lines = linesOf(
     blocksOf(message.deleted ? shownText(message) : (short?.start ?? message.text), message.mentions),
-    frame.glyphs,
+    frame,
   );
   const last = lines.at(-1);
   if (message.edited && !message.deleted && !short) {
@@ -99,9 +105,10 @@ interface TextLine {
   readonly isCode?: true;
 }
 
-function linesOf(blocks: readonly Block[], glyphs: Glyphs): TextLine[] {
+function linesOf(blocks: readonly Block[], frame: Frame): TextLine[] {
+  const { glyphs, profiles } = frame;
   const within = (inner: readonly Block[], first: string, others: string) => {
-    const lines = linesOf(inner, glyphs);
+    const lines = linesOf(inner, frame);
     return (lines.length > 0 ? lines : [{ text: '' }]).map(({ before = '', indent = '', ...line }: TextLine, at) => {
       return { ...line, before: (at === 0 ? first : others) + before, indent: others + indent };
     });
@@ -110,6 +117,7 @@ function linesOf(blocks: readonly Block[], glyphs: Glyphs): TextLine[] {
     switch (block.type) {
       case 'text':
         return block.spans
+          .map((span) => (span.mention ? { ...span, text: mentionText(profiles, span) } : span))
           .map(spanText)
           .join('')
           .split('\n')
@@ -138,7 +146,9 @@ function spanText({ text, bold, italic, strike, code, href, mention }: Span, at:
   const address =
     href !== undefined && href !== text && all[at + 1]?.href !== href ? ` (${markLinks(printable(href))})` : '';
   const flags = (bold ? BOLD : 0) | (italic ? ITALIC : 0) | (strike ? STRIKE : 0) | (code ? CODE : 0);
-  return styled(markLinks(printable(text)), mention === undefined ? flags : MENTION) + address;
+  return (
+    (mention === undefined ? styled(markLinks(printable(text)), flags) : styled(printable(text), MENTION)) + address
+  );
 }
 
 function styled(text: string, flags: number): string {

@@ -6,13 +6,13 @@ import { formatDuration } from '../../../lib/format';
 import { isCommand } from '../../commands/input';
 import { type InboxItem, inboxItems, openItem } from '../../model/attention';
 import { noEffects, sendQuery } from '../../model/effects';
-import { shownNick } from '../../model/messages';
 import { continueSearch, foundItems, openFound } from '../../model/search';
 import { closeThread } from '../../model/thread';
 import type { ClusterEvent, StatusEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
 import { clockOf, clockOrDateOf, dateOf, isSameDay } from '../../text/dates';
 import { botMark, formatFound, formatUnreadMessages, foundParts } from '../../text/events';
+import { nameOf } from '../../text/names';
 import { chordOf, type Key } from '../input/keys';
 import { onSwitcherKey, type Switcher, switcherChoices } from '../input/switcher';
 import { withChat } from '../model-adapter';
@@ -230,7 +230,7 @@ function foundRows({ chat }: WindowState, chosen: number, width: number): readon
   const rows = items.map((message, at) => {
     const when = isSameDay(message.time, time) ? clockOf(message.time) : dateOf(message.time);
     const head = printableLine(
-      `${at === chosen ? '>' : ' '} ${when} ${roomLabel(message.room)} ${shownNick(message)}${botMark(message)}: `,
+      `${at === chosen ? '>' : ' '} ${when} ${roomLabel(message.room)} ${nameOf(chat.profiles, message)}${botMark(message)}: `,
     );
     let left = width;
     const excerpt = foundParts(message, Math.max(0, Math.floor((width - cellsOf(head)) / 3)));

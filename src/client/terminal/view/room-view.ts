@@ -26,9 +26,11 @@ import { earlierMessages, type RoomModel, type Scrolled } from '../../model/room
 import { NO_ROOM } from '../../model/rooms';
 import { isFirstUnread } from '../../model/unread';
 import type { MessageEvent, OutageEvent } from '../../session/events';
+import type { ProfileLookup } from '../../session/profiles';
 import { clockOf, clockOrDateOf, formatDay, isSameDay } from '../../text/dates';
 import { botMark, eventText, outageText, shownText } from '../../text/events';
 import { markLinks } from '../../text/links';
+import { guestMark, nameOf, namesOf } from '../../text/names';
 import { badgesFor, isIgnored, isMention, isOwn, type Viewer } from '../../text/relevance';
 import { sanitize, sanitizeLine, sanitizeWithTabs } from '../../text/sanitize';
 import type { Size } from '../state';
@@ -44,6 +46,7 @@ export interface Pane extends Viewer {
   readonly theme: ThemeName;
   /** The nicks of the room's members, each of whom gets a different colour. */
   readonly nicks: readonly string[];
+  readonly profiles?: ProfileLookup | undefined;
   readonly unreadThreads: readonly { readonly root: number; readonly unread: number }[];
   /** The ID of the user who views the pane. */
   readonly person: number;
@@ -124,7 +127,7 @@ function copyViewEntry(entry: RoomEntry, pane: Pane): readonly string[] {
   const before = timestampOf(entry, pane);
   if (entry.type === 'room-event') return [`${SGR.dim}${before}${eventText(entry)}${SGR.reset}`];
   const [start, end] = aroundNick(entry);
-  const who = `${start}${sanitizeLine(shownNick(entry))}${botMark(entry)}${end}`;
+  const who = `${start}${sanitizeLine(nameOf(pane.profiles, entry))}${botMark(entry)}${end}`;
   const text = sanitizeWithTabs(entry.deleted || entry.file ? shownText(entry) : entry.text);
   return `${SGR.bold}${before}${who}${SGR.reset} ${text}`.split('\n');
 }
@@ -366,7 +369,10 @@ function threadRows(room: RoomModel, { index, thread }: MessageEvent, pane: Pane
   if (room.root === index) return row(` -- ${count}${room.earlier === 'none' ? '' : ', not all loaded'} --`);
   const unread = pane.unreadThreads.find(({ root }) => root === index)?.unread;
   const when = clockOrDateOf(thread.lastTime, pane.now);
-  const nicks = thread.nicks.filter((nick) => !isIgnored(pane.ignored, { nick })).join(', ');
+  const nicks = namesOf(
+    pane.profiles,
+    thread.nicks.filter((nick) => !isIgnored(pane.ignored, { nick })),
+  ).join(', ');
   const summary = [unread ? `${count}, ${formatUnreadReplies(unread)} new` : count, when, nicks]
     .filter(Boolean)
     .join(' · ');
@@ -412,15 +418,17 @@ interface PostFormat {
 /** Renders a post with its nick in colour. Continuation rows start with a mark, so that they cannot pass for another post. */
 function postRows(message: DisplayedMessage, pane: Pane, format: PostFormat): readonly string[] {
   const { before, mark, nickStyle = '', rowStyle = '', isUnfolded = false } = format;
-  const { width, glyphs, theme, nicks } = pane;
+  const { width, glyphs, theme, nicks, profiles } = pane;
   const nick = shownNick(message);
   const [start, end] = aroundNick(message);
-  const who = truncate(printableLine(nick), Math.max(3, Math.floor(width / 3)));
+  const [name, maxCells] = [printableLine(nameOf(profiles, message)), Math.max(3, Math.floor(width / 3))];
+  const who = cellsOf(name) <= maxCells ? name : truncate(printableLine(nick), maxCells);
+  const suffix = botMark(message) + guestMark(profiles, message) + end;
   // A nick that is too long for the column pushes its text to the right. Cutting it there could make two people look alike.
-  const padding = nickColumnWidth(pane) - MARK_WIDTH - cellsOf(start + who + botMark(message) + end);
+  const padding = nickColumnWidth(pane) - MARK_WIDTH - cellsOf(start + who + suffix);
   const lead = `${before}${' '.repeat(Math.max(0, padding))}${mark} ${start}`;
   const head = lead + who;
-  const frame = { head: head + botMark(message) + end, margin: marginOf(pane), width, glyphs, isUnfolded };
+  const frame = { head: head + suffix, margin: marginOf(pane), width, glyphs, isUnfolded, profiles };
   const [top = '', ...others] = messageRows(message, frame);
   const styled = (how: string, what: string) => (how === '' ? what : `${how}${what}${SGR.reset}${rowStyle}`);
   const colouredNick = styled(colourOf(nick, theme, nicks) + nickStyle, who);

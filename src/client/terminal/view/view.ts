@@ -10,6 +10,7 @@ import { roomsOf } from '../../model/rooms';
 import { formatPauseEnd, isFavourite, roomsBySection } from '../../model/settings';
 import { threadAsCurrent } from '../../model/thread';
 import { botMark } from '../../text/events';
+import { guestMark, namedLabel, nameOf } from '../../text/names';
 import type { ScreenPosition } from '../input/draft';
 import type { WindowState } from '../state';
 import { unreadThreadsIn } from '../unread-threads';
@@ -69,7 +70,7 @@ export function view(state: WindowState, glyphs: Glyphs): View {
     thread: isSplit ? focused : [],
     title: `${SGR.bold}${padTo(titleRow(state, layout, glyphs), size.columns)}${SGR.reset}`,
     rooms: roomRows(chat, layout, glyphs),
-    people: peopleRows(chat.current, layout, theme),
+    people: peopleRows(chat, layout, theme),
     input,
     cursor,
     windowTitle: windowTitleOf(chat),
@@ -97,7 +98,7 @@ function titleOf(chat: ChatModel, glyphs: Glyphs): string {
   const partner = everybody.find(({ nick }) => `@${nick}` === name);
   const about = partner && isAbsent(partner) ? absence(partner) : printableLine(topic);
   const remarks = [isPrivate && 'private', level === 'muted' && level, about].filter(Boolean);
-  return ` ${[printableLine(roomLabel(name)) + (isPrivate ? ` ${glyphs.private}` : ''), ...remarks].join(' · ')}`;
+  return ` ${[printableLine(namedLabel(chat.profiles, name)) + (isPrivate ? ` ${glyphs.private}` : ''), ...remarks].join(' · ')}`;
 }
 
 /** The rows of the room or thread, or of the overlay that covers it. The menu of a completion takes the last rows. */
@@ -149,7 +150,7 @@ function roomRow(chat: ChatModel, room: RoomModel, index: number, width: number,
   const lock = isPrivate ? ` ${glyphs.private}` : '';
   const named =
     truncate(
-      `${index + 1}${isFavourite(chat, room) ? glyphs.favourite : ' '}${printableLine(roomLabel(name))}`,
+      `${index + 1}${isFavourite(chat, room) ? glyphs.favourite : ' '}${printableLine(namedLabel(chat.profiles, name))}`,
       Math.max(0, width - cellsOf(lock + count)),
     ) + lock;
   const label = padTo(named, Math.max(0, width - cellsOf(count))) + count;
@@ -164,21 +165,26 @@ function roomStyle(room: RoomModel): string {
 }
 
 /** The list of people: as many as fit, and how many more there are. */
-function peopleRows(room: RoomModel, { people: width, height }: Layout, theme: ThemeName): readonly string[] {
+function peopleRows(
+  { current: room, profiles }: ChatModel,
+  { people: width, height }: Layout,
+  theme: ThemeName,
+): readonly string[] {
   // People who are not away or offline come first, because the end may be cut off.
   const sorted = [...room.people].sort(
     (a, b) => Number(isAbsent(a)) - Number(isAbsent(b)) || (a.nick < b.nick ? -1 : 1),
   );
   const rows = sorted
     .slice(0, height)
-    .map((person) => personRow(person, width, colourOf(person.nick, theme, nicksOf(room, ''))));
+    .map((person) => personRow(profiles, person, width, colourOf(person.nick, theme, nicksOf(room, ''))));
   return sorted.length <= height ? rows : [...rows.slice(0, height - 1), `and ${sorted.length - height + 1} more`];
 }
 
-function personRow(person: Person, width: number, colour: string): string {
-  const nick = (person.moderator ? '@' : '') + printableLine(person.nick);
-  if (!isAbsent(person) && !person.bot) return colour + padTo(nick, width) + SGR.reset;
-  const why = botMark(person) || ` ${absence(person)}`;
+function personRow(profiles: ChatModel['profiles'], person: Person, width: number, colour: string): string {
+  const nick = (person.moderator ? '@' : '') + printableLine(nameOf(profiles, person));
+  const mark = botMark(person) + guestMark(profiles, person);
+  if (!isAbsent(person) && !mark) return colour + padTo(nick, width) + SGR.reset;
+  const why = mark || ` ${absence(person)}`;
   const style = isAbsent(person) ? SGR.dim : colour;
   return style + padTo(truncate(nick, Math.max(1, width - why.length)) + why, width) + SGR.reset;
 }

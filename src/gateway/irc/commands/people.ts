@@ -1,7 +1,8 @@
 /** The IRC commands about people and presence, such as WHO, WHOIS, AWAY and MONITOR. */
 
+import { cleanProfileText } from '../../../chat/display-names';
 import type { MemberRow, PersonRow } from '../../../chat/features/membership';
-import { MAX_WATCHED } from '../../../chat/limits';
+import { MAX_NAME_UNITS, MAX_WATCHED } from '../../../chat/limits';
 import { fold, isConversation } from '../../../chat/names';
 import type { RowOf } from '../../../chat/queries';
 import { hostOf, whoOf } from '../cache';
@@ -15,6 +16,8 @@ import { prefixOf } from './rooms';
 
 /** How many nicks one command may name. */
 const MAX_NICKS = 8;
+/** Matches as many comma-separated nicks as fit in one query. */
+const NICK_LIST = new RegExp(`.{1,${MAX_NAME_UNITS}}(?=,|$)`, 'g');
 
 export const PEOPLE_COMMANDS: Commands = {
   WHO: { help: 'WHO #room|mask [%fields]: who is in a room, or has such a nick', run: who },
@@ -42,14 +45,26 @@ async function who(connection: Connection, { params: [mask = '*', requested = ''
     ? queryList(connection, reply, 'WHO', 'people', mask === '*' ? '' : mask)
     : queryList(connection, reply, 'WHO', 'names', room));
   const [, fields, token = '0'] = /^%([a-z]+)(?:,(\d{1,3}))?$/i.exec(requested) ?? [];
+  const names = await displayNames(connection, found ?? [], room);
   for (const row of found ?? []) {
     connection.cache.setAnonymous(whoOf(row), row.anonymous);
     const all = { t: token, ...whoFields(connection, row, room) };
+    all.r = names.get(row.person) || all.r;
     const chosen = Object.entries(all).flatMap(([letter, value]) => (fields?.includes(letter) ? [value] : []));
     if (fields !== undefined) reply.numeric(RPL.WHOSPCRPL, ...chosen);
     else reply.numeric(RPL.WHOREPLY, all.c, all.u, all.h, all.s, all.n, all.f, `0 ${all.r}`);
   }
   reply.numeric(RPL.ENDOFWHO, mask, 'End of WHO');
+}
+
+/** The display names of these people, by their numbers. @param room set if they are its members */
+async function displayNames({ session }: Connection, people: readonly Pick<PersonRow, 'name'>[], room?: string) {
+  const nicks = people.map(({ name }) => name).join();
+  const lists = room === undefined || isConversation(room) ? (nicks.match(NICK_LIST) ?? []) : [`#${room}`];
+  const names = new Map<number, string>();
+  for (const list of lists)
+    for (const row of (await session.query('profiles', list)) ?? []) names.set(row.person, row.name);
+  return names;
 }
 
 /** The fields of a WHO reply, keyed by their WHOX letters, in the order that WHOX prescribes. */
@@ -80,13 +95,13 @@ function whoFields(connection: Connection, row: PersonRow | MemberRow, room: str
 async function whois(connection: Connection, { params, reply }: Call): Promise<void> {
   for (const nick of targetsIn(reply, params.at(-1) ?? '', MAX_NICKS)) {
     const [found] = (await connection.session.query('whois', nick)) ?? [];
-    if (found) sendWhois(connection, found, reply);
+    if (found) sendWhois(connection, found, (await displayNames(connection, [found])).get(found.person), reply);
     else reply.numeric(ERR.NOSUCHNICK, nick, 'Nobody has this nick');
     reply.numeric(RPL.ENDOFWHOIS, nick, 'End of WHOIS');
   }
 }
 
-function sendWhois(connection: Connection, row: RowOf<'whois'>, reply: Reply): void {
+function sendWhois(connection: Connection, row: RowOf<'whois'>, name: string | undefined, reply: Reply): void {
   const who = whoOf(row);
   const { nick } = who;
   connection.cache.setAnonymous(who, row.anonymous);
@@ -94,7 +109,7 @@ function sendWhois(connection: Connection, row: RowOf<'whois'>, reply: Reply): v
   const rooms = row.rooms
     .filter((room) => !isInvisible || connection.rooms.has(fold(room)))
     .map((room) => `${row.moderatorOf.includes(room) ? '@' : ''}#${room}`);
-  reply.numeric(RPL.WHOISUSER, nick, user, hostOf(who), '*', realName);
+  reply.numeric(RPL.WHOISUSER, nick, user, hostOf(who), '*', name || realName);
   reply.list(RPL.WHOISCHANNELS, [nick], rooms);
   reply.numeric(RPL.WHOISSERVER, nick, connection.server, 'Synod');
   if (row.admin) reply.numeric(RPL.WHOISOPERATOR, nick, 'is an admin');
@@ -113,10 +128,15 @@ async function away(connection: Connection, { params: [styled = ''], reply }: Ca
   reply.numeric(code, description);
 }
 
-/** Changes the real name. It is not stored in the log, so only the clients of this gateway see it. */
-function setName(connection: Connection, { params: [name = ''], reply }: Call): void {
+/** Changes the display name. Anonymous users have none, so only the clients of this gateway see their real name. */
+async function setName(connection: Connection, { params: [name = ''], reply }: Call): Promise<void> {
   const { gateway, cache, nick, me, source } = connection;
   if (name.trim() === '') return reply.fail('SETNAME', 'INVALID_REALNAME', 'The name is empty');
+  if (connection.account !== '') {
+    const outcome = await connection.session.post({ type: 'set-profile', name: plain(name), who: '' });
+    if (outcome.type === 'error') return reply.fail('SETNAME', 'INVALID_REALNAME', outcome.message);
+    return connection.presence.reportName(me, cleanProfileText(plain(name)), reply);
+  }
   cache.setProfile(me, { realName: name });
   const answer = { source, command: 'SETNAME', params: [name] };
   reply.send(answer);

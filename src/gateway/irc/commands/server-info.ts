@@ -1,5 +1,6 @@
 /** The welcome messages, and the IRC commands about the server itself, such as PING, MOTD and VERSION. */
 
+import { MAX_PROFILE_UNITS } from '../../../chat/display-names';
 import { MAX_WATCHED } from '../../../chat/limits';
 import { matches } from '../../../chat/names';
 import { hexOf, toDate } from '../../../lib/format';
@@ -81,6 +82,7 @@ function isupportTokens({ gateway, uploadToken }: Connection): readonly string[]
     'MODES',
     `NICKLEN=${nameChars}`,
     `CHANNELLEN=${nameChars + 1}`,
+    `NAMELEN=${MAX_PROFILE_UNITS}`,
     `TOPICLEN=${topicBytes}`,
     `AWAYLEN=${topicBytes}`,
     `KICKLEN=${topicBytes}`,

@@ -1,0 +1,64 @@
+/** How the terminal and the web app name people. */
+
+import { simplify } from '../../chat/display-names';
+import type { Profile } from '../../chat/features/profiles';
+import { fold, isConversation, nicksIn, roomLabel } from '../../chat/names';
+import type { MessageEvent } from '../session/events';
+import type { ProfileLookup } from '../session/profiles';
+import type { Span } from './markdown';
+
+type Profiles = ProfileLookup | undefined;
+
+/** Whoever has a nick now, or the author of a message. */
+export type Named = Pick<MessageEvent, 'nick' | 'nickNow' | 'author' | 'displayName'> & { readonly time?: number };
+
+/** A message is matched by its author's number, because somebody else may have its nick. An imported one may have no author. */
+export function profileOf(profiles: Profiles, { nick, nickNow = nick, author, time }: Named): Profile | undefined {
+  return time !== undefined && !author ? undefined : profiles?.of(nickNow, author);
+}
+
+/** A person's display name, or else their nick. The second part is the nick, if it must be shown because the name is ambiguous. */
+export function nameParts(profiles: Profiles, who: Named): readonly [name: string, nick: string | undefined] {
+  const { displayName } = profileOf(profiles, who) ?? who;
+  const [name, nick] = displayName?.split(' (@') ?? [];
+  return [name || (who.nickNow ?? who.nick), nick?.slice(0, -1)];
+}
+
+/** A person's name as plain text. An ambiguous name follows the nick, so that truncation cannot cut the nick off. */
+export function nameOf(profiles: Profiles, who: Named): string {
+  const [name, nick] = nameParts(profiles, who);
+  return nick ? `${nick} (${name})` : name;
+}
+
+export function namesOf(profiles: Profiles, nicks: readonly string[]): readonly string[] {
+  return nicks.map((nick) => nameOf(profiles, { nick }));
+}
+
+export function guestMark(profiles: Profiles, who: Named): string {
+  return profileOf(profiles, who)?.guest ? ' (guest)' : '';
+}
+
+/** Like `roomLabel`, but a conversation is labelled with display names. */
+export function namedLabel(profiles: Profiles, room: string): string {
+  return isConversation(room) ? `@${namesOf(profiles, nicksIn(room))}` : roomLabel(room);
+}
+
+/** The text of a span: `@Bob Okafor` for a mention that was typed as `@bob`. */
+export function mentionText(profiles: Profiles, { text, mention: author }: Pick<Span, 'text' | 'mention'>): string {
+  return author && text.startsWith('@') ? `@${nameOf(profiles, { nick: text.slice(1), author })}` : text;
+}
+
+/**
+ * For filtering a long list of people: fetches only the profiles that match the typed text.
+ * @returns a function from a nick to the person's name; '' if they have none, or it is not fetched
+ */
+export function searchNames(profiles: Profiles, typed: string): (nick: string) => string {
+  const known = profiles?.search(typed.trim().replace(/^@/, ''));
+  return (nick) => known?.get(fold(nick))?.name ?? '';
+}
+
+/** Returns a predicate: whether each typed word is part of a nick, or of that person's name. */
+export function personFilter(profiles: Profiles, typed: string): (nick: string) => boolean {
+  const [nameFor, words] = [searchNames(profiles, typed), simplify(typed).split(/[ -]/)];
+  return (nick) => words.every((word) => simplify(`${nick} ${nameFor(nick)}`).includes(word));
+}

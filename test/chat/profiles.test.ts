@@ -1,0 +1,88 @@
+/** Profiles: in the state, and on their way to clients. */
+
+import fc from 'fast-check';
+import type { Command } from '../../src/chat/commands';
+import { eventsOf } from '../../src/chat/events';
+import { Profiles, profileRow } from '../../src/chat/features/profiles';
+import { refuseNick } from '../../src/chat/nicks';
+import type { Person } from '../../src/chat/people';
+import type { ChatState } from '../../src/chat/state';
+import { freeUsername } from '../../src/chat/usernames';
+import { eventOf } from '../../src/client/session/rooms';
+import { keyFor } from '../people';
+import { ServerHarness, say } from '../server/harness';
+import { searchRequest } from '../store/search/in-memory';
+import { ALICE, audited, BOB, restored, verdicts, World } from './world';
+
+const set = (fields: object): Command => ({ type: 'set-profile', who: '', ...fields });
+const rowOf = (state: ChatState, nick: string) => profileRow(state, state.personNamed(nick) as Person);
+
+test.each([
+  ...['Bob', "Bob O'Kafor, Jr.", '山田 太郎', 'محمد علي', 'प्रिया शर्मा', 'Nguyễn Văn An', 'Ольга', '김민수'].map((name) => [name, name]),
+  [' Bob\n\u202eOka\u200bfor\u001b ', 'Bob Okafor'],
+  ['\u3164', ''],
+  ...['ann lee', 'Аnn Lее', 'Ann Lée', 'AnnLee.', 'Ann Le\u200de', '𝐀nn Lee', 'Ꭺnn Lee', 'A1ice', '\u200d'].map((name) => [name, `${name} (@bob)`]),
+])('beside alice, who is Ann Lee, the name %j is shown as %j', (name, shown) => {
+  const world = World.withTwo();
+  world.does(ALICE, set({ name: 'Ann Lee' }));
+  expect(world.does(BOB, set({ name })).events).toEqual([]);
+  expect([world.state, restored(world.state)].map((state) => rowOf(state, 'bob').displayName)).toEqual([shown, shown]);
+});
+
+test('gaining or losing a lookalike, by name or by username, is a change of the profile', () => {
+  const world = World.withTwo();
+  world.does(ALICE, set({ name: 'Ann Lee' }));
+  const steps: Command[] = [set({ name: 'ann lee' }), set({ name: '' }), { type: 'nick', nick: 'ann_lee' }, { type: 'nick', nick: 'bob' }];
+  for (const [at, command] of steps.entries()) {
+    world.does(BOB, command);
+    expect(rowOf(world.state, 'alice').displayName).toBe(at % 2 ? 'Ann Lee' : 'Ann Lee (@alice)');
+    expect(world.state.table(Profiles).changed).toContain(keyFor(ALICE));
+  }
+});
+
+test.each([
+  [{ name: 'x'.repeat(81) }, 'text-too-long'],
+  [{ name: 'Ann (＠alice)' }, 'bad-text'],
+  [{ timeZone: 'no zone' }, 'bad-text'],
+  [{ who: 'alice' }, 'missing-role'],
+  [{ who: 'nobody' }, 'missing-role'],
+])('%j is refused, and changes nothing', (fields, code) => {
+  const world = World.withTwo();
+  expect(verdicts(world.does(BOB, set({ title: 'Boss', ...fields })))).toEqual([code]);
+  expect(world.state.table(Profiles).rows()).toEqual([]);
+});
+
+test("an admin's change is audited without its text, and quiet hours share the time zone", () => {
+  const world = World.withTwo().governedBy(ALICE);
+  world.does(ALICE, set({ who: 'bob', name: 'Bob Okafor', timeZone: 'Africa/Lagos' }));
+  expect(audited(world).at(-1)).toMatch(/changed the profile of bob$/);
+  const quiet = (from: string, to: string): Command => ({ type: 'quiet-hours', from, to, timeZone: '' });
+  world.does(BOB, quiet('22:00', '07:00'), set({ timeZone: '' }), quiet('', ''));
+  expect(rowOf(world.state, 'bob')).toMatchObject({ name: 'Bob Okafor', timeZone: 'Africa/Lagos' });
+});
+
+test('any text yields a free username', () => {
+  const { state } = World.withTwo();
+  const names = ['María López', 'BOB', '山田 太郎', 'NickServ', '🙂'];
+  expect(names.map((name) => freeUsername(state, name))).toEqual(['maría-lópez', 'bob-2', '山田-太郎', 'nickserv-2', 'unnamed']);
+  fc.assert(fc.property(fc.string({ unit: 'grapheme', maxLength: 60, size: 'max' }), (name) => !refuseNick(state, freeUsername(state, name), '')));
+});
+
+test('a name comes with messages, finds its person, and its changes go to those who have asked for profiles', async () => {
+  const server = new ServerHarness();
+  for (const [at, nick] of ['ann', 'bob'].entries()) server.enter(at + 1, at + 1, nick);
+  server.pass(1000);
+  server.request(1, { type: 'query', id: 1, what: 'profiles', name: 'nobody' });
+  server.submit(1, 1, 2, [say('other')]);
+  server.submit(2, 2, 2, [set({ name: 'Bob Okáfor' }), say('hi')]);
+  server.pass(1000);
+  for (const what of ['find-profiles', 'directory'] as const) server.request(1, { type: 'query', id: 2, what, name: 'OKAF bob' });
+  const bob = { nick: 'bob', displayName: 'Bob Okáfor' };
+  expect(server.toldTo(1, 'answer').map(({ rows }) => rows)).toMatchObject([[], [bob], [bob], [{ name: 'bob' }]]);
+  expect(server.toldTo(2, 'answer')).toEqual([]);
+  await server.work();
+  server.request(1, searchRequest({ from: 'okafor' }));
+  await server.work();
+  for (const type of ['deliver', 'found'] as const)
+    expect(eventsOf(server.toldTo(1, type).at(-1)?.runs ?? []).map(eventOf)).toMatchObject([bob]);
+});

@@ -1,0 +1,59 @@
+/** Display names in the window, with the real cache of profiles. */
+
+import type { Profile } from '../../../src/chat/features/profiles';
+import { ProfileCache } from '../../../src/client/session/profiles';
+import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
+import { view } from '../../../src/client/terminal/view/view';
+import { sanitize } from '../../../src/client/text/sanitize';
+import { message, Story } from './window-model';
+
+const UNSET = { title: '', timeZone: '', photo: '', guest: false };
+const BOB: Profile = { ...UNSET, nick: 'bob', person: 2, name: 'Bob Okafor', displayName: 'Bob Okafor' };
+
+/** A room with Bob and 2,000 others, whom the list of people shows before him. */
+function inLargeRoom() {
+  const story = Story.online({ columns: 120, rows: 24 });
+  const [tasks, requested]: [(() => void)[], string[]] = [[], []];
+  const cache = new ProfileCache({
+    fetch: (_, name, then) => {
+      requested.push(...name.split(','));
+      then(/bob|oka/i.test(name) ? [BOB] : []);
+    },
+    soon: (task) => tasks.push(task),
+    onChange: (profiles) => story.happen({ type: 'profiles', profiles }),
+  });
+  cache.refresh();
+  const rows = [...Array.from({ length: 2000 }, (_, at) => `a${at}`), 'bob'].map((name) => ({ name, online: true, away: '' }));
+  story.hear({ type: 'answer', what: 'names', name: 'lobby', rows } as never);
+  const screen = () => {
+    view(story.state, UNICODE_GLYPHS);
+    for (const task of tasks.splice(0)) task();
+    return sanitize(view(story.state, UNICODE_GLYPHS).rows.join('\n'));
+  };
+  return { story, cache, requested, screen };
+}
+
+test('names are fetched once, only for those on screen, and follow changes', () => {
+  const { story, cache, requested, screen } = inLargeRoom();
+  story.hear(message({ nick: 'bob', author: 2, index: 1, text: '@bob', mentions: [{ person: 2, from: 0, to: 4 }] }));
+  story.hear(message({ nick: 'bob', author: undefined, index: 2, text: 'imported' }));
+  expect(screen()).toMatch(/Bob Okafor: @Bob Okafor.* bob: imported/s);
+  cache.add([{ ...BOB, displayName: 'Ann (@bob)', guest: true }]);
+  expect(screen()).toContain('bob (Ann) (guest): @bob (Ann)');
+  expect(requested.length).toBeLessThan(25);
+  cache.refresh();
+  expect(screen()).toContain('Bob Okafor:');
+});
+
+test('@oka is completed to the username of Bob Okafor', () => {
+  const { story, screen } = inLargeRoom();
+  story.type('@oka');
+  screen();
+  expect(story.press('tab').chat.current.draft).toBe('@bob ');
+});
+
+test('the switcher finds him by his name', () => {
+  const { story, screen } = inLargeRoom();
+  story.press('C-k').type('Okafor');
+  expect(screen()).toContain('@bob Bob Okafor');
+});
