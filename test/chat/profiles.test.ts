@@ -81,7 +81,7 @@ test('a name comes with messages, finds its person, and its changes go to those 
   expect(server.toldTo(1, 'answer').map(({ rows }) => rows)).toMatchObject([[], [bob], [bob], [{ name: 'bob' }]]);
   expect(server.toldTo(2, 'answer')).toEqual([]);
   await server.work();
-  server.request(1, searchRequest({ from: 'okafor' }));
+  server.request(1, searchRequest('', { from: 'okafor' }));
   await server.work();
   for (const type of ['deliver', 'found'] as const)
     expect(eventsOf(server.toldTo(1, type).at(-1)?.runs ?? []).map(eventOf)).toMatchObject([bob]);

@@ -170,7 +170,7 @@ export class Member {
     const room = this.pick(this.home);
     if (dice < 0.86) for (let count = randomInt(this.random, 1, 5); count > 0; count -= 1) this.say(room);
     else if (dice < 0.9) this.command({ type: 'topic', room, text: `topic ${this.said}` });
-    else if (dice < 0.904) this.command({ type: 'set-profile', name: `Name ${this.said % 3}`, who: '' });
+    else if (dice < 0.904) this.client.post({ type: 'set-profile', name: `Name ${this.said % 3}`, who: '' }, 'profile');
     else if (dice < 0.93) this.direct();
     else if (dice < 0.94) this.command({ type: 'away', text: dice < 0.935 ? 'for a while' : '' });
     else if (dice < 0.945) this.rename();
@@ -391,6 +391,7 @@ export class Member {
   }
 
   private onError(code: string, message: string, id = ''): void {
+    if (id === 'profile' && code === 'upgrading') return;
     if (!EXPECTED_ERRORS.includes(code)) throw new Violation('no errors', `${this.name} was told ${code}: ${message}`);
     if (id.startsWith(RULING)) this.rulings.refused += 1;
     // The other person has taken their other nick meanwhile.
