@@ -35,7 +35,10 @@ export function simplify(text: string): string {
  * @returns none if the name has no letters, or has characters whose lookalikes are unknown, such as symbols
  */
 export function skeletonsOfName(name: string): readonly (readonly string[])[] {
-  const plain = name.normalize('NFKC').replace(/(?:[ ,.'’·・_-]|\u200c|\u200d)+/g, ' ').trim();
+  const plain = name
+    .normalize('NFKC')
+    .replace(/(?:[ ,.'’·・_-]|\u200c|\u200d)+/g, ' ')
+    .trim();
   const bare = plain.normalize('NFD').replace(/\p{M}/gu, '').normalize('NFC');
   if (bare.trim() === '' || !NAME_CHARACTERS.test(plain.replaceAll(' ', ''))) return [];
   return [...new Set([plain, bare])].flatMap(skeletonsOf).map((skeleton) => skeleton.split(' '));

@@ -18,10 +18,14 @@ const set = (fields: object): Command => ({ type: 'set-profile', who: '', ...fie
 const rowOf = (state: ChatState, nick: string) => profileRow(state, state.personNamed(nick) as Person);
 
 test.each([
-  ...['Bob', "Bob O'Kafor, Jr.", '山田 太郎', 'محمد علي', 'प्रिया शर्मा', 'Nguyễn Văn An', 'Ольга', '김민수'].map((name) => [name, name]),
+  ...['Bob', "Bob O'Kafor, Jr.", '山田 太郎', 'محمد علي', 'प्रिया शर्मा', 'Nguyễn Văn An', 'Ольга', '김민수'].map(
+    (name) => [name, name],
+  ),
   [' Bob\n\u202eOka\u200bfor\u001b ', 'Bob Okafor'],
   ['\u3164', ''],
-  ...['ann lee', 'Аnn Lее', 'Ann Lée', 'AnnLee.', 'Ann Le\u200de', '𝐀nn Lee', 'Ꭺnn Lee', 'A1ice', '\u200d'].map((name) => [name, `${name} (@bob)`]),
+  ...['ann lee', 'Аnn Lее', 'Ann Lée', 'AnnLee.', 'Ann Le\u200de', '𝐀nn Lee', 'Ꭺnn Lee', 'A1ice', '\u200d'].map(
+    (name) => [name, `${name} (@bob)`],
+  ),
 ])('beside alice, who is Ann Lee, the name %j is shown as %j', (name, shown) => {
   const world = World.withTwo();
   world.does(ALICE, set({ name: 'Ann Lee' }));
@@ -32,7 +36,12 @@ test.each([
 test('gaining or losing a lookalike, by name or by username, is a change of the profile', () => {
   const world = World.withTwo();
   world.does(ALICE, set({ name: 'Ann Lee' }));
-  const steps: Command[] = [set({ name: 'ann lee' }), set({ name: '' }), { type: 'nick', nick: 'ann_lee' }, { type: 'nick', nick: 'bob' }];
+  const steps: Command[] = [
+    set({ name: 'ann lee' }),
+    set({ name: '' }),
+    { type: 'nick', nick: 'ann_lee' },
+    { type: 'nick', nick: 'bob' },
+  ];
   for (const [at, command] of steps.entries()) {
     world.does(BOB, command);
     expect(rowOf(world.state, 'alice').displayName).toBe(at % 2 ? 'Ann Lee' : 'Ann Lee (@alice)');
@@ -64,8 +73,19 @@ test("an admin's change is audited without its text, and quiet hours share the t
 test('any text yields a free username', () => {
   const { state } = World.withTwo();
   const names = ['María López', 'BOB', '山田 太郎', 'NickServ', '🙂'];
-  expect(names.map((name) => freeUsername(state, name))).toEqual(['maría-lópez', 'bob-2', '山田-太郎', 'nickserv-2', 'unnamed']);
-  fc.assert(fc.property(fc.string({ unit: 'grapheme', maxLength: 60, size: 'max' }), (name) => !refuseNick(state, freeUsername(state, name), '')));
+  expect(names.map((name) => freeUsername(state, name))).toEqual([
+    'maría-lópez',
+    'bob-2',
+    '山田-太郎',
+    'nickserv-2',
+    'unnamed',
+  ]);
+  fc.assert(
+    fc.property(
+      fc.string({ unit: 'grapheme', maxLength: 60, size: 'max' }),
+      (name) => !refuseNick(state, freeUsername(state, name), ''),
+    ),
+  );
 });
 
 test('a name comes with messages, finds its person, and its changes go to those who have asked for profiles', async () => {
@@ -76,7 +96,8 @@ test('a name comes with messages, finds its person, and its changes go to those 
   server.submit(1, 1, 2, [say('other')]);
   server.submit(2, 2, 2, [set({ name: 'Bob Okáfor' }), say('hi')]);
   server.pass(1000);
-  for (const what of ['find-profiles', 'directory'] as const) server.request(1, { type: 'query', id: 2, what, name: 'OKAF bob' });
+  for (const what of ['find-profiles', 'directory'] as const)
+    server.request(1, { type: 'query', id: 2, what, name: 'OKAF bob' });
   const bob = { nick: 'bob', displayName: 'Bob Okáfor' };
   expect(server.toldTo(1, 'answer').map(({ rows }) => rows)).toMatchObject([[], [bob], [bob], [{ name: 'bob' }]]);
   expect(server.toldTo(2, 'answer')).toEqual([]);

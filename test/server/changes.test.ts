@@ -358,8 +358,11 @@ test('a guest is sent changes only of the profiles of people in their rooms', ()
   const scene = new Scene().does(ANN, { type: 'make-guest', who: 'bob', until: 0 });
   scene.request(BOB, { type: 'query', id: 1, what: 'profiles', name: '' });
   scene.does(ANN, { type: 'set-profile', who: '', name: 'Ann Lee' }).pass(1000);
-  scene.does(ANN, { type: 'leave', room: 'lobby', text: '' }, { type: 'set-profile', who: '', name: SECRET }).pass(1000);
-  for (const what of ['profiles', 'find-profiles'] as const) scene.request(BOB, { type: 'query', id: 2, what, name: 'ann' });
+  scene
+    .does(ANN, { type: 'leave', room: 'lobby', text: '' }, { type: 'set-profile', who: '', name: SECRET })
+    .pass(1000);
+  for (const what of ['profiles', 'find-profiles'] as const)
+    scene.request(BOB, { type: 'query', id: 2, what, name: 'ann' });
   expect(JSON.stringify(scene.toldTo(BOB, 'answer'))).toContain('Ann Lee');
   expect(JSON.stringify(scene.toldTo(BOB, 'answer'))).not.toContain(SECRET);
 });

@@ -110,7 +110,11 @@ export class Profiles implements Table<StoredProfile> {
     const { skeletons, asNicks = [] } = this.forms.get(key) ?? {};
     if (!skeletons) return '';
     const isOwn = (one: string) => this.bySkeleton.get(one)?.size === 1;
-    const isDistinct = (role === 'member' || role === 'admin') && skeletons.length > 0 && skeletons.every(isOwn) && !asNicks.some((one) => this.state.nicks.hasOtherLike(one, key));
+    const isDistinct =
+      (role === 'member' || role === 'admin') &&
+      skeletons.length > 0 &&
+      skeletons.every(isOwn) &&
+      !asNicks.some((one) => this.state.nicks.hasOtherLike(one, key));
     return this.of(key).name + (isDistinct ? '' : ` (@${nick})`);
   }
 
@@ -145,7 +149,8 @@ export class Profiles implements Table<StoredProfile> {
 
   onPersonChanged({ key, nick, formerNicks }: Person): void {
     this.changed.add(key);
-    if (this.forms.size > 0) this.touchNamesakes([nick, ...formerNicks.slice(-1)].flatMap((one) => skeletonsOf(one.replace(/[_.-]/g, ''))));
+    if (this.forms.size > 0)
+      this.touchNamesakes([nick, ...formerNicks.slice(-1)].flatMap((one) => skeletonsOf(one.replace(/[_.-]/g, ''))));
   }
 
   onPersonErased(number: number): void {

@@ -175,7 +175,10 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
     case 'command':
       return andThen(runCommand(model, action.command), (next) =>
         // A change of a profile causes no event, so show the result.
-        action.command.type === 'set-profile' ? queryServer(next, { type: 'query', what: 'profiles', name: action.command.who }) : noEffects(next));
+        action.command.type === 'set-profile'
+          ? queryServer(next, { type: 'query', what: 'profiles', name: action.command.who })
+          : noEffects(next),
+      );
     case 'switch':
       return noEffects(switchTo(model, normalizeName(model, action.room)));
     case 'query':

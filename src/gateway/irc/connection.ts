@@ -207,7 +207,10 @@ export class Connection implements Handler, Recipient {
     else this.autoJoined.add(fold(room));
     const { reply = this.unlabeled, onJoined } = this.joining.get(fold(room)) ?? {};
     reply.begin();
-    reply.send({ tags: { time: timeText(time) }, ...lineOfJoin({ ...this.me, displayName: this.presence.ownName }, room, this) });
+    reply.send({
+      tags: { time: timeText(time) },
+      ...lineOfJoin({ ...this.me, displayName: this.presence.ownName }, room, this),
+    });
     onJoined?.();
   }
 

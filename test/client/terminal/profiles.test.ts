@@ -23,7 +23,11 @@ function inLargeRoom() {
     onChange: (profiles) => story.happen({ type: 'profiles', profiles }),
   });
   cache.refresh();
-  const rows = [...Array.from({ length: 2000 }, (_, at) => `a${at}`), 'bob'].map((name) => ({ name, online: true, away: '' }));
+  const rows = [...Array.from({ length: 2000 }, (_, at) => `a${at}`), 'bob'].map((name) => ({
+    name,
+    online: true,
+    away: '',
+  }));
   story.hear({ type: 'answer', what: 'names', name: 'lobby', rows } as never);
   const screen = () => {
     view(story.state, UNICODE_GLYPHS);

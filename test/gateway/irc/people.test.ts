@@ -68,5 +68,6 @@ test('the display name is the real name, and SETNAME changes it', () =>
     await bob.does(`SETNAME :${name}`, `PART ${room}`, `JOIN ${room}`);
     await ann.gets(`JOIN ${room} bob${runs} :${name}`);
     await ann.gets(`SETNAME :${name}`);
-    for (const line of [`WHO ${room}`, 'WHO bob*', `WHOIS bob${runs}`]) expect((await ann.does(line)).join()).toContain(name);
+    for (const line of [`WHO ${room}`, 'WHO bob*', `WHOIS bob${runs}`])
+      expect((await ann.does(line)).join()).toContain(name);
   }));
