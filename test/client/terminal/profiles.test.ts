@@ -32,7 +32,7 @@ function inLargeRoom() {
   const screen = () => {
     view(story.state, UNICODE_GLYPHS);
     for (const task of tasks.splice(0)) task();
-    return sanitize(view(story.state, UNICODE_GLYPHS).rows.join('\n'));
+    return sanitize(view(story.state, UNICODE_GLYPHS).conversation.join('\n'));
   };
   return { story, cache, requested, screen };
 }
