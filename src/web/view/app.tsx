@@ -84,34 +84,34 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   );
   return (
     <Nicks.Provider value={nicks.join()}>
-<Profiles.Provider value={model.profiles}>
-      <div class="app">
-        <div class="ruler" ref={ruler} />
-        {screenSize() !== 'narrow' && <Sidebar chat={chat} />}
-        <main>
-          <div class="room">
-            <Header chat={chat} />
-            {chat.mayBeLockedOut && <PasskeyOffer chat={chat} fallback="" />}
-            <NotificationOffer chat={chat} />
-            <Conversation key={name} chat={chat} pane="room" />
-            <p class="typing truncated" aria-hidden="true">
-              {sanitize(formatTyping(model))}
-            </p>
-            <MissingRoom chat={chat} />
-            <Kicked chat={chat} />
-            {!isThreadAlone && notices}
-            <Composer chat={chat} pane="room" />
-          </div>
-          {panelOf(chat, isThreadAlone && notices)}
-          <div class="sr-only" role="log" aria-label="New messages">
-            {announcements.map(([key, text]) => (
-              <p key={key}>{text}</p>
-            ))}
-          </div>
-        </main>
-      </div>
-      <Overlays chat={chat} />
-</Profiles.Provider>
+      <Profiles.Provider value={model.profiles}>
+        <div class="app">
+          <div class="ruler" ref={ruler} />
+          {screenSize() !== 'narrow' && <Sidebar chat={chat} />}
+          <main>
+            <div class="room">
+              <Header chat={chat} />
+              {chat.mayBeLockedOut && <PasskeyOffer chat={chat} fallback="" />}
+              <NotificationOffer chat={chat} />
+              <Conversation key={name} chat={chat} pane="room" />
+              <p class="typing truncated" aria-hidden="true">
+                {sanitize(formatTyping(model))}
+              </p>
+              <MissingRoom chat={chat} />
+              <Kicked chat={chat} />
+              {!isThreadAlone && notices}
+              <Composer chat={chat} pane="room" />
+            </div>
+            {panelOf(chat, isThreadAlone && notices)}
+            <div class="sr-only" role="log" aria-label="New messages">
+              {announcements.map(([key, text]) => (
+                <p key={key}>{text}</p>
+              ))}
+            </div>
+          </main>
+        </div>
+        <Overlays chat={chat} />
+      </Profiles.Provider>
     </Nicks.Provider>
   );
 }
