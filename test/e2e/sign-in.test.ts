@@ -91,7 +91,7 @@ testSignIn('a new name appears on the messages that others have open, and finds 
   const [bert, nina] = await Promise.all([person('bert'), person('nina')]);
   await say(bert, 'good morning');
   await sees(nina, 'good morning');
-  await bert.locator('nav').getByRole('button', { name: /bert/ }).click();
+  await openSettings(bert, 'Profile');
   await bert.getByLabel('Full name').fill('Bert Okafor');
   await press(bert, 'Save: Profile');
   await sees(nina, 'Bert Okafor');

@@ -21,7 +21,7 @@ function retain(limits: object) {
 }
 
 const OF_FEATURES = PUBLIC_COMMANDS.map(({ type }) => type).join(', ');
-const TYPES = `post, command, ${OF_FEATURES}, thread, pins, retain, inbox, names, rooms, whois, search, why, cluster, invite, locks, own-settings, quit, history, people, accounts, account, invite-person, recover, add-bot, add-webhook, sidebar, place`;
+const TYPES = `post, command, ${OF_FEATURES}, thread, pins, retain, inbox, names, rooms, whois, search, why, cluster, invite, locks, profiles, own-settings, quit, history, people, accounts, account, invite-person, recover, add-bot, add-webhook, sidebar, place`;
 const NEEDS_LIMITS = '/retain needs 30d (or h, m), 1000 messages, 10MB (or kB, GB), each at most once, or forever';
 
 function problem(message: string) {
