@@ -2,6 +2,7 @@
 
 import type { AccessRules } from './access';
 import type { Open } from './commands';
+import { refuseOtherSignIn } from './identity-state';
 import { isPasskey, type PersonKey, recoveryCodeKey } from './ids';
 import { fold } from './names';
 import { hasDevice, type Person } from './people';
@@ -42,7 +43,7 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
   if (holder && !hasDevice(holder, open.key)) {
     // A passkey signs for one device key. Refusing a revoked key is what makes that signature count only once.
     if (owner && isPasskey(credential)) return refuseRevoked(state, owner, open);
-    return { kind: 'known', person: holder, credential };
+    return refuseOtherSignIn(state, holder.role) ?? { kind: 'known', person: holder, credential };
   }
   const invited = state.invitedBy(open.code, state.monotonicTime);
   if (owner && invited && owner !== invited) return otherPerson(owner);
@@ -71,6 +72,8 @@ export function otherPerson({ nick }: Person): Refusal {
 function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
   const { nick } = person;
   if (!isRequestedPerson(state, person, open)) return otherPerson(person);
+  if (person.state === 'removed' && person.role === 'guest')
+    return { code: 'removed', message: `the guest access of ${nick} has ended; an admin can restore it` };
   if (person.state === 'removed') return { code: 'removed', message: `an admin has removed ${nick} from this chat` };
   const advice = 'to sign in again, get a link from another of your devices (/devices add) or from an admin';
   return { code: 'device-removed', message: `this device was removed from the account of ${nick}; ${advice}` };

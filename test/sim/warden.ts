@@ -2,13 +2,16 @@
  * The first admin. While the faults come, it invites a visitor into a private room, recovers the account, and removes it.
  *
  * It counts each recovery and removal, and writes the count into every secret that it says. Its commands are applied in order. So a
- * device that it let in at one count may never get a secret with a higher one, and nobody else may get any.
+ * device that it let in at one count may never get a secret with a higher one, and nobody else may get any. That includes
+ * the devices that the visitor adds with a passkey or a recovery code.
  */
 
 import type { Command } from '../../src/chat/commands';
 import { Client, type ConnectOptions } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
+import { NOT_UPGRADED } from '../../src/client/session/posts';
 import type { Random } from '../../src/lib/prng';
+import { addPasskey, passkeyProof } from '../passkey';
 import { person } from '../people';
 import type { VirtualCluster } from './cluster';
 import { ADMINS, SHORT_LIVED, VAULT, WARDEN } from './config';
@@ -18,6 +21,9 @@ import { Host, type VirtualProcess } from './process';
 import { Violation } from './trace';
 
 const VISITOR = 'visitor';
+/** A room with more joins and leaves than a page of one message holds. */
+const PORCH = 'porch';
+const ADD_VISITOR: Command = { type: 'add-to-room', room: VAULT, nick: VISITOR };
 const ACT_MS = 250;
 /** What the warden is told if somebody has not come yet, was removed, or is there already. */
 const EXPECTED_ERRORS = ['no-such-person', 'no-such-nick', 'nick-in-use', 'already-in-room'];
@@ -59,6 +65,9 @@ export class Warden {
       { type: 'leave', room, text: '' },
     );
     this.post({ type: 'join', room: VAULT }, { type: 'set-room-option', room: VAULT, option: 'invite-only', on: true });
+    this.post({ type: 'join', room: PORCH }, { type: 'say', room: PORCH, text: 'knock', kind: 'message' });
+    for (let left = 2; left > 0; left -= 1)
+      this.post({ type: 'leave', room: PORCH, text: '' }, { type: 'join', room: PORCH });
     this.process.timers.every(ACT_MS, () => this.act());
   }
 
@@ -90,6 +99,11 @@ export class Warden {
       this.count += 1;
       this.post({ type: 'remove-person', who: VISITOR, text: '' });
     }
+    if (dice > 0.8 && this.client.state.unanswered === 0)
+      this.client.sendQuery({ type: 'history', room: PORCH, before: 0, limit: 1 });
+    // The visitor is a guest about half of the time.
+    if (dice > 0.9 && dice < 1) this.post({ type: 'make-guest', who: VISITOR, until: 0 }, ADD_VISITOR);
+    else if (dice > 0.8 && dice < 1) this.post({ type: 'role', who: VISITOR, role: 'member' }, ADD_VISITOR);
     // These are mostly in the same round as what came before.
     const text = () => `secret ${this.count} ${this.sent}`;
     this.post({ type: 'say', room: VAULT, text: text(), kind: 'message' });
@@ -115,34 +129,44 @@ export class Warden {
   private onEvent(event: ClientEvent): void {
     if (event.type === 'invited') this.addDevice(event.code, Number.parseInt(event.id ?? '', 10));
     else if (event.type === 'ack') this.awaited.delete(event.id);
-    else if (event.type === 'error' && !EXPECTED_ERRORS.includes(event.code)) {
+    else if (event.type === 'error' && !EXPECTED_ERRORS.includes(event.code) && event.message !== NOT_UPGRADED) {
       throw new Violation('no errors', `the warden was told ${event.code}: ${event.message}`);
     }
   }
 
-  private addDevice(code: string, count: number): void {
+  /** @param credential a code, or the number of a passkey @param isFirst whether the warden's own link lets it in */
+  private addDevice(credential: string | number, count: number, isFirst = true): void {
     const number = this.devices.length + 1;
     const process = this.cluster.process(new Host(`${VISITOR}-${number}`));
     const onEvent = (event: ClientEvent) => {
       const latest = Math.max(-1, ...secretsIn(event));
       if (latest > count)
         throw new Violation('readers', `a device that was put out at ${count + 1} got a secret of ${latest}`);
+      if (event.type === 'invited') this.addDevice(event.code, count, false);
+      if (event.type === 'ack' && event.id === 'passkey') this.addDevice(number, count, false);
       device.hasHeard ||= latest === count;
       if (event.type === 'error' && event.code.endsWith('removed')) this.cluster.checks.paths.take('a device put out');
       if (event.type !== 'ended') return;
       device.hasEnded = true;
       process.kill();
     };
-    const client = this.connect(process, WARDEN.number + number, { nick: '', code, onEvent });
+    const shown =
+      typeof credential === 'string'
+        ? { code: credential }
+        : { passkey: passkeyProof(credential, person(WARDEN.number + number).key, Math.floor(process.clock.wallMs())) };
+    const client = this.connect(process, WARDEN.number + number, { nick: '', ...shown, onEvent });
     const device = { count, client, process, hasEnded: false, hasHeard: false };
     this.devices.push(device);
     client.post({ type: 'join', room: VAULT });
+    if (!isFirst || this.isCalm) return;
+    if (count % 4 === 0) client.post(addPasskey(number), 'passkey');
+    if (count % 4 === 2) client.invite({ type: 'add-recovery-code' });
   }
 
   private connect(
     machine: VirtualProcess,
     number: number,
-    own: Pick<ConnectOptions, 'nick' | 'code' | 'onEvent'>,
+    own: Pick<ConnectOptions, 'nick' | 'code' | 'passkey' | 'onEvent'>,
   ): Client {
     const { balancers, cluster, limits } = this.cluster.config;
     const place = {

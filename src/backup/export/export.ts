@@ -8,6 +8,7 @@ import { Passkeys } from '../../chat/features/passkeys';
 import { Profiles } from '../../chat/features/profiles';
 import { Settings } from '../../chat/features/settings';
 import { Files, type StoredFile } from '../../chat/features/uploads';
+import { GuestEndDates } from '../../chat/guest-end-dates';
 import { HOST_ADMIN, isRecoveryCode, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
@@ -95,6 +96,7 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
   for (const { key, nick, role, state, muted, formerNicks, devices, revoked, inviter } of chat.people.values()) {
     if (!isMember(chat, key)) continue;
     const [{ name, title }, { timeZone }] = [chat.table(Profiles).of(key), chat.table(Settings).of(key)];
+    const until = chat.table(GuestEndDates).of(key);
     yield {
       type: 'person',
       nick,
@@ -104,6 +106,7 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
       otherNicks: [...formerNicks],
       key,
       ...(role !== 'member' && role !== 'anonymous' && { role }),
+      ...(until > 0 && { until: iso(until) }),
       ...(state === 'removed' && { removed: true }),
       ...(muted !== '' && { muted }),
       // A recovery code is left out, because it may be used after the export, and must not work again after an import.

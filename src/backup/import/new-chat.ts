@@ -14,6 +14,7 @@ import { Profiles } from '../../chat/features/profiles';
 import { ReadMarkers } from '../../chat/features/read-markers';
 import { Settings } from '../../chat/features/settings';
 import { applyChunk, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
+import { GuestEndDates } from '../../chat/guest-end-dates';
 import { NO_SESSION, type PersonKey } from '../../chat/ids';
 import type { ChatLimits } from '../../chat/limits';
 import { ChatMachine } from '../../chat/machine';
@@ -212,13 +213,14 @@ export class NewChat {
     if (name || title) state.table(Profiles).set(key, { name, title });
     if (timeZone) state.table(Settings).set(key, { timeZone });
     if (record.ownBudget) state.table(OwnBudgets).set(key, true);
+    if (role === 'guest') state.table(GuestEndDates).set(key, record.until ?? 0);
     if (record.removed) this.remove(person);
     this.people.set(entry, key);
   }
 
   private remove(person: EditablePerson): void {
     this.state.revokeDevices(person, person.devices);
-    this.state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
+    this.state.setRights(person, person.role === 'admin' ? 'member' : person.role, 'removed');
   }
 
   /** Applies a moderation record of an old export: a ban or expulsion removes the person, and a mute mutes them. */
@@ -254,6 +256,7 @@ export class NewChat {
     if (!hasDevice(person, key))
       state.addDevice(person, { key, name: freeDeviceName(person, 'import'), since: state.time, lastUse: 0 });
     state.setRights(person, 'admin');
+    state.table(GuestEndDates).set(me, 0);
   }
 
   private addRoom(entry: RoomEntry, mayBePrivate: boolean): void {

@@ -4,6 +4,7 @@ import { away } from './away';
 import { bots } from './bots';
 import { consumers } from './consumers';
 import { devices } from './devices';
+import { guests } from './guests';
 import { identities } from './identities';
 import { inbox } from './inbox';
 import { invitations } from './invitations';
@@ -58,4 +59,5 @@ export const FEATURES = [
   profiles,
   identities,
   passkeys,
+  guests,
 ] as const;

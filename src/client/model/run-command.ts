@@ -179,6 +179,8 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
           ? queryServer(next, { type: 'query', what: 'profiles', name: action.command.who })
           : noEffects(next),
       );
+    case 'commands':
+      return { model, effects: action.commands.map((command) => sendCommand(command)) };
     case 'switch':
       return noEffects(switchTo(model, normalizeName(model, action.room)));
     case 'query':

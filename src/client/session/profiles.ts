@@ -46,6 +46,7 @@ export class ProfileCache {
     this.requested.delete(fold(nick));
   }
 
+  /** Stores profiles. The view is not drawn again between the batches of a long list. */
   add(rows: readonly Profile[]): void {
     const { byNick, byNumber } = this;
     for (const row of rows) {
@@ -54,6 +55,7 @@ export class ProfileCache {
       byNick.set(fold(row.nick), row);
       byNumber.set(row.person, row);
     }
+    if (this.waiting.length > 0) return;
     this.source.onChange({
       of: (nick, person) => {
         const found = person === undefined ? byNick.get(fold(nick)) : byNumber.get(person);
@@ -84,7 +86,7 @@ export class ProfileCache {
     this.isFetching = true;
     this.source.fetch(isSearch ? 'find-profiles' : 'profiles', name.slice(Number(isSearch)), (rows) => {
       this.isFetching = false;
-      if (rows.length > 0) this.add(rows);
+      this.add(rows);
       this.fetchNext();
     });
   }

@@ -1,6 +1,7 @@
 /** Renders one row of a room or a thread: a message, a pending or failed post, or an event. */
 
 import type { VNode } from 'preact';
+import { useContext } from 'preact/hooks';
 import { linkTo } from '../../client/commands/history-location';
 import { type Echo, withoutFailed } from '../../client/model/echoes';
 import { noEffects } from '../../client/model/effects';
@@ -13,7 +14,7 @@ import {
   shownNick,
 } from '../../client/model/messages';
 import { changeCurrent } from '../../client/model/rooms';
-import type { MessageEvent, RoomEvent } from '../../client/session/events';
+import type { MessageEvent } from '../../client/session/events';
 import { clockOf, formatDay } from '../../client/text/dates';
 import { eventText, outageText, quotation } from '../../client/text/events';
 import { folded } from '../../client/text/folding';
@@ -23,7 +24,7 @@ import { type Ignored, isIgnored } from '../../client/text/relevance';
 import { sanitize, sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import type { Pane } from '../drafts';
-import { Avatar, Nick } from './avatar';
+import { Avatar, Nick, Profiles } from './avatar';
 import { Badges, MessageButton } from './badges';
 import { FileView } from './files';
 import { Icon } from './icon';
@@ -151,14 +152,13 @@ function Failed({ chat, pane, entry }: { chat: Chat; pane: Pane; entry: FailedEn
   );
 }
 
-/** In other events, such as a kick, `author` is who acted, and `nick` is who was affected. */
-const isAboutAuthor = (event: RoomEvent) =>
-  event.event === 'topic' || event.event === 'leave' || (event.event === 'join' && event.displayName !== undefined);
-
 function EventRow({ entry }: { entry: Exclude<RoomEntry, { type: 'message' | 'past' | 'failed' }> }) {
   const text =
     entry.type === 'room-event' ? eventText(entry) : entry.type === 'notice' ? entry.text : outageText(entry.outage);
   const nick = entry.type === 'room-event' && text.startsWith(entry.nick) ? entry.nick : '';
+  // In some events, such as a kick, the author is not the person whom `nick` names.
+  const profiles = useContext(Profiles);
+  const actor = entry.type === 'room-event' ? profileOf(profiles, entry) : undefined;
   return (
     <p class={`room-entry event-row ${entry.type}`}>
       <span class="time">{clockOf(entry.time)}</span>

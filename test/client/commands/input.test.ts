@@ -21,7 +21,7 @@ function retain(limits: object) {
 }
 
 const OF_FEATURES = PUBLIC_COMMANDS.map(({ type }) => type).join(', ');
-const TYPES = `post, command, ${OF_FEATURES}, thread, pins, retain, inbox, names, rooms, whois, search, why, cluster, invite, locks, profiles, own-settings, quit, history, people, accounts, account, invite-person, recover, add-bot, add-webhook, sidebar, place`;
+const TYPES = `post, command, ${OF_FEATURES}, thread, pins, retain, inbox, names, rooms, whois, search, why, cluster, invite, locks, profiles, own-settings, quit, history, people, accounts, account, invite-person, invite-guest, guests, recover, add-bot, add-webhook, sidebar, place`;
 const NEEDS_LIMITS = '/retain needs 30d (or h, m), 1000 messages, 10MB (or kB, GB), each at most once, or forever';
 
 function problem(message: string) {
@@ -96,7 +96,8 @@ describe('a line typed in #lobby', () => {
     ['/people remove bob has left us', command({ type: 'remove-person', who: 'bob', text: 'has left us' })],
     ['/people remove', problem('/people remove needs NICK')],
     ['/people role bob admin', command({ type: 'role', who: 'bob', role: 'admin' })],
-    ['/people role bob king', problem('/people role needs NICK, and admin or member')],
+    ['/people role bob king', problem('/people role needs NICK, and admin, member or guest')],
+    ['/people role bob guest 2027-02-30', problem('/people role needs the last day as YYYY-MM-DD')],
     ['/people ban bob', problem('/people needs a MASK; or invite, list, show, role, recover, remove or erase')],
     ['/devices password', { type: 'invite', invitation: { type: 'add-password', name: '' } }],
     ['/devices password my phone', { type: 'invite', invitation: { type: 'add-password', name: 'my phone' } }],
