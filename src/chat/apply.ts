@@ -23,6 +23,7 @@ import type { Outcome } from './events';
 import { applyAdvance, applyOnce } from './exactly-once';
 import { type CommandDescription, isFromGateway, type Result } from './feature';
 import { removeEndedGuests } from './features/guests';
+import { applySignInRules } from './features/identities';
 import { applyExpire } from './features/locks';
 import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
@@ -115,6 +116,8 @@ function applyEntry(application: Application, entry: Entry): void {
       return;
     case 'access':
       return applyAccess(application, entry.rules);
+    case 'sign-in-rules':
+      return applySignInRules(application, entry.rules);
     case 'rescue':
       return applyRescue(application, entry.rescue, entry.audited);
     case 'open':

@@ -10,10 +10,13 @@ import { GatewayCheck, NO_WEBSOCKETS } from './gateway-check';
 import { GatewaySocket, type Greeting } from './socket';
 import { deviceKey, load, save, takeOutboxes } from './storage';
 import { App } from './view/app';
+import { lazy } from './view/lazy';
 import { Ending, Joining, Waiting } from './view/welcome';
 
 /** The pause between renders, as a multiple of the last render's duration. It keeps typing responsive in a message flood. */
 const PAUSE_FACTOR = 2;
+
+const ProviderAnswer = lazy(async () => (await import('./sign-in/signed-out')).ProviderAnswer);
 
 async function start(getKey = deviceKey): Promise<void> {
   const greeted = deferred<Greeting>();
@@ -58,6 +61,7 @@ addEventListener('hashchange', () => location.hash.startsWith('#join=') && locat
 // Start in a microtask. Chromium may capture a stack trace when a WebSocket is created. If that trace includes top-level code,
 // Chromium parses the whole script twice more, which slows the page load.
 queueMicrotask(() => {
+  if (location.hash.startsWith('#sign-in=')) return render(<ProviderAnswer onSignedIn={start} />, document.body);
   if (!location.hash.startsWith('#join=')) return start();
   const nick = linkParts(location.hash.slice(1)).get('nick') ?? '';
   const onJoin = () => {

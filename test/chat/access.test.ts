@@ -27,6 +27,7 @@ import { keyFor, personKey } from '../people';
 import { ServerHarness } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
 import { subscribing, VAPID } from './subscribing';
+import { checking, issuer, vouching } from './vouching';
 import { code, groupOf, id, restored, say, verdicts, World } from './world';
 
 const COMMANDS = `
@@ -103,6 +104,8 @@ const COMMANDS = `
   recover            yes      .      .        .        .     .    .     .      .        .      .       .
   remove-person      yes      .      .        .        .     .    .     .      .        .      .       .
   erase-person       yes      .      .        .        .     .    .     .      .        .      .       .
+  set-email          yes      .      .        .        .     .    .     .      .        .      .       .
+  unlink-identity    yes      .      .        .        .     .    .     .      .        .      .       .
   remove-with-invitees yes  .      .        .        .     .    .     .      .        .      .       .
   take-over-bot      yes      .      .        .        .     .    .     .      .        .      .       .
   set-bot-budget     yes      .      .        .        .     .    .     .      .        .      .       .
@@ -111,6 +114,9 @@ const COMMANDS = `
   send-pushes         .       .      .        .        .     .    .     .      .        .      .       .
   add-notification    .       .      .        .        .     .    .     .      .        .      .       .
   pushed              .       .      .        .        .     .    .     .      .        .      .       .
+  vouch               .       .      .        .        .     .    .     .      .        .      .       .
+  claim-checks        .       .      .        .        .     .    .     .      .        .      .       .
+  report-check        .       .      .        .        .     .    .     .      .        .      .       .
   mute               yes      .      .        .        .     .    .     .      .        .      .       .
 `;
 
@@ -161,6 +167,7 @@ const QUERIES = `
   invitations        yes     yes     .        .        .     .    .     .      .        .      .       .
   devices            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   sign-in-methods    yes     yes    yes      yes       .     .    .     .      .        .      .       .
+  sign-on            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   bots               yes     yes     .        .        .     .    .     .      .        .      .       .
   webhooks           yes     yes     .        .        .     .    .     .      .        .      .       .
   owned-bots         yes     yes     .        .        .     .    .     .      .        .      .       .
@@ -169,7 +176,10 @@ const QUERIES = `
   accounts           yes      .      .        .        .     .    .     .      .        .      .       .
   guests             yes      .      .        .        .     .    .     .      .        .      .       .
   account            yes      .      .        .        .     .    .     .      .        .      .       .
+  sign-on:other      yes      .      .        .        .     .    .     .      .        .      .       .
   push                .       .      .        .        .     .    .     .      .        .      .       .
+  may-vouch           .       .      .        .        .     .    .     .      .        .      .       .
+  claimed-checks      .       .      .        .        .     .    .     .      .        .      .       .
   pushes              .       .      .        .        .     .    .     .      .        .      .       .
   active              .       .      .        .        .     .    .     .      .        .      .       .
   history:audit      yes      .      .        .        .     .    .     .      .        .      .       .
@@ -378,6 +388,10 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'add-recovery-code', ...hash },
     subscribing('phone'),
     { type: 'unsubscribe', endpoint: text },
+    vouching('new', id(0x5501)),
+    ...checking('linked', 'denied'),
+    { type: 'set-email', who, email: 'one@example.org' },
+    { type: 'unlink-identity', who },
     { type: 'send-pushes', vapid: VAPID, position: 0 },
     { type: 'add-notification', room, index: 1, position: 1, time: 0, isDeleted: false, to: [] },
     { type: 'pushed', subscription: 1, result: 'gone', shown: 0, ended: [] },
@@ -626,6 +640,15 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'bots':
     case 'webhooks':
       return lists('', kind.slice(0, -1));
+    case 'sign-on':
+      return lists('', 'not linked');
+    case 'sign-on:other':
+      return lists('dora', 'dora') || lists('*', 'dora');
+    case 'may-vouch':
+    case 'claimed-checks':
+      return runQuery({ type: 'query', id: 1, what: kind, name: `key attempt ${issuer}` }).some(
+        ({ type }) => type === 'answer',
+      );
     case 'owned-bots':
       return lists('owner', 'bot');
     case 'consumers':

@@ -12,7 +12,7 @@ import { eventOf } from '../../src/client/session/rooms';
 import { keyFor } from '../people';
 import { ServerHarness, say } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
-import { ALICE, audited, BOB, restored, verdicts, World } from './world';
+import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
 
 const set = (fields: object): Command => ({ type: 'set-profile', who: '', ...fields });
 const rowOf = (state: ChatState, nick: string) => profileRow(state, state.personNamed(nick) as Person);
@@ -68,6 +68,16 @@ test("an admin's change is audited without its text, and quiet hours share the t
   const quiet = (from: string, to: string): Command => ({ type: 'quiet-hours', from, to, timeZone: '' });
   world.does(BOB, quiet('22:00', '07:00'), set({ timeZone: '' }), quiet('', ''));
   expect(rowOf(world.state, 'bob')).toMatchObject({ name: 'Bob Okafor', timeZone: 'Africa/Lagos' });
+});
+
+test('an inviter can name an invitee only until they have joined', () => {
+  const world = World.withTwo();
+  const name = set({ who: 'maria', name: 'Maria Lopez' });
+  world.does(BOB, { type: 'invite-person', nick: 'maria', code: code('x') }, name);
+  expect(rowOf(world.state, 'maria').name).toBe('Maria Lopez');
+  expect(verdicts(world.does(ALICE, name))).toEqual(['missing-role']);
+  world.open(id(3), '', { code: code('x') });
+  expect(verdicts(world.does(BOB, name))).toEqual(['missing-role']);
 });
 
 test('any text yields a free username', () => {

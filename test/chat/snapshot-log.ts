@@ -39,6 +39,7 @@ import {
   timed,
 } from './person-commands';
 import { senderCommands, subscriberCommands, subscribing, VAPID } from './subscribing';
+import { RULES, signOnCommands } from './vouching';
 import { code, groupOf, id, LIMITS } from './world';
 
 const SESSIONS = [1, 2, 3, 4, 5].map(id);
@@ -63,6 +64,10 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
   { weight: 16, arbitrary: personCommands(nick, who, room, text) },
   { weight: 14, arbitrary: programCommands(nick, room, text) },
   { weight: 4, arbitrary: fc.oneof(subscriberCommands, senderCommands) },
+  {
+    weight: 2,
+    arbitrary: signOnCommands.chain((all) => fc.constantFrom<Command>(...all, { type: 'unlink-identity', who: 'cy' })),
+  },
   {
     weight: 6,
     arbitrary: fc.record({
@@ -92,6 +97,7 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       fc.record({ type: fc.constant('close-conversation'), room: nick.map((name) => `@${name}`), index: fc.nat(2) }),
       fc.record({ type: fc.constant('keyword'), text, on: fc.boolean() }),
       fc.record({ type: fc.constant('set-profile'), name: text, title: text, who: fc.constant('') }),
+      fc.record({ type: fc.constant('set-email'), who: nick, email: fc.constantFrom('', 'one@example.org') }),
       fc.record({ type: fc.constant('pause'), minutes: fc.nat(2) }),
       fc.constant({ type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: 'UTC' }),
     ),
@@ -174,7 +180,9 @@ const made: fc.Arbitrary<Made> = fc.oneof(
       session: fc.constant(GATEWAY),
       back: fc.constant(0),
       unknown: fc.constant(0),
-      commands: fc.array(senderCommands, { minLength: 1, maxLength: 5 }),
+      commands: fc
+        .tuple(fc.array(senderCommands, { minLength: 1, maxLength: 5 }), fc.oneof(fc.constant([]), signOnCommands))
+        .map((both) => both.flat()),
     }),
   },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('active' as const), session, on: fc.boolean() }) },
@@ -237,6 +245,7 @@ export function beginning(): readonly Batch[] {
     { type: 'version', version: PROTOCOL_VERSION },
     { type: 'limits', limits: LIMITS },
     { type: 'access', rules: { ...OPEN_TO_ALL, firstAdmin: keyFor(id(1)), gatewayKey: keyFor(GATEWAY) } },
+    { type: 'sign-in-rules', rules: { ...RULES, checkIntervalMs: 0 } },
     open(1, 'ann'),
     open(2, 'bob'),
     { type: 'group', session: id(1), firstSeq: 1, settled: 0, commands: toGroupCommands([join, consume]) },

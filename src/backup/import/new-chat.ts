@@ -15,6 +15,8 @@ import { ReadMarkers } from '../../chat/features/read-markers';
 import { Settings } from '../../chat/features/settings';
 import { applyChunk, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
 import { GuestEndDates } from '../../chat/guest-end-dates';
+import { confirmedAt } from '../../chat/identity-policy';
+import { EmailAddresses, Identities, UNCHECKED } from '../../chat/identity-state';
 import { NO_SESSION, type PersonKey } from '../../chat/ids';
 import type { ChatLimits } from '../../chat/limits';
 import { ChatMachine } from '../../chat/machine';
@@ -215,7 +217,26 @@ export class NewChat {
     if (record.ownBudget) state.table(OwnBudgets).set(key, true);
     if (role === 'guest') state.table(GuestEndDates).set(key, record.until ?? 0);
     if (record.removed) this.remove(person);
+    this.addSignOn(person, record);
     this.people.set(entry, key);
+  }
+
+  /** An export has no refresh tokens, so the first check asks each linked person to sign in again. */
+  private addSignOn(person: EditablePerson, { email, identity, removed }: Partial<RecordOf<'person'>>): void {
+    if (isBot(person)) return;
+    const { state } = this;
+    const [addresses, identities, now] = [state.table(EmailAddresses), state.table(Identities), state.monotonicTime];
+    const other = addresses.holderOf(email ?? '') ?? identities.holderOf(identity?.id ?? '');
+    if (other)
+      throw badInput(
+        `the person ${shown(person.nick)}`,
+        `has the same email or identity as ${shown(other.nick)}; remove one`,
+      );
+    if (email) addresses.set({ person: person.key, id: email });
+    if (!identity) return;
+    const { suspended: isSuspended, ...linked } = identity;
+    const [dueAt, standing] = [isSuspended || removed ? 0 : now, { ...confirmedAt(now), isSuspended }];
+    identities.set({ person: person.key, ...linked, ...UNCHECKED, attempts: [], dueAt, standing });
   }
 
   private remove(person: EditablePerson): void {

@@ -163,13 +163,16 @@ export class Profiles implements Table<StoredProfile> {
   }
 }
 
-/** Changes the given fields; '' clears one. With `who`, an admin changes somebody else's profile, or an owner that of a bot. */
+/**
+ * Changes the given fields; '' clears one. With `who`, an admin changes anybody's profile, and a member that of their bot, or of
+ * an invitee whose unused link they created.
+ */
 const setProfile = command(
   'set-profile',
   { name: optional(text), title: optional(text), timeZone: optional(TimeZone), who: withDefault(text, '') },
   ({ application, state, person, author }, { name, title, timeZone, who }): Result => {
     const found = who === '' ? person : findPresent(state, who);
-    const isOwn = 'key' in found && (found.key === person.key || mayManageBot(state, person, found));
+    const isOwn = 'key' in found && (found.key === person.key || mayManageBot(state, person, found) || (found.state === 'invited' && found.codeBy === person.key));
     const denied = isOwn
       ? refuseMuted(state, person.key)
       : requireAdmin(state, person.key, 'change the profiles of others');

@@ -16,6 +16,7 @@ import { goTo, personSummary } from './people';
 import { ProfileForm } from './profile';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
+import { SignOnOf } from './sign-on';
 
 export function Person({ nick: requested }: { nick: string }) {
   const { chat, me } = useDialogContext();
@@ -156,6 +157,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           </Entry>
         )}
       </Group>
+      {isPerson && <SignOnOf who={who} />}
       <Group title="In the whole chat">
         {isPerson && !isRemoved && role !== 'admin' && <GuestAccess who={who} isGuest={role === 'guest'} />}
         {isPerson && !isRemoved && role !== 'guest' && (

@@ -164,7 +164,7 @@ function EventRow({ entry }: { entry: Exclude<RoomEntry, { type: 'message' | 'pa
       <span class="time">{clockOf(entry.time)}</span>
       <Nick
         nick={nick}
-        of={nick && entry.type === 'room-event' && isAboutAuthor(entry) ? entry : { nick, time: entry.time }}
+        of={{ nick, time: entry.time, author: actor?.nick === nick ? actor.person : undefined }}
       />
       {withLinks(text.slice(nick.length))}
     </p>
