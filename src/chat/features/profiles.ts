@@ -172,7 +172,11 @@ const setProfile = command(
   { name: optional(text), title: optional(text), timeZone: optional(TimeZone), who: withDefault(text, '') },
   ({ application, state, person, author }, { name, title, timeZone, who }): Result => {
     const found = who === '' ? person : findPresent(state, who);
-    const isOwn = 'key' in found && (found.key === person.key || mayManageBot(state, person, found) || (found.state === 'invited' && found.codeBy === person.key));
+    const isOwn =
+      'key' in found &&
+      (found.key === person.key ||
+        mayManageBot(state, person, found) ||
+        (found.state === 'invited' && found.codeBy === person.key));
     const denied = isOwn
       ? refuseMuted(state, person.key)
       : requireAdmin(state, person.key, 'change the profiles of others');

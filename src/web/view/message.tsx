@@ -162,10 +162,7 @@ function EventRow({ entry }: { entry: Exclude<RoomEntry, { type: 'message' | 'pa
   return (
     <p class={`room-entry event-row ${entry.type}`}>
       <span class="time">{clockOf(entry.time)}</span>
-      <Nick
-        nick={nick}
-        of={{ nick, time: entry.time, author: actor?.nick === nick ? actor.person : undefined }}
-      />
+      <Nick nick={nick} of={{ nick, time: entry.time, author: actor?.nick === nick ? actor.person : undefined }} />
       {withLinks(text.slice(nick.length))}
     </p>
   );
