@@ -3,7 +3,7 @@ import { sha256 } from '#crypto';
 import { count, countFrom, flag, nested, type Of, optional, text, textLike } from '../lib/schema';
 import { isLongerThan } from './text';
 
-/** An unguessable 128-bit ID. It appears only in the file's message, and anybody who knows it can download the file. */
+/** An unguessable 128-bit ID. */
 export const FileId = textLike(/^[0-9a-f]{32}$/, 'the id of a file');
 /** The width or height of a picture. */
 export const Pixels = countFrom(1, 65_535);

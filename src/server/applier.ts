@@ -24,7 +24,7 @@ import type { AssignedClient } from './clients/assigned';
 import { deliveriesOf, messagesOf } from './clients/delivery';
 import { payerFor } from './clients/invitation-tree-rate';
 import type { PresenceUpdates } from './clients/presence-updates';
-import { sendChangedSettings, sendSettings } from './clients/settings-updates';
+import { sendBranding, sendChangedSettings, sendSettings } from './clients/settings-updates';
 import { sendSidebarChanges } from './clients/sidebar';
 import type { ServerContext } from './context';
 import type { Checkpoints } from './disk/checkpoints';
@@ -163,6 +163,7 @@ export class Applier {
       rooms: listOwnRooms(chat, session.person, MAX_WELCOME_CONVERSATIONS),
       person: chat.people.get(session.person)?.number ?? 0,
     });
+    sendBranding(this.context, [client]);
   }
 
   /** The session was reopened on another server, so this server ends the client's assignment. */

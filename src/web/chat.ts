@@ -348,7 +348,7 @@ export class Chat {
 
   private onEvent(event: ClientEvent): void {
     const id = this.requests.idOf(event);
-    if (id !== undefined) return this.requests.settle(id, event);
+    if (id !== undefined && event.type !== 'upload') return this.requests.settle(id, event);
     this.offlineCopy.onEvent(event);
     const { model: before } = this;
     // Tell the user about an outage only if messages were lost or duplicated.
@@ -447,6 +447,8 @@ export class Chat {
         return this.navigation.open({ type: 'search' });
       case 'upload':
         return chooseFiles(effect.target ? 'thread' : 'room');
+      case 'picture':
+        return this.show(effect.use === 'photo' ? 'profile' : 'branding');
       case 'reveal':
         this.toReveal = effect;
         return;

@@ -102,6 +102,9 @@ test('the window sends and saves a file, a link serves it harmlessly, and IRC cl
   const pass = `PASS ${await ircAccount(cluster.config, 'bob')}`;
   const bob = closedLater(await new IrcClient('bob', [pass, 'CAP REQ :batch soju.im/search', 'CAP END']).enter(port));
   await bob.does('JOIN #lobby');
+  const login = [`PASS ${await ircAccount(cluster.config, 'carol')}`, 'CAP REQ :batch', 'CAP END'];
+  const carol = closedLater(await new IrcClient('carol', login).enter(port));
+  await carol.does('JOIN #lobby');
   const window = new ChatWindow({ config: cluster.config, folder: cluster.folder, nick: 'ann', columns: 120 });
   closedLater({ close: () => window.dispose() });
   await window.until(/ann has joined/);
@@ -126,7 +129,8 @@ test('the window sends and saves a file, a link serves it harmlessly, and IRC cl
     'cache-control': 'no-store',
   });
   expect(await bytesAt(link, { range: 'bytes=65530-65545' })).toEqual(content.subarray(65_530, 65_546));
-  expect((await fetch(link.replace(/[0-9a-f]{32}/, '0'.repeat(32)))).status).toBe(404);
+  expect((await fetch(link.replace(/[0-9a-f]{32}/, '0'.repeat(32)))).status).toBe(401);
+  expect((await fetch(link.replace(/\?.*/, ''))).status).toBe(401);
 
   const [, address = ''] = /soju.im\/FILEHOST=(\S+)/.exec(await bob.until(/FILEHOST/)) ?? [];
   const post = (to: string, body: Uint8Array<ArrayBuffer>) =>
@@ -140,10 +144,15 @@ test('the window sends and saves a file, a link serves it harmlessly, and IRC cl
   await window.until(/cat.gif 293 KB/);
   expect((await fetch(location, { method: 'HEAD' })).headers.get('content-type')).toBe('image/gif');
   expect((await bytesAt(location)).equals(picture)).toBe(true);
+  // Carol gets links of her own, even for the one that Bob has posted.
+  for (const [ofBob, line] of [[link, /:my page.html \(293 KB\) \S+$/], [location, /:Réunion \S+$/]] as const) {
+    const [ofCarol = ''] = /\S+$/.exec(await carol.until(line)) ?? [];
+    expect([ofCarol === ofBob, (await fetch(ofCarol, { method: 'HEAD' })).status]).toEqual([false, 200]);
+  }
 
   expect(await bob.does('SEARCH text=reunion\\shas:file;in=#lobby;from=bob')).toEqual([
     expect.stringMatching(/ BATCH \+\S+ :?soju.im\/search$/),
-    expect.stringMatching(new RegExp(`PRIVMSG #lobby :.*Réunion ${location}$`)),
+    expect.stringMatching(new RegExp(`PRIVMSG #lobby :.*Réunion ${location.replace('?', '\\?')}$`)),
     expect.stringMatching(/ BATCH :?-/),
   ]);
   expect(await bob.does('SEARCH after=soon')).toEqual([expect.stringContaining('FAIL SEARCH INVALID_PARAMS')]);

@@ -905,8 +905,9 @@ testPage('somebody returns to 300 messages, and finds and answers those for them
   }`);
   await page.getByLabel('Remove location').waitFor();
   await say(page, 'Round it is.', '.thread');
-  const photo = await fetch(new URL(String(await page.getAttribute('.thread figure img', 'src')), page.url()));
-  expect(await photo.text()).toMatch(/<a +\/>$/);
+  const photo = String(await page.getAttribute('.thread figure img', 'src'));
+  expect(await (await page.request.get(photo)).text()).toMatch(/<a +\/>$/);
+  expect((await fetch(photo)).status).toBe(401);
   await sees(page, '3 replies');
   expect(await shown(page)).not.toContain('Round');
   await press(page, 'Close');

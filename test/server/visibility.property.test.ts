@@ -291,9 +291,8 @@ class Scene {
         const isCurrent = device === devices.findLast((one) => one.nick === nick);
         const isPast = message.type === 'deliver' || message.type === 'page';
         const mayFind = (secret: string, room = model.rooms.find((one) => one.secrets.has(secret)) as Room) => {
-          // A webhook is told the name of its room. The link of a file works without a session.
+          // A webhook is told the name of its room.
           if (message.type === 'welcome' && nick === 'alerts') return secret === room.name;
-          if (message.type === 'content' && !this.hasSession(device)) return true;
           return isCurrent && (isPast ? model.mayKnow(nick, secret) : model.mayRead(nick, room));
         };
         const leaked = secrets.filter((secret) => !mayFind(secret));

@@ -1,10 +1,11 @@
 /** Converts a backup to export records. Only the chat state and one segment are in memory at a time. */
 
+import { Branding, pictureOf } from '../../chat/features/pictures';
 import { type Attachment, isOfFile } from '../../chat/attachments';
 import { OwnBudgets } from '../../chat/budgets';
 import { decodeDetails } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
-import { Files, type StoredFile } from '../../chat/features/uploads';
+import { contentChunks, Files, type StoredFile } from '../../chat/features/uploads';
 import { HOST_ADMIN, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
@@ -26,6 +27,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   yield* peopleOf(chat);
   yield* roomsOf(chat);
   const history = new History(segments, chat.position);
+  yield* picturesOf(chat, history, backup);
   for (const info of segments) {
     const runs = (await finish(readSegment(info), backup.files))
       .filter(({ room }) => !isIndex(room) && !isOfFile(room))
@@ -84,6 +86,24 @@ async function* chunksOfFile(
     if (!chunk) return;
     const data = Buffer.from(chunk).toString('base64');
     yield { type: 'chunk', ...eventFields, file, bytes, previewBytes, chunkBytes, data };
+  }
+}
+
+/** The chat's name and icon, and the photos. A picture of which a chunk was lost is left out. */
+async function* picturesOf(chat: ChatMachine, history: History, backup: Backup): AsyncIterable<WrittenRecord> {
+  const dataOf = async (file: StoredFile | undefined) => {
+    const chunks: Uint8Array[] = [];
+    for (let index = 1; file && index <= contentChunks(file); index += 1) {
+      const chunk = await finish(readFileChunk(history, file.number, index), backup.files);
+      if (!chunk) return undefined;
+      chunks.push(chunk);
+    }
+    return file && Buffer.concat(chunks).toString('base64');
+  };
+  for (const { name } of chat.table(Branding).rows()) yield { type: 'chat', name, icon: await dataOf(pictureOf(chat)) };
+  for (const { key, nick } of chat.people.values()) {
+    const data = await dataOf(pictureOf(chat, key));
+    if (data) yield { type: 'photo', nick, data };
   }
 }
 

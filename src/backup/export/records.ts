@@ -128,6 +128,8 @@ export const ChatRecord = z.discriminatedUnion('type', [
       path: ['details'],
       error: 'expected the details of this kind of event; see docs/reference/export.md',
     }),
+  z.strictObject({ type: z.literal('photo'), nick: name, data: z.base64() }),
+  z.strictObject({ type: z.literal('chat'), name: z.string().optional(), icon: z.base64().optional() }),
   z.strictObject({ type: z.literal('end') }),
 ]);
 export type ChatRecord = z.output<typeof ChatRecord>;

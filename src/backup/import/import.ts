@@ -31,13 +31,16 @@ export async function importFiles(input: string, backup: Backup, options: Import
   try {
     const { origin, records } = sourceAt(input, options);
     const catalogue = new Catalogue(options.limits, origin);
-    const sorter = new Sorter<RoomRecord>(scratch, SORTED_AT_ONCE);
+    const sorter = new Sorter<SortedRecord>(scratch, SORTED_AT_ONCE);
     const targets = collect(input, records, catalogue, sorter);
     if (catalogue.isEmpty) throw badInput(input, 'found nothing to import; see docs/reference/export.md');
     const chat = new NewChat(catalogue, options);
     const history = new History([], 0);
     let [bytes, orphans] = [0, 0];
-    const add = (record: RecordOf<'message' | 'event'>, key: number) => {
+    const add = (record: SortedRecord, key: number) => {
+ if (record.type === 'chunk') return chat.addChunk(record, key);
+ if (record.type === 'photo') return chat.addPicture(record.data, record.nick);
+ if (record.type === 'chat') return chat.addBranding(record);
       const name = nameOfMessage(record, record.type === 'message' ? record.id : undefined);
       const target = targetsOf(record)
         .map((one) => targets.get(one))
@@ -51,7 +54,7 @@ export async function importFiles(input: string, backup: Backup, options: Import
       return runs;
     };
     for (const { key, item: record } of sorter.sorted()) {
-      const runs = record.type === 'chunk' ? chat.addChunk(record, key) : add(record, key);
+      const runs = add(record, key);
       history.append(runs);
       for (const { texts } of runs) bytes += EVENT_BYTES + texts.bytes.length;
       if (bytes < options.segmentBytes) continue;
@@ -68,6 +71,8 @@ export async function importFiles(input: string, backup: Backup, options: Import
 
 /** A record that goes into the history: a message, an event or a chunk of a file. */
 type RoomRecord = RecordOf<'message' | 'event' | 'chunk'>;
+/** Pictures wait on disk too, until the people exist. */
+type SortedRecord = RoomRecord | RecordOf<'photo' | 'chat'>;
 /** The new index and author of each message that is replied to or otherwise referenced; undefined until it is imported. */
 type Targets = Map<string, ImportedMessage | undefined>;
 
@@ -85,13 +90,14 @@ function collect(
   input: string,
   records: Iterable<ChatRecord>,
   catalogue: Catalogue,
-  sorter: Sorter<RoomRecord>,
+  sorter: Sorter<SortedRecord>,
 ): Targets {
   const targets: Targets = new Map();
   // Clamp times so that they never decrease within a room. Its messages then keep their order even if the clock went back.
   const latest = new Map<string, number>();
   for (const record of records) {
     catalogue.add(record, input);
+    if (record.type === 'photo' || record.type === 'chat') sorter.add(0, record);
     if (record.type !== 'message' && record.type !== 'event' && record.type !== 'chunk') continue;
     if (record.type !== 'chunk') for (const name of targetsOf(record)) targets.set(name, undefined);
     const room = roomOf(record);

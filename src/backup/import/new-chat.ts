@@ -5,6 +5,8 @@
  * over to its owner, with its rooms and conversations (chat/features/invitations.ts).
  */
 
+import { typeOf } from '../../chat/attachments';
+import { Branding, pictureOf, refusePicture, replacePicture } from '../../chat/features/pictures';
 import type { AccessRules } from '../../chat/access';
 import { roomOfKey } from '../../chat/application';
 import { OwnBudgets } from '../../chat/budgets';
@@ -136,6 +138,34 @@ export class NewChat {
     if (!state.table(Files).get(id)) beginFile(application, { id, bytes, previewBytes, chunkBytes }, sender);
     const { number, chunks } = state.table(Files).get(id) as StoredFile;
     applyChunk(application, { file: id, number, index: chunks + 1, bytes: Buffer.from(data, 'base64') });
+    return application.runs;
+  }
+
+  addBranding({ name, icon }: RecordOf<'chat'>): readonly EventRun[] {
+    this.state.table(Branding).set({ name });
+    return icon ? this.addPicture(icon) : [];
+  }
+
+  /** Imports a person's photo, or without `nick` the chat's icon. @param data in base64 */
+  addPicture(data: string, nick?: string): readonly EventRun[] {
+    const { state, options } = this;
+    const content = Buffer.from(data, 'base64');
+    const owner = nick === undefined ? undefined : state.people.get(this.keyOf(nick));
+    const problem =
+      (nick && !owner && 'the import has no such person') ||
+      (pictureOf(state, owner?.key) && 'it appears twice') ||
+      refusePicture({ type: typeOf(content), bytes: content.length })?.message;
+    if (problem) {
+      options.tell(`left out ${nick ? `the photo of ${shown(nick)}` : "the chat's icon"}: ${problem}`);
+      return [];
+    }
+    const application = state.newApplication(IMPORT_ROUND, 0, 0);
+    const [id, chunkBytes] = [hexOf(options.machine.randomBytes(16)), state.limits.fileChunkBytes];
+    beginFile(application, { id, bytes: content.length, previewBytes: 0, chunkBytes }, owner);
+    const { number } = state.table(Files).get(id) as StoredFile;
+    for (let at = 0, index = 1; at < content.length; at += chunkBytes, index += 1)
+      applyChunk(application, { file: id, number, index, bytes: content.subarray(at, at + chunkBytes) });
+    replacePicture(state, state.table(Files).get(id), owner?.key);
     return application.runs;
   }
 

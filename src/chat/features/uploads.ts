@@ -67,7 +67,7 @@ export const StoredFile = record({
   type: text,
   /** All chunks of the file have log positions above this one. */
   after: count,
-  /** The room key and index of the message that the file is attached to; '' and 0 until it is posted. */
+  /** The room key and index of the message that the file is attached to; '' and 0 until it is posted. See also pictures.ts. */
   room: text,
   messageIndex: count,
   /** When the file is dropped if it has not been posted, on the log's monotonic clock. */

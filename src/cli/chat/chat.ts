@@ -105,6 +105,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
     anonymous: flags.anonymous ?? false,
     ...(flags.join !== undefined && { code: flags.join }),
     baseLink: () => baseLink,
+    hasPersonalLinks: true,
     onFirstWelcome: () => {
       keeping.push(keepKey(invitation?.key));
       if (!legacy || isTemporary) return;

@@ -1,6 +1,5 @@
 /** `synod post`: posts its arguments, its standard input or a file as one message. */
 
-import { urlOfFile } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import { isConversation } from '../../chat/names';
 import { isLongerThan, utf8Length } from '../../chat/text';
@@ -55,7 +54,7 @@ export async function post(words: readonly string[], flags: PostFlags): Promise<
       : { type: 'say', room, ...message };
     if (!isConversation(room)) await done(session.post({ type: 'join', room }));
     const { position, ...sent } = file ? await send(user, { ...file, room, text }) : await done(session.post(command));
-    const url = file && 'id' in sent && { url: urlOfFile(target.baseLink, { id: sent.id, name: file.name }) };
+    const url = file && 'id' in sent && { url: session.linkTo({ id: sent.id, name: file.name }) };
     if (flags.json) print(JSON.stringify({ room, position, ...url }));
   });
 }

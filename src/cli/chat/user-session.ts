@@ -51,6 +51,7 @@ export async function withUserSession<Result>(
     device: hostname(),
     ...(visit !== 'chat' && { visit }),
     baseLink: () => baseLink,
+    hasPersonalLinks: true,
   };
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const options = { ...who, endpoints, cluster, history: 0, limits: limits.client, transport, machine: thisMachine };

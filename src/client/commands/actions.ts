@@ -1,5 +1,6 @@
 /** The actions that user input is parsed into, and helpers that construct them. */
 
+import type { PictureUse } from '../../chat/features/pictures';
 import type { Command } from '../../chat/commands';
 import type { MessageKind } from '../../chat/features/messages';
 import { isConversation } from '../../chat/names';
@@ -34,6 +35,7 @@ export type WindowCommand =
   | { readonly type: 'found' }
   /** Uploads a file to the current room. `path` is as the user typed it. */
   | { readonly type: 'upload'; readonly path: string }
+  | { readonly type: 'picture'; readonly use: PictureUse; readonly path: string }
   /** Saves a message's attachment. Index 0 means the selected or latest attachment. An empty path means the downloads folder. */
   | { readonly type: 'save'; readonly index: number; readonly path: string }
   /** Jumps to a message in the history. `place` is as the user typed it. */

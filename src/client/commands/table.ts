@@ -1,4 +1,5 @@
 /** The table of all slash commands, in the order of `/help`, and their aliases. `input.ts` parses input with this table. */
+import { PICTURES } from './pictures';
 import { optional, text } from '../../lib/schema';
 import { type Action, problem } from './actions';
 import { BOTS_AND_LOCKS } from './bots-and-locks';
@@ -16,6 +17,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   ...UNSENT_MESSAGES,
   DEVICES,
   ...ROOM_OPTIONS,
+  ...PICTURES,
   ...BOTS_AND_LOCKS,
   ...SETTINGS,
   ...LOCAL,

@@ -1,5 +1,6 @@
 /** The side effects that model updates return. The terminal UI or the web app performs them in order. */
 
+import type { PictureUse } from '../../chat/features/pictures';
 import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { ReplyFields } from '../../chat/replies';
@@ -38,6 +39,7 @@ type ViewEffect =
   | { readonly type: 'found' }
   /** Read a file and pass it to the session for upload. `path` is as the user typed it. */
   | ({ readonly type: 'upload'; readonly room: string; readonly path: string } & ReplyFields)
+  | { readonly type: 'picture'; readonly use: PictureUse; readonly path: string }
   | { readonly type: 'save'; readonly file: Attachment; readonly path: string }
   /** Open a link in the browser. */
   | { readonly type: 'open-link'; readonly address: string }

@@ -3,6 +3,7 @@
  * render it, so the model knows nothing about screen sizes or keys (ADR 34).
  */
 
+import type { BrandingRow } from '../../chat/features/pictures';
 import type { OwnSettings } from '../../chat/features/settings';
 import type { PreferenceName, Preferences } from '../../config/preferences';
 import type { UploadEvent } from '../session/events';
@@ -33,6 +34,8 @@ export interface ChatModel extends Attention, Connection, Joining, Posting, Read
   readonly previous: string;
   /** The settings that all devices of the person share. */
   readonly settings: OwnSettings;
+  /** The chat's name and icon, once a server has sent them. */
+  readonly branding?: BrandingRow | undefined;
   /** The settings of this device. */
   readonly preferences: Preferences;
   /** The names of the preferences that this UI (terminal or web app) supports. */

@@ -201,6 +201,11 @@ function onPostError(model: ChatModel, id: string, reason: string): ChatModel | 
 function onAnswer(model: ChatModel, event: AnswerEvent): ChatModel {
   if (event.messages) return showListing(model, { ...event, messages: event.messages });
   if (event.what === 'own-settings') return onSettings(model, event);
+  if (event.what === 'branding' && event.isNews) {
+    const next = { ...model, branding: event.rows[0] };
+    const isRenamed = !model.connecting && next.branding?.name !== (model.branding?.name ?? '');
+    return isRenamed ? notice(next, answerLines(event).join('\n')) : next;
+  }
   if (event.what === 'absent') return notice(onAbsent(model, event), answerLines(event).join('\n'));
   if (event.what === 'levels') {
     const next = onLevels(model, event);

@@ -417,6 +417,8 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
       return model.search ? { model, effects: [command] } : noEffects(errorNotice(model, '/search needs TEXT'));
     case 'upload':
       return { model, effects: [{ ...command, room: model.current.name, ...replyFieldsOf(model.current) }] };
+    case 'picture':
+      return { model, effects: [command] };
     case 'save':
       return save(model, command.index, command.path);
     case 'open':

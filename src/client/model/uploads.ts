@@ -1,11 +1,16 @@
 /** Tracks the progress of the user's uploads. The view, not the model, reads the files and passes them to the session. Pure. */
+import { notice } from './rooms';
 import { formatBytes } from '../../lib/format';
 import type { UploadEvent } from '../session/events';
 import type { ChatModel } from './model';
 
 export function onUpload(model: ChatModel, step: UploadEvent): ChatModel {
   const { uploads } = model;
-  if (step.isOver) return { ...model, uploads: uploads.filter(({ id }) => id !== step.id) };
+  if (step.isOver) {
+    const next = { ...model, uploads: uploads.filter(({ id }) => id !== step.id) };
+    // No message shows that a photo or an icon has arrived.
+    return step.id.startsWith('picture ') && step.sent > 0 ? notice(next, `the web app now shows ${step.name}`) : next;
+  }
   const at = uploads.findIndex(({ id }) => id === step.id);
   return { ...model, uploads: at < 0 ? [...uploads, step] : uploads.with(at, step) };
 }

@@ -98,6 +98,10 @@ export class ChatSession {
     return outcome.finally(() => signal?.removeEventListener('abort', cancel));
   }
 
+  linkTo(file: Pick<Attachment, 'id' | 'name'>): string {
+    return this.client.linkTo(file);
+  }
+
   /** Streams a file's content, chunk by chunk. @throws TransferError */
   download({ id, bytes }: Pick<Attachment, 'id' | 'bytes'>): AsyncGenerator<Uint8Array> {
     return this.client.transfers.download(id, 0, bytes);

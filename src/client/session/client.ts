@@ -1,6 +1,8 @@
 /** Runs a `ClientSession` on a real socket and clock. Used by the chat UIs, the library and the benchmarks. */
 
-import { urlOfFile } from '../../chat/attachments';
+import type { Signer } from '../../lib/signer';
+import { ticketForFile, withoutTickets } from '../../protocol/wire/ticket';
+import { type Attachment, urlOfFile } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import { Alarm, freshRandom, type Machine } from '../../lib/machine';
 import { memoizeLast } from '../../lib/memoize';
@@ -34,6 +36,8 @@ export interface ConnectOptions
   readonly onEvent: (event: ClientEvent) => void;
   /** The web app's URL with the cluster's connection details. Without it, invitations are bare codes and files have no `url`. */
   readonly baseLink?: () => string;
+  /** Makes links to files work without a login, as terminals and IRC clients need. `signer` must then be synchronous. */
+  readonly hasPersonalLinks?: boolean;
   /** Saves the session for the next process. Without it, unconfirmed posts are lost when this process ends. */
   readonly outbox?: Outbox;
   /** Backpressure: if this returns a promise, nothing more is read from the cluster until the promise resolves. */
@@ -112,7 +116,7 @@ export class Client {
 
   /** Posts a command. Commands from the same turn of the event loop are batched. @param line the input line number, for errors */
   post(command: Command, id = '', line = 0): void {
-    this.perform(this.session.post(command, id, this.now(), line));
+    this.perform(this.session.post(withoutPersonalLinks(command), id, this.now(), line));
     if (this.flushing) return;
     this.flushing = true;
     this.options.machine.timers.soon(() => {
@@ -186,6 +190,13 @@ export class Client {
     this.perform(this.session.giveUp(this.now()));
   }
 
+  linkTo(file: Pick<Attachment, 'id' | 'name'>): string {
+    const { baseLink, hasPersonalLinks, signer } = this.options;
+    const [url, { person }] = [urlOfFile(baseLink?.() ?? '', file), this.session];
+    if (!hasPersonalLinks || person === 0) return url;
+    return `${url}?ticket=${ticketForFile(signer as Signer, person, file.id, balancerKeyOf(this.options))}`;
+  }
+
   /** Closes the socket and stops the timer. */
   dispose(): void {
     this.isDisposed = true;
@@ -235,7 +246,7 @@ export class Client {
   private withUrls<Event extends ClientEvent>(event: Event): Event {
     const { baseLink } = this.options;
     if (baseLink && event.type === 'message' && event.file)
-      return { ...event, file: { ...event.file, url: urlOfFile(baseLink(), event.file) } };
+      return { ...event, file: { ...event.file, url: this.linkTo(event.file) } };
     return baseLink && 'messages' in event
       ? { ...event, messages: event.messages.map((message) => this.withUrls(message)) }
       : event;
@@ -266,4 +277,11 @@ export class Client {
   private now(): number {
     return this.options.machine.clock.monotonicMs();
   }
+}
+
+/** A personal link that is pasted into the chat would lend its owner's access to all readers, even after their removal. */
+function withoutPersonalLinks<Sent extends Command>(command: Sent): Sent {
+  if (command.type === 'once') return { ...command, command: withoutPersonalLinks(command.command) };
+  const { text } = command as { readonly text?: string };
+  return text?.includes('?ticket=') ? { ...command, text: withoutTickets(text) } : command;
 }

@@ -48,6 +48,7 @@ const REPLY_TYPES = {
   sidebar: 'sidebar',
   chunk: 'stored',
   content: 'content',
+  download: 'content',
   pushes: 'pushes',
 } as const;
 
@@ -55,8 +56,8 @@ type SentQuery = Extract<ClientRequest, { readonly type: keyof typeof REPLY_TYPE
 type WithoutId<Full> = Full extends SentQuery ? Omit<Full, 'id'> : never;
 /** A query without its ID, which is assigned when the query is queued. */
 export type Query = PlainQuery | SearchQuery | SidebarQuery | ThreadQuery | { readonly type: 'inbox' };
-export type QuietQuery = Extract<SingleQuery, { readonly type: 'chunk' | 'content' | 'pushes' }>;
-type SingleQuery = WithoutId<SentQuery>;
+export type QuietQuery = Extract<SingleQuery, { readonly type: 'chunk' | 'content' | 'download' | 'pushes' }>;
+export type SingleQuery = WithoutId<SentQuery>;
 type PlainQuery = Exclude<SingleQuery, QuietQuery | { readonly type: 'sidebar' | 'search' | 'thread' }>;
 /** Fetches a page of the thread of the message with this index; 0 means the room's last message. By default, the last page. */
 type ThreadQuery = { readonly type: 'thread'; readonly room: string; readonly index: number } & {
@@ -192,7 +193,7 @@ export class Queries {
   }
 
   /** Sends a query for a file transfer or push notifications. @param then receives the answer or error; no event is emitted */
-  queryQuietly(query: QuietQuery, then: (answer: QueryReply | ErrorEvent) => void): void {
+  queryQuietly(query: SingleQuery, then: (answer: QueryReply | ErrorEvent) => void): void {
     const onError = (code: string, message: string) => then({ type: 'error', code, message });
     const refusal = this.refusalOf(query);
     if (refusal) onError(refusal.code, refusal.message);
@@ -208,7 +209,7 @@ export class Queries {
   }
 
   onAnswer(answer: QueryReply): void {
-    if (answer.id === 0 && answer.type === 'answer' && (answer.what === 'levels' || answer.what === 'own-settings')) {
+    if (answer.id === 0 && answer.type === 'answer' && ['levels', 'own-settings', 'branding'].includes(answer.what)) {
       this.hasSettings ||= answer.what === 'own-settings';
       const { what, rows } = answer;
       return this.out.emit({ type: 'answer', what, name: '', rows, isNews: true } as AnswerEvent);
@@ -361,7 +362,7 @@ export class Queries {
 function isNewQuery(query: SingleQuery): boolean {
   return query.type === 'query'
     ? 'since' in (QUERIES.get(query.what) ?? {})
-    : ['sidebar', 'thread'].includes(query.type);
+    : ['sidebar', 'thread', 'download'].includes(query.type);
 }
 
 /** The name of the room or person that a query is about; '' for none. */

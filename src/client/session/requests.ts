@@ -1,5 +1,6 @@
 /** Turns a client's commands and queries into promises. The caller must pass the client's reply events to `settle`. */
 
+import type { FileToSend } from './transfers';
 import type { Command } from '../../chat/commands';
 import type { Client } from './client';
 import type { AckEvent, ClientEvent, ErrorEvent, InvitedEvent } from './events';
@@ -28,6 +29,10 @@ export class Requests {
   /** Creates an invitation with which a new device can log in. @param room the room to name in the invitation link */
   invite(invitation: Invitation, room?: string): Promise<InvitedEvent | ErrorEvent> {
     return this.withId((id) => this.client().invite(invitation, { id, line: 0 }, room));
+  }
+
+  upload(file: FileToSend): Promise<AckEvent | ErrorEvent> {
+    return this.withId((id) => this.client().transfers.upload(file, id));
   }
 
   sendQuery<Sent extends Query>(query: Sent): Promise<AnswerTo<Sent> | ErrorEvent> {

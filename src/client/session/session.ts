@@ -57,7 +57,7 @@ export interface SessionOptions extends IdentityOptions, RoomsOptions {
   readonly transportHasHeartbeat?: boolean;
   /** If set, the session is saved so that the next process can resume it. Otherwise pending posts are lost on exit. */
   readonly outbox?: Pick<Outbox, 'saved'>;
-  /** Connect without opening a session, only to download files by ID. */
+  /** Connect without opening a session, only to download files with tickets and to query the chat's name. */
   readonly withoutSession?: boolean;
   /** Replay the events after this log position. By default only new events are delivered. */
   readonly after?: number | undefined;

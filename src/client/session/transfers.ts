@@ -5,18 +5,21 @@
  *   upload ─▶ query the progress ─▶ chunks, a few at a time ─▶ share
  */
 
+import type { PictureUse } from '../../chat/features/pictures';
 import { idOfSecret } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { ReplyFields } from '../../chat/replies';
 import { hexOf } from '../../lib/format';
 import { type AckEvent, type ClientEvent, type ErrorEvent, SESSION_ENDED, type UploadEvent } from './events';
-import type { QueryReply, QuietQuery } from './queries';
+import type { QueryReply, SingleQuery } from './queries';
 
 export interface FileToSend extends ReplyFields {
   /** The destination: a room, or people such as `@bob`. '' only stores the file; a `share` command can post it within an hour. */
   readonly room: string;
   /** If set, the file is only stored, and no message is posted yet. The permission to send it to `room` is still checked. */
   readonly isUnposted?: true;
+  /** Makes the file the user's photo or the chat's icon. `room` is then ''. */
+  readonly use?: PictureUse;
   readonly name: string;
   readonly bytes: number;
   /** Reads one chunk of the file. Called once per chunk, in order. An exception aborts the upload. */
@@ -34,7 +37,7 @@ export type Content = Extract<QueryReply, { readonly type: 'content' }>;
 /** The operations that transfers need from the client. */
 export interface TransferClient {
   post(command: Command, id: string): void;
-  sendQuery(query: QuietQuery, then: (answer: QueryReply | ErrorEvent) => void): void;
+  sendQuery(query: SingleQuery, then: (answer: QueryReply | ErrorEvent) => void): void;
   emit(event: ClientEvent): void;
   /** The time on a monotonic clock. */
   nowMs(): number;
@@ -149,7 +152,8 @@ export class Transfers {
       await unlessCancelled(this.sendChunks(upload, id));
       upload.isPosted = true;
       if (upload.isCancelled) await cancelled;
-      if (room !== '' && !file.isUnposted)
+      if (file.use) ack = await this.post({ type: 'set-picture', use: file.use, file: id });
+      else if (room !== '' && !file.isUnposted)
         ack = await this.post({ type: 'share', room, file: id, name, text, target, inRoom, width, height });
       this.end(upload, ack);
     } catch (error) {
@@ -212,7 +216,8 @@ export class Transfers {
     return this.await((id) => this.client.post(command, id));
   }
 
-  private sendQuery<Type>(query: QuietQuery): Promise<Extract<QueryReply, { readonly type: Type }>> {
+  /** @throws TransferError */
+  sendQuery<Type>(query: SingleQuery): Promise<Extract<QueryReply, { readonly type: Type }>> {
     return this.await((id) => this.client.sendQuery(query, (answer) => this.waiting.get(id)?.(answer)));
   }
 

@@ -251,6 +251,7 @@ class ChatWindow {
           openInBrowser(effect.address, process.env, (text) => this.notice(text));
           break;
         case 'upload':
+        case 'picture':
           this.upload(effect).catch(this.onFileError);
           break;
         case 'save':
@@ -275,10 +276,10 @@ class ChatWindow {
     type,
     path,
     ...destination
-  }: Extract<WindowEffect, { readonly type: 'upload' }>): Promise<void> {
+  }: Extract<WindowEffect, { readonly type: 'upload' | 'picture' }>): Promise<void> {
     const file = await fileAt(pathOf(path));
     this.uploads += 1;
-    this.client.transfers.upload({ ...file, ...destination }, `upload ${this.uploads}`);
+    this.client.transfers.upload({ room: '', ...file, ...destination }, `${type} ${this.uploads}`);
   }
 
   private async save({ id, name, bytes }: Attachment, typed: string): Promise<void> {

@@ -89,10 +89,13 @@ export function botMark({ bot }: Pick<MessageEvent, 'bot'>): string {
 
 /** A message's text for display, with a note if it was edited or deleted, and with its file. */
 export function shownText(message: Pick<MessageEvent, 'text' | 'edited' | 'deleted' | 'file'>): string {
-  const { text, edited, deleted, file } = message;
+  const { edited, deleted, file } = message;
   if (deleted) return '(deleted)';
-  // Omit the file's link if the text already contains it, as it does when an IRC client posts a file.
-  const link = file && !text.includes(file.id) ? ` (${formatFile(file, text)}) ${file.url ?? ''}`.trimEnd() : '';
+  // An IRC client posts a file by its link, which becomes the reader's own. Only a whole word is replaced, or the author could make
+  // the reader's ticket a part of a link to another host.
+  const [url = '', plain] = [file?.url, file?.url?.split('?')[0]];
+  const text = url ? message.text.replace(/\S+/g, (word) => (word === plain ? url : word)) : message.text;
+  const link = file && !text.includes(url || file.id) ? ` (${formatFile(file, text)}) ${url}`.trimEnd() : '';
   return `${text}${edited ? ' (edited)' : ''}${link}`;
 }
 

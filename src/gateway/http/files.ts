@@ -1,14 +1,15 @@
 /**
- * File downloads by link, and uploads from IRC clients (soju.im/filehost). No file can run scripts in the web app's origin: its
+ * File downloads, and uploads from IRC clients (soju.im/filehost). No file can run scripts in the web app's origin: its
  * media type is detected from its first bytes, and content sniffing by browsers is disabled.
  */
-import type { ServerResponse } from 'node:http';
-import { Hono } from 'hono';
+import type { IncomingHttpHeaders, ServerResponse } from 'node:http';
+import { type Context, Hono } from 'hono';
 import { DOWNLOAD, safeName, urlOfFile } from '../../chat/attachments';
 import type { ChatSession } from '../../client/session/chat-session';
-import { Client } from '../../client/session/client';
+import type { Client } from '../../client/session/client';
 import type { Content, FileToSend, TransferError } from '../../client/session/transfers';
-import { newKey, signerOfKey } from '../../lib/secret-keys';
+import { TICKET, TICKET_COOKIE } from '../../protocol/wire/ticket';
+import { bearerOf, type Callers } from './api/callers';
 import type { ClusterConnection } from '../cluster-connection';
 import { HttpError, type Problem } from '../http-error';
 import { respond, statusOf } from './api/responses';
@@ -20,7 +21,7 @@ export interface FileOptions {
   /** The address of the web app. */
   readonly url: string;
   /** The session of the IRC client that was given this upload token. */
-  sessionOf(token: string): Pick<ChatSession, 'upload'> | undefined;
+  sessionOf(token: string): Pick<ChatSession, 'upload' | 'linkTo'> | undefined;
 }
 
 /** The size of a file, and a function that reads its parts in order. */
@@ -33,6 +34,12 @@ const HEADERS = {
   // A deleted file must not remain in a browser's cache.
   'cache-control': 'no-store',
   'accept-ranges': 'bytes',
+};
+/** A new photo gets a new ID, so a cached one is never stale. */
+const PHOTO_CACHING = { 'cache-control': 'private, max-age=86400, immutable' };
+const NO_LOGIN: Problem = {
+  code: 'bad-token',
+  message: 'this file needs a login; sign in to the chat in this browser, or send a token as Authorization: Bearer TOKEN',
 };
 /** CORS headers for uploads. The upload URL contains its own secret, so web IRC clients on any origin may use it. */
 const CORS_HEADERS = {
@@ -53,38 +60,56 @@ const CHUNK_TIMEOUT: Problem = { code: 'unavailable', message: `the upload stall
 /** The upload requests in progress, by chat session. A session sends its files one at a time. */
 const uploadsOf = new WeakMap<object, Set<PendingRequest>>();
 
-export function fileRoutes(connection: ClusterConnection, requests: Requests, options: FileOptions) {
-  const downloads = new Downloads(connection);
+export function fileRoutes(downloads: Downloads, requests: Requests, callers: Callers, options: FileOptions) {
   const asText = (headers: object) => (why: Problem) =>
     respond(`${why.message}\n`, 'text/plain; charset=utf-8', statusOf(why.code), headers);
+  const download = ({ req, env }: Context<{ Bindings: Bindings }>, id: string, name?: string) => {
+    const file = { id, name, isPreview: req.query('preview') !== undefined };
+    const ticket = req.query('ticket') ?? ticketInCookies(env.incoming.headers);
+    const send = (request: PendingRequest) => {
+      if (TICKET.test(ticket)) return downloads.send(request, { ...file, ticket });
+      const token = bearerOf(env.incoming.headers);
+      if (token === undefined) throw new HttpError(NO_LOGIN);
+      return callers.serve(token, request, async (caller) => {
+        // A token becomes a device when its first session opens.
+        await caller.until('valid', request);
+        return downloads.send(request, { ...file, ticket: caller.ticket() });
+      });
+    };
+    return requests.run(env, send, asText({ 'www-authenticate': 'Bearer' }));
+  };
   return new Hono<{ Bindings: Bindings }>()
-    .get('/files/:id{[0-9a-f]{32}}/:name', ({ req, env }) => {
-      const file = { ...req.param(), isPreview: req.query('preview') !== undefined };
-      return requests.run(env, (request) => downloads.send(request, file), asText({}));
-    })
+    .get('/files/:id{[0-9a-f]{32}}/:name', (context) => download(context, context.req.param('id'), context.req.param('name')))
+    .get('/files/photos/:id{[0-9a-f]{32}}', (context) => download(context, context.req.param('id')))
     .options('/upload/:token', (context) => context.body(null, 204, { ...CORS_HEADERS, allow: 'OPTIONS, POST' }))
     .post('/upload/:token', ({ req, env }) =>
       requests.run(env, (request) => receive(request, req.param('token'), options), asText(CORS_HEADERS)),
     );
 }
 
+/** Prefers the cookie of the port that the browser used. A proxy may hide that port. */
+export function ticketInCookies({ cookie = '', host = '' }: IncomingHttpHeaders): string {
+  const ofPort = (port: string) => new RegExp(`(?:^|; )${TICKET_COOKIE}${port}=([^;]*)`).exec(cookie)?.[1];
+  return ofPort(/:(\d{1,5})$/.exec(host)?.[1] ?? '') ?? ofPort('\\d*') ?? '';
+}
+
 interface RequestedFile {
   readonly id: string;
-  readonly name: string;
+  /** Undefined for a person's photo. */
+  readonly name: string | undefined;
+  readonly ticket: string;
   readonly isPreview: boolean;
 }
 
 /**
- * Serves all downloads through one cluster client, which needs no login. Reads are scheduled round-robin by file, then by client
- * address. Metadata lookups together count as one file, so that requests for made-up links cannot starve real downloads.
+ * Serves all downloads through one cluster client; the servers check the ticket of each read. Reads are scheduled round-robin by
+ * file, then by client address. Metadata lookups together count as one file, so that made-up links cannot starve real downloads.
  */
-class Downloads {
-  /** Created at the first download. */
-  private client: Client | undefined;
+export class Downloads {
   private readonly queue: FairQueue;
   private readonly unread = new FairBudget<ServerResponse>(MAX_UNREAD_BYTES, ({ req }) => req.socket.destroy());
 
-  constructor(private readonly connection: ClusterConnection) {
+  constructor(private readonly connection: ClusterConnection, private readonly client: () => Client) {
     this.queue = new FairQueue(connection.limits.queriesAtOnce);
   }
 
@@ -102,10 +127,11 @@ class Downloads {
     if (range === 'outside')
       return new Response(null, { status: 416, headers: { ...HEADERS, 'content-range': `bytes */${size}` } });
     const [from, to] = range ?? [0, size];
-    const saved = urlOfFile('', { id: file.id, name: safeName(file.name) }).replace(/.*\//, '');
+    const saved = urlOfFile('', { id: file.id, name: safeName(file.name ?? 'photo') }).replace(/.*\//, '');
     const status = range ? 206 : 200;
     const headers = {
       ...HEADERS,
+      ...(file.name === undefined && PHOTO_CACHING),
       'content-type': media,
       'content-length': String(to - from),
       'content-disposition': `${media === DOWNLOAD ? 'attachment' : 'inline'}; filename*=UTF-8''${saved}`,
@@ -134,15 +160,16 @@ class Downloads {
   /** @param length the maximum number of bytes; 0 only looks up the file's size and type @throws HttpError */
   private read(
     request: PendingRequest,
-    { id, isPreview }: RequestedFile,
+    { id, isPreview, ticket }: RequestedFile,
     offset: number,
     length: number,
   ): Promise<Content> {
-    const anonymous = { nick: '', device: '', history: 0, withoutSession: true, onEvent: () => {} };
-    this.client ??= new Client({ ...this.connection, ...anonymous, signer: signerOfKey(newKey()) });
-    const { transfers } = this.client;
+    const { transfers } = this.client();
     const [content, withdraw] = this.queue.add(length > 0 ? id : '', request.http.address, () =>
-      transfers.read(id, offset, length, isPreview).catch((error: TransferError) => {
+      transfers.sendQuery<'content'>({ type: 'download', file: id, offset, length, isPreview, ticket })
+ // A server of 0.2.0 knows no tickets, and serves a file to anybody who has its ID.
+ .catch((error: TransferError) => error.code === 'upgrading' ? transfers.read(id, offset, length, isPreview) : Promise.reject(error))
+ .catch((error: TransferError) => {
         throw new HttpError(error);
       }),
     );
@@ -160,7 +187,7 @@ export function rangeOf(header: string | undefined, size: number): readonly [num
 }
 
 /** Stores a file uploaded by an IRC client. The client then has an hour to post the file's link. */
-async function receive(request: PendingRequest, token: string, { sessionOf, url }: FileOptions): Promise<Response> {
+async function receive(request: PendingRequest, token: string, { sessionOf }: FileOptions): Promise<Response> {
   const session = sessionOf(token);
   const message = 'this upload URL expired when its IRC connection closed; reconnect to get a new one';
   if (!session) throw new HttpError({ code: 'not-allowed', message });
@@ -168,7 +195,7 @@ async function receive(request: PendingRequest, token: string, { sessionOf, url 
   request.setTimeout();
   const name = nameIn(request.http.incoming.headers['content-disposition'] ?? '');
   const id = await storeFile(request, session, { room: '', name, ...streamedBody(request) });
-  return new Response(null, { status: 201, headers: { ...CORS_HEADERS, location: urlOfFile(url, { id, name }) } });
+  return new Response(null, { status: 201, headers: { ...CORS_HEADERS, location: session.linkTo({ id, name }) } });
 }
 
 /**

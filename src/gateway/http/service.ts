@@ -1,11 +1,14 @@
 /** The Hono app with all HTTP routes of a gateway: the API, webhooks, files and the web app. */
+import { Client } from '../../client/session/client';
+import { newKey, signerOfKey } from '../../lib/secret-keys';
+import { BrandingCache } from './branding';
 import { Hono } from 'hono';
 import type { Logger } from '../../lib/log';
 import { settledWithin } from '../../lib/machine';
 import type { ClusterConnection } from '../cluster-connection';
 import { Callers } from './api/callers';
 import { apiRoutes } from './api/routes';
-import { type FileOptions, fileRoutes } from './files';
+import { Downloads, type FileOptions, fileRoutes } from './files';
 import { RESTARTING, Requests, refusalOf } from './requests';
 import type { Bindings, HttpHandler } from './server';
 import { webAppFiles } from './web-files';
@@ -17,6 +20,7 @@ export class HttpService {
   readonly requests: Requests;
   readonly callers: Callers;
   private readonly app: Hono<{ Bindings: Bindings }>;
+  private client: Client | undefined;
 
   constructor(
     private readonly connection: ClusterConnection,
@@ -27,14 +31,21 @@ export class HttpService {
     this.callers = new Callers(connection);
     this.app = new Hono<{ Bindings: Bindings }>()
       .route('/', apiRoutes(this.requests, this.callers, options.url))
-      .route('/', fileRoutes(connection, this.requests, options))
-      .route('/', webAppFiles)
+      .route('/', fileRoutes(new Downloads(connection, this.reader), this.requests, this.callers, options))
+      .route('/', webAppFiles(new BrandingCache(this.reader, connection.machine)))
       .notFound((context) => context.text('There is no such page.\n', 404))
       .onError((error, context) => {
         log.error(`internal error in an HTTP request: ${error.stack}`);
         return context.text('Internal error in the gateway.\n', 500);
       });
   }
+
+  /** The client that reads files and the chat's name. It has no session, so it works without a majority. */
+  private readonly reader = (): Client => {
+    const anonymous = { nick: '', device: '', history: 0, withoutSession: true, onEvent: () => {} };
+    this.client ??= new Client({ ...this.connection, ...anonymous, signer: signerOfKey(newKey()) });
+    return this.client;
+  };
 
   readonly handle: HttpHandler = (request, http) => {
     if (!this.requests.isClosing) return this.app.fetch(request, http);

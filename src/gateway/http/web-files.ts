@@ -1,4 +1,7 @@
 /** The files of the web app (src/web), which the build has bundled and compressed. */
+import { typeOf } from '../../chat/attachments';
+import type { BrandingRow } from '../../chat/features/pictures';
+import type { BrandingCache } from './branding';
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
@@ -18,10 +21,18 @@ const CACHE_MS = 1000;
 
 let cache: { names: Promise<string[]>; files: Map<string, ReturnType<typeof read>> } | undefined;
 
-export const webAppFiles = new Hono()
-  .get('/', sendIndex)
-  .get('/version', async (context) => context.text(await version()))
-  .get('/:name{[\\w-]+\\.[a-z]+}', (context) => sendFile(context, context.req.param('name')));
+/** The chat's own name and icon replace the built-in ones, under the same URLs. */
+export function webAppFiles(branding: BrandingCache) {
+  return new Hono()
+    .get('/', async (context) => sendIndex(context, await branding.get()))
+    .get('/version', async (context) => context.text(await version()))
+    .get('/manifest.json', async (context) => sendManifest(context, await branding.get()))
+    .on('GET', ['/icon.svg', '/icon.png'], async (context) => {
+      const { icon, picture } = await branding.get(context.req.query('id'));
+      return icon ? send(context, picture, { 'content-type': typeOf(picture) }, icon) : sendFile(context, context.req.path.slice(1));
+    })
+    .get('/:name{[\\w-]+\\.[a-z]+}', (context) => sendFile(context, context.req.param('name')));
+}
 
 /** A hash by which the web app detects upgrades. It covers all scripts, since `main.js` contains the hashes of the others. */
 async function version(): Promise<string> {
@@ -29,11 +40,21 @@ async function version(): Promise<string> {
   return hashOf(Buffer.concat(files.filter((file) => file !== undefined)));
 }
 
-async function sendIndex(context: Context): Promise<Response> {
+async function sendIndex(context: Context, { name }: BrandingRow): Promise<Response> {
   const index = await read('index.html');
   if (!index) return context.notFound();
-  const content = Buffer.from(index.toString().replace('data-version=""', `data-version="${await version()}"`));
+  const title = `<title>${name.replaceAll('&', '&amp;').replaceAll('<', '&lt;') || 'Synod'}`;
+  const page = index.toString().replace('<title>Synod', () => title);
+  const content = Buffer.from(page.replace('data-version=""', `data-version="${await version()}"`));
   return send(context, content, { 'content-type': 'text/html; charset=utf-8' });
+}
+
+async function sendManifest(context: Context, { name, icon }: BrandingRow): Promise<Response> {
+  const builtIn = (name || icon) && (await read('manifest.json'));
+  if (!builtIn) return sendFile(context, 'manifest.json');
+  const icons = [{ src: `icon.png?id=${icon}`, sizes: '512x512' }];
+  const manifest = { ...JSON.parse(builtIn.toString()), ...(name && { name }), ...(icon && { icons }) };
+  return send(context, Buffer.from(JSON.stringify(manifest)), { 'content-type': TYPES['.json'] as string });
 }
 
 async function sendFile(context: Context, name: string): Promise<Response> {
@@ -50,8 +71,8 @@ async function sendFile(context: Context, name: string): Promise<Response> {
   });
 }
 
-function send(context: Context, content: Buffer<ArrayBuffer>, headers: Readonly<Record<string, string>>): Response {
-  const etag = `"${hashOf(content)}"`;
+function send(context: Context, content: Buffer<ArrayBuffer>, headers: Readonly<Record<string, string>>, hash = hashOf(content)): Response {
+  const etag = `"${hash}"`;
   if (context.req.header('if-none-match') === etag) return context.body(null, 304, { ...headers, etag });
   return context.body(content, 200, { ...headers, etag });
 }

@@ -21,8 +21,9 @@ interface Shared {
 
 /** Whether a room message yields the same IRC lines for all clients with these capabilities, except its author. */
 export function isSameForAllClients(message: MessageEvent, capabilities: ReadonlySet<string>): boolean {
-  // Two things differ per client: a reply's quotation comes from the client's own cache, and the notice after a message that notifies it has its nick.
-  return !needsQuotation(message, capabilities) && !message.notifies;
+  // These differ per client: a reply's quotation comes from the client's own cache, the notice after a message that notifies it has
+  // its nick, and the link to a file is personal.
+  return !needsQuotation(message, capabilities) && !message.notifies && !message.file;
 }
 
 export class SharedLines {

@@ -119,7 +119,7 @@ export const ClientRequest = union(
   typed('typing', { room: Name, on: flag }),
   /** Uploads one chunk of a file, by its 1-based index. Index 0 only queries the progress of the upload. */
   typed('chunk', { id: count, file: FileId, index: count, bytes }),
-  /** Downloads up to `length` bytes of a file or its preview. No session is needed: knowing the file ID grants access. */
+  /** Downloads up to `length` bytes of a file or its preview. The session's person must be allowed to read it. */
   typed('content', { id: count, file: FileId, isPreview: flag, offset: count, length: count }),
   /** The person has started or stopped using this device. No response. Their pushes are held back while they are active. */
   typed('active', { on: flag }),
@@ -127,6 +127,8 @@ export const ClientRequest = union(
   /** Replies in the thread of message `index`: the first after the index `after`, or else the last before `before` (0: the end). */
   typed('thread', { id: count, room: text, index: count, before: count, after: count, limit: count }),
   SidebarRequest,
+  /** Like `content`, but for the person whose ticket this is (ticket.ts). It needs no session. */
+  typed('download', { id: count, file: FileId, isPreview: flag, offset: count, length: count, ticket: text }),
 );
 export type ClientRequest = Of<typeof ClientRequest>;
 

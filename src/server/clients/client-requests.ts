@@ -43,7 +43,7 @@ import type { Indexer } from '../search/indexer';
 import { readFound, searchedRooms } from '../search/results';
 import type { AssignedClient } from './assigned';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
-import { readContent } from './downloads';
+import { type ContentRequest, deviceOfTicket, mayDownload, personOnDevice, readContent } from './downloads';
 import { payerFor } from './invitation-tree-rate';
 import { MessageChecks } from './message-checks';
 import type { Openings } from './session-opening';
@@ -75,7 +75,8 @@ const MAX_PAID_MS = 250;
 const MATCHED_BYTES = 32 * 1024;
 /** Matching text is slow, so each byte matched counts as this many against the rate limit. */
 const MATCHING_COST = 64;
-const NO_FILE = 'there is no such file; it may have been deleted';
+const NO_FILE = 'there is no such file; it may have been deleted, or you may not be allowed to read its message';
+const BAD_TICKET = 'this link or login is not valid any more; sign in to the chat, and open the file there';
 
 /**
  * The maximum number of commands in one request. They are proposed together, so this bounds how far a session can exceed its
@@ -107,7 +108,9 @@ export class ClientRequests {
     else if (request.type === 'greet') this.openings.onGreet(client);
     else if (request.type === 'open') this.openings.onOpen(client, request);
     else if (request.type === 'cluster') this.onClusterQuery(client, request);
-    else if (request.type === 'content') this.onContent(client, request);
+    else if (request.type === 'content' || request.type === 'download') this.onContent(client, request);
+    else if (request.type === 'query' && request.what === 'branding' && client.session === '')
+ this.onQuery(client, request, () => {});
     else if (client.session === '' || client.opening) this.sendNotOpen(client, request);
     else this.onOpened(client, request);
   }
@@ -135,7 +138,7 @@ export class ClientRequests {
 
   private onOpened(
     client: AssignedClient,
-    request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content'>>,
+    request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content' | 'download'>>,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
     const id = 'id' in request ? request.id : 0;
@@ -403,31 +406,40 @@ export class ClientRequests {
   }
 
   /**
-   * Serves a file download. A client with a session must be allowed to read the message that the file is attached to. A gateway
-   * needs no session: the file's URL appears only in that message, so knowing the URL is proof of access. All downloads without a
-   * session share one rate limit, the size of one person's.
+   * Serves a part of a file to the session's person, or to the person whose ticket a gateway shows. All downloads without a session
+   * share one rate limit, the size of one person's, which also bounds the verification of tickets.
    */
-  private onContent(client: AssignedClient, request: RequestOf<'content'>): void {
+  private onContent(client: AssignedClient, request: ContentRequest): void {
+    const payer = payerFor(this.context.chat, client.person || 'links');
+    const start = (done: Done) => this.sendContent(client, request, done);
+    if (!this.context.queries.enqueue(`content ${client.assignment}`, start, payer)) this.sendTooMany(client, request.id);
+  }
+
+  private sendContent(client: AssignedClient, request: ContentRequest, done: Done): void {
     const { id, isPreview } = request;
-    const { queries, options } = this.context;
-    const fileNow = () => {
+    const { limits, balancerKey } = this.context.options;
+    const hasTicket = request.type === 'download';
+    const device = hasTicket ? deviceOfTicket(this.context.chat, request.ticket, request.file, balancerKey()) : '';
+    /** The file, if the client may read it now. Otherwise this sends the error. */
+    const readableFile = () => {
       const { chat } = this.context;
+      const reader = hasTicket ? personOnDevice(chat, device) : client.person;
+      if (hasTicket && reader === '') return void this.sendError(client, id, 'bad-token', BAD_TICKET);
       const file = chat.table(Files).get(request.file);
-      if (file?.room && client.person !== '' && !mayRead(chat, client.person, file.room)) return undefined;
-      return file && isWhole(file) && !(isPreview && file.previewBytes === 0) ? file : undefined;
+      if (file && isWhole(file) && !(isPreview && file.previewBytes === 0) && mayDownload(chat, reader, file)) return file;
+      this.sendError(client, id, 'no-such-file', NO_FILE);
     };
-    const file = fileNow();
-    if (!file) return this.sendError(client, id, 'no-such-file', NO_FILE);
-    const reading = () => readContent(this.context.history, file, request, options.limits.server.pageBytes / 2);
-    const answer = (content: ServerMessage | undefined) => {
-      if (fileNow()?.number !== file.number) this.sendError(client, id, 'no-such-file', NO_FILE);
+    const file = readableFile();
+    if (!file) return done(0);
+    const reading = () => readContent(this.context.history, file, request, limits.server.pageBytes / 2);
+    this.read(client, id, done, reading, (content) => {
+      const present = readableFile();
+      if (!present) return 0;
+      if (present.number !== file.number) this.sendError(client, id, 'no-such-file', NO_FILE);
       else if (content) this.context.sendTo(client, content);
       else this.sendError(client, id, 'damaged', 'a part of this file was lost with a damaged disk');
       return 0;
-    };
-    const start = (done: Done) => this.read(client, id, done, reading, answer);
-    const payer = payerFor(this.context.chat, client.person || 'links');
-    if (!queries.enqueue(`content ${client.assignment}`, start, payer)) this.sendTooMany(client, id);
+    });
   }
 
   private onPlace(client: AssignedClient, request: RequestOf<'place'>, done: Done): void {

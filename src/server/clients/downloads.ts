@@ -1,4 +1,11 @@
-/** Reads a byte range of an uploaded file for a client. */
+/** Decides who may download a file, and reads a byte range of it. */
+import { CHAT_ICON, PHOTOS } from '../../chat/features/pictures';
+import type { PersonKey } from '../../chat/ids';
+import { hasDevice } from '../../chat/people';
+import type { ChatState } from '../../chat/state';
+import { hasAccess, mayRead, maySee } from '../../chat/visibility';
+import { isSignature } from '../../lib/signer';
+import { TICKET, ticketBytes } from '../../protocol/wire/ticket';
 import { typeOf } from '../../chat/attachments';
 import { contentChunks, type StoredFile } from '../../chat/features/uploads';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
@@ -6,7 +13,35 @@ import type { History } from '../../store/history/history';
 import { readFileChunk } from '../../store/history/reading';
 import type { Work } from '../../store/journal/file-tasks';
 
-type ContentRequest = Extract<ClientRequest, { readonly type: 'content' }>;
+export type ContentRequest = Extract<ClientRequest, { readonly type: 'content' | 'download' }>;
+
+/** The device that signed a ticket; '' if the ticket is forged, or is for another file. */
+export function deviceOfTicket(state: ChatState, ticket: string, file: string, balancerKey: string): PersonKey {
+  const [, number, start = '', signature = ''] = TICKET.exec(ticket) ?? [];
+  const isForAll = number === '0';
+  const person = isForAll ? state.people.get(state.personOf(start)) : state.personNumbered(Number(number));
+  const device = person?.devices.find(({ key }) => key.startsWith(start));
+  if (!device) return '';
+  const signed = isForAll ? ticketBytes() : ticketBytes(file, balancerKey);
+  const isValid = isSignature(Buffer.from(device.key, 'base64url'), signed, Buffer.from(signature, 'base64url'));
+  return isValid ? device.key : '';
+}
+
+/** The person who is signed in on a device; '' if the device was removed, or the person has lost access. */
+export function personOnDevice(state: ChatState, device: PersonKey): PersonKey {
+  const person = state.people.get(state.personOf(device));
+  return person && hasDevice(person, device) && hasAccess(state, person.key) ? person.key : '';
+}
+
+/** @param reader '' for a client without a session */
+export function mayDownload(state: ChatState, reader: PersonKey, { room, author }: StoredFile): boolean {
+  if (room === CHAT_ICON) return true;
+  // A gateway of 0.2.0 knows no tickets, and has to work until all servers are upgraded.
+  if (reader === '') return state.isLegacy;
+  const owner = state.personNumbered(author);
+  if (room === PHOTOS) return owner !== undefined && !state.isWebhook(reader) && maySee(state, reader, owner.key);
+  return room === '' ? owner?.key === reader : mayRead(state, reader, room);
+}
 
 /** Reads the requested range, capped at about `maxBytes` (rounded up to whole chunks). @returns undefined if a chunk is missing */
 export function* readContent(

@@ -1,5 +1,6 @@
-/** Sends a person's settings to their clients: when a session opens, and after each change. */
+/** Sends clients their person's settings, and the chat's name and icon: when a session opens, and after each change. */
 
+import { Branding } from '../../chat/features/pictures';
 import type { Applied } from '../../chat/events';
 import { ownSettings, Settings } from '../../chat/features/settings';
 import type { PersonKey } from '../../chat/ids';
@@ -19,6 +20,7 @@ export function sendSettings(
 
 /** Call after each round. Clients get names, so a new name of a favourite room or of an ignored person is a change too. */
 export function sendChangedSettings(context: ServerContext, { runs, audiences }: Applied): void {
+  if (context.chat.table(Branding).hasChanged) sendBranding(context, context.clients.all());
   const settings = context.chat.table(Settings);
   if (settings.byPerson.size === 0) return;
   const people = new Set(settings.changed);
@@ -30,4 +32,10 @@ export function sendChangedSettings(context: ServerContext, { runs, audiences }:
     }
   }
   for (const person of people) sendSettings(context, person, context.clients.allOf(person));
+}
+
+/** Sends nothing if the chat never had a name or an icon. */
+export function sendBranding({ chat, sendToAll }: ServerContext, clients: Iterable<AssignedClient>): void {
+  const [rows, to] = [chat.table(Branding).rows(), [...clients].filter(({ person }) => person !== '')];
+  if (rows.length > 0 && to.length > 0) sendToAll(to, { type: 'answer', id: 0, what: 'branding', rows });
 }

@@ -16,6 +16,7 @@ export const DIALOGS = {
   'add-people': { title: 'Add people', icon: 'invite' },
   bots: { title: 'Bots and webhooks', icon: 'bot' },
   locks: { title: 'Locks', icon: 'key' },
+  branding: { title: 'Chat name and icon', icon: 'settings' },
   servers: { title: 'Servers', icon: 'server' },
   audit: { title: 'Audit log', icon: 'clock' },
   help: { title: 'Help and shortcuts', icon: 'help' },

@@ -1,5 +1,6 @@
 /** The entry point of the settings and management dialogs. This module is loaded when the first dialog opens. */
 
+import { Branding } from './pictures';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/queries';
 import type { InvitedEvent } from '../../client/session/events';
@@ -33,6 +34,7 @@ const VIEWS = {
   'add-people': AddPeople,
   bots: Bots,
   locks: Locks,
+  branding: Branding,
   servers: Servers,
   audit: Audit,
   help: Help,

@@ -1,5 +1,6 @@
 /** The root component: the sidebar, the room, a panel and the overlays. It also handles the global keyboard shortcuts. */
 
+import { chatIcon, chatName } from '../branding';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { roomLabel } from '../../chat/names';
@@ -54,6 +55,8 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   useEffect(() => {
     if (!team.hasPeople) chat.act((model) => fetchPeople(model, findRoom(model, team.name)));
   }, [team.key, team.hasPeople, isJoined(team)]);
+  const icon = chatIcon(chat.model);
+  useEffect(() => document.querySelector('[rel=icon]')?.setAttribute('href', icon), [icon]);
 
   const { model, ending, announcements } = chat;
   const rooms = roomsOf(model);
@@ -64,7 +67,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   const { name } = model.current;
   const unread = rooms.reduce((sum, room) => sum + countsOf(room).unread, 0);
   const plus = rooms.some((room) => countsOf(room).isCapped) ? '+' : '';
-  const title = `${roomLabel(name) || 'No room'}${unread > 0 ? ` (${unread}${plus})` : ''} – Synod`;
+  const title = `${roomLabel(name) || 'No room'}${unread > 0 ? ` (${unread}${plus})` : ''} – ${chatName(model)}`;
   if (document.title !== title) document.title = title;
   const nicks = nicksOf(team, model.nick);
   const isThreadAlone = chat.navigation.panel === 'thread' && screenSize() !== 'wide';

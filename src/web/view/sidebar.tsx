@@ -1,5 +1,6 @@
 /** The sidebar: the user's rooms and direct conversations, and buttons for the inbox, the switcher and the settings. */
 
+import { chatIcon, chatName } from '../branding';
 import { useEffect, useState } from 'preact/hooks';
 import { isConversation } from '../../chat/names';
 import { countsOf } from '../../client/model/attention';
@@ -56,8 +57,8 @@ export function Sidebar({ chat }: { chat: Chat }) {
   return (
     <nav class="sidebar" aria-label="Rooms">
       <div class="bar">
-        <img src="icon.svg" alt="" />
-        <b>Synod</b>
+        <img src={chatIcon(model)} alt="" />
+        <b class="truncated">{chatName(model)}</b>
         {navigation.overlay?.type === 'sidebar' && (
           <IconButton icon="close" label="Close" onClick={() => navigation.close()} />
         )}

@@ -232,7 +232,7 @@ describe('a webhook', () => {
         { text: 'failed', file: { name: 'a.log', bytes: 200_000 } },
         { text: 'b.log', file: { bytes: 3 } },
       ]);
-      expect(await (await fetch(url + new URL(messages[0].file.url).pathname)).text()).toBe(await files.a.text());
+      expect(await (await request(`..${new URL(messages[0].file.url).pathname}`)).text()).toBe(await files.a.text());
     }));
 
   test('posts nothing of another form with the same key', () =>
@@ -539,8 +539,33 @@ describe('the API', () => {
       await waiting(0);
     }));
 
+  test("a file's URL needs a token that may read its message", () =>
+    withPrograms(async ({ url, request, room, token, does }) => {
+      const answer = await request(`upload?room=${room}&name=a`, { method: 'POST', body: 'abc' });
+      const path = ((await answer.json()) as Json).url.replace('http://gateway', '');
+      const statusFor = async (as: string) => (await request(`..${path}`, { headers: { range: 'bytes=1-' } }, as)).status;
+      expect([(await fetch(url + path)).status, await statusFor(invented(1)), await statusFor(token)]).toEqual([401, 401, 206]);
+      await does({ type: 'kick', room, who: `bot${runs}`, text: '' });
+      expect(await statusFor(token)).toBe(404);
+    }));
+
+  test("a photo is cacheable, and the chat's name is served as text", () =>
+    withPrograms(async ({ url, request, does }) => {
+      const post = (use: string, body: string) => request(use, { method: 'POST', body });
+      const picture = 'RIFF1234WEBP';
+      expect([(await post('photo', '<svg/>')).status, (await post('chat-icon', picture)).status]).toEqual([422, 403]);
+      const { id } = (await (await post('photo', picture)).json()) as Json;
+      const photo = await request(`../files/photos/${id}`);
+      expect([await photo.text(), photo.headers.get('cache-control')]).toEqual([picture, expect.stringMatching(/^private, max-age/)]);
+      expect((await fetch(`${url}/files/photos/${id}`)).status).toBe(401);
+      const name = '</title>$& Co';
+      await does({ type: 'set-chat-name', name });
+      await until('the manifest has the name', async () => ((await (await fetch(`${url}/manifest.json`)).json()) as Json).name === name);
+      expect(await (await fetch(url)).text()).toContain('<title>&lt;/title>$&amp; Co</title>');
+    }));
+
   test('many requests for one link do not fail the download of another file', () =>
-    withPrograms(async ({ gateway, url, request, room, raw, waiting }) => {
+    withPrograms(async ({ gateway, token, request, room, raw, waiting }) => {
       const upload = async (name: string) => {
         const answer = await request(`upload?room=${room}&name=${name}`, { method: 'POST', body: name });
         return new URL(((await answer.json()) as Json).url).pathname;
@@ -548,10 +573,10 @@ describe('the API', () => {
       const [shared, own] = [await upload('shared'), await upload('own')];
       gateway.setCut(true);
       const flood = Array.from({ length: 300 }, () =>
-        raw(`GET ${shared} HTTP/1.0\r\nX-Forwarded-For: 192.0.2.1\r\n\r\n`),
+        raw(`GET ${shared} HTTP/1.0\r\nAuthorization: Bearer ${token}\r\nX-Forwarded-For: 192.0.2.1\r\n\r\n`),
       );
       await waiting(300);
-      const answer = fetch(url + own);
+      const answer = request(`..${own}`);
       await waiting(301);
       gateway.setCut(false);
       expect(await (await answer).text()).toBe('own');

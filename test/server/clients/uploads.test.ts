@@ -41,17 +41,16 @@ test('the chunks of one file are on their way at a time, so a post overtakes tho
   expect(order).toHaveLength(4);
 });
 
-test('any part of a file can be read, without a session, once it is whole', () => {
+test('any part of a file can be read once it is whole', () => {
   const server = uploading([1]);
-  server.assign(9);
   const read = (offset: number, length: number) =>
-    server.request(9, { type: 'content', id: 1, file: idOfSecret(secretOf(1)), isPreview: false, offset, length });
+    server.request(1, { type: 'content', id: 1, file: idOfSecret(secretOf(1)), isPreview: false, offset, length });
   for (const index of [1, 2, 3]) {
     read(0, 1);
     send(server, 1, index);
     server.pass(100);
   }
-  expect(server.toldTo(9, 'error').map(({ code }) => code)).toEqual(Array(3).fill('no-such-file'));
+  expect(server.toldTo(1, 'error').map(({ code }) => code)).toEqual(Array(3).fill('no-such-file'));
   for (const [offset, length] of [
     [0, 1e9],
     [CHUNK - 1, 2],
@@ -62,7 +61,7 @@ test('any part of a file can be read, without a session, once it is whole', () =
   ] as const) {
     read(offset, length);
     expect(
-      CONTENT.subarray(offset, offset + length).equals(server.toldTo(9, 'content').at(-1)?.bytes as Uint8Array),
+      CONTENT.subarray(offset, offset + length).equals(server.toldTo(1, 'content').at(-1)?.bytes as Uint8Array),
     ).toBe(true);
   }
 });

@@ -74,7 +74,7 @@ function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
     if (message.text === file.name) lines.length = 0;
     const hint = styled(`${formatBytes(file.bytes)}, /save or /open`, DIM);
     lines.push({ text: `${styled(printable(file.name), BOLD)} ${hint}` });
-    if (file.url && !message.text.includes(file.id)) lines.push({ text: markLinks(file.url) });
+    if (file.url && !message.text.includes(file.url)) lines.push({ text: markLinks(file.url) });
   }
   // A multi-line list or quotation starts below the nick, so that its bullets or bars line up.
   const [top] = lines;

@@ -124,7 +124,7 @@ function conversationRows(state: WindowState, layout: Layout, glyphs: Glyphs): r
 function windowTitleOf(chat: ChatModel): string {
   const withMentions = roomsOf(chat).filter((room) => countsOf(room).mentions > 0).length;
   const where = truncate(printableLine(roomLabel(chat.current.name)), MAX_TITLE_CELLS);
-  return `${withMentions > 0 ? `(${withMentions}) ` : ''}${where === '' ? '' : `${where} - `}synod`;
+  return `${withMentions > 0 ? `(${withMentions}) ` : ''}${where === '' ? '' : `${where} - `}${printableLine(chat.branding?.name || 'synod')}`;
 }
 
 /** The list of rooms: as many as fit, always including the one that is shown. */

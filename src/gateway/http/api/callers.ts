@@ -3,6 +3,8 @@
  * with it. Until the servers accept that, the token's requests count as unauthenticated.
  */
 
+import type { IncomingHttpHeaders } from 'node:http';
+import { ticketBytes, ticketForAllFiles } from '../../../protocol/wire/ticket';
 import { createHmac } from 'node:crypto';
 import type { PlainCommand } from '../../../chat/commands';
 import { MAX_KEEP_MS } from '../../../chat/limits';
@@ -50,6 +52,10 @@ const BAD_TOKEN: Problem = {
 interface Budgets {
   authenticatedBytes: number;
   readonly unauthenticated: FairBudget<PendingRequest>;
+}
+
+export function bearerOf({ authorization = '' }: IncomingHttpHeaders): string | undefined {
+  return /^bearer +(\S+)$/i.exec(authorization)?.[1];
 }
 
 export class Callers {
@@ -151,6 +157,11 @@ export class Caller {
   openSession(hooks: SessionHooks): ChatSession {
     const identity = { signer: this.signer, code: this.secret, nick: '', device: 'HTTP', history: 0 };
     return new ChatSession((callbacks) => new Client({ ...this.connection, ...identity, ...callbacks }), hooks);
+  }
+
+  /** The ticket with which the gateway downloads files for this caller. */
+  ticket(): string {
+    return ticketForAllFiles(this.signer.key, this.signer.sign(ticketBytes()));
   }
 
   /** Sets the bytes charged to a request. An unauthenticated request may be evicted, now or later. @throws HttpError 429 */

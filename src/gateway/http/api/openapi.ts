@@ -53,6 +53,11 @@ export function openApiDocument(): object {
       responses: responses('application/json', objectOf({ position: count, url: optional(text) })),
     },
   };
+  for (const [use, summary] of Object.entries({ photo: 'set your photo', 'chat-icon': "set the chat's icon" })) {
+    const requestBody = { required: true, content: { 'application/octet-stream': { schema: BINARY } } };
+    const result = responses('application/json', objectOf({ id: text }));
+    paths[`/api/${use}`] = { post: { operationId: `post-${use}`, summary, requestBody, responses: result } };
+  }
   return {
     openapi: '3.1.0',
     info: { title: 'Synod', version: VERSION, description: 'docs/reference/http-api.md of the package explains it.' },

@@ -6,13 +6,13 @@ import type { Problem } from '../../http-error';
 import { decodeText } from '../../webhooks/charset';
 import type { PendingRequest, Requests } from '../requests';
 import type { Bindings } from '../server';
-import type { Caller, Callers } from './callers';
+import { bearerOf, type Caller, type Callers } from './callers';
 import { streamEvents } from './events';
 import { fromQuery, queryOf, readBody } from './input';
 import { openApiDocument } from './openapi';
 import { keyOf, OPERATIONS, type Operation, valuesOf } from './operations';
 import { json, problem, respond, tooMany } from './responses';
-import { upload } from './upload';
+import { upload, uploadPicture } from './upload';
 import { postWebhook, webhookProblem } from './webhooks';
 
 const NO_TOKEN: Problem = { code: 'bad-token', message: 'send a token as Authorization: Bearer TOKEN' };
@@ -28,6 +28,8 @@ export function apiRoutes(requests: Requests, callers: Callers, url: string) {
   const routes = new Map<string, Route[]>([
     ['/api/events', [{ method: 'GET', serve: streamEvents }]],
     ['/api/upload', [{ method: 'POST', serve: (request, caller) => upload(request, caller, url) }]],
+    ['/api/photo', [{ method: 'POST', serve: (request, caller) => uploadPicture(request, caller, 'photo') }]],
+    ['/api/chat-icon', [{ method: 'POST', serve: (request, caller) => uploadPicture(request, caller, 'chat-icon') }]],
   ]);
   for (const one of OPERATIONS) {
     const run = one.method === 'GET' ? query : command;
@@ -50,7 +52,7 @@ export function apiRoutes(requests: Requests, callers: Callers, url: string) {
       const found = routes.get(req.path);
       const route = found?.find(({ method }) => method === methodOf(req));
       if (!route) return found ? wrongMethod(found.map(({ method }) => method)) : problem(NO_ROUTE);
-      const [, token] = /^bearer +(\S+)$/i.exec(env.incoming.headers.authorization ?? '') ?? [];
+      const token = bearerOf(env.incoming.headers);
       if (token === undefined) return problem(NO_TOKEN);
       return requests.run(env, (request) => callers.serve(token, request, (caller) => route.serve(request, caller)));
     });

@@ -1,4 +1,5 @@
 /** `POST /api/upload`: stores the body as a file, and then posts its message. An Idempotency-Key covers that message. */
+import type { PictureUse } from '../../../chat/features/pictures';
 import { createHash } from 'node:crypto';
 import { safeName, urlOfFile } from '../../../chat/attachments';
 import { SchemaError, type ValuesOf } from '../../../lib/schema';
@@ -46,6 +47,13 @@ export async function upload(request: PendingRequest, caller: Caller, url: strin
     // Release the file's storage quota in case no message was posted for it. The servers ignore this for a posted file.
     if (!isRetry) void session.post({ type: 'cancel-upload', file: id });
   }
+}
+
+/** Makes the body the caller's photo, or the chat's icon. @throws HttpError, SchemaError */
+export async function uploadPicture(request: PendingRequest, caller: Caller, use: PictureUse): Promise<Response> {
+  const { content } = await sourceOf(request, caller);
+  request.markSubmitted();
+  return json({ id: await storeFile(request, caller.session, { room: '', name: use, use, ...content }) });
 }
 
 /** Finds the file: the raw body, or the single file of a form. A form's fields and file name are merged into the query. */

@@ -1,0 +1,146 @@
+/**
+ * People's photos, and the chat's name and icon. A picture is an ordinary upload that is attached to no message (ADR 39), so its
+ * bytes stay on disk, and are erased like those of any file.
+ */
+
+import { formatBytes } from '../../lib/format';
+import { type Of, oneOf, record, text, textTo, withDefault } from '../../lib/schema';
+import { FileId } from '../attachments';
+import { cleanProfileText, MAX_PROFILE_UNITS } from '../display-names';
+import { command, feature, internal, query, type Result, since } from '../feature';
+import type { PersonKey } from '../ids';
+import { BUDGETS_VERSION } from '../limits';
+import { findPerson } from '../nicks';
+import { refuseMuted, requireAdmin } from '../preconditions';
+import type { ChatState } from '../state';
+import type { Table, TableFormat } from '../table';
+import { type AdminResult, adminCommand } from './moderation';
+import { Profiles } from './profiles';
+import { Files, isWhole, NO_UPLOAD, type StoredFile, uploadOf } from './uploads';
+
+export const PictureUse = oneOf(['photo', 'chat-icon']);
+export type PictureUse = Of<typeof PictureUse>;
+
+/** The `room` of a file that is a photo or the icon. No real room key begins with `/`. */
+export const PHOTOS = '/photos';
+export const CHAT_ICON = '/icon';
+export const MAX_PICTURE_BYTES = 1024 * 1024;
+
+/** `icon` is a file ID. A field is '' if it is not set. */
+const BRANDING = { name: textTo(MAX_PROFILE_UNITS), icon: textTo(32) };
+const BrandingRow = record(BRANDING);
+export type BrandingRow = Of<typeof BrandingRow>;
+export const NO_BRANDING: BrandingRow = { name: '', icon: '' };
+
+/** The chat's name and icon. They are public, because the signed-out page shows them. */
+export class Branding implements Table<BrandingRow> {
+  static readonly format: TableFormat<BrandingRow> = {
+    name: 'branding',
+    row: BrandingRow,
+    since: BUDGETS_VERSION,
+    check: (_, snapshot) => snapshot.once('row', 'branding'),
+  };
+
+  current = NO_BRANDING;
+  /** Whether the last round changed the row. Not part of the replicated state. */
+  hasChanged = false;
+
+  constructor(private readonly state: ChatState) {}
+
+  rows(): readonly BrandingRow[] {
+    return this.current === NO_BRANDING ? [] : [this.current];
+  }
+
+  restore([row = NO_BRANDING]: readonly BrandingRow[]): void {
+    this.current = row;
+  }
+
+  set({ name = this.current.name, icon = this.current.icon }): void {
+    this.current = { name: cleanProfileText(name), icon };
+    this.hasChanged = true;
+    this.state.note(`branding ${icon} ${this.current.name}`);
+  }
+
+  onRoundStart(): void {
+    this.hasChanged = false;
+  }
+}
+
+export function refusePicture({ type, bytes }: Pick<StoredFile, 'type' | 'bytes'>): Result {
+  if (!/^image\/(png|jpeg|webp)$/.test(type))
+    return { code: 'bad-file', message: 'this is not a PNG, JPEG or WebP picture; choose another file' };
+  const message = `the picture is larger than ${formatBytes(MAX_PICTURE_BYTES)}; shrink it, or let the web app do that`;
+  return bytes > MAX_PICTURE_BYTES ? { code: 'file-too-large', message } : undefined;
+}
+
+/** The file of a person's photo, or without `owner` that of the chat's icon. */
+export function pictureOf(state: ChatState, owner?: PersonKey): StoredFile | undefined {
+  return state.table(Files).get(owner ? state.table(Profiles).of(owner).photo : state.table(Branding).current.icon);
+}
+
+/** Replaces or removes a person's photo, or without `owner` the chat's icon, and deletes the previous file. */
+export function replacePicture(state: ChatState, file: StoredFile | undefined, owner?: PersonKey): undefined {
+  const previous = pictureOf(state, owner);
+  if (previous) state.table(Files).drop([previous]);
+  // The icon has no author, so that it stays if the admin who chose it is erased.
+  if (file) state.table(Files).set(owner ? { ...file, room: PHOTOS } : { ...file, room: CHAT_ICON, author: 0 });
+  if (owner) state.table(Profiles).set(owner, { photo: file?.id ?? '' });
+  else state.table(Branding).set({ icon: file?.id ?? '' });
+}
+
+const setPicture = command(
+  'set-picture',
+  { use: PictureUse, file: FileId },
+  ({ application, state, person, author }, { use, file: id }): Result => {
+    const owner = use === 'photo' ? person.key : undefined;
+    const denied = owner ? refuseMuted(state, owner) : requireAdmin(state, person.key, "change the chat's icon");
+    if (denied) return denied;
+    if (person.role === 'anonymous') return { code: 'not-allowed', message: 'anonymous users have no profile' };
+    // Accept a duplicate. No event confirms this command, so a client that lost its session sends it again.
+    if (pictureOf(state, owner)?.id === id) return undefined;
+    const file = uploadOf(state, person, id);
+    const refusal = file && isWhole(file) ? refusePicture(file) : NO_UPLOAD;
+    if (refusal) return refusal;
+    replacePicture(state, file, owner);
+    if (!owner) application.audit(author, "changed the chat's icon");
+  },
+);
+
+/** With `who`, an admin removes the photo of somebody else, who may have left the chat. */
+const removePhoto = command(
+  'remove-photo',
+  { who: withDefault(text, '') },
+  ({ application, state, person, author }, { who }): Result => {
+    const found = who === '' ? person : findPerson(state, who);
+    if (found?.key === person.key) return replacePicture(state, undefined, person.key);
+    const denied = requireAdmin(state, person.key, 'remove the photos of others');
+    if (denied || !found) return denied ?? { code: 'no-such-nick', message: 'nobody has this username' };
+    replacePicture(state, undefined, found.key);
+    application.audit(author, `removed the photo of ${found.nick}`);
+  },
+);
+
+const setChatName = adminCommand('set-chat-name', { name: text }, ({ state }, { name }): AdminResult => {
+  if (name.length > MAX_PROFILE_UNITS)
+    return { code: 'text-too-long', message: `the chat's name can have at most ${MAX_PROFILE_UNITS} characters` };
+  state.table(Branding).set({ name });
+  return `named the chat ${state.table(Branding).current.name || 'Synod'}`;
+});
+
+const removeChatIcon = adminCommand('remove-chat-icon', {}, ({ state }): AdminResult => {
+  replacePicture(state, undefined);
+  return "removed the chat's icon";
+});
+
+/** Needs no session. The server also sends it unasked, when a session opens and after each change. */
+const branding = query('branding', {
+  row: BRANDING,
+  answer: ({ state }) => [state.table(Branding).current],
+  format: (rows) => rows.map(({ name }) => `this chat is called ${name || 'Synod'}`),
+});
+
+export const pictures = feature({
+  commands: [internal(setPicture), removePhoto, setChatName, removeChatIcon].map((one) => since(BUDGETS_VERSION, one)),
+  queries: [since(BUDGETS_VERSION, branding)],
+  tables: [Branding],
+});
