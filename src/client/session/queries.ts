@@ -192,7 +192,7 @@ export class Queries {
     });
   }
 
-  /** Sends a query for a file transfer or push notifications. @param then receives the answer or error; no event is emitted */
+  /** Sends a query on the client's own behalf. @param then receives the answer or error; no event is emitted */
   queryQuietly(query: SingleQuery, then: (answer: QueryReply | ErrorEvent) => void): void {
     const onError = (code: string, message: string) => then({ type: 'error', code, message });
     const refusal = this.refusalOf(query);
@@ -209,7 +209,7 @@ export class Queries {
   }
 
   onAnswer(answer: QueryReply): void {
-    if (answer.id === 0 && answer.type === 'answer' && ['levels', 'own-settings', 'branding'].includes(answer.what)) {
+    if (answer.id === 0 && answer.type === 'answer') {
       this.hasSettings ||= answer.what === 'own-settings';
       const { what, rows } = answer;
       return this.out.emit({ type: 'answer', what, name: '', rows, isNews: true } as AnswerEvent);
