@@ -10,14 +10,14 @@ export const NOT_FOR_GUESTS: Refusal = { code: 'not-allowed', message: 'guests c
 /** Posting in a room needs no entry. `nick` is left out, because its refusal would reveal who has an account. */
 export const GUEST_COMMANDS: ReadonlySet<string> = new Set([
   ...['direct', 'tags', 'edit', 'delete', 'react', 'pin', 'unpin', 'topic', 'upload', 'cancel-upload', 'share'],
-  ...['join', 'leave', 'close', 'depart', 'away', 'set-profile'],
+  ...['join', 'leave', 'close', 'depart', 'away', 'set-picture', 'remove-photo', 'set-profile'],
   ...['read', 'mark-unread', 'close-conversation', 'follow', 'read-thread', 'add-consumer', 'remove-consumer'],
   ...['level', 'favourite', 'keyword', 'ignore', 'pause', 'quiet-hours', 'subscribe', 'unsubscribe'],
   ...['invite', 'add-password', 'add-token', 'remove-device'],
 ]);
 
 export const GUEST_QUERIES: ReadonlySet<string> = new Set([
-  ...['rooms', 'archived', 'room-directory', 'options', 'settings', 'pins', 'similar'],
+  ...['rooms', 'archived', 'room-directory', 'options', 'settings', 'pins', 'similar', 'branding'],
   ...['names', 'people', 'whois', 'directory', 'absent', 'profiles', 'find-profiles'],
   ...['conversations', 'markers', 'unread', 'notifications', 'threads', 'consumers'],
   ...['levels', 'own-settings', 'devices', 'push'],

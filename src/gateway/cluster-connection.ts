@@ -21,6 +21,14 @@ export function connectOver(connection: ClusterConnection): Connect {
   return ({ nick, key, anonymous, code = '' }, hooks) => {
     const identity = { signer: signerOfKey(key), code, nick, anonymous, named: nick !== '' && !anonymous };
     // Keep the spreads last. Otherwise V8 creates a hidden class for each client's options, which wastes memory.
-    return new Client({ device: 'IRC', history: 0, tags: true, hasPersonalLinks: true, ...connection, ...identity, ...hooks });
+    return new Client({
+      device: 'IRC',
+      history: 0,
+      tags: true,
+      hasPersonalLinks: true,
+      ...connection,
+      ...identity,
+      ...hooks,
+    });
   };
 }

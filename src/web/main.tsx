@@ -5,6 +5,7 @@ import { deferred } from '../lib/deferred';
 import { linkParts } from '../lib/format';
 import { withLegacyLimits } from '../lib/legacy-names';
 import { Chat } from './chat';
+import { setFileCookie } from './file-cookie';
 import { GatewayCheck, NO_WEBSOCKETS } from './gateway-check';
 import { GatewaySocket, type Greeting } from './socket';
 import { deviceKey, load, save, takeOutboxes } from './storage';
@@ -24,6 +25,7 @@ async function start(): Promise<void> {
   });
   try {
     const [signer, outboxes] = await Promise.all([deviceKey(), takeOutboxes()]);
+    await setFileCookie(signer);
     // The gateway's greeting has the cluster's name and limits. Prefer the saved one, so that the app can start while offline.
     const greeting = load<Greeting>('greeting') ?? (await greeted.promise);
     const limits = withLegacyLimits(greeting.limits);

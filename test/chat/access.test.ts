@@ -22,7 +22,8 @@ import { FIRST_LIMITS } from '../../src/chat/limits';
 import type { QueryKind } from '../../src/chat/queries';
 import { conversationKey } from '../../src/chat/rooms';
 import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/client';
-import { keyFor, personKey } from '../people';
+import { ticketBytes, ticketForAllFiles } from '../../src/protocol/wire/ticket';
+import { keyFor, person, personKey } from '../people';
 import { ServerHarness } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
 import { subscribing, VAPID } from './subscribing';
@@ -37,6 +38,12 @@ const COMMANDS = `
   share:other        ...     ...    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   cancel-upload      yes     yes    yes      yes      yes   yes  yes    .      .        .      .       .
   cancel-upload:other .       .      .        .        .     .    .     .      .        .      .       .
+  set-picture        yes    yes    yes    yes    .      yes    .      .      .      .      .      .
+  set-picture:other  .      .      .      .      .      .      .      .      .      .      .      .
+  set-picture:icon   yes    .      .      .      .      .      .      .      .      .      .      .
+  remove-photo       yes    .      .      .      .      .      .      .      .      .      .      .
+  set-chat-name      yes    .      .      .      .      .      .      .      .      .      .      .
+  remove-chat-icon   yes    .      .      .      .      .      .      .      .      .      .      .
   react              R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   pin                R..     RPC    RP.      R..      ...   .P.  ...   ...    ...      ...    ...     ...
   unpin              R..     RPC    RP.      R..      ...   .P.  ...   ...    ...      ...    ...     ...
@@ -116,6 +123,8 @@ const QUERIES = `
   search             R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   search:all         R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   content            R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
+  download           R..    RPC    RP.    R..    R..    .P.    ...    ...    ...    ...    ...    ...
+  branding           yes    yes    yes    yes    yes    yes    .      yes    yes    yes    yes    yes
   content:guessed     .       .      .        .        .     .    .     .      .        .      .       .
   chunk              yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   chunk:other         .       .      .        .        .     .    .     .      .        .      .       .
@@ -221,7 +230,7 @@ const WHOLE = {
   previewBytes: 0,
   chunkBytes: 1,
   chunks: 1,
-  type: '',
+  type: 'image/png',
   after: 0,
   room: '',
   messageIndex: 0,
@@ -327,6 +336,10 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'upload', secret: secretOf('new'), room, bytes: 1, previewBytes: 0 },
     { type: 'share', room, file: idOfSecret(secretOf('whole')), name: 'a', text },
     { type: 'cancel-upload', file: idOfSecret(secretOf('whole')) },
+    { type: 'set-picture', use: 'photo', file: idOfSecret(secretOf('whole')) },
+    { type: 'remove-photo', who },
+    { type: 'set-chat-name', name: text },
+    { type: 'remove-chat-icon' },
     { type: 'react', room, index: 1, emoji: 'x', on },
     ...(['pin', 'unpin', 'mark-unread', 'close-conversation'] as const).map((type) => ({ type, room, index: 1 })),
     { type: 'edit', room, index: 1, text },
@@ -383,6 +396,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
   return {
     ...Object.fromEntries(all.map((command) => [command.type, command])),
     messages: message,
+    'set-picture:icon': { type: 'set-picture', use: 'chat-icon', file: idOfSecret(secretOf('whole')) },
     'set-room-option:archive': { type: 'set-room-option', room, option: 'archived', on },
     'set-room-option:start': { type: 'set-room-option', room, option: 'auto-join', on },
   };
@@ -506,19 +520,17 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'search:all':
       return textsIn(runQuery(searchRequest('said', kind === 'search' ? { room } : {}))).includes(`said in ${room}`);
     case 'content':
+    case 'download':
     case 'content:guessed': {
-      // The id is the right to a file. So this is about all ways to learn it.
-      const answers = [
-        runQuery({ type: 'history', ...page }),
-        runQuery(searchRequest('', { hasFile: true })),
-        runQuery({ type: 'read', after: 0 }),
-      ];
-      const ids = kind === 'content' ? (JSON.stringify(answers).match(/[0-9a-f]{32}/g) ?? []) : ['0'.repeat(32)];
-      const got = ids.flatMap((file) =>
-        runQuery({ type: 'content', id: 1, file, isPreview: false, offset: 0, length: 99 }),
+      const part = { id: 1, file: idOfSecret(secretOf(room)), isPreview: false, offset: 0, length: 99 };
+      const signer = person(numberOf(who));
+      const ticket = ticketForAllFiles(signer.key, signer.sign(ticketBytes()));
+      return runQuery({ type: kind === 'download' ? kind : 'content', ...part, ticket }).some(
+        ({ type }) => type === 'content',
       );
-      return got.some((one) => one.type === 'content' && (room === '' || Buffer.from(one.bytes).toString() === room));
     }
+    case 'branding':
+      return runQuery({ type: 'query', id: 1, what: kind, name: '' }).length > 0;
     case 'chunk':
     case 'chunk:other': {
       const file = idOfSecret(secretOf(kind === 'chunk' ? who : 'dora'));

@@ -32,7 +32,10 @@ const commands = fc
       [{ type: 'mark-unread', room, index }],
       [{ type: on ? 'pin' : 'unpin', room, index: 1 }],
       [{ type: 'set-profile', name: on ? nick : '', who: '' }],
-      [{ type: 'favourite', room, on }],
+      [
+        { type: 'favourite', room, on },
+        { type: 'set-chat-name', name: nick },
+      ],
       [{ type: 'set-bot-budget', nick: 'robot', own: on }],
       [{ type: 'upload', secret: String(index).repeat(32), room, bytes: 1, previewBytes: 0 }],
       [

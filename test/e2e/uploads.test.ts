@@ -145,7 +145,10 @@ test('the window sends and saves a file, a link serves it harmlessly, and IRC cl
   expect((await fetch(location, { method: 'HEAD' })).headers.get('content-type')).toBe('image/gif');
   expect((await bytesAt(location)).equals(picture)).toBe(true);
   // Carol gets links of her own, even for the one that Bob has posted.
-  for (const [ofBob, line] of [[link, /:my page.html \(293 KB\) \S+$/], [location, /:Réunion \S+$/]] as const) {
+  for (const [ofBob, line] of [
+    [link, /:my page.html \(293 KB\) \S+$/],
+    [location, /:Réunion \S+$/],
+  ] as const) {
     const [ofCarol = ''] = /\S+$/.exec(await carol.until(line)) ?? [];
     expect([ofCarol === ofBob, (await fetch(ofCarol, { method: 'HEAD' })).status]).toEqual([false, 200]);
   }

@@ -101,7 +101,9 @@ export class GreedyMember {
       }
       if (client.transfers.size === 0 && random.next() < (this.appetite.files?.chance ?? 1)) {
         const bytes = this.appetite.files?.bytes ?? this.seat.config.limits.chat.fileBytes;
-        const read = async (_: number, length: number) => new Uint8Array(length).fill(0xff);
+        const read = async (_: number, length: number) => new Uint8Array(length).fill(0xff).fill(0xd8, 1, 2);
+        // These bytes begin like a JPEG, so the servers also accept them as a photo.
+        client.transfers.upload({ room: '', use: 'photo', name: 'photo', bytes: 100, read }, 'photo');
         client.transfers.upload({ room: holdings.rooms[0] ?? '', name: 'file', bytes, read }, 'upload');
       }
       const commands = this.greed.burst(randomInt(random, 1, burst + 1), holdings);

@@ -1,10 +1,10 @@
 /** Converts a backup to export records. Only the chat state and one segment are in memory at a time. */
 
-import { Branding, pictureOf } from '../../chat/features/pictures';
 import { type Attachment, isOfFile } from '../../chat/attachments';
 import { OwnBudgets } from '../../chat/budgets';
 import { decodeDetails } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
+import { Branding, pictureOf } from '../../chat/features/pictures';
 import { contentChunks, Files, type StoredFile } from '../../chat/features/uploads';
 import { HOST_ADMIN, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';

@@ -38,9 +38,9 @@ export async function importFiles(input: string, backup: Backup, options: Import
     const history = new History([], 0);
     let [bytes, orphans] = [0, 0];
     const add = (record: SortedRecord, key: number) => {
- if (record.type === 'chunk') return chat.addChunk(record, key);
- if (record.type === 'photo') return chat.addPicture(record.data, record.nick);
- if (record.type === 'chat') return chat.addBranding(record);
+      if (record.type === 'chunk') return chat.addChunk(record, key);
+      if (record.type === 'photo') return chat.addPicture(record.data, record.nick);
+      if (record.type === 'chat') return chat.addBranding(record);
       const name = nameOfMessage(record, record.type === 'message' ? record.id : undefined);
       const target = targetsOf(record)
         .map((one) => targets.get(one))

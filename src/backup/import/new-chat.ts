@@ -5,12 +5,12 @@
  * over to its owner, with its rooms and conversations (chat/features/invitations.ts).
  */
 
-import { typeOf } from '../../chat/attachments';
-import { Branding, pictureOf, refusePicture, replacePicture } from '../../chat/features/pictures';
 import type { AccessRules } from '../../chat/access';
 import { roomOfKey } from '../../chat/application';
+import { typeOf } from '../../chat/attachments';
 import { OwnBudgets } from '../../chat/budgets';
 import type { EventRun } from '../../chat/events';
+import { Branding, pictureOf, refusePicture, replacePicture } from '../../chat/features/pictures';
 import { ReadMarkers } from '../../chat/features/read-markers';
 import { applyChunk, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
 import { NO_SESSION, type PersonKey } from '../../chat/ids';

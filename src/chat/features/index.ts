@@ -15,6 +15,7 @@ import { moderation } from './moderation';
 import { nicks } from './nicks';
 import { notifications } from './notifications';
 import { people } from './people';
+import { pictures } from './pictures';
 import { pins } from './pins';
 import { profiles } from './profiles';
 import { push } from './push';
@@ -56,4 +57,5 @@ export const FEATURES = [
   settings,
   profiles,
   identities,
+  pictures,
 ] as const;

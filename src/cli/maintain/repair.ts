@@ -51,7 +51,9 @@ export async function repair(config: ClusterConfig, server: ServerConfig): Promi
 export function formatLost({ room, from, to, sinceMs, untilMs, isFile }: LostMessages): string {
   const where = isConversation(room) ? 'a conversation' : `#${room}`;
   if (isFile)
-    return from === 0 ? 'a part of an upload or a picture is lost' : `${where}: a part of the file of message ${from} is lost`;
+    return from === 0
+      ? 'a part of an upload or a picture is lost'
+      : `${where}: a part of the file of message ${from} is lost`;
   const lines = from === to ? `message ${from} is` : `messages ${from} to ${to} are`;
   const when = sinceMs === 0 ? `before ${momentOf(untilMs)}` : `between ${momentOf(sinceMs)} and ${momentOf(untilMs)}`;
   return `${where}: ${lines} lost, posted ${when}`;

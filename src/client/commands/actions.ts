@@ -1,8 +1,8 @@
 /** The actions that user input is parsed into, and helpers that construct them. */
 
-import type { PictureUse } from '../../chat/features/pictures';
 import type { Command } from '../../chat/commands';
 import type { MessageKind } from '../../chat/features/messages';
+import type { PictureUse } from '../../chat/features/pictures';
 import { isConversation } from '../../chat/names';
 import type { Invitation } from '../session/invitations';
 import type { Query } from '../session/queries';

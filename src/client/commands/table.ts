@@ -1,5 +1,5 @@
 /** The table of all slash commands, in the order of `/help`, and their aliases. `input.ts` parses input with this table. */
-import { PICTURES } from './pictures';
+
 import { optional, text } from '../../lib/schema';
 import { type Action, problem } from './actions';
 import { BOTS_AND_LOCKS } from './bots-and-locks';
@@ -7,6 +7,7 @@ import { DEVICES } from './devices';
 import { type CommandEntry, jsonForm } from './entry';
 import { LOCAL } from './local';
 import { MESSAGING, UNSENT_MESSAGES } from './messaging';
+import { PICTURES } from './pictures';
 import { QUERY_COMMANDS } from './queries';
 import { ROOM_OPTIONS } from './room-options';
 import { SETTINGS } from './settings';

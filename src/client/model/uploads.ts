@@ -1,8 +1,9 @@
 /** Tracks the progress of the user's uploads. The view, not the model, reads the files and passes them to the session. Pure. */
-import { notice } from './rooms';
+
 import { formatBytes } from '../../lib/format';
 import type { UploadEvent } from '../session/events';
 import type { ChatModel } from './model';
+import { notice } from './rooms';
 
 export function onUpload(model: ChatModel, step: UploadEvent): ChatModel {
   const { uploads } = model;

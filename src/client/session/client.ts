@@ -1,16 +1,16 @@
 /** Runs a `ClientSession` on a real socket and clock. Used by the chat UIs, the library and the benchmarks. */
 
-import type { Signer } from '../../lib/signer';
-import { ticketForFile, withoutTickets } from '../../protocol/wire/ticket';
 import { type Attachment, urlOfFile } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { Profile } from '../../chat/features/profiles';
 import { Alarm, freshRandom, type Machine } from '../../lib/machine';
 import { memoizeLast } from '../../lib/memoize';
+import type { Signer } from '../../lib/signer';
 import type { ClientTransport, Dealer, Frames } from '../../protocol/transport/transport';
 import { type ClientCodec, type ClientRequest, createClientCodec } from '../../protocol/wire/client';
 import { type ClientFrame, decodeToClient, encodeClient } from '../../protocol/wire/frames';
 import { hashOfCode, SALT_BYTES } from '../../protocol/wire/proof';
+import { ticketForFile, withoutTickets } from '../../protocol/wire/ticket';
 import { balancerKeyOf, connectBalancers, type SharedConnection } from './balancers';
 import type { SessionEffect } from './effects';
 import { type ClientEvent, type InvitedEvent, isOtherLog, NO_ORIGIN } from './events';

@@ -1,11 +1,11 @@
 /** Turns a client's commands and queries into promises. The caller must pass the client's reply events to `settle`. */
 
-import type { FileToSend } from './transfers';
 import type { Command } from '../../chat/commands';
 import type { Client } from './client';
 import type { AckEvent, ClientEvent, ErrorEvent, InvitedEvent } from './events';
 import type { Invitation } from './invitations';
 import type { Query } from './queries';
+import type { FileToSend } from './transfers';
 
 type AnswerType<Type> = Type extends 'search' ? 'found' : Type extends 'query' ? 'answer' : Type;
 export type AnswerTo<Sent extends Query> = Extract<ClientEvent, { readonly type: AnswerType<Sent['type']> }>;

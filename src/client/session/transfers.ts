@@ -5,9 +5,9 @@
  *   upload ─▶ query the progress ─▶ chunks, a few at a time ─▶ share
  */
 
-import type { PictureUse } from '../../chat/features/pictures';
 import { idOfSecret } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
+import type { PictureUse } from '../../chat/features/pictures';
 import type { ReplyFields } from '../../chat/replies';
 import { hexOf } from '../../lib/format';
 import { type AckEvent, type ClientEvent, type ErrorEvent, SESSION_ENDED, type UploadEvent } from './events';

@@ -1,5 +1,4 @@
 /** Caches the chat's name and icon. Anybody can request them, and the web app must load even while the cluster is down. */
-import { buffer } from 'node:stream/consumers';
 import { MAX_PICTURE_BYTES, NO_BRANDING } from '../../chat/features/pictures';
 import type { Client } from '../../client/session/client';
 import { type Machine, settledWithin } from '../../lib/machine';
@@ -38,7 +37,8 @@ export class BrandingCache {
     const answer = await transfers.sendQuery<'answer'>({ type: 'query', what: 'branding', name: '' });
     const { name, icon } = (answer.what === 'branding' && answer.rows[0]) || NO_BRANDING;
     const isNew = icon !== '' && icon !== this.known.icon;
-    const picture = isNew ? await buffer(transfers.download(icon, 0, MAX_PICTURE_BYTES)) : this.known.picture;
-    this.known = { name, icon, picture };
+    const parts: Uint8Array[] = [];
+    if (isNew) for await (const part of transfers.download(icon, 0, MAX_PICTURE_BYTES)) parts.push(part);
+    this.known = { name, icon, picture: isNew ? Buffer.concat(parts) : this.known.picture };
   }
 }

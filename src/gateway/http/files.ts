@@ -9,9 +9,9 @@ import type { ChatSession } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
 import type { Content, FileToSend, TransferError } from '../../client/session/transfers';
 import { TICKET, TICKET_COOKIE } from '../../protocol/wire/ticket';
-import { bearerOf, type Callers } from './api/callers';
 import type { ClusterConnection } from '../cluster-connection';
 import { HttpError, type Problem } from '../http-error';
+import { bearerOf, type Callers } from './api/callers';
 import { respond, statusOf } from './api/responses';
 import { FairBudget, FairQueue } from './fairness';
 import { type PendingRequest, type Requests, STALL_MS, STALLED } from './requests';
@@ -39,7 +39,8 @@ const HEADERS = {
 const PHOTO_CACHING = { 'cache-control': 'private, max-age=86400, immutable' };
 const NO_LOGIN: Problem = {
   code: 'bad-token',
-  message: 'this file needs a login; sign in to the chat in this browser, or send a token as Authorization: Bearer TOKEN',
+  message:
+    'this file needs a login; sign in to the chat in this browser, or send a token as Authorization: Bearer TOKEN',
 };
 /** CORS headers for uploads. The upload URL contains its own secret, so web IRC clients on any origin may use it. */
 const CORS_HEADERS = {
@@ -79,7 +80,9 @@ export function fileRoutes(downloads: Downloads, requests: Requests, callers: Ca
     return requests.run(env, send, asText({ 'www-authenticate': 'Bearer' }));
   };
   return new Hono<{ Bindings: Bindings }>()
-    .get('/files/:id{[0-9a-f]{32}}/:name', (context) => download(context, context.req.param('id'), context.req.param('name')))
+    .get('/files/:id{[0-9a-f]{32}}/:name', (context) =>
+      download(context, context.req.param('id'), context.req.param('name')),
+    )
     .get('/files/photos/:id{[0-9a-f]{32}}', (context) => download(context, context.req.param('id')))
     .options('/upload/:token', (context) => context.body(null, 204, { ...CORS_HEADERS, allow: 'OPTIONS, POST' }))
     .post('/upload/:token', ({ req, env }) =>
@@ -109,7 +112,10 @@ export class Downloads {
   private readonly queue: FairQueue;
   private readonly unread = new FairBudget<ServerResponse>(MAX_UNREAD_BYTES, ({ req }) => req.socket.destroy());
 
-  constructor(private readonly connection: ClusterConnection, private readonly client: () => Client) {
+  constructor(
+    private readonly connection: ClusterConnection,
+    private readonly client: () => Client,
+  ) {
     this.queue = new FairQueue(connection.limits.queriesAtOnce);
   }
 
@@ -166,12 +172,15 @@ export class Downloads {
   ): Promise<Content> {
     const { transfers } = this.client();
     const [content, withdraw] = this.queue.add(length > 0 ? id : '', request.http.address, () =>
-      transfers.sendQuery<'content'>({ type: 'download', file: id, offset, length, isPreview, ticket })
- // A server of 0.2.0 knows no tickets, and serves a file to anybody who has its ID.
- .catch((error: TransferError) => error.code === 'upgrading' ? transfers.read(id, offset, length, isPreview) : Promise.reject(error))
- .catch((error: TransferError) => {
-        throw new HttpError(error);
-      }),
+      transfers
+        .sendQuery<'content'>({ type: 'download', file: id, offset, length, isPreview, ticket })
+        // A server of 0.2.0 knows no tickets, and serves a file to anybody who has its ID.
+        .catch((error: TransferError) =>
+          error.code === 'upgrading' ? transfers.read(id, offset, length, isPreview) : Promise.reject(error),
+        )
+        .catch((error: TransferError) => {
+          throw new HttpError(error);
+        }),
     );
     return request.wait(content).finally(withdraw);
   }

@@ -1,13 +1,14 @@
 /** The Hono app with all HTTP routes of a gateway: the API, webhooks, files and the web app. */
-import { Client } from '../../client/session/client';
-import { newKey, signerOfKey } from '../../lib/secret-keys';
-import { BrandingCache } from './branding';
+
 import { Hono } from 'hono';
+import { Client } from '../../client/session/client';
 import type { Logger } from '../../lib/log';
 import { settledWithin } from '../../lib/machine';
+import { newKey, signerOfKey } from '../../lib/secret-keys';
 import type { ClusterConnection } from '../cluster-connection';
 import { Callers } from './api/callers';
 import { apiRoutes } from './api/routes';
+import { BrandingCache } from './branding';
 import { Downloads, type FileOptions, fileRoutes } from './files';
 import { RESTARTING, Requests, refusalOf } from './requests';
 import type { Bindings, HttpHandler } from './server';

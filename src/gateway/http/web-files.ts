@@ -1,12 +1,13 @@
 /** The files of the web app (src/web), which the build has bundled and compressed. */
-import { typeOf } from '../../chat/attachments';
-import type { BrandingRow } from '../../chat/features/pictures';
-import type { BrandingCache } from './branding';
+
 import { createHash } from 'node:crypto';
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { type Context, Hono } from 'hono';
+import { typeOf } from '../../chat/attachments';
+import type { BrandingRow } from '../../chat/features/pictures';
 import { ROOT } from '../../lib/version';
+import type { BrandingCache } from './branding';
 
 const FOLDER = path.join(ROOT, 'dist/web');
 const TYPES: Readonly<Record<string, string>> = {
@@ -22,14 +23,16 @@ const CACHE_MS = 1000;
 let cache: { names: Promise<string[]>; files: Map<string, ReturnType<typeof read>> } | undefined;
 
 /** The chat's own name and icon replace the built-in ones, under the same URLs. */
-export function webAppFiles(branding: BrandingCache) {
+export function webAppFiles(branding: Pick<BrandingCache, 'get'>) {
   return new Hono()
     .get('/', async (context) => sendIndex(context, await branding.get()))
     .get('/version', async (context) => context.text(await version()))
     .get('/manifest.json', async (context) => sendManifest(context, await branding.get()))
     .on('GET', ['/icon.svg', '/icon.png'], async (context) => {
       const { icon, picture } = await branding.get(context.req.query('id'));
-      return icon ? send(context, picture, { 'content-type': typeOf(picture) }, icon) : sendFile(context, context.req.path.slice(1));
+      return icon
+        ? send(context, picture, { 'content-type': typeOf(picture) }, icon)
+        : sendFile(context, context.req.path.slice(1));
     })
     .get('/:name{[\\w-]+\\.[a-z]+}', (context) => sendFile(context, context.req.param('name')));
 }
@@ -71,7 +74,12 @@ async function sendFile(context: Context, name: string): Promise<Response> {
   });
 }
 
-function send(context: Context, content: Buffer<ArrayBuffer>, headers: Readonly<Record<string, string>>, hash = hashOf(content)): Response {
+function send(
+  context: Context,
+  content: Buffer<ArrayBuffer>,
+  headers: Readonly<Record<string, string>>,
+  hash = hashOf(content),
+): Response {
   const etag = `"${hash}"`;
   if (context.req.header('if-none-match') === etag) return context.body(null, 304, { ...headers, etag });
   return context.body(content, 200, { ...headers, etag });

@@ -110,7 +110,7 @@ export class ClientRequests {
     else if (request.type === 'cluster') this.onClusterQuery(client, request);
     else if (request.type === 'content' || request.type === 'download') this.onContent(client, request);
     else if (request.type === 'query' && request.what === 'branding' && client.session === '')
- this.onQuery(client, request, () => {});
+      this.onQuery(client, request, () => {});
     else if (client.session === '' || client.opening) this.sendNotOpen(client, request);
     else this.onOpened(client, request);
   }
@@ -412,7 +412,8 @@ export class ClientRequests {
   private onContent(client: AssignedClient, request: ContentRequest): void {
     const payer = payerFor(this.context.chat, client.person || 'links');
     const start = (done: Done) => this.sendContent(client, request, done);
-    if (!this.context.queries.enqueue(`content ${client.assignment}`, start, payer)) this.sendTooMany(client, request.id);
+    if (!this.context.queries.enqueue(`content ${client.assignment}`, start, payer))
+      this.sendTooMany(client, request.id);
   }
 
   private sendContent(client: AssignedClient, request: ContentRequest, done: Done): void {
@@ -426,7 +427,8 @@ export class ClientRequests {
       const reader = hasTicket ? personOnDevice(chat, device) : client.person;
       if (hasTicket && reader === '') return void this.sendError(client, id, 'bad-token', BAD_TICKET);
       const file = chat.table(Files).get(request.file);
-      if (file && isWhole(file) && !(isPreview && file.previewBytes === 0) && mayDownload(chat, reader, file)) return file;
+      if (file && isWhole(file) && !(isPreview && file.previewBytes === 0) && mayDownload(chat, reader, file))
+        return file;
       this.sendError(client, id, 'no-such-file', NO_FILE);
     };
     const file = readableFile();

@@ -1,14 +1,15 @@
 /** Decides who may download a file, and reads a byte range of it. */
+
+import { typeOf } from '../../chat/attachments';
 import { CHAT_ICON, PHOTOS } from '../../chat/features/pictures';
+import { contentChunks, type StoredFile } from '../../chat/features/uploads';
 import type { PersonKey } from '../../chat/ids';
 import { hasDevice } from '../../chat/people';
 import type { ChatState } from '../../chat/state';
 import { hasAccess, mayRead, maySee } from '../../chat/visibility';
 import { isSignature } from '../../lib/signer';
-import { TICKET, ticketBytes } from '../../protocol/wire/ticket';
-import { typeOf } from '../../chat/attachments';
-import { contentChunks, type StoredFile } from '../../chat/features/uploads';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
+import { TICKET, ticketBytes } from '../../protocol/wire/ticket';
 import type { History } from '../../store/history/history';
 import { readFileChunk } from '../../store/history/reading';
 import type { Work } from '../../store/journal/file-tasks';

@@ -1,7 +1,7 @@
 /** Sends clients their person's settings, and the chat's name and icon: when a session opens, and after each change. */
 
-import { Branding } from '../../chat/features/pictures';
 import type { Applied } from '../../chat/events';
+import { Branding } from '../../chat/features/pictures';
 import { ownSettings, Settings } from '../../chat/features/settings';
 import type { PersonKey } from '../../chat/ids';
 import { isConversation } from '../../chat/names';

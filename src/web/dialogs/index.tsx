@@ -1,6 +1,5 @@
 /** The entry point of the settings and management dialogs. This module is loaded when the first dialog opens. */
 
-import { Branding } from './pictures';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { RowOf } from '../../chat/queries';
 import type { InvitedEvent } from '../../client/session/events';
@@ -15,6 +14,7 @@ import { Locks } from './locks';
 import { AddPeople, Members } from './members';
 import { People } from './people';
 import { Person } from './person';
+import { Branding } from './pictures';
 import { Notifications, Profile } from './profile';
 import { DialogContext, rowsOf, useAnswer } from './queries';
 import { Room } from './room';

@@ -132,6 +132,16 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
     <>
       <Group title="Account" hint="Only admins see this.">
         {inviter && <Entry title={isProgram ? 'Owner' : 'Invited by'} detail={inviter} />}
+        {model.profiles?.of(who)?.photo && (
+          <Entry title="Photo">
+            <Button
+              label="Remove"
+              of="Photo"
+              confirmText={`The photo of ${who} will be deleted.`}
+              action={() => requests.post({ type: 'remove-photo', who })}
+            />
+          </Entry>
+        )}
         {invited.length > 0 && <Entry title="Has invited" detail={invited.join(', ')} />}
         {formerNicks.length > 0 && <Entry title="Previous usernames" detail={formerNicks.join(', ')} />}
         {devices.map((device) => (

@@ -27,11 +27,18 @@ export function Branding() {
   const { model, requests } = chat;
   return (
     <Group hint="They appear in the tab, the installed app and notifications. Anybody can see them on the sign-in page.">
-      <Form label="Save" of="Name" done="Saved." action={(value) => requests.post({ type: 'set-chat-name', name: value('name') })}>
+      <Form
+        label="Save"
+        of="Name"
+        done="Saved."
+        action={(value) => requests.post({ type: 'set-chat-name', name: value('name') })}
+      >
         <Field label="Name of the chat" name="name" defaultValue={chatName(model)} autocapitalize="words" />
       </Form>
       <Entry title="Icon" picture={<img class="tile" src={chatIcon(model)} alt="" />}>
-        {model.branding?.icon && <Button label="Remove" of="Icon" action={() => requests.post({ type: 'remove-chat-icon' })} />}
+        {model.branding?.icon && (
+          <Button label="Remove" of="Icon" action={() => requests.post({ type: 'remove-chat-icon' })} />
+        )}
         <Button label="Choose" of="Icon" action={() => choosePicture(chat, 'chat-icon')} />
       </Entry>
     </Group>
@@ -51,7 +58,11 @@ async function choosePicture(chat: Chat, use: PictureUse): Promise<Outcome> {
   if (!file) return undefined;
   const content = await cropped(file, use).catch(() => undefined);
   if (!content)
-    return { type: 'error', code: 'bad-file', message: 'this file cannot be read as a picture; choose a PNG or JPEG file' };
+    return {
+      type: 'error',
+      code: 'bad-file',
+      message: 'this file cannot be read as a picture; choose a PNG or JPEG file',
+    };
   const read = async (offset: number, length: number) => content.subarray(offset, offset + length);
   return chat.requests.upload({ room: '', use, name: file.name, bytes: content.length, read });
 }

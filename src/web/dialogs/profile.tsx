@@ -11,6 +11,7 @@ import { canNotify } from '../view/bell';
 import { Button, Field, Form, type Outcome, Switch, useSetting } from './controls';
 import { formatPresence, roleOf } from './format';
 import { DialogHeader, DialogLink, Entry, Group, List, normalizeName, Summary } from './layout';
+import { PhotoEntry } from './pictures';
 import { useDialogContext } from './queries';
 
 export function Profile() {
@@ -26,6 +27,7 @@ export function Profile() {
         detail={me && formatPresence(me)}
       />
       <Group>
+        <PhotoEntry />
         <Form
           label="Save"
           of="Username"
@@ -49,6 +51,7 @@ export function Profile() {
         <DialogLink to="devices" detail="Add a phone, an IRC client or a program" />
         <DialogLink to="invite" detail="With a link or a QR code" />
         <DialogLink to="servers" detail="Status of the servers that run this chat" />
+        {me?.admin && <DialogLink to="branding" detail="For the tab, the installed app and notifications" />}
         {me?.admin && <DialogLink to="audit" detail="What admins did, and who invited whom" />}
       </Group>
     </>

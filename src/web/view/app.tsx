@@ -1,6 +1,5 @@
 /** The root component: the sidebar, the room, a panel and the overlays. It also handles the global keyboard shortcuts. */
 
-import { chatIcon, chatName } from '../branding';
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { roomLabel } from '../../chat/names';
@@ -11,6 +10,7 @@ import type { ChatModel } from '../../client/model/model';
 import { isJoined, nicksOf } from '../../client/model/room';
 import { findRoom, roomsOf } from '../../client/model/rooms';
 import { sanitize } from '../../client/text/sanitize';
+import { chatIcon, chatName } from '../branding';
 import type { Chat } from '../chat';
 import { type GatewayCheck, NO_WEBSOCKETS } from '../gateway-check';
 import { sentence } from '../notice-text';

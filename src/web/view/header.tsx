@@ -1,9 +1,9 @@
 /** The room's header: its name, topic and buttons. */
 
-import { chatName } from '../branding';
 import { isConversation, isGroup } from '../../chat/names';
 import { countsOf } from '../../client/model/attention';
 import { NO_ROOM, roomsOf } from '../../client/model/rooms';
+import { chatName } from '../branding';
 import type { Chat } from '../chat';
 import { screenSize } from '../screen';
 import { Bell } from './bell';
@@ -21,7 +21,8 @@ export function Header({ chat }: { chat: Chat }) {
   const isRoom = name !== NO_ROOM && !isConversation(name);
   const nick = isConversation(name) && !isGroup(name) ? name.slice(1) : undefined;
   const presence = nick ? presenceOf(findPerson(model, nick)) : undefined;
-  const title = name === NO_ROOM ? chatName(chat.model) : <RoomName name={name} isPrivate={isPrivate} presence={presence} />;
+  const title =
+    name === NO_ROOM ? chatName(chat.model) : <RoomName name={name} isPrivate={isPrivate} presence={presence} />;
   const toggleMembers = () => (navigation.panel === 'members' ? navigation.close() : showPanel(chat, 'members'));
   const leave = () => chat.post({ type: 'leave', room: name, text: '' });
   return (

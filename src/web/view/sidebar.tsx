@@ -1,6 +1,5 @@
 /** The sidebar: the user's rooms and direct conversations, and buttons for the inbox, the switcher and the settings. */
 
-import { chatIcon, chatName } from '../branding';
 import { useEffect, useState } from 'preact/hooks';
 import { isConversation } from '../../chat/names';
 import { countsOf } from '../../client/model/attention';
@@ -9,6 +8,7 @@ import type { ChatModel } from '../../client/model/model';
 import type { RoomModel } from '../../client/model/room';
 import { NO_ROOM } from '../../client/model/rooms';
 import { formatPauseEnd, roomsBySection, sectionOf } from '../../client/model/settings';
+import { chatIcon, chatName } from '../branding';
 import type { Chat } from '../chat';
 import { DialogButton, dialogChoice } from '../dialogs/catalog';
 import { CONTROL } from '../screen';

@@ -26,6 +26,25 @@ const message = (more: object) => ({ type: 'message', room: 'lobby', time, nick:
 const exportedAgain = ([head, ...rest]: readonly object[]) => [{ ...head, fenceAbove: expect.any(Number) }, ...rest];
 
 describe('JSON Lines', () => {
+  test("photos and the chat's name and icon survive, and what is no picture is left out", async () => {
+    const data = btoa(`RIFF1234WEBP${'x'.repeat(70_000)}`);
+    const kept = [
+      { type: 'chat', name: 'Acme', icon: data },
+      { type: 'photo', nick: 'ann', data },
+    ];
+    const bad = [
+      { type: 'photo', nick: 'bob', data: btoa('<svg/>') },
+      { type: 'photo', nick: 'nobody', data },
+    ];
+    const people = ['ann', 'bob'].map((nick) => ({ type: 'person', nick }));
+    const { folder, told } = await imported({ all: jsonl(...kept, ...bad, ...people, message({})) });
+    expect((await exported(folder)).filter(({ type }) => type === 'chat' || type === 'photo')).toEqual(kept);
+    expect(told).toEqual([
+      expect.stringMatching(/"bob": this is not a PNG/),
+      expect.stringMatching(/"nobody": .*no such/),
+    ]);
+  });
+
   test('an imported export gives the same export, which lacks deleted messages', async () => {
     const world = World.withTwo().governedBy(ALICE);
     world.open(id(3), 'mallory');

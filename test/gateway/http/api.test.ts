@@ -222,7 +222,7 @@ describe('a webhook', () => {
     }));
 
   test('posts the files of a form, once for a key', () =>
-    withPrograms(async ({ url, webhook, call, room }) => {
+    withPrograms(async ({ request, webhook, call, room }) => {
       const files = { a: new File(['x'.repeat(200_000)], 'a.log'), b: new File(['two'], 'b.log') };
       const send = () =>
         webhook(formOf({ payload_json: '{"content":"failed"}', ...files }), { headers: { 'idempotency-key': 'one' } });
@@ -543,8 +543,11 @@ describe('the API', () => {
     withPrograms(async ({ url, request, room, token, does }) => {
       const answer = await request(`upload?room=${room}&name=a`, { method: 'POST', body: 'abc' });
       const path = ((await answer.json()) as Json).url.replace('http://gateway', '');
-      const statusFor = async (as: string) => (await request(`..${path}`, { headers: { range: 'bytes=1-' } }, as)).status;
-      expect([(await fetch(url + path)).status, await statusFor(invented(1)), await statusFor(token)]).toEqual([401, 401, 206]);
+      const statusFor = async (as: string) =>
+        (await request(`..${path}`, { headers: { range: 'bytes=1-' } }, as)).status;
+      expect([(await fetch(url + path)).status, await statusFor(invented(1)), await statusFor(token)]).toEqual([
+        401, 401, 206,
+      ]);
       await does({ type: 'kick', room, who: `bot${runs}`, text: '' });
       expect(await statusFor(token)).toBe(404);
     }));
@@ -556,11 +559,17 @@ describe('the API', () => {
       expect([(await post('photo', '<svg/>')).status, (await post('chat-icon', picture)).status]).toEqual([422, 403]);
       const { id } = (await (await post('photo', picture)).json()) as Json;
       const photo = await request(`../files/photos/${id}`);
-      expect([await photo.text(), photo.headers.get('cache-control')]).toEqual([picture, expect.stringMatching(/^private, max-age/)]);
+      expect([await photo.text(), photo.headers.get('cache-control')]).toEqual([
+        picture,
+        expect.stringMatching(/^private, max-age/),
+      ]);
       expect((await fetch(`${url}/files/photos/${id}`)).status).toBe(401);
       const name = '</title>$& Co';
       await does({ type: 'set-chat-name', name });
-      await until('the manifest has the name', async () => ((await (await fetch(`${url}/manifest.json`)).json()) as Json).name === name);
+      await until(
+        'the manifest has the name',
+        async () => ((await (await fetch(`${url}/manifest.json`)).json()) as Json).name === name,
+      );
       expect(await (await fetch(url)).text()).toContain('<title>&lt;/title>$&amp; Co</title>');
     }));
 

@@ -2,11 +2,13 @@
 import fs from 'node:fs/promises';
 import { webAppFiles } from '../../../src/gateway/http/web-files';
 
+const app = webAppFiles({ get: async () => ({ name: '', icon: '', picture: Buffer.alloc(0) }) });
+
 test('a file is read once a second, however many ask for it, and an invented name is never read', async () => {
   jest.useFakeTimers();
   const readdir = jest.spyOn(fs, 'readdir').mockResolvedValue(['main.js'] as never);
   const readFile = jest.spyOn(fs, 'readFile').mockResolvedValue(Buffer.from('old'));
-  const get = async (address: string) => (await webAppFiles.request(address)).text();
+  const get = async (address: string) => (await app.request(address)).text();
   expect(await Promise.all(['/main.js', '/main.js', '/invented.js'].map(get))).toEqual(['old', 'old', '404 Not Found']);
 
   readFile.mockResolvedValue(Buffer.from('upgraded'));

@@ -5,7 +5,7 @@ import type { Command } from '../../../src/chat/commands';
 import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { ticketBytes, ticketForAllFiles, ticketForFile } from '../../../src/protocol/wire/ticket';
 import { code } from '../../chat/world';
-import { BALANCER_KEY, person, personKey } from '../../people';
+import { person, personKey } from '../../people';
 import { ServerHarness } from '../harness';
 
 const [ANN, BOB, NEW, GATEWAY] = [1, 2, 3, 9];
@@ -39,13 +39,16 @@ function scene(version = PROTOCOL_VERSION) {
   /** @returns the content, or the code of the error */
   const get = (file: string, ticket?: string) => {
     const part = { id: 1, file, isPreview: false, offset: 0, length: 99 };
-    server.request(GATEWAY, ticket === undefined ? { type: 'content', ...part } : { type: 'download', ...part, ticket });
+    server.request(
+      GATEWAY,
+      ticket === undefined ? { type: 'content', ...part } : { type: 'download', ...part, ticket },
+    );
     const answer = server.told.at(-1)?.message;
     if (answer?.type === 'content') return Buffer.from(answer.bytes).toString('latin1');
     return answer?.type === 'error' ? answer.code : answer?.type;
   };
   const numberOf = (who: number) => server.toldTo(who, 'welcome')[0]?.person ?? 0;
-  const link = (who: number, file: string, key = BALANCER_KEY) => ticketForFile(person(who), numberOf(who), file, key);
+  const link = (who: number, file: string, key = '') => ticketForFile(person(who), numberOf(who), file, key);
   server.assign(GATEWAY);
   open(ANN, 'ann');
   open(BOB, 'bob');
@@ -115,7 +118,7 @@ test('a guest gets only the photos of the people in their rooms', () => {
   const file = upload(BOB, PNG);
   does(BOB, { type: 'set-picture', use: 'photo', file });
   open(NEW, 'gus');
-  does(ANN, { type: 'add-to-room', room, nicks: ['gus'] });
+  does(ANN, { type: 'add-to-room', room, nick: 'gus' });
   does(ANN, { type: 'make-guest', who: 'gus', until: 0 });
   expect(get(file, cookie(NEW))).toBe(PNG);
   does(BOB, { type: 'leave', room, text: '' });
@@ -132,7 +135,9 @@ test("the chat's name and icon reach all clients, need no login, and outlast the
   open(NEW, 'new');
   server.request(GATEWAY, { type: 'query', id: 1, what: 'branding', name: '' });
   for (const who of [ANN, NEW, GATEWAY])
-    expect(server.toldTo(who, 'answer').findLast(({ what }) => what === 'branding')?.rows).toEqual([{ name: 'Acme', icon }]);
+    expect(server.toldTo(who, 'answer').findLast(({ what }) => what === 'branding')?.rows).toEqual([
+      { name: 'Acme', icon },
+    ]);
   expect(get(icon)).toBe(PNG);
   does(ANN, { type: 'remove-chat-icon' });
   expect(get(icon)).toBe('no-such-file');

@@ -3,9 +3,8 @@
  * with it. Until the servers accept that, the token's requests count as unauthenticated.
  */
 
-import type { IncomingHttpHeaders } from 'node:http';
-import { ticketBytes, ticketForAllFiles } from '../../../protocol/wire/ticket';
 import { createHmac } from 'node:crypto';
+import type { IncomingHttpHeaders } from 'node:http';
 import type { PlainCommand } from '../../../chat/commands';
 import { MAX_KEEP_MS } from '../../../chat/limits';
 import { ChatSession, type SessionHooks } from '../../../client/session/chat-session';
@@ -17,6 +16,7 @@ import { deferred } from '../../../lib/deferred';
 import { Alarm } from '../../../lib/machine';
 import { signerOfKey } from '../../../lib/secret-keys';
 import type { Signer } from '../../../lib/signer';
+import { ticketBytes, ticketForAllFiles } from '../../../protocol/wire/ticket';
 import type { ClusterConnection } from '../../cluster-connection';
 import { HttpError, type Problem } from '../../http-error';
 import { LoginThrottle } from '../../login-throttle';

@@ -1,7 +1,8 @@
 /** `POST /api/upload`: stores the body as a file, and then posts its message. An Idempotency-Key covers that message. */
-import type { PictureUse } from '../../../chat/features/pictures';
+
 import { createHash } from 'node:crypto';
 import { safeName, urlOfFile } from '../../../chat/attachments';
+import type { PictureUse } from '../../../chat/features/pictures';
 import { SchemaError, type ValuesOf } from '../../../lib/schema';
 import { HttpError } from '../../http-error';
 import { type FileContent, inMemory, storeFile, streamedBody } from '../files';
