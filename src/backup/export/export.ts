@@ -4,9 +4,10 @@ import { type Attachment, isOfFile } from '../../chat/attachments';
 import { OwnBudgets } from '../../chat/budgets';
 import { decodeDetails } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
-import { Branding, pictureOf } from '../../chat/features/pictures';
+import { Passkeys } from '../../chat/features/passkeys';
 import { contentChunks, Files, type StoredFile } from '../../chat/features/uploads';
-import { HOST_ADMIN, type PersonKey } from '../../chat/ids';
+import { HOST_ADMIN, isRecoveryCode, type PersonKey } from '../../chat/ids';
+import { Branding, pictureOf } from '../../chat/features/pictures';
 import type { ChatMachine } from '../../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
 import { replyDetailsIn } from '../../chat/replies';
@@ -118,7 +119,15 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
       ...(role !== 'member' && role !== 'anonymous' && { role }),
       ...(state === 'removed' && { removed: true }),
       ...(muted !== '' && { muted }),
-      devices: devices.map((device) => ({ ...device, since: iso(device.since), lastUse: iso(device.lastUse) })),
+      // A recovery code is left out, because it may be used after the export, and must not work again after an import.
+      devices: devices
+        .filter((device) => !isRecoveryCode(device.key))
+        .map((device) => ({
+          ...device,
+          ...chat.table(Passkeys).get(device.key),
+          since: iso(device.since),
+          lastUse: iso(device.lastUse),
+        })),
       removedDevices: [...revoked],
       ...(inviter !== '' && { inviter }),
       ...(chat.table(OwnBudgets).has(key) && { ownBudget: true }),

@@ -14,6 +14,7 @@ import { messages } from './messages';
 import { moderation } from './moderation';
 import { nicks } from './nicks';
 import { notifications } from './notifications';
+import { passkeys } from './passkeys';
 import { people } from './people';
 import { pictures } from './pictures';
 import { pins } from './pins';
@@ -57,5 +58,6 @@ export const FEATURES = [
   settings,
   profiles,
   identities,
+  passkeys,
   pictures,
 ] as const;

@@ -67,6 +67,7 @@ const ALIASES: Readonly<Record<string, string>> = {
   w: 'whois',
   list: 'rooms',
   who: 'names',
+  members: 'names',
   lastlog: 'search',
   exit: 'quit',
   invited: 'invite',
