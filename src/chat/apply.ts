@@ -22,6 +22,8 @@ import {
 import type { Outcome } from './events';
 import { applyAdvance, applyOnce } from './exactly-once';
 import { type CommandDescription, isFromGateway, type Result } from './feature';
+import { removeEndedGuests } from './features/guests';
+import { applySignInRules } from './features/identities';
 import { applyExpire } from './features/locks';
 import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
@@ -114,6 +116,8 @@ function applyEntry(application: Application, entry: Entry): void {
       return;
     case 'access':
       return applyAccess(application, entry.rules);
+    case 'sign-in-rules':
+      return applySignInRules(application, entry.rules);
     case 'rescue':
       return applyRescue(application, entry.rescue, entry.audited);
     case 'open':
@@ -349,6 +353,7 @@ function applySweep(application: Application): void {
   for (const session of [...state.sessions.values()]) {
     if (state.isExpired(session, monotonicTime)) application.end(state.edit(session.id));
   }
+  removeEndedGuests(application);
   forgetOverdue(application);
   for (const table of state.tables) table.onSweep?.(monotonicTime);
   for (const room of state.roomsByKey.values()) {

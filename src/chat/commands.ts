@@ -20,7 +20,7 @@ import {
   typed,
   union,
 } from '../lib/schema';
-import { AccessRules } from './access';
+import { AccessRules, SignInRules } from './access';
 import { MAX_MEMBERS, MemberChange } from './cluster';
 import { seen } from './epochs';
 import { CheckedMessage } from './events';
@@ -199,6 +199,7 @@ export const PLACEHOLDER: Command = { type: 'pushed', subscription: 0, result: '
 
 /** What a client sends instead of a command that is too new for the log. A reply is still posted, but is shown in the room. */
 export function fallbackFor(command: Command): Command {
+  if (command.type === 'add-to-room') return { ...command, type: 'invite-to-room' };
   if (carriedBy(command).some(({ type }) => SINCE.get(type))) return PLACEHOLDER;
   const inRoom = <One extends Command>(one: One): One => (staysInThread(one) ? { ...one, inRoom: true } : one);
   if (command.type === 'once') return { ...command, command: inRoom(command.command) };
@@ -299,6 +300,8 @@ export const Entry = union(
   /** Like `checked`, and with the mentions and threads of the group's texts (ADR 51). Servers of 0.2.0 cannot decode it. */
   typed('resolved', { ...CHECKED_GROUP, resolved: listOf(Resolution, MAX_GROUP_COMMANDS) }),
   LegacyMentions,
+  /** Sets the rules of single sign-on. The leader proposes those of its configuration. Servers of 0.2.0 cannot decode it. */
+  typed('sign-in-rules', { rules: SignInRules }),
 );
 export type Entry = Of<typeof Entry>;
 

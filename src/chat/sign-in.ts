@@ -3,6 +3,7 @@
  * devices, under keys that nobody can sign with, so whatever lists or revokes devices covers them too.
  */
 import type { Application } from './application';
+import { Identities, signInRules } from './identity-state';
 import { isPasskey, isRecoveryCode, type PersonKey, withoutCommand } from './ids';
 import {
   type Device,
@@ -45,12 +46,27 @@ function deviceToEvict(state: ChatState, person: Person, name: string): Device |
   return isFull || namesakes.length >= MAX_NAMESAKES ? (namesakes[0] ?? idle[0] ?? byAge[0]) : undefined;
 }
 
+/** Puts a newcomer into the rooms that members start in. */
+export function enterAutoJoinRooms(application: Application, person: EditablePerson): void {
+  const { state } = application;
+  if (person.role === 'guest') return;
+  for (const room of state.autoJoinRooms.filter((one) => !person.rooms.has(one))) {
+    if (person.rooms.size < state.limits.roomsPerPerson) application.enter(person, state.editRoom(room));
+  }
+}
+
 /** Ends the sessions of a revoked device with this message. */
 export function endSessionsOf(application: Application, person: Person, device: Device, message: string): void {
   const { state } = application;
   for (const session of state.sessionsOf(person.key)) {
     if (session.device === device.key) application.end(state.edit(session.id), { code: 'device-removed', message });
   }
+}
+
+/** Whether the person can sign in with single sign-on. */
+export function hasProvider(state: ChatState, { key }: Person): boolean {
+  const identity = state.table(Identities).of(key);
+  return identity?.issuer === signInRules(state).issuer && identity.origin !== 'unconfirmed';
 }
 
 /** The owner of a passkey or recovery code, unless it was revoked. */

@@ -22,11 +22,13 @@ import { FIRST_LIMITS } from '../../src/chat/limits';
 import type { QueryKind } from '../../src/chat/queries';
 import { conversationKey } from '../../src/chat/rooms';
 import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/client';
-import { ticketBytes, ticketForAllFiles } from '../../src/protocol/wire/ticket';
+import { addPasskey } from '../passkey';
 import { keyFor, person, personKey } from '../people';
+import { ticketBytes, ticketForAllFiles } from '../../src/protocol/wire/ticket';
 import { ServerHarness } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
 import { subscribing, VAPID } from './subscribing';
+import { checking, issuer, vouching } from './vouching';
 import { code, groupOf, id, restored, say, verdicts, World } from './world';
 
 const COMMANDS = `
@@ -66,6 +68,8 @@ const COMMANDS = `
   join               RP.     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   leave              R..     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   invite-to-room     R..     RP.    R..      R..      R..   ...  ...   ...    ...      ...    ...     ...
+  add-to-room        R..     RP.    R..      R..      R..   ...  ...   ...    ...      ...    ...     ...
+  invite-guest       R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   topic              R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   retain             R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   set-moderator      R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
@@ -87,6 +91,8 @@ const COMMANDS = `
   add-password       yes     yes    yes      yes       .     .    .     .      .        .      .       .
   remove-device      yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-token          yes     yes    yes      yes       .     .    .     .      .        .      .       .
+  add-passkey        yes     yes    yes      yes       .     .    .     .      .        .      .       .
+  add-recovery-code  yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-bot            yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-webhook        R..     RP.    R..      R..      ...   ...  ...   ...    ...      ...    ...     ...
   remove-bot         yes     yes     .        .        .     .    .     .      .        .      .       .
@@ -101,9 +107,12 @@ const COMMANDS = `
   invite-person      yes     yes    yes      yes       .     .    .     .      .        .      .       .
   uninvite           yes     yes     .        .        .     .    .     .      .        .      .       .
   role               yes      .      .        .        .     .    .     .      .        .      .       .
+  make-guest         yes      .      .        .        .     .    .     .      .        .      .       .
   recover            yes      .      .        .        .     .    .     .      .        .      .       .
   remove-person      yes      .      .        .        .     .    .     .      .        .      .       .
   erase-person       yes      .      .        .        .     .    .     .      .        .      .       .
+  set-email          yes      .      .        .        .     .    .     .      .        .      .       .
+  unlink-identity    yes      .      .        .        .     .    .     .      .        .      .       .
   remove-with-invitees yes  .      .        .        .     .    .     .      .        .      .       .
   take-over-bot      yes      .      .        .        .     .    .     .      .        .      .       .
   set-bot-budget     yes      .      .        .        .     .    .     .      .        .      .       .
@@ -112,6 +121,9 @@ const COMMANDS = `
   send-pushes         .       .      .        .        .     .    .     .      .        .      .       .
   add-notification    .       .      .        .        .     .    .     .      .        .      .       .
   pushed              .       .      .        .        .     .    .     .      .        .      .       .
+  vouch               .       .      .        .        .     .    .     .      .        .      .       .
+  claim-checks        .       .      .        .        .     .    .     .      .        .      .       .
+  report-check        .       .      .        .        .     .    .     .      .        .      .       .
   mute               yes      .      .        .        .     .    .     .      .        .      .       .
 `;
 
@@ -163,14 +175,20 @@ const QUERIES = `
   directory:removed  yes      .      .        .        .     .    .     .      .        .      .       .
   invitations        yes     yes     .        .        .     .    .     .      .        .      .       .
   devices            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
+  sign-in-methods    yes     yes    yes      yes       .     .    .     .      .        .      .       .
+  sign-on            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   bots               yes     yes     .        .        .     .    .     .      .        .      .       .
   webhooks           yes     yes     .        .        .     .    .     .      .        .      .       .
   owned-bots         yes     yes     .        .        .     .    .     .      .        .      .       .
   consumers          yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   locks              R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   accounts           yes      .      .        .        .     .    .     .      .        .      .       .
+  guests             yes      .      .        .        .     .    .     .      .        .      .       .
   account            yes      .      .        .        .     .    .     .      .        .      .       .
+  sign-on:other      yes      .      .        .        .     .    .     .      .        .      .       .
   push                .       .      .        .        .     .    .     .      .        .      .       .
+  may-vouch           .       .      .        .        .     .    .     .      .        .      .       .
+  claimed-checks      .       .      .        .        .     .    .     .      .        .      .       .
   pushes              .       .      .        .        .     .    .     .      .        .      .       .
   active              .       .      .        .        .     .    .     .      .        .      .       .
   history:audit      yes      .      .        .        .     .    .     .      .        .      .       .
@@ -357,6 +375,9 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: 'UTC' },
     { type: 'join', room },
     { type: 'invite-to-room', room, nick: 'erin' },
+    { type: 'add-to-room', room, nick: 'erin' },
+    { type: 'invite-guest', room, nick: 'other', until: 0, ...hash },
+    { type: 'make-guest', who, until: 0 },
     { type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true },
     { type: 'set-room-option', room, option: 'moderated', on },
     { type: 'rename-room', room, name: 'other' },
@@ -376,8 +397,14 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'remove-person', who, text },
     { type: 'mute', who, on, text },
     { type: 'add-token', name: '', ...hash },
+    addPasskey(1),
+    { type: 'add-recovery-code', ...hash },
     subscribing('phone'),
     { type: 'unsubscribe', endpoint: text },
+    vouching('new', id(0x5501)),
+    ...checking('linked', 'denied'),
+    { type: 'set-email', who, email: 'one@example.org' },
+    { type: 'unlink-identity', who },
     { type: 'send-pushes', vapid: VAPID, position: 0 },
     { type: 'add-notification', room, index: 1, position: 1, time: 0, isDeleted: false, to: [] },
     { type: 'pushed', subscription: 1, result: 'gone', shown: 0, ended: [] },
@@ -579,6 +606,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'options':
     case 'invited':
     case 'absent':
+    case 'guests':
     case 'settings':
       return query(room).length > 0;
     case 'profiles':
@@ -617,11 +645,22 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
       return lists('', 'invited');
     case 'account':
       return lists('dora', 'dora');
+    case 'sign-in-methods':
+      return JSON.stringify(query('')).includes('"passkey":');
     case 'devices':
       return lists('', who === 'bot' ? 'token' : 'laptop');
     case 'bots':
     case 'webhooks':
       return lists('', kind.slice(0, -1));
+    case 'sign-on':
+      return lists('', 'not linked');
+    case 'sign-on:other':
+      return lists('dora', 'dora') || lists('*', 'dora');
+    case 'may-vouch':
+    case 'claimed-checks':
+      return runQuery({ type: 'query', id: 1, what: kind, name: `key attempt ${issuer}` }).some(
+        ({ type }) => type === 'answer',
+      );
     case 'owned-bots':
       return lists('owner', 'bot');
     case 'consumers':
@@ -640,7 +679,7 @@ describe('the query', () => {
     const queries = FEATURES.flatMap((one): readonly { what: string }[] => one.queries).map(({ what }) => what);
     const requests = ClientRequest.members
       .map(({ type }) => type)
-      .filter((type) => !/^(greet|open|submit|query)$/.test(type));
+      .filter((type) => !/^(greet|open|open-with-passkey|submit|query)$/.test(type));
     expect(namesIn(QUERIES)).toEqual(new Set([...queries, ...requests, 'deliver']));
   });
 

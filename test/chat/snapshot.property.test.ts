@@ -3,7 +3,7 @@ import { type Batch, GroupCommand, toGroupCommands } from '../../src/chat/comman
 import { eventsOf } from '../../src/chat/events';
 import { ChatMachine } from '../../src/chat/machine';
 import { type Chunk, type SnapshotWalk, TABLES } from '../../src/chat/snapshot';
-import { missedRanges } from '../../src/chat/visibility';
+import { hasAccess, missedRanges } from '../../src/chat/visibility';
 import { toRow } from '../../src/lib/schema';
 import { pack, unpack } from '../../src/protocol/wire/msgpack';
 import { brokenPromises } from './promises';
@@ -172,7 +172,7 @@ test('the readable ranges after a position are those where the person was a memb
             position > after &&
             state.roomsByKey.has(room) &&
             !state.isWebhook(who) &&
-            state.people.get(who)?.state !== 'removed' &&
+            (hasAccess(state, who) || !state.people.has(who)) &&
             wasIn(state, who, room, position),
         );
         expect(read).toEqual(missed);

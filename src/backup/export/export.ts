@@ -6,6 +6,8 @@ import { decodeDetails } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
 import { Passkeys } from '../../chat/features/passkeys';
 import { contentChunks, Files, type StoredFile } from '../../chat/features/uploads';
+import { GuestEndDates } from '../../chat/guest-end-dates';
+import { EmailAddresses, Identities } from '../../chat/identity-state';
 import { HOST_ADMIN, isRecoveryCode, type PersonKey } from '../../chat/ids';
 import { Branding, pictureOf } from '../../chat/features/pictures';
 import type { ChatMachine } from '../../chat/machine';
@@ -111,13 +113,16 @@ async function* picturesOf(chat: ChatMachine, history: History, backup: Backup):
 function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
   for (const { key, nick, role, state, muted, formerNicks, devices, revoked, inviter } of chat.people.values()) {
     if (!isMember(chat, key)) continue;
+    const until = chat.table(GuestEndDates).of(key);
     yield {
       type: 'person',
       nick,
       otherNicks: [...formerNicks],
       key,
       ...(role !== 'member' && role !== 'anonymous' && { role }),
+      ...(until > 0 && { until: iso(until) }),
       ...(state === 'removed' && { removed: true }),
+      ...signOnOf(chat, key),
       ...(muted !== '' && { muted }),
       // A recovery code is left out, because it may be used after the export, and must not work again after an import.
       devices: devices
@@ -133,6 +138,14 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
       ...(chat.table(OwnBudgets).has(key) && { ownBudget: true }),
     };
   }
+}
+
+/** The refresh token is a secret, and is left out. */
+function signOnOf(chat: ChatMachine, key: PersonKey) {
+  const [email, linked] = [chat.table(EmailAddresses).of(key)?.id, chat.table(Identities).of(key)];
+  if (!linked) return { email };
+  const { issuer, id, origin, inAdminGroup, standing } = linked;
+  return { email, identity: { issuer, id, origin, inAdminGroup, suspended: standing.isSuspended } };
 }
 
 function* roomsOf(chat: ChatMachine): Iterable<WrittenRecord> {

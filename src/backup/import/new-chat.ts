@@ -14,6 +14,9 @@ import { Passkeys } from '../../chat/features/passkeys';
 import { Branding, pictureOf, refusePicture, replacePicture } from '../../chat/features/pictures';
 import { ReadMarkers } from '../../chat/features/read-markers';
 import { applyChunk, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
+import { GuestEndDates } from '../../chat/guest-end-dates';
+import { confirmedAt } from '../../chat/identity-policy';
+import { EmailAddresses, Identities, UNCHECKED } from '../../chat/identity-state';
 import { NO_SESSION, type PersonKey } from '../../chat/ids';
 import type { ChatLimits } from '../../chat/limits';
 import { ChatMachine } from '../../chat/machine';
@@ -237,13 +240,33 @@ export class NewChat {
     // An account without devices can be claimed with an invitation link. Prevent that for bots and people with revoked devices.
     if (revoked.length > 0 || isBot(person)) state.setRights(person, role, 'active');
     if (record.ownBudget) state.table(OwnBudgets).set(key, true);
+    if (role === 'guest') state.table(GuestEndDates).set(key, record.until ?? 0);
     if (record.removed) this.remove(person);
+    this.addSignOn(person, record);
     this.people.set(entry, key);
+  }
+
+  /** An export has no refresh tokens, so the first check asks each linked person to sign in again. */
+  private addSignOn(person: EditablePerson, { email, identity, removed }: Partial<RecordOf<'person'>>): void {
+    if (isBot(person)) return;
+    const { state } = this;
+    const [addresses, identities, now] = [state.table(EmailAddresses), state.table(Identities), state.monotonicTime];
+    const other = addresses.holderOf(email ?? '') ?? identities.holderOf(identity?.id ?? '');
+    if (other)
+      throw badInput(
+        `the person ${shown(person.nick)}`,
+        `has the same email or identity as ${shown(other.nick)}; remove one`,
+      );
+    if (email) addresses.set({ person: person.key, id: email });
+    if (!identity) return;
+    const { suspended: isSuspended, ...linked } = identity;
+    const [dueAt, standing] = [isSuspended || removed ? 0 : now, { ...confirmedAt(now), isSuspended }];
+    identities.set({ person: person.key, ...linked, ...UNCHECKED, attempts: [], dueAt, standing });
   }
 
   private remove(person: EditablePerson): void {
     this.state.revokeDevices(person, person.devices);
-    this.state.setRights(person, isBot(person) ? person.role : 'member', 'removed');
+    this.state.setRights(person, person.role === 'admin' ? 'member' : person.role, 'removed');
   }
 
   /** Applies a moderation record of an old export: a ban or expulsion removes the person, and a mute mutes them. */
@@ -279,6 +302,7 @@ export class NewChat {
     if (!hasDevice(person, key))
       state.addDevice(person, { key, name: freeDeviceName(person, 'import'), since: state.time, lastUse: 0 });
     state.setRights(person, 'admin');
+    state.table(GuestEndDates).set(me, 0);
   }
 
   private addRoom(entry: RoomEntry, mayBePrivate: boolean): void {

@@ -10,7 +10,7 @@ import { NO_ROOM } from '../../client/model/rooms';
 import { formatPauseEnd, roomsBySection, sectionOf } from '../../client/model/settings';
 import { chatIcon, chatName } from '../branding';
 import type { Chat } from '../chat';
-import { DialogButton, dialogChoice } from '../dialogs/catalog';
+import { DialogButton, dialogChoices } from '../dialogs/catalog';
 import { CONTROL } from '../screen';
 import { Avatar, Nick } from './avatar';
 import { focusRoom } from './focus';
@@ -38,7 +38,7 @@ const SETTINGS = [
 ] as const;
 
 export function settingsOf(chat: Chat) {
-  return SETTINGS.map((name) => dialogChoice(chat, name));
+  return dialogChoices(chat, ...SETTINGS);
 }
 
 /** The sidebar's entries in order. */

@@ -11,7 +11,7 @@ import { findRoom, NO_ROOM } from '../../client/model/rooms';
 import { startSearch } from '../../client/model/search';
 import { fuzzyFilter } from '../../client/text/fuzzy';
 import type { Chat } from '../chat';
-import { dialogChoice } from '../dialogs/catalog';
+import { dialogChoices } from '../dialogs/catalog';
 import { rowsOf, useAnswer } from '../dialogs/queries';
 import { focusSoon } from './focus';
 import { Icon } from './icon';
@@ -150,10 +150,9 @@ function allTargets(chat: Chat, known: readonly Person[], rooms: readonly string
   const choices: readonly Choice[] = [
     { icon: 'inbox', label: 'Inbox', act: () => showPanel(chat, 'inbox') },
     { icon: 'check', label: 'Mark all read', act: () => chat.act(markEverythingRead) },
-    dialogChoice(chat, 'rooms'),
-    dialogChoice(chat, 'new-room'),
+    ...dialogChoices(chat, 'rooms', 'new-room'),
     { icon: 'plus', label: 'New direct message', act: () => navigation.open({ type: 'new-conversation' }) },
-    ...(name === NO_ROOM || isConversation(name) ? [] : [dialogChoice(chat, 'room')]),
+    ...(name === NO_ROOM || isConversation(name) ? [] : dialogChoices(chat, 'room')),
     ...settingsOf(chat),
   ];
   return [...open, ...people, ...others, ...choices.map(plain)];

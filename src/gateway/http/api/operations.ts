@@ -276,6 +276,7 @@ function secretForm(type: 'add-password' | 'add-token'): JsonForm {
 
 const INVITATIONS = [
   invitation(formOf('invite-person'), 'make a link for somebody new'),
+  invitation(formOf('invite-guest'), 'make a link for a guest of a room; `until` is in milliseconds since 1970'),
   invitation(formOf('recover'), "end all of somebody's devices, and make a new link for them"),
   invitation(formOf('add-bot'), 'make a bot and its token; with renew, a new token for one that exists'),
   invitation(formOf('add-webhook'), 'make a webhook and its address; with renew, a new address for one that exists'),
@@ -325,7 +326,8 @@ const SESSION_QUERIES = [
   queryOperation('cluster', 'the state of the servers'),
 ];
 
-const QUERY_OPERATIONS = Array.from(QUERIES.values(), ({ what, row, messageList, maxRows }): Operation => {
+const PUBLIC_QUERIES = [...QUERIES.values()].filter(({ isForGateways }) => !isForGateways);
+const QUERY_OPERATIONS = PUBLIC_QUERIES.map(({ what, row, messageList, maxRows }): Operation => {
   // Every query takes its subject in the parameter `name`. Also accept the `--json` client's alias for it, such as `room`.
   const [subject = 'name'] = Object.keys(JSON_FORMS.find(({ type }) => type === what)?.fields ?? {});
   const names = subject === 'name' ? subject : `${subject} (or name)`;
