@@ -138,7 +138,10 @@ export class ClientRequests {
 
   private onOpened(
     client: AssignedClient,
-    request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'open-with-passkey' | 'cluster' | 'content' | 'download'>>,
+    request: Exclude<
+      ClientRequest,
+      RequestOf<'greet' | 'open' | 'open-with-passkey' | 'cluster' | 'content' | 'download'>
+    >,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
     const id = 'id' in request ? request.id : 0;

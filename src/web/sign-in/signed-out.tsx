@@ -1,8 +1,8 @@
 /** The page for a browser without a session. It offers every way to sign in, and says whom to ask if none works. */
 
 import { useEffect, useState } from 'preact/hooks';
-import { chatName } from '../branding';
 import type { ErrorEvent } from '../../client/session/events';
+import { chatName } from '../branding';
 import { sentence } from '../notice-text';
 import { Card } from '../view/welcome';
 import { keyForSignIn, signIn } from './attempt';

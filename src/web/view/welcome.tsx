@@ -1,7 +1,7 @@
 /** The screens shown outside a session: accepting an invitation, waiting for a connection, and a failed start. */
 
-import { chatName } from '../branding';
 import type { ComponentChildren } from 'preact';
+import { chatName } from '../branding';
 import { Avatar, Nick } from './avatar';
 
 export function Card({ title, children }: { title: string; children: ComponentChildren }) {
@@ -20,7 +20,9 @@ export function Card({ title, children }: { title: string; children: ComponentCh
 export function Joining({ nick, onJoin }: { nick: string; onJoin: () => void }) {
   return (
     <Card title="You are invited">
-      <p class="muted">to {chatName()} at {location.host}</p>
+      <p class="muted">
+        to {chatName()} at {location.host}
+      </p>
       {nick && (
         <p class="invited">
           <Avatar nick={nick} />
