@@ -5,6 +5,7 @@ import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, refuseTreeSha
 import type { CheckedMessage } from './events';
 import type { QueryContext } from './feature';
 import { CODE_HASH, type PersonKey } from './ids';
+import { JoinLinks } from './join-link-table';
 import { refuseInSlowMode } from './legacy-slow-mode';
 import { fold, isConversation } from './names';
 import { isBot, type Person } from './people';
@@ -240,7 +241,7 @@ export function refuseNewPerson({ people, limits }: ChatState, isAnonymous: bool
 
 /** Refuses the hash of a new one-time code if it is malformed or already in use. */
 export function refuseCode(state: ChatState, code: string): Refusal | undefined {
-  return CODE_HASH.test(code) && !state.hasCode(code)
+  return CODE_HASH.test(code) && !state.hasCode(code) && !state.table(JoinLinks).get(code)
     ? undefined
     : { code: 'bad-code', message: 'this invitation or device code is malformed or already in use; create a new one' };
 }

@@ -18,6 +18,7 @@ import { Ending, Joining, Waiting } from './view/welcome';
 const PAUSE_FACTOR = 2;
 
 const ProviderAnswer = lazy(async () => (await import('./sign-in/signed-out')).ProviderAnswer);
+const JoinTeam = lazy(async () => (await import('./sign-in/join-team')).JoinTeam);
 
 async function start(getKey = deviceKey): Promise<void> {
   const greeted = deferred<Greeting>();
@@ -65,7 +66,9 @@ addEventListener('hashchange', () => location.hash.startsWith('#join=') && locat
 queueMicrotask(() => {
   if (location.hash.startsWith('#sign-in=')) return render(<ProviderAnswer onSignedIn={start} />, document.body);
   if (!location.hash.startsWith('#join=')) return start();
-  const nick = linkParts(location.hash.slice(1)).get('nick') ?? '';
+  const link = linkParts(location.hash.slice(1));
+  if (link.has('for')) return render(<JoinTeam code={link.get('join') ?? ''} />, document.body);
+  const nick = link.get('nick') ?? '';
   const onJoin = () => {
     render(null, document.body);
     // A browser that was here before may have a revoked key, and data of another person.

@@ -88,6 +88,7 @@ const COMMANDS = `
   nick               yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   away               yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   invite             yes     yes    yes      yes       .     .    .     .      .        .      .       .
+  expect-terminal    yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-password       yes     yes    yes      yes       .     .    .     .      .        .      .       .
   remove-device      yes     yes    yes      yes       .     .    .     .      .        .      .       .
   add-token          yes     yes    yes      yes       .     .    .     .      .        .      .       .
@@ -108,6 +109,8 @@ const COMMANDS = `
   uninvite           yes     yes     .        .        .     .    .     .      .        .      .       .
   role               yes      .      .        .        .     .    .     .      .        .      .       .
   make-guest         yes      .      .        .        .     .    .     .      .        .      .       .
+  add-join-link      yes      .      .        .        .     .    .     .      .        .      .       .
+  revoke-join-link   yes      .      .        .        .     .    .     .      .        .      .       .
   recover            yes      .      .        .        .     .    .     .      .        .      .       .
   remove-person      yes      .      .        .        .     .    .     .      .        .      .       .
   erase-person       yes      .      .        .        .     .    .     .      .        .      .       .
@@ -119,6 +122,7 @@ const COMMANDS = `
   subscribe          yes     yes    yes      yes       .     .    .     .      .        .      .       .
   unsubscribe        yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   send-pushes         .       .      .        .        .     .    .     .      .        .      .       .
+  announce-terminal   .       .      .        .        .     .    .     .      .        .      .       .
   add-notification    .       .      .        .        .     .    .     .      .        .      .       .
   pushed              .       .      .        .        .     .    .     .      .        .      .       .
   vouch               .       .      .        .        .     .    .     .      .        .      .       .
@@ -177,6 +181,7 @@ const QUERIES = `
   devices            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   sign-in-methods    yes     yes    yes      yes       .     .    .     .      .        .      .       .
   sign-on            yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
+  terminal           yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   bots               yes     yes     .        .        .     .    .     .      .        .      .       .
   webhooks           yes     yes     .        .        .     .    .     .      .        .      .       .
   owned-bots         yes     yes     .        .        .     .    .     .      .        .      .       .
@@ -184,12 +189,14 @@ const QUERIES = `
   locks              R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   accounts           yes      .      .        .        .     .    .     .      .        .      .       .
   guests             yes      .      .        .        .     .    .     .      .        .      .       .
+  join-links         yes      .      .        .        .     .    .     .      .        .      .       .
   account            yes      .      .        .        .     .    .     .      .        .      .       .
   sign-on:other      yes      .      .        .        .     .    .     .      .        .      .       .
   push                .       .      .        .        .     .    .     .      .        .      .       .
   may-vouch           .       .      .        .        .     .    .     .      .        .      .       .
   claimed-checks      .       .      .        .        .     .    .     .      .        .      .       .
   pushes              .       .      .        .        .     .    .     .      .        .      .       .
+  terminal-stage      .       .      .        .        .     .    .     .      .        .      .       .
   active              .       .      .        .        .     .    .     .      .        .      .       .
   history:audit      yes      .      .        .        .     .    .     .      .        .      .       .
   history:by-key      .       .      .        .        .     .    .     .      .        .      .       .
@@ -273,6 +280,8 @@ function setScene(stage: Stage): void {
   }
   open('anonymous', { anonymous: true });
   does('owner', invite('invited'));
+  does('admin', { type: 'add-join-link', days: 1, uses: 1, rooms: [], code: code('team') });
+  does('dora', { type: 'expect-terminal', code: 'DDDDDDDDDDDD' });
   for (const [forAll, room] of [
     ['public', 'private'],
     ['old-public', 'old-private'],
@@ -394,6 +403,10 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'uninvite', nick: 'invited' },
     { type: 'role', who, role: 'admin' },
     { type: 'recover', nick, ...hash },
+    { type: 'add-join-link', days: 1, uses: 1, rooms: [], ...hash },
+    { type: 'revoke-join-link', number: 1 },
+    { type: 'expect-terminal', code: 'AAAAAAAAAAAA' },
+    { type: 'announce-terminal', code: 'DDDDDDDDDDDD', hash: hash.code, device: text },
     { type: 'remove-person', who, text },
     { type: 'mute', who, on, text },
     { type: 'add-token', name: '', ...hash },
@@ -607,6 +620,9 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'invited':
     case 'absent':
     case 'guests':
+    case 'join-links':
+    case 'terminal':
+    case 'terminal-stage':
     case 'settings':
       return query(room).length > 0;
     case 'profiles':

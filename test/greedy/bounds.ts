@@ -7,7 +7,7 @@
 import { Locks, MAX_CLAIMS } from '../../src/chat/features/locks';
 import { MAX_SUBSCRIPTIONS, MAX_SUBSCRIPTIONS_OF_ONE, Pushes } from '../../src/chat/features/push';
 import { MIN_BYTES } from '../../src/chat/features/uploads';
-import { type ChatLimits, MAX_KEYS, MAX_UNERASED } from '../../src/chat/limits';
+import { type ChatLimits, MAX_KEYS, MAX_TERMINAL_NAME, MAX_UNERASED } from '../../src/chat/limits';
 import type { ChatMachine } from '../../src/chat/machine';
 import { maxRoomKeyUnits } from '../../src/chat/rooms';
 import { ChatFacts, LISTS, TABLES } from '../../src/chat/snapshot';
@@ -36,7 +36,8 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'people.nick': name,
     'people.away': limits.topicBytes,
     'people.muted': name + ': '.length + limits.topicBytes,
-    'people.code': 32,
+    // A hash, followed by a name while a terminal waits for approval.
+    'people.code': 33 + MAX_TERMINAL_NAME,
     'people.codeBy': KEY,
     'people.inviter': KEY,
     'people.devices': 64,

@@ -8,6 +8,7 @@ import { guests } from './guests';
 import { identities } from './identities';
 import { inbox } from './inbox';
 import { invitations } from './invitations';
+import { joinLinks } from './join-links';
 import { locks } from './locks';
 import { membership } from './membership';
 import { messageChanges } from './message-changes';
@@ -27,6 +28,7 @@ import { retention } from './retention';
 import { roomLifecycle } from './room-lifecycle';
 import { roomOptions } from './room-options';
 import { settings } from './settings';
+import { terminals } from './terminals';
 import { threads } from './threads';
 import { topic } from './topic';
 import { uploads } from './uploads';
@@ -61,5 +63,7 @@ export const FEATURES = [
   identities,
   passkeys,
   guests,
+  joinLinks,
+  terminals,
   pictures,
 ] as const;

@@ -6,12 +6,14 @@ import type { Logger } from '../../lib/log';
 import { settledWithin } from '../../lib/machine';
 import { newKey, signerOfKey } from '../../lib/secret-keys';
 import type { ClusterConnection } from '../cluster-connection';
+import type { GatewaySession } from '../gateway-session';
 import { Callers } from './api/callers';
 import { apiRoutes } from './api/routes';
 import { BrandingCache } from './branding';
 import { Downloads, type FileOptions, fileRoutes } from './files';
 import { RESTARTING, Requests, refusalOf } from './requests';
 import type { Bindings, HttpHandler } from './server';
+import { terminalRoutes } from './terminal-sign-in';
 import { webAppFiles } from './web-files';
 
 /** How long a shutdown waits for the servers to confirm that the sessions have ended. */
@@ -31,7 +33,10 @@ export class HttpService {
 
   constructor(
     private readonly connection: ClusterConnection,
-    options: { readonly singleSignOn?: typeof NO_PROVIDER | undefined } & FileOptions,
+    options: {
+      readonly gatewaySession: GatewaySession;
+      readonly singleSignOn?: typeof NO_PROVIDER | undefined;
+    } & FileOptions,
     log: Logger,
   ) {
     this.requests = new Requests(connection.machine.timers, log);
@@ -39,6 +44,7 @@ export class HttpService {
     this.app = new Hono<{ Bindings: Bindings }>()
       .route('/', apiRoutes(this.requests, this.callers, options.url))
       .route('/', (options.singleSignOn ?? NO_PROVIDER).routes(this.requests))
+      .route('/', terminalRoutes(connection, this.requests, options.gatewaySession))
       .route('/', fileRoutes(new Downloads(connection, this.reader), this.requests, this.callers, options))
       .route('/', webAppFiles(new BrandingCache(this.reader, connection.machine)))
       .notFound((context) => context.text('There is no such page.\n', 404))

@@ -10,6 +10,7 @@ import { Audit, Servers } from './cluster';
 import { Devices, SignOut } from './devices';
 import { Help } from './help';
 import { Invite } from './invite';
+import { JoinLinks } from './join-links';
 import { Locks } from './locks';
 import { AddPeople, Members } from './members';
 import { People } from './people';
@@ -20,12 +21,15 @@ import { DialogContext, rowsOf, useAnswer } from './queries';
 import { Room } from './room';
 import { NewRoom, Rooms } from './rooms';
 import { Secret } from './secret';
+import { Terminal } from './terminal';
 
 const VIEWS = {
   profile: Profile,
   notifications: Notifications,
   devices: Devices,
   invite: Invite,
+  'join-links': JoinLinks,
+  terminal: Terminal,
   people: People,
   rooms: Rooms,
   'new-room': NewRoom,

@@ -9,7 +9,7 @@ import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
 import { LastDayField } from './guests';
-import { Entry, Group, List, normalizeName, Placeholder } from './layout';
+import { DialogLink, Entry, Group, List, normalizeName, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';
 
 export function Invite() {
@@ -74,6 +74,11 @@ export function Invite() {
           {asGuest && <LastDayField />}
         </Form>
       </Group>
+      {me.admin && (
+        <Group>
+          <DialogLink to="join-links" detail="Invite the whole team with one link" />
+        </Group>
+      )}
       <List title="Pending invitations" {...invitations} empty="No pending invitations." filter="Find an invitation">
         {({ name: nick, by, until }) => (
           <Entry

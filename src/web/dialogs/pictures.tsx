@@ -1,6 +1,5 @@
 /** Chooses the user's photo, and the chat's name and icon. */
 
-import type { PictureUse } from '../../chat/features/pictures';
 import { chatIcon, chatName } from '../branding';
 import type { Chat } from '../chat';
 import { Button, Field, Form, type Outcome } from './controls';
@@ -9,6 +8,7 @@ import { useDialogContext } from './queries';
 
 /** The length of a side in pixels, and the media type. An installed app needs an icon of this size. */
 const FORMATS = { photo: [256, 'image/jpeg'], 'chat-icon': [512, 'image/png'] } as const;
+type PictureUse = keyof typeof FORMATS;
 
 export function PhotoEntry() {
   const { chat } = useDialogContext();
