@@ -46,11 +46,15 @@ function deviceToEvict(state: ChatState, person: Person, name: string): Device |
   return isFull || namesakes.length >= MAX_NAMESAKES ? (namesakes[0] ?? idle[0] ?? byAge[0]) : undefined;
 }
 
-/** Puts a newcomer into the rooms that members start in. */
-export function enterAutoJoinRooms(application: Application, person: EditablePerson): void {
+/** Puts a newcomer into the rooms that members start in. @param first the keys of further rooms, from a join link */
+export function enterAutoJoinRooms(
+  application: Application,
+  person: EditablePerson,
+  first: readonly string[] = [],
+): void {
   const { state } = application;
   if (person.role === 'guest') return;
-  for (const room of state.autoJoinRooms.filter((one) => !person.rooms.has(one))) {
+  for (const room of [...new Set([...first, ...state.autoJoinRooms])].filter((one) => !person.rooms.has(one))) {
     if (person.rooms.size < state.limits.roomsPerPerson) application.enter(person, state.editRoom(room));
   }
 }

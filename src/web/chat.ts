@@ -339,6 +339,7 @@ export class Chat {
     const link = location.hash.slice(1);
     if (link === '' || link.startsWith('join=')) return;
     this.navigation.forgetLink();
+    if (link === 'terminal') this.show(link);
     if (!link.startsWith('synod://')) return;
     this.navigation.beforeJump(this.model.current.name);
     this.act((model) => goToPlace(model, link));
@@ -357,7 +358,7 @@ export class Chat {
 
   private onEvent(event: ClientEvent): void {
     const id = this.requests.idOf(event);
-    if (id !== undefined) return this.requests.settle(id, event);
+    if (id !== undefined && event.type !== 'upload') return this.requests.settle(id, event);
     this.offlineCopy.onEvent(event);
     const { model: before } = this;
     // Tell the user about an outage only if messages were lost or duplicated.
@@ -465,6 +466,8 @@ export class Chat {
         return this.navigation.open({ type: 'search' });
       case 'upload':
         return chooseFiles(effect.target ? 'thread' : 'room');
+      case 'picture':
+        return this.show(effect.use === 'photo' ? 'profile' : 'branding');
       case 'reveal':
         this.toReveal = effect;
         return;

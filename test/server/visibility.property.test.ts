@@ -273,7 +273,9 @@ class Scene {
   /** Every request that a client can send in a session, about every room, and every query about every room and account. */
   private requests(): readonly ClientRequest[] {
     const { rooms } = this.model;
-    const described = ClientRequest.members.filter(({ type }) => !/^(greet|open|submit|query|chunk)$/.test(type));
+    const described = ClientRequest.members.filter(
+      ({ type }) => !/^(greet|open|open-with-passkey|submit|query|chunk)$/.test(type),
+    );
     const others = [...rooms, { name: '', file: idOfSecret(code('none')) }].flatMap(({ name: room, file }) =>
       described.map((one) => ({
         ...plainValueOf(one, { room, file, text: 'needle', limit: 4, length: 100 }),
@@ -299,9 +301,8 @@ class Scene {
         const isCurrent = device === devices.findLast((one) => one.nick === nick);
         const isPast = message.type === 'deliver' || message.type === 'page';
         const mayFind = (secret: string, room = model.rooms.find((one) => one.secrets.has(secret)) as Room) => {
-          // A webhook is told the name of its room. The link of a file works without a session.
+          // A webhook is told the name of its room.
           if (message.type === 'welcome' && nick === 'alerts') return secret === room.name;
-          if (message.type === 'content' && !this.hasSession(device)) return true;
           return isCurrent && (isPast ? model.mayKnow(nick, secret) : model.mayRead(nick, room));
         };
         const leaked = secrets.filter((secret) => !mayFind(secret));

@@ -4,6 +4,8 @@
  * It counts each recovery and removal, and writes the count into every secret that it says. Its commands are applied in order. So a
  * device that it let in at one count may never get a secret with a higher one, and nobody else may get any. That includes
  * the devices that the visitor adds with a passkey or a recovery code.
+ *
+ * It also creates a join link with one use, for which two newcomers race.
  */
 
 import type { Command } from '../../src/chat/commands';
@@ -25,6 +27,7 @@ const VISITOR = 'visitor';
 const PORCH = 'porch';
 const ADD_VISITOR: Command = { type: 'add-to-room', room: VAULT, nick: VISITOR };
 const ACT_MS = 250;
+const JOIN_LINK_MS = 2000;
 /** What the warden is told if somebody has not come yet, was removed, or is there already. */
 const EXPECTED_ERRORS = ['no-such-person', 'no-such-nick', 'nick-in-use', 'already-in-room'];
 
@@ -46,6 +49,7 @@ export class Warden {
   private readonly awaited = new Set(ADMINS);
   private count = 0;
   private sent = 0;
+  private readonly newcomers: VirtualProcess[] = [];
   private isCalm = false;
 
   constructor(
@@ -68,6 +72,9 @@ export class Warden {
     this.post({ type: 'join', room: PORCH }, { type: 'say', room: PORCH, text: 'knock', kind: 'message' });
     for (let left = 2; left > 0; left -= 1)
       this.post({ type: 'leave', room: PORCH, text: '' }, { type: 'join', room: PORCH });
+    this.process.timers.after(JOIN_LINK_MS, () =>
+      this.client.invite({ type: 'add-join-link', days: 1, uses: 1, rooms: [] }, { id: 'join link', line: 0 }),
+    );
     this.process.timers.every(ACT_MS, () => this.act());
   }
 
@@ -85,7 +92,7 @@ export class Warden {
   }
 
   stop(): void {
-    this.process.kill();
+    for (const process of [this.process, ...this.newcomers]) process.kill();
     for (const { process } of this.devices) process.kill();
   }
 
@@ -127,7 +134,10 @@ export class Warden {
   }
 
   private onEvent(event: ClientEvent): void {
-    if (event.type === 'invited') this.addDevice(event.code, Number.parseInt(event.id ?? '', 10));
+    // The join link is refused while some servers still run an older version.
+    if (event.type === 'error' && event.id === 'join link') return;
+    if (event.type === 'invited' && event.what === 'add-join-link') this.race(event.code);
+    else if (event.type === 'invited') this.addDevice(event.code, Number.parseInt(event.id ?? '', 10));
     else if (event.type === 'ack') this.awaited.delete(event.id);
     else if (event.type === 'error' && !EXPECTED_ERRORS.includes(event.code) && event.message !== NOT_UPGRADED) {
       throw new Violation('no errors', `the warden was told ${event.code}: ${event.message}`);
@@ -161,6 +171,21 @@ export class Warden {
     if (!isFirst || this.isCalm) return;
     if (count % 4 === 0) client.post(addPasskey(number), 'passkey');
     if (count % 4 === 2) client.invite({ type: 'add-recovery-code' });
+  }
+
+  private race(code: string): void {
+    let admitted = 0;
+    for (const number of [1, 2]) {
+      const nick = `newcomer-${number}`;
+      const process = this.cluster.process(new Host(nick));
+      this.newcomers.push(process);
+      const onEvent = ({ type }: ClientEvent) => {
+        admitted += Number(type === 'welcome');
+        if (admitted > 1) throw new Violation('readers', 'a join link with one use let two people in');
+        if (type === 'welcome' || type === 'ended') process.kill();
+      };
+      this.connect(process, WARDEN.number - number, { nick, code, onEvent });
+    }
   }
 
   private connect(

@@ -8,6 +8,7 @@ import { guests } from './guests';
 import { identities } from './identities';
 import { inbox } from './inbox';
 import { invitations } from './invitations';
+import { joinLinks } from './join-links';
 import { locks } from './locks';
 import { membership } from './membership';
 import { messageChanges } from './message-changes';
@@ -17,6 +18,7 @@ import { nicks } from './nicks';
 import { notifications } from './notifications';
 import { passkeys } from './passkeys';
 import { people } from './people';
+import { pictures } from './pictures';
 import { pins } from './pins';
 import { profiles } from './profiles';
 import { push } from './push';
@@ -26,6 +28,7 @@ import { retention } from './retention';
 import { roomLifecycle } from './room-lifecycle';
 import { roomOptions } from './room-options';
 import { settings } from './settings';
+import { terminals } from './terminals';
 import { threads } from './threads';
 import { topic } from './topic';
 import { uploads } from './uploads';
@@ -60,4 +63,7 @@ export const FEATURES = [
   identities,
   passkeys,
   guests,
+  joinLinks,
+  terminals,
+  pictures,
 ] as const;

@@ -23,6 +23,8 @@ const NO_ACCOUNT =
 
 export interface SessionFlags extends TargetFlags, IdentityFlags, ReportFlags {
   readonly nick?: string;
+  /** A one-time code that adds this device to an account. */
+  readonly join?: string;
 }
 
 export interface UserSession {
@@ -49,8 +51,10 @@ export async function withUserSession<Result>(
   const who = {
     ...(byToken ?? personOf(flags, limits)),
     device: hostname(),
+    ...(flags.join !== undefined && { code: flags.join }),
     ...(visit !== 'chat' && { visit }),
     baseLink: () => baseLink,
+    hasPersonalLinks: true,
   };
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const options = { ...who, endpoints, cluster, history: 0, limits: limits.client, transport, machine: thisMachine };

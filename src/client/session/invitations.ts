@@ -15,6 +15,7 @@ export type Invitation = WithoutCode<
     | 'add-webhook'
     | 'invite-person'
     | 'invite-guest'
+    | 'add-join-link'
     | 'recover'
   >
 >;
@@ -35,7 +36,12 @@ export function newCode(type: Invitation['type'], machine: Pick<Machine, 'random
   const random = machine.randomBytes(
     type === 'invite' ? SHORT_CHARS : type === 'add-recovery-code' ? RECOVERY_CHARS : LONG_CHARS,
   );
-  const code = Array.from(random, (byte) => ALPHABET[byte % ALPHABET.length]).join('');
+  return codeOfBytes(random);
+}
+
+/** Turns each byte into one character of a code. */
+export function codeOfBytes(bytes: Uint8Array): string {
+  const code = Array.from(bytes, (byte) => ALPHABET[byte % ALPHABET.length]).join('');
   return code.replace(/.{4}(?=.)/g, '$&-');
 }
 
@@ -56,15 +62,20 @@ export function formOf(
     return { token: `synod_${secret}${connection && `.${connection}`}` };
   }
   if (what === 'add-webhook') return { link: `${baseLink.replace(/\/?(#.*)?$/, '')}/hooks/${secret}` };
+  if (what === 'add-join-link' && baseLink !== '') return { link: linkOf(baseLink, { join: invited.join }) };
   return what === 'add-password' || baseLink === '' ? {} : { link: linkOf(baseLink, invited) };
 }
 
-/** Builds an invitation link. @param baseLink the web app's URL with the cluster's connection details */
+/** Builds an invitation link, or without a nick a join link. @param baseLink the web app's URL with the cluster's connection details */
 export function linkOf(
   baseLink: string,
-  { join, nick, room }: { join: string; nick: string; room?: string | undefined },
+  { join, nick, room }: { join: string; nick?: string; room?: string | undefined },
 ): string {
   const [page, rest] = baseLink.split('#');
-  const invitation = new URLSearchParams({ join: join.replaceAll('-', ''), nick, ...(room !== undefined && { room }) });
+  const invitation = new URLSearchParams({
+    join: join.replaceAll('-', ''),
+    ...(nick === undefined ? { for: 'team' } : { nick }),
+    ...(room !== undefined && { room }),
+  });
   return `${page}#${String(invitation).replaceAll('&', '/')}${rest ? `/${rest}` : ''}`;
 }

@@ -1,13 +1,19 @@
 /** The Hono app with all HTTP routes of a gateway: the API, webhooks, files and the web app. */
+
 import { Hono } from 'hono';
+import { Client } from '../../client/session/client';
 import type { Logger } from '../../lib/log';
 import { settledWithin } from '../../lib/machine';
+import { newKey, signerOfKey } from '../../lib/secret-keys';
 import type { ClusterConnection } from '../cluster-connection';
+import type { GatewaySession } from '../gateway-session';
 import { Callers } from './api/callers';
 import { apiRoutes } from './api/routes';
-import { type FileOptions, fileRoutes } from './files';
+import { BrandingCache } from './branding';
+import { Downloads, type FileOptions, fileRoutes } from './files';
 import { RESTARTING, Requests, refusalOf } from './requests';
 import type { Bindings, HttpHandler } from './server';
+import { terminalRoutes } from './terminal-sign-in';
 import { webAppFiles } from './web-files';
 
 /** How long a shutdown waits for the servers to confirm that the sessions have ended. */
@@ -23,25 +29,37 @@ export class HttpService {
   readonly requests: Requests;
   readonly callers: Callers;
   private readonly app: Hono<{ Bindings: Bindings }>;
+  private client: Client | undefined;
 
   constructor(
     private readonly connection: ClusterConnection,
-    options: { readonly singleSignOn?: typeof NO_PROVIDER | undefined } & FileOptions,
+    options: {
+      readonly gatewaySession: GatewaySession;
+      readonly singleSignOn?: typeof NO_PROVIDER | undefined;
+    } & FileOptions,
     log: Logger,
   ) {
     this.requests = new Requests(connection.machine.timers, log);
     this.callers = new Callers(connection);
     this.app = new Hono<{ Bindings: Bindings }>()
       .route('/', apiRoutes(this.requests, this.callers, options.url))
-      .route('/', fileRoutes(connection, this.requests, options))
       .route('/', (options.singleSignOn ?? NO_PROVIDER).routes(this.requests))
-      .route('/', webAppFiles)
+      .route('/', terminalRoutes(connection, this.requests, options.gatewaySession))
+      .route('/', fileRoutes(new Downloads(connection, this.reader), this.requests, this.callers, options))
+      .route('/', webAppFiles(new BrandingCache(this.reader, connection.machine)))
       .notFound((context) => context.text('There is no such page.\n', 404))
       .onError((error, context) => {
         log.error(`internal error in an HTTP request: ${error.stack}`);
         return context.text('Internal error in the gateway.\n', 500);
       });
   }
+
+  /** The client that reads files and the chat's name. It has no session, so it works without a majority. */
+  private readonly reader = (): Client => {
+    const anonymous = { nick: '', device: '', history: 0, withoutSession: true, onEvent: () => {} };
+    this.client ??= new Client({ ...this.connection, ...anonymous, signer: signerOfKey(newKey()) });
+    return this.client;
+  };
 
   readonly handle: HttpHandler = (request, http) => {
     if (!this.requests.isClosing) return this.app.fetch(request, http);

@@ -6,7 +6,7 @@ import { forgetUser } from '../sign-in/attempt';
 import { createPasskey, hasPasskeys } from '../sign-in/passkey';
 import { Button, Field, Form } from './controls';
 import { formatDevice } from './format';
-import { Entry, Group, List } from './layout';
+import { DialogLink, Entry, Group, List } from './layout';
 import { useDialogContext, useRows } from './queries';
 import { OwnSignOn } from './sign-on';
 
@@ -37,6 +37,7 @@ export function Devices() {
             />
           </Entry>
         )}
+        <DialogLink to="terminal" detail="With the code that synod chat shows" />
       </Group>
       <List title="Your devices" {...devices} empty="You have no devices." filter="Find a device">
         {(device) => (

@@ -10,21 +10,26 @@ import { Audit, Servers } from './cluster';
 import { Devices, SignOut } from './devices';
 import { Help } from './help';
 import { Invite } from './invite';
+import { JoinLinks } from './join-links';
 import { Locks } from './locks';
 import { AddPeople, Members } from './members';
 import { People } from './people';
 import { Person } from './person';
+import { Branding } from './pictures';
 import { Notifications, Profile } from './profile';
 import { DialogContext, rowsOf, useAnswer } from './queries';
 import { Room } from './room';
 import { NewRoom, Rooms } from './rooms';
 import { Secret } from './secret';
+import { Terminal } from './terminal';
 
 const VIEWS = {
   profile: Profile,
   notifications: Notifications,
   devices: Devices,
   invite: Invite,
+  'join-links': JoinLinks,
+  terminal: Terminal,
   people: People,
   rooms: Rooms,
   'new-room': NewRoom,
@@ -33,6 +38,7 @@ const VIEWS = {
   'add-people': AddPeople,
   bots: Bots,
   locks: Locks,
+  branding: Branding,
   servers: Servers,
   audit: Audit,
   help: Help,

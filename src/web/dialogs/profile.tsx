@@ -12,7 +12,8 @@ import { canNotify } from '../view/bell';
 import { Button, Field, Form, type Outcome, Switch, useSetting } from './controls';
 import { formatPresence, roleOf } from './format';
 import { DialogHeader, DialogLink, Entry, Group, List, normalizeName, Summary } from './layout';
-import { useDialogContext, useRows } from './queries';
+import { PhotoEntry } from './pictures';
+import { useRows, useDialogContext } from './queries';
 
 export function Profile() {
   const { chat, me } = useDialogContext();
@@ -29,6 +30,7 @@ export function Profile() {
       />
       <ProfileForm nick={nick} />
       <Group>
+        <PhotoEntry />
         <Form
           label="Save"
           of="Username"
@@ -52,6 +54,7 @@ export function Profile() {
         <DialogLink to="devices" detail="Add a phone, an IRC client or a program" />
         <DialogLink to="invite" detail="With a link or a QR code" />
         <DialogLink to="servers" detail="Status of the servers that run this chat" />
+        {me?.admin && <DialogLink to="branding" detail="For the tab, the installed app and notifications" />}
         {me?.admin && <DialogLink to="audit" detail="What admins did, and who invited whom" />}
       </Group>
     </>

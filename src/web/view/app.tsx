@@ -11,6 +11,7 @@ import { isJoined, nicksOf } from '../../client/model/room';
 import { findRoom, roomsOf } from '../../client/model/rooms';
 import { namedLabel } from '../../client/text/names';
 import { sanitize } from '../../client/text/sanitize';
+import { chatIcon, chatName } from '../branding';
 import type { Chat } from '../chat';
 import { type GatewayCheck, NO_WEBSOCKETS } from '../gateway-check';
 import { sentence } from '../notice-text';
@@ -58,6 +59,8 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   useEffect(() => {
     if (!team.hasPeople) chat.act((model) => fetchPeople(model, findRoom(model, team.name)));
   }, [team.key, team.hasPeople, isJoined(team)]);
+  const icon = chatIcon(chat.model);
+  useEffect(() => document.querySelector('[rel=icon]')?.setAttribute('href', icon), [icon]);
 
   const { model, ending, announcements } = chat;
   const rooms = roomsOf(model);
@@ -71,7 +74,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   const { name } = model.current;
   const unread = rooms.reduce((sum, room) => sum + countsOf(room).unread, 0);
   const plus = rooms.some((room) => countsOf(room).isCapped) ? '+' : '';
-  const title = `${namedLabel(model.profiles, name) || 'No room'}${unread > 0 ? ` (${unread}${plus})` : ''} – Synod`;
+  const title = `${namedLabel(model.profiles, name) || 'No room'}${unread > 0 ? ` (${unread}${plus})` : ''} – ${chatName(model)}`;
   if (document.title !== title) document.title = title;
   const nicks = nicksOf(team, model.nick);
   const isThreadAlone = chat.navigation.panel === 'thread' && screenSize() !== 'wide';

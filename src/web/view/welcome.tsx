@@ -1,6 +1,7 @@
 /** The screens shown outside a session: accepting an invitation, waiting for a connection, and a failed start. */
 
 import type { ComponentChildren } from 'preact';
+import { chatName } from '../branding';
 import { Avatar, Nick } from './avatar';
 
 export function Card({ title, children }: { title: string; children: ComponentChildren }) {
@@ -19,7 +20,9 @@ export function Card({ title, children }: { title: string; children: ComponentCh
 export function Joining({ nick, onJoin }: { nick: string; onJoin: () => void }) {
   return (
     <Card title="You are invited">
-      <p class="muted">to the chat at {location.host}</p>
+      <p class="muted">
+        to {chatName()} at {location.host}
+      </p>
       {nick && (
         <p class="invited">
           <Avatar nick={nick} />
@@ -52,7 +55,7 @@ export function Waiting({ text }: { text: string }) {
 /** The screen shown if this browser cannot run the chat. */
 export function Ending({ text }: { text: string }) {
   return (
-    <Card title="Synod">
+    <Card title={chatName()}>
       <p role="alert">{text}</p>
       <a href=".">Open the chat again</a>
     </Card>
