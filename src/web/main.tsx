@@ -6,6 +6,7 @@ import { linkParts } from '../lib/format';
 import { withLegacyLimits } from '../lib/legacy-names';
 import { keyText } from '../lib/signer';
 import { Chat } from './chat';
+import { setFileCookie } from './file-cookie';
 import { GatewayCheck, NO_WEBSOCKETS } from './gateway-check';
 import { GatewaySocket, type Greeting } from './socket';
 import { deviceKey, load, save, takeOutboxes } from './storage';
@@ -31,6 +32,7 @@ async function start(getKey = deviceKey): Promise<void> {
     const signer = await getKey();
     // A tab that was still open with a replaced key may have saved posts of another person.
     const outboxes = (await takeOutboxes()).filter(({ saved }) => !saved || saved.device === keyText(signer.key));
+    await setFileCookie(signer);
     // The gateway's greeting has the cluster's name and limits. Prefer the saved one, so that the app can start while offline.
     const greeting = load<Greeting>('greeting') ?? (await greeted.promise);
     const limits = withLegacyLimits(greeting.limits);

@@ -107,6 +107,20 @@ testSignIn(
   },
 );
 
+testSignIn('a new name appears on the messages that others have open, and finds its person', async () => {
+  const person = async (nick: string) => enter(await invite(nick));
+  const [bert, nina] = await Promise.all([person('bert'), person('nina')]);
+  await say(bert, 'good morning');
+  await sees(nina, 'good morning');
+  await openSettings(bert, 'Profile');
+  await bert.getByLabel('Full name').fill('Bert Okafor');
+  await press(bert, 'Save: Profile');
+  await sees(nina, 'Bert Okafor');
+  await nina.locator('textarea').pressSequentially('@oka');
+  await press(nina.getByLabel('Completions'), /Bert Okafor/);
+  expect(await nina.inputValue('textarea')).toBe('@bert ');
+});
+
 testSignIn('a newcomer comes by the join link, and approves a terminal that polls another gateway', async () => {
   const joinLink = async (...args: string[]) => (await synod(['join-link', ...args, '--config', cluster.config])).stdout;
   const page = await visit((await joinLink('add', '--uses', '1', '--url', first)).trim(), PHONE);

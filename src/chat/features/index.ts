@@ -18,6 +18,7 @@ import { nicks } from './nicks';
 import { notifications } from './notifications';
 import { passkeys } from './passkeys';
 import { people } from './people';
+import { pictures } from './pictures';
 import { pins } from './pins';
 import { profiles } from './profiles';
 import { push } from './push';
@@ -64,4 +65,5 @@ export const FEATURES = [
   guests,
   joinLinks,
   terminals,
+  pictures,
 ] as const;

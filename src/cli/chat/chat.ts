@@ -102,6 +102,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
     anonymous: flags.anonymous ?? false,
     ...(flags.join !== undefined && { code: flags.join }),
     baseLink: () => baseLink,
+    hasPersonalLinks: true,
     onFirstWelcome: () => {
       keeping.push(keepKey(key));
       if (!legacy || isTemporary) return;

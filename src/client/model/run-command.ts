@@ -173,7 +173,12 @@ export function run(model: ChatModel, requested: Action, typed = ''): Updated {
   }));
   switch (action.type) {
     case 'command':
-      return runCommand(model, action.command);
+      return andThen(runCommand(model, action.command), (next) =>
+        // A change of a profile causes no event, so show the result.
+        action.command.type === 'set-profile'
+          ? queryServer(next, { type: 'query', what: 'profiles', name: action.command.who })
+          : noEffects(next),
+      );
     case 'commands':
       return { model, effects: action.commands.map((command) => sendCommand(command)) };
     case 'switch':
@@ -419,6 +424,8 @@ function runLocally(model: ChatModel, command: WindowCommand): Updated {
       return model.search ? { model, effects: [command] } : noEffects(errorNotice(model, '/search needs TEXT'));
     case 'upload':
       return { model, effects: [{ ...command, room: model.current.name, ...replyFieldsOf(model.current) }] };
+    case 'picture':
+      return { model, effects: [command] };
     case 'save':
       return save(model, command.index, command.path);
     case 'open':

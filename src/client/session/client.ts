@@ -1,14 +1,16 @@
 /** Runs a `ClientSession` on a real socket and clock. Used by the chat UIs, the library and the benchmarks. */
 
-import { urlOfFile } from '../../chat/attachments';
+import { type Attachment, urlOfFile } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { Profile } from '../../chat/features/profiles';
 import { Alarm, freshRandom, type Machine } from '../../lib/machine';
 import { memoizeLast } from '../../lib/memoize';
+import type { Signer } from '../../lib/signer';
 import type { ClientTransport, Dealer, Frames } from '../../protocol/transport/transport';
 import { type ClientCodec, type ClientRequest, createClientCodec } from '../../protocol/wire/client';
 import { type ClientFrame, decodeToClient, encodeClient } from '../../protocol/wire/frames';
 import { hashOfCode, SALT_BYTES } from '../../protocol/wire/proof';
+import { ticketForFile, withoutTickets } from '../../protocol/wire/ticket';
 import { balancerKeyOf, connectBalancers, type SharedConnection } from './balancers';
 import type { SessionEffect } from './effects';
 import { type ClientEvent, type InvitedEvent, isOtherLog, NO_ORIGIN } from './events';
@@ -35,9 +37,11 @@ export interface ConnectOptions
   readonly sharedConnection?: SharedConnection;
   readonly onEvent: (event: ClientEvent) => void;
   /** For a UI: receives the cache of profiles once the session is open, and after each change. */
-  readonly onProfiles?: (profiles: ProfileLookup) => void;
+  readonly onProfiles?: ((profiles: ProfileLookup) => void) | undefined;
   /** The web app's URL with the cluster's connection details. Without it, invitations are bare codes and files have no `url`. */
   readonly baseLink?: () => string;
+  /** Makes links to files work without a login, as terminals and IRC clients need. `signer` must then be synchronous. */
+  readonly hasPersonalLinks?: boolean;
   /** Saves the session for the next process. Without it, unconfirmed posts are lost when this process ends. */
   readonly outbox?: Outbox;
   /** Backpressure: if this returns a promise, nothing more is read from the cluster until the promise resolves. */
@@ -129,7 +133,7 @@ export class Client {
 
   /** Posts a command. Commands from the same turn of the event loop are batched. @param line the input line number, for errors */
   post(command: Command, id = '', line = 0): void {
-    this.perform(this.session.post(command, id, this.now(), line));
+    this.perform(this.session.post(withoutPersonalLinks(command), id, this.now(), line));
     if (this.flushing) return;
     this.flushing = true;
     this.options.machine.timers.soon(() => {
@@ -203,6 +207,13 @@ export class Client {
     this.perform(this.session.giveUp(this.now()));
   }
 
+  linkTo(file: Pick<Attachment, 'id' | 'name'>): string {
+    const { baseLink, hasPersonalLinks, signer } = this.options;
+    const [url, { person }] = [urlOfFile(baseLink?.() ?? '', file), this.session];
+    if (!hasPersonalLinks || person === 0) return url;
+    return `${url}?ticket=${ticketForFile(signer as Signer, person, file.id, balancerKeyOf(this.options))}`;
+  }
+
   /** Closes the socket and stops the timer. */
   dispose(): void {
     this.isDisposed = true;
@@ -247,6 +258,7 @@ export class Client {
   private emit(event: ClientEvent): void {
     if (this.profiles) {
       if (event.type === 'answer' && event.what === 'profiles' && event.isNews) return this.profiles.add(event.rows);
+      if (event.type === 'room-event' && event.event === 'join') this.profiles.expire(event.nick);
       if (event.type === 'welcome') this.profiles.refresh();
       if (event.type === 'error' && isOtherLog(event.code)) this.profiles.refresh(true);
     }
@@ -257,7 +269,7 @@ export class Client {
   private withUrls<Event extends ClientEvent>(event: Event): Event {
     const { baseLink } = this.options;
     if (baseLink && event.type === 'message' && event.file)
-      return { ...event, file: { ...event.file, url: urlOfFile(baseLink(), event.file) } };
+      return { ...event, file: { ...event.file, url: this.linkTo(event.file) } };
     return baseLink && 'messages' in event
       ? { ...event, messages: event.messages.map((message) => this.withUrls(message)) }
       : event;
@@ -288,4 +300,11 @@ export class Client {
   private now(): number {
     return this.options.machine.clock.monotonicMs();
   }
+}
+
+/** A personal link that is pasted into the chat would lend its owner's access to all readers, even after their removal. */
+function withoutPersonalLinks<Sent extends Command>(command: Sent): Sent {
+  if (command.type === 'once') return { ...command, command: withoutPersonalLinks(command.command) };
+  const { text } = command as { readonly text?: string };
+  return text?.includes('?ticket=') ? { ...command, text: withoutTickets(text) } : command;
 }

@@ -6,6 +6,7 @@
 import type { Profile } from '../../chat/features/profiles';
 import { MAX_NAME_UNITS } from '../../chat/limits';
 import { fold } from '../../chat/names';
+import { isSendableName } from '../../config/client-limits';
 
 /** A view of the cache. Each change gives a new object, so comparing two shows whether to draw again. */
 export interface ProfileLookup {
@@ -40,6 +41,12 @@ export class ProfileCache {
     this.add([]);
   }
 
+  /** Fetches a profile again when it is next looked up. Somebody who joins a room may be new, or newly visible to a guest. */
+  expire(nick: string): void {
+    this.requested.delete(fold(nick));
+  }
+
+  /** Stores profiles. The view is not drawn again between the batches of a long list. */
   add(rows: readonly Profile[]): void {
     const { byNick, byNumber } = this;
     for (const row of rows) {
@@ -48,6 +55,7 @@ export class ProfileCache {
       byNick.set(fold(row.nick), row);
       byNumber.set(row.person, row);
     }
+    if (this.waiting.length > 0) return;
     this.source.onChange({
       of: (nick, person) => {
         const found = person === undefined ? byNick.get(fold(nick)) : byNumber.get(person);
@@ -62,7 +70,7 @@ export class ProfileCache {
   }
 
   private request(key: string): void {
-    if (key === '' || key.length > MAX_NAME_UNITS || this.requested.has(key)) return;
+    if (key === '' || !isSendableName(key) || this.requested.has(key)) return;
     this.requested.add(key);
     if (this.waiting.push(key) === 1) this.source.soon(() => this.fetchNext());
   }
@@ -78,7 +86,7 @@ export class ProfileCache {
     this.isFetching = true;
     this.source.fetch(isSearch ? 'find-profiles' : 'profiles', name.slice(Number(isSearch)), (rows) => {
       this.isFetching = false;
-      if (rows.length > 0) this.add(rows);
+      this.add(rows);
       this.fetchNext();
     });
   }

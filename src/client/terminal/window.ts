@@ -52,7 +52,11 @@ export interface UserFiles {
 
 export interface WindowParts extends Opening, UserFiles {
   readonly wallMs: () => number;
-  readonly connect: (onEvent: (event: ClientEvent) => void, ready: ConnectOptions['ready']) => WindowClient;
+  readonly connect: (
+    onEvent: (event: ClientEvent) => void,
+    ready: ConnectOptions['ready'],
+    onProfiles: NonNullable<ConnectOptions['onProfiles']>,
+  ) => WindowClient;
 }
 
 export type WindowOptions = Opening & UserFiles & Omit<ConnectOptions, 'onEvent' | 'ready'>;
@@ -80,7 +84,7 @@ export function runWindow(options: WindowOptions): Promise<number> {
   return showWindow({
     ...options,
     wallMs: () => options.machine.clock.wallMs(),
-    connect: (onEvent, ready) => new Client({ ...options, onEvent, ready }),
+    connect: (onEvent, ready, onProfiles) => new Client({ ...options, onEvent, ready, onProfiles }),
   });
 }
 
@@ -135,6 +139,7 @@ class ChatWindow {
         if (event.type === 'ended') this.exitStatus.resolve(this.signalStatus ?? event.status);
       },
       () => pauses.next(),
+      (profiles) => this.handle({ type: 'profiles', profiles }),
     );
     this.client.active();
     this.execute(first.effects);
@@ -251,6 +256,7 @@ class ChatWindow {
           openInBrowser(effect.address, process.env, (text) => this.notice(text));
           break;
         case 'upload':
+        case 'picture':
           this.upload(effect).catch(this.onFileError);
           break;
         case 'save':
@@ -275,10 +281,10 @@ class ChatWindow {
     type,
     path,
     ...destination
-  }: Extract<WindowEffect, { readonly type: 'upload' }>): Promise<void> {
+  }: Extract<WindowEffect, { readonly type: 'upload' | 'picture' }>): Promise<void> {
     const file = await fileAt(pathOf(path));
     this.uploads += 1;
-    this.client.transfers.upload({ ...file, ...destination }, `upload ${this.uploads}`);
+    this.client.transfers.upload({ room: '', ...file, ...destination }, `${type} ${this.uploads}`);
   }
 
   private async save({ id, name, bytes }: Attachment, typed: string): Promise<void> {

@@ -15,6 +15,7 @@ import { Locks } from './locks';
 import { AddPeople, Members } from './members';
 import { People } from './people';
 import { Person } from './person';
+import { Branding } from './pictures';
 import { Notifications, Profile } from './profile';
 import { DialogContext, rowsOf, useAnswer } from './queries';
 import { Room } from './room';
@@ -37,6 +38,7 @@ const VIEWS = {
   'add-people': AddPeople,
   bots: Bots,
   locks: Locks,
+  branding: Branding,
   servers: Servers,
   audit: Audit,
   help: Help,

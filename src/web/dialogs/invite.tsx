@@ -34,6 +34,14 @@ export function Invite() {
       chat.toasts.add(`${nick} cannot join #${room} yet. ${formatRefusalMessage(letIn.message)}`, true);
     return invited;
   };
+  /** Several words are a full name, from which the username is derived. */
+  const inviteByName = async (name: string, room: string, until?: number) => {
+    if (!name.includes(' ')) return invite(normalizeName(name), room, until);
+    const who = normalizeName(name.replace(/[,'’]/g, '')).toLowerCase();
+    const invited = await invite(who, room, until);
+    if (invited.type !== 'error') await requests.post({ type: 'set-profile', who, name });
+    return invited;
+  };
   return (
     <>
       <Group
@@ -46,9 +54,9 @@ export function Invite() {
         <Form
           label="Create link"
           look="primary"
-          action={(value) => invite(normalizeName(value('nick')), value('room'), endOfDay(value('until')))}
+          action={(value) => inviteByName(value('nick'), value('room'), endOfDay(value('until')))}
         >
-          <Field label="Their username" name="nick" required placeholder="maria" focusOnMount />
+          <Field label="Their username or full name" name="nick" required placeholder="maria" focusOnMount />
           {rooms.length > 0 && (
             <label class="field">
               <span>Their first room</span>

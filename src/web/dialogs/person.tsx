@@ -2,6 +2,7 @@
 
 import { fold } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
+import { clockIn } from '../../chat/quiet-hours';
 import { isIgnored } from '../../client/text/relevance';
 import { Avatar } from '../view/avatar';
 import { AffectedBots } from './bots';
@@ -12,6 +13,7 @@ import { GuestAccess } from './guests';
 import { DialogHeader, Entry, Group, Placeholder } from './layout';
 import { AddToRoom } from './members';
 import { goTo, personSummary } from './people';
+import { ProfileForm } from './profile';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
 import { SignOnOf } from './sign-on';
@@ -23,6 +25,8 @@ export function Person({ nick: requested }: { nick: string }) {
   const nick = person?.name ?? account?.name;
   if (nick === undefined) return <Placeholder refusal={refusal} />;
   const isSelf = nick === chat.model.nick;
+  const zone = chat.model.profiles?.of(nick)?.timeZone ?? '';
+  const localTime = clockIn(zone)?.format(chat.model.time);
   const shown = person
     ? personSummary({ ...person, ...(account && { state: account.state }) })
     : { picture: <Avatar nick={nick} />, title: nick, detail: 'Removed' };
@@ -38,6 +42,7 @@ export function Person({ nick: requested }: { nick: string }) {
       </DialogHeader>
       {person && (
         <Group>
+          {localTime && <Entry title="Local time" detail={`${localTime} (${zone})`} />}
           <Entry title="Rooms" detail={person.rooms.map((room) => `#${room}`).join(', ') || 'None that you can see'} />
           {!isSelf && (
             <Switch
@@ -50,6 +55,7 @@ export function Person({ nick: requested }: { nick: string }) {
         </Group>
       )}
       {person && !isGuest(chat) && <InRoom person={person} isSelf={isSelf} />}
+      {account && person && !person.anonymous && !isSelf && <ProfileForm nick={nick} />}
       {account && <Account account={account} isSelf={isSelf} />}
     </>
   );
@@ -134,6 +140,16 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
     <>
       <Group title="Account" hint="Only admins see this.">
         {inviter && <Entry title={isProgram ? 'Owner' : 'Invited by'} detail={inviter} />}
+        {model.profiles?.of(who)?.photo && (
+          <Entry title="Photo">
+            <Button
+              label="Remove"
+              of="Photo"
+              confirmText={`The photo of ${who} will be deleted.`}
+              action={() => requests.post({ type: 'remove-photo', who })}
+            />
+          </Entry>
+        )}
         {invited.length > 0 && <Entry title="Has invited" detail={invited.join(', ')} />}
         {formerNicks.length > 0 && <Entry title="Previous usernames" detail={formerNicks.join(', ')} />}
         {devices.map((device) => (

@@ -2,6 +2,7 @@
 
 import { useEffect, useState } from 'preact/hooks';
 import type { ErrorEvent } from '../../client/session/events';
+import { chatName } from '../branding';
 import { sentence } from '../notice-text';
 import { Card } from '../view/welcome';
 import { keyForSignIn, signIn } from './attempt';
@@ -43,7 +44,7 @@ export function SignedOut({ reason, unsent }: { reason: ErrorEvent; unsent: stri
   if (!provider) return null;
   const text = formatRefusal(refusal ?? reason);
   return (
-    <Card title="Synod">
+    <Card title={chatName()}>
       <p role="alert" class={refusal && !isBusy ? 'refusal' : undefined}>
         {isBusy ? 'Signing in…' : text}
       </p>

@@ -1,6 +1,7 @@
 /** Renders one row of a room or a thread: a message, a pending or failed post, or an event. */
 
 import type { VNode } from 'preact';
+import { useContext } from 'preact/hooks';
 import { linkTo } from '../../client/commands/history-location';
 import { type Echo, withoutFailed } from '../../client/model/echoes';
 import { noEffects } from '../../client/model/effects';
@@ -18,11 +19,12 @@ import { clockOf, formatDay } from '../../client/text/dates';
 import { eventText, outageText, quotation } from '../../client/text/events';
 import { folded } from '../../client/text/folding';
 import { blocksOf, plainOf } from '../../client/text/markdown';
+import { nameOf, profileOf } from '../../client/text/names';
 import { type Ignored, isIgnored } from '../../client/text/relevance';
 import { sanitize, sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import type { Pane } from '../drafts';
-import { Avatar, Nick } from './avatar';
+import { Avatar, Nick, Profiles } from './avatar';
 import { Badges, MessageButton } from './badges';
 import { FileView } from './files';
 import { Icon } from './icon';
@@ -70,7 +72,7 @@ export class EntryView extends Pure<Props, { isHovered: boolean }> {
       <article
         class={`room-entry ${entry.type}${isContinued ? '' : ' first'}`}
         tabIndex={-1}
-        aria-label={`${sanitize(shownNick(entry))}, ${clockOf(entry.time)}`}
+        aria-label={`${sanitize(nameOf(chat.model.profiles, entry))}, ${clockOf(entry.time)}`}
         data-index={message?.index}
         onPointerEnter={this.onPointer}
         onPointerLeave={this.onPointer}
@@ -154,10 +156,13 @@ function EventRow({ entry }: { entry: Exclude<RoomEntry, { type: 'message' | 'pa
   const text =
     entry.type === 'room-event' ? eventText(entry) : entry.type === 'notice' ? entry.text : outageText(entry.outage);
   const nick = entry.type === 'room-event' && text.startsWith(entry.nick) ? entry.nick : '';
+  // In some events, such as a kick, the author is not the person whom `nick` names.
+  const profiles = useContext(Profiles);
+  const actor = entry.type === 'room-event' ? profileOf(profiles, entry) : undefined;
   return (
     <p class={`room-entry event-row ${entry.type}`}>
       <span class="time">{clockOf(entry.time)}</span>
-      <bdi class="nick">{nick}</bdi>
+      <Nick nick={nick} of={{ nick, time: entry.time, author: actor?.nick === nick ? actor.person : undefined }} />
       {withLinks(text.slice(nick.length))}
     </p>
   );
@@ -167,9 +172,14 @@ function Heading({ chat, message, time }: { chat: Chat; message: DisplayedMessag
   const nick = shownNick(message);
   return (
     <div class="head">
-      <button type="button" class="author" tabIndex={-1} onClick={() => chat.show({ nick })}>
-        <Avatar nick={nick} bot={message.bot} />
-        <Nick nick={nick} bot={message.bot} />
+      <button
+        type="button"
+        class="author"
+        tabIndex={-1}
+        onClick={() => chat.show({ nick: profileOf(chat.model.profiles, message)?.nick ?? nick })}
+      >
+        <Avatar nick={nick} of={message} bot={message.bot} />
+        <Nick nick={nick} of={message} bot={message.bot} />
       </button>{' '}
       {time}
     </div>
@@ -183,7 +193,7 @@ function Quote(props: Pick<Props, 'chat' | 'answered'> & { target: number; onCli
   return (
     <button type="button" class="quote" tabIndex={-1} title="Show the thread" onClick={onClick}>
       <span class="truncated">
-        <Nick nick={nick} />{' '}
+        <Nick nick={nick} of={isKnown ? answered : undefined} />{' '}
         <bdi>
           {isKnown ? sanitizeLine(plainOf(quotation(target, answered).slice(nick.length + 2))) : 'An earlier message'}
         </bdi>
@@ -201,7 +211,7 @@ function Text({ message, isUnfolded }: { message: DisplayedMessage; isUnfolded?:
   const style = action ? ' action' : notice ? ' muted' : ONLY_EMOJI.test(text) ? ' emoji' : '';
   return (
     <div class={`text${style}`}>
-      {action && <bdi>{sanitize(shownNick(message))} </bdi>}
+      {action && <bdi>{sanitize(nameOf(undefined, message))} </bdi>}
       <Blocks blocks={blocksOf((isUnfolded ? undefined : folded(text)?.start) ?? text, message.mentions)} />
       {edited && <small> (edited)</small>}
     </div>

@@ -8,6 +8,7 @@ import type { ChatModel } from '../../client/model/model';
 import type { RoomModel } from '../../client/model/room';
 import { NO_ROOM } from '../../client/model/rooms';
 import { formatPauseEnd, roomsBySection, sectionOf } from '../../client/model/settings';
+import { chatIcon, chatName } from '../branding';
 import type { Chat } from '../chat';
 import { DialogButton, dialogChoices } from '../dialogs/catalog';
 import { CONTROL } from '../screen';
@@ -66,8 +67,8 @@ export function Sidebar({ chat }: { chat: Chat }) {
   return (
     <nav class="sidebar" aria-label="Rooms">
       <div class="bar">
-        <img src="icon.svg" alt="" />
-        <b>Synod</b>
+        <img src={chatIcon(model)} alt="" />
+        <b class="truncated">{chatName(model)}</b>
         {navigation.overlay?.type === 'sidebar' && (
           <IconButton icon="close" label="Close" onClick={() => navigation.close()} />
         )}
