@@ -141,7 +141,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   },
   'gateway/sign-in': {
     lib: 'all',
-    config: ['schema'],
+    config: ['problems', 'schema'],
     'protocol/wire': ['sign-in'],
     chat: ['limits', 'text'],
     client: 'types',

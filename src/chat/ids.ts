@@ -1,6 +1,6 @@
 /** The identifiers of sessions, people and rooms. */
 
-import type { ANONYMOUS_KEY_KIND } from '../lib/legacy-names';
+import { ANONYMOUS_KEY_KIND } from '../lib/legacy-names';
 import { textLike, textTo } from '../lib/schema';
 import { PERSON_KEY } from '../lib/signer';
 import { MAX_NAME_UNITS } from './limits';
@@ -34,6 +34,10 @@ export function syntheticKey(
   const digits = (number: number, length: number) => number.toString(36).padStart(length, '0');
   // End with `0`: only some base64url characters are valid as the last one of a key.
   return `${session}${digits(round, 10)}${digits(step, 11)}${kind.padStart(5, '-')}0`;
+}
+
+export function isSynthetic(key: PersonKey): boolean {
+  return /-(link|read|-bot|host)0$/.test(key) || key.endsWith(`${ANONYMOUS_KEY_KIND}0`);
 }
 
 /** The key of the host admin, the account that an operator uses by presenting a server's key (host-admin.ts). */

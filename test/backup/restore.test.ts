@@ -3,6 +3,8 @@ import path from 'node:path';
 import { withBackup } from '../../src/backup/folder';
 import { restoreServer } from '../../src/backup/restore';
 import { Locks } from '../../src/chat/features/locks';
+import { confirmedAt, judge } from '../../src/chat/identity-policy';
+import { IdentityProvider } from '../../src/chat/identity-state';
 import { type Marks, unpackMarks } from '../../src/chat/retention';
 import { restore as restoreCommand } from '../../src/cli/data/backup';
 import { init } from '../../src/cli/run/init';
@@ -10,6 +12,7 @@ import { examine } from '../../src/store/data-folder/examine';
 import { loadStored } from '../../src/store/data-folder/load';
 import type { Snapshot } from '../../src/store/data-folder/snapshot-file';
 import { createStorage, openStorage } from '../../src/store/journal/server-storage';
+import { RULES } from '../chat/vouching';
 import { ALICE, BOB, code, id, verdicts, World } from '../chat/world';
 import { addPasskey } from '../passkey';
 import { keyFor } from '../people';
@@ -53,6 +56,16 @@ test('a restored folder is intact, has the people and rooms, and nothing of the 
       [...all].map((one) => ({ ...one, edition: 0, marks: unpackMarks(one.marks ?? []) }));
     expect(facts(snapshot?.chat[list].values())).toEqual(facts(world.state[list].values()));
   }
+});
+
+test('after a restore, the refusal of a refresh token from the backup only begins a grace period', async () => {
+  const world = World.withTwo();
+  world.apply({ type: 'sign-in-rules', rules: RULES });
+  const { row } = (await restore(await backupOf(world))).chat.table(IdentityProvider);
+  expect(judge(confirmedAt(world.timeMs), 'revoked', 9, row, () => [])).toMatchObject({
+    refusedAt: 0,
+    isSuspended: false,
+  });
 });
 
 test('a restore ends all links and codes, but no password or passkey', async () => {

@@ -3,6 +3,7 @@ import type { SignInRules } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { auditedMessages } from '../../src/chat/features/people';
 import { Profiles } from '../../src/chat/features/profiles';
+import { HOST_ADMIN } from '../../src/chat/ids';
 import { hasAccess, mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';
 import { formattedQuery } from './queries';
@@ -71,7 +72,7 @@ test('a refused sign-in creates nothing', () => {
   const { position } = chat.state;
   expect(chat.signIn('eve', OTHER, { issuer: 'https://other.example' })).toMatch(/do not know this identity provider/);
   expect(chat.signIn('eve', OTHER, { mayJoin: false })).toMatch(/not verified/);
-  expect(chat.signIn('eve', GATEWAY)).toMatch(/was removed/);
+  for (const key of [keyFor(GATEWAY), HOST_ADMIN]) expect(chat.signIn('eve', OTHER, { key })).toMatch(/reserved/);
   expect(chat.signIn('maria', MARIA, { attempt: 'first' })).toMatch(/already used/);
   expect(chat.signIn('maria', PHONE)).toMatch(/was removed/);
   expect(chat.signIn('maria', BOB)).toMatch(/belongs to maria/);

@@ -1,17 +1,19 @@
 /** The simulator's cluster with real clients and real senders of pushes. A fifth of all pushes fails, and is retried. */
 import { ChatSession } from '../../src/client/session/chat-session';
 import { Client, type ConnectOptions } from '../../src/client/session/client';
+import type { OidcConfig } from '../../src/config/schema';
 import { type Deliver, PushSender } from '../../src/gateway/push/sender';
 import { webMessage } from '../../src/gateway/push/web-message';
 import { createLogger } from '../../src/lib/log';
 import { VAPID } from '../chat/subscribing';
+import { RULES } from '../chat/vouching';
 import { person, personKey } from '../people';
 import { VirtualCluster } from './cluster';
 import { FAULT_KINDS, planOf, streamOf } from './plan';
 import { Host, type VirtualProcess } from './process';
 import { Trace } from './trace';
 
-const GATEWAY = 9200;
+export const GATEWAY = 9200;
 
 export class PushRun {
   readonly cluster: VirtualCluster;
@@ -28,7 +30,8 @@ export class PushRun {
   ) {
     this.cluster = new VirtualCluster({ ...plan, clients: 0 }, new Trace(false));
     const { config } = this.cluster;
-    this.cluster.config = { ...config, access: { ...config.access, gatewayKey: personKey(GATEWAY) } };
+    const signIn = { oidc: {} as OidcConfig, rules: { ...RULES, checkIntervalMs: 1000 } };
+    this.cluster.config = { ...config, signIn, access: { ...config.access, gatewayKey: personKey(GATEWAY) } };
     this.random = streamOf(seed, 46);
     this.cluster.start();
   }

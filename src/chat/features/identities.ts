@@ -20,7 +20,7 @@ import {
   signInRules,
   UNCHECKED,
 } from '../identity-state';
-import { Name, PersonKey, withoutCommand } from '../ids';
+import { isSynthetic, Name, PersonKey, withoutCommand } from '../ids';
 import { BUDGETS_VERSION, CHECK_BATCH, CHECK_LEASE_MS } from '../limits';
 import { findPerson, noSuchPerson } from '../nicks';
 import { hasDevice, isBot, newPerson, type Person } from '../people';
@@ -146,8 +146,10 @@ function refuseAttempt(state: ChatState, key: PersonKey, attempt: string, issuer
       'the servers do not know this identity provider; an admin must give them the setting signIn, and restart them',
     );
   const owner = state.people.get(state.personOf(key));
-  if (key === state.access.gatewayKey || (owner && !hasDevice(owner, key)))
-    return notAllowed('this device was removed; sign in again');
+  // The servers have no proof of the key, so a gateway must not register one that carries rights of its own.
+  if (key === state.access.gatewayKey || state.isFirstAdmin(key) || isSynthetic(key))
+    return notAllowed('this key is reserved; clear the data of this site, and sign in again');
+  if (owner && !hasDevice(owner, key)) return notAllowed('this device was removed; sign in again');
   const isUsed = owner && state.table(Identities).of(owner.key)?.attempts.includes(attempt);
   return isUsed ? notAllowed('this answer of the identity provider was already used') : undefined;
 }

@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto';
 import { Hono } from 'hono';
 import { MAX_NAME_UNITS } from '../../chat/limits';
 import { clipped } from '../../chat/text';
+import { ConfigError } from '../../config/problems';
 import { type ClusterConfig, redirectUriOf } from '../../config/schema';
 import type { Logger } from '../../lib/log';
 import { Alarm, type Machine, settledWithin } from '../../lib/machine';
@@ -218,7 +219,10 @@ export class SingleSignOn {
     this.discovery ??= (async () => Provider.discover(oidc, readSecret(), machine.clock))()
       .catch((error) => {
         this.warn(describeError(error));
-        const message = `the identity provider, ${this.name}, cannot be reached. Try again later. Devices that are signed in keep working`;
+        const message =
+          error instanceof ConfigError
+            ? 'this gateway cannot read the client secret for single sign-on; tell an admin'
+            : `the identity provider, ${this.name}, cannot be reached. Try again later. Devices that are signed in keep working`;
         throw new HttpError({ code: 'provider-down', message });
       })
       .finally(() => (this.discovery = undefined));
