@@ -10,6 +10,7 @@ import { NEW_CLUSTER } from '../chat/cluster';
 import { Digest } from '../chat/digest';
 import { Locks } from '../chat/features/locks';
 import { IdentityProvider, signInRules } from '../chat/identity-state';
+import { JoinLinks } from '../chat/join-link-table';
 import { isRestored, restoredFrom } from '../chat/log-id';
 import { revokeRecoveryCode } from '../chat/sign-in';
 import { NO_BALLOT } from '../paxos/ballot';
@@ -92,6 +93,7 @@ function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: 
   for (const person of [...chat.people.values()]) revokeRecoveryCode(chat, person);
   // The identity provider may have replaced any refresh token since the backup, and its refusal must not suspend anybody.
   if (signInRules(chat).issuer !== '') chat.table(IdentityProvider).update({ suspectedAt: chat.monotonicTime + 1 });
+  chat.table(JoinLinks).revokeAll();
   // Revoke all locks, as their holders may have changed since the backup. Leased locks stay taken until released or expired.
   for (const { name, claims } of chat.table(Locks).rows()) {
     const leased = claims.filter(({ fence, leaseMs }) => fence > 0 && leaseMs > 0);

@@ -18,6 +18,7 @@ import {
 } from './credentials';
 import { refuseOtherSignIn } from './identity-state';
 import { isReader, type PersonKey, syntheticKey, withoutCommand } from './ids';
+import { JoinLinks } from './join-link-table';
 import { nickName } from './names';
 import { refuseNick } from './nicks';
 import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } from './people';
@@ -203,19 +204,25 @@ function addPerson({ state, round }: Application, open: Open, role: Role): Edita
   return state.addPerson({ ...person, role, cameAs: cameAs(open) });
 }
 
-/** Adds the device and consumes its one-time code. With their first device, a member also joins the auto-join rooms. */
+/** Adds the device and consumes its code. With their first device, a member joins the auto-join rooms and those of their join link. */
 function addDevice(application: Application, person: EditablePerson, { key, code, device }: Open): void {
   const { state, time } = application;
-  if (code !== person.code) return state.bindPassword(person, code, key);
+  const links = state.table(JoinLinks);
+  const link = links.get(code);
+  if (link) {
+    links.set({ ...link, joined: [...link.joined, person.number] });
+    state.setInviter(person, link.by);
+  } else if (code !== person.code) return state.bindPassword(person, code, key);
   const isNew = person.state === 'invited';
   state.endCode(person);
   state.addDevice(person, { key, name: freeDeviceName(person, device), since: time, lastUse: time });
   if (!isNew || person.role === 'anonymous') return;
   if (person.inviter !== '') {
     const author = withoutCommand(person.nick, person.number);
-    application.audit(author, `has joined, invited by ${state.nickOf(person.inviter)}`);
+    const how = link ? ` with join link ${link.number}` : '';
+    application.audit(author, `has joined, invited by ${state.nickOf(person.inviter)}${how}`);
   }
-  enterAutoJoinRooms(application, person);
+  enterAutoJoinRooms(application, person, link && links.roomsOf(link));
 }
 
 /** Drops the records of rooms that the person has left, once none of their clients needs to catch up on events there. */

@@ -83,6 +83,7 @@ const NOT_SENT: Readonly<Record<string, string>> = {
   'add-passkey': 'the Devices dialog sends it through sign-in/passkey.ts',
   ...Object.fromEntries(['vouch', 'claim-checks', 'report-check'].map((type) => [type, 'only gateways send it'])),
   slow: 'only clients of 0.2.0 send it',
+  'announce-terminal': 'only gateways send it',
   tags: 'only IRC clients have them',
   close: 'the session ends by itself',
   depart: 'only anonymous users send it, and the web app has none',

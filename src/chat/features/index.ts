@@ -8,6 +8,7 @@ import { guests } from './guests';
 import { identities } from './identities';
 import { inbox } from './inbox';
 import { invitations } from './invitations';
+import { joinLinks } from './join-links';
 import { locks } from './locks';
 import { membership } from './membership';
 import { messageChanges } from './message-changes';
@@ -26,6 +27,7 @@ import { retention } from './retention';
 import { roomLifecycle } from './room-lifecycle';
 import { roomOptions } from './room-options';
 import { settings } from './settings';
+import { terminals } from './terminals';
 import { threads } from './threads';
 import { topic } from './topic';
 import { uploads } from './uploads';
@@ -60,4 +62,6 @@ export const FEATURES = [
   identities,
   passkeys,
   guests,
+  joinLinks,
+  terminals,
 ] as const;

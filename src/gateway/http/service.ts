@@ -3,11 +3,13 @@ import { Hono } from 'hono';
 import type { Logger } from '../../lib/log';
 import { settledWithin } from '../../lib/machine';
 import type { ClusterConnection } from '../cluster-connection';
+import type { GatewaySession } from '../gateway-session';
 import { Callers } from './api/callers';
 import { apiRoutes } from './api/routes';
 import { type FileOptions, fileRoutes } from './files';
 import { RESTARTING, Requests, refusalOf } from './requests';
 import type { Bindings, HttpHandler } from './server';
+import { terminalRoutes } from './terminal-sign-in';
 import { webAppFiles } from './web-files';
 
 /** How long a shutdown waits for the servers to confirm that the sessions have ended. */
@@ -26,7 +28,10 @@ export class HttpService {
 
   constructor(
     private readonly connection: ClusterConnection,
-    options: { readonly singleSignOn?: typeof NO_PROVIDER | undefined } & FileOptions,
+    options: {
+      readonly gatewaySession: GatewaySession;
+      readonly singleSignOn?: typeof NO_PROVIDER | undefined;
+    } & FileOptions,
     log: Logger,
   ) {
     this.requests = new Requests(connection.machine.timers, log);
@@ -35,6 +40,7 @@ export class HttpService {
       .route('/', apiRoutes(this.requests, this.callers, options.url))
       .route('/', fileRoutes(connection, this.requests, options))
       .route('/', (options.singleSignOn ?? NO_PROVIDER).routes(this.requests))
+      .route('/', terminalRoutes(connection, this.requests, options.gatewaySession))
       .route('/', webAppFiles)
       .notFound((context) => context.text('There is no such page.\n', 404))
       .onError((error, context) => {

@@ -13,6 +13,7 @@ import type { Dealer, Frames } from '../../protocol/transport/transport';
 import { createClientCodec } from '../../protocol/wire/client';
 import { decodeClient, decodeToClient, encodeClient, encodeToClient } from '../../protocol/wire/frames';
 import type { GatewayGreeting } from '../../protocol/wire/greeting';
+import { hashOfCode } from '../../protocol/wire/proof';
 import type { ClusterConnection } from '../cluster-connection';
 import type { Handler, OpenHandler } from '../connections';
 import { LoginThrottle } from '../login-throttle';
@@ -150,8 +151,9 @@ export class WebConnection implements Handler {
     this.throttledLine = throttle.mayTry(exempt, this.address, machine.clock.monotonicMs()) ? undefined : line;
     if (this.throttledLine) return undefined;
     this.isOpening = true;
-    // Clear the nick, so that this request cannot register a new person without an invitation.
-    return this.codec.encodeRequest({ ...request, nick: '', named: false, anonymous: false, visit: undefined });
+    // Without a code, clear the nick, so that this request cannot register a new person in an open cluster.
+    const nick = request.type === 'open' && hashOfCode(request.code) !== '' ? request.nick : '';
+    return this.codec.encodeRequest({ ...request, nick, named: false, anonymous: false, visit: undefined });
   }
 
   private toWebApp(frames: Frames): Promise<void> | undefined {
