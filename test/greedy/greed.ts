@@ -141,9 +141,10 @@ export class Greed {
 
   /** The longest plain texts that fit: the same few in every burst, or new ones. */
   private patternMaker(field: string, pattern: RegExp): Maker {
-    const length = [64, 32].find((one) => pattern.test('0'.repeat(one)));
+    const length = [64, 43, 32].find((one) => pattern.test('0'.repeat(one)));
     if (!length) throw new Error(`the greedy member cannot make the field ${field} yet`);
-    const padded = (number: number) => number.toString(16).padStart(length, '0');
+    // Only some digits can end a key.
+    const padded = (number: number) => (length === 43 ? 16 * number : number).toString(16).padStart(length, '0');
     if (this.options.random.next() < 0.6) return this.inTurns([0, 1].map(padded));
     return () => {
       this.made += 1;

@@ -43,7 +43,7 @@ const MAX_INDEXES = TOKEN_BYTES / REQUEST_BYTES;
 
 const BAD_TOKEN: Problem = {
   code: 'bad-token',
-  message: 'the token is wrong, or was revoked; ask its owner for a new one',
+  message: 'the token is wrong or was revoked, or its owner is suspended; ask its owner',
 };
 
 /** The memory held by all requests. Unauthenticated requests are accounted per client address. */
