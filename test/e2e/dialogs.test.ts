@@ -60,7 +60,7 @@ testPage(
     await submit(olga, 'Name', 'launch plan');
     await sees(olga, 'launch-plan', 'h1');
     await press(olga, 'Invite people');
-    await submit(olga, 'Their username', 'bob');
+    await submit(olga, 'Their username or full name', 'bob');
     const link = await field(olga, 'Link').inputValue();
     await inspect(olga, 'invitation');
     const bob = await enter(link, PHONE);

@@ -1,16 +1,20 @@
 /** Converts a backup to export records. Only the chat state and one segment are in memory at a time. */
 
 import { type Attachment, isOfFile } from '../../chat/attachments';
+import { Settings } from '../../chat/features/settings';
+import { Profiles } from '../../chat/features/profiles';
 import { OwnBudgets } from '../../chat/budgets';
 import { decodeDetails } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
 import { Passkeys } from '../../chat/features/passkeys';
-import { Files, type StoredFile } from '../../chat/features/uploads';
+import { Branding, pictureOf } from '../../chat/features/pictures';
+import { contentChunks, Files, type StoredFile } from '../../chat/features/uploads';
 import { GuestEndDates } from '../../chat/guest-end-dates';
 import { EmailAddresses, Identities } from '../../chat/identity-state';
 import { HOST_ADMIN, isRecoveryCode, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
+import { isTimeZone } from '../../chat/quiet-hours';
 import { replyDetailsIn } from '../../chat/replies';
 import { conversationOf } from '../../chat/rooms';
 import { runsOf } from '../../store/history/block';
@@ -29,6 +33,7 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   yield* peopleOf(chat);
   yield* roomsOf(chat);
   const history = new History(segments, chat.position);
+  yield* picturesOf(chat, history, backup);
   for (const info of segments) {
     const runs = (await finish(readSegment(info), backup.files))
       .filter(({ room }) => !isIndex(room) && !isOfFile(room))
@@ -90,13 +95,35 @@ async function* chunksOfFile(
   }
 }
 
+/** The chat's name and icon, and the photos. A picture of which a chunk was lost is left out. */
+async function* picturesOf(chat: ChatMachine, history: History, backup: Backup): AsyncIterable<WrittenRecord> {
+  const dataOf = async (file: StoredFile | undefined) => {
+    const chunks: Uint8Array[] = [];
+    for (let index = 1; file && index <= contentChunks(file); index += 1) {
+      const chunk = await finish(readFileChunk(history, file.number, index), backup.files);
+      if (!chunk) return undefined;
+      chunks.push(chunk);
+    }
+    return file && Buffer.concat(chunks).toString('base64');
+  };
+  for (const { name } of chat.table(Branding).rows()) yield { type: 'chat', name, icon: await dataOf(pictureOf(chat)) };
+  for (const { key, nick } of chat.people.values()) {
+    const data = await dataOf(pictureOf(chat, key));
+    if (data) yield { type: 'photo', nick, data };
+  }
+}
+
 function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
   for (const { key, nick, role, state, muted, formerNicks, devices, revoked, inviter } of chat.people.values()) {
     if (!isMember(chat, key)) continue;
+    const [{ name, title }, { timeZone }] = [chat.table(Profiles).of(key), chat.table(Settings).of(key)];
     const until = chat.table(GuestEndDates).of(key);
     yield {
       type: 'person',
       nick,
+      ...(name && { name }),
+      ...(title && { title }),
+      ...(timeZone && isTimeZone(timeZone) && { timeZone }),
       otherNicks: [...formerNicks],
       key,
       ...(role !== 'member' && role !== 'anonymous' && { role }),

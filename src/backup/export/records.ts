@@ -7,6 +7,7 @@ import { MAX_ORIGIN_UNITS, MAX_PUBLIC_KEY_UNITS } from '../../chat/features/pass
 import { EMAIL_ADDRESS, IDENTITY_ID, IDENTITY_ORIGINS } from '../../chat/identity-state';
 import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../../chat/limits';
 import { MAX_DEVICES } from '../../chat/people';
+import { isTimeZone } from '../../chat/quiet-hours';
 import { ROOM_OPTIONS } from '../../chat/rooms';
 import { excerpt } from '../../chat/text';
 import { showPath } from '../../config/problems';
@@ -60,6 +61,9 @@ export const ChatRecord = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('person'),
     nick: name,
+    name: z.string().optional(),
+    title: z.string().optional(),
+    timeZone: z.string().max(64).refine(isTimeZone, 'expected a time zone like Europe/Paris').optional(),
     otherNicks: z.array(name).optional(),
     key: key.optional(),
     role: z.enum(['admin', 'member', 'guest', 'bot', 'webhook']).optional(),
@@ -152,6 +156,8 @@ export const ChatRecord = z.discriminatedUnion('type', [
       path: ['details'],
       error: 'expected the details of this kind of event; see docs/reference/export.md',
     }),
+  z.strictObject({ type: z.literal('photo'), nick: name, data: z.base64() }),
+  z.strictObject({ type: z.literal('chat'), name: z.string().optional(), icon: z.base64().optional() }),
   z.strictObject({ type: z.literal('end') }),
 ]);
 export type ChatRecord = z.output<typeof ChatRecord>;

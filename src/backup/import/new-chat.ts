@@ -7,10 +7,14 @@
 
 import type { AccessRules } from '../../chat/access';
 import { roomOfKey } from '../../chat/application';
+import { typeOf } from '../../chat/attachments';
 import { OwnBudgets } from '../../chat/budgets';
 import type { EventRun } from '../../chat/events';
 import { Passkeys } from '../../chat/features/passkeys';
+import { Branding, pictureOf, refusePicture, replacePicture } from '../../chat/features/pictures';
+import { Profiles } from '../../chat/features/profiles';
 import { ReadMarkers } from '../../chat/features/read-markers';
+import { Settings } from '../../chat/features/settings';
 import { applyChunk, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
 import { GuestEndDates } from '../../chat/guest-end-dates';
 import { confirmedAt } from '../../chat/identity-policy';
@@ -143,6 +147,34 @@ export class NewChat {
     return application.runs;
   }
 
+  addBranding({ name, icon }: RecordOf<'chat'>): readonly EventRun[] {
+    this.state.table(Branding).set({ name });
+    return icon ? this.addPicture(icon) : [];
+  }
+
+  /** Imports a person's photo, or without `nick` the chat's icon. @param data in base64 */
+  addPicture(data: string, nick?: string): readonly EventRun[] {
+    const { state, options } = this;
+    const content = Buffer.from(data, 'base64');
+    const owner = nick === undefined ? undefined : state.people.get(this.keyOf(nick));
+    const problem =
+      (nick && !owner && 'the import has no such person') ||
+      (pictureOf(state, owner?.key) && 'it appears twice') ||
+      refusePicture({ type: typeOf(content), bytes: content.length })?.message;
+    if (problem) {
+      options.tell(`left out ${nick ? `the photo of ${shown(nick)}` : "the chat's icon"}: ${problem}`);
+      return [];
+    }
+    const application = state.newApplication(IMPORT_ROUND, 0, 0);
+    const [id, chunkBytes] = [hexOf(options.machine.randomBytes(16)), state.limits.fileChunkBytes];
+    beginFile(application, { id, bytes: content.length, previewBytes: 0, chunkBytes }, owner);
+    const { number } = state.table(Files).get(id) as StoredFile;
+    for (let at = 0, index = 1; at < content.length; at += chunkBytes, index += 1)
+      applyChunk(application, { file: id, number, index, bytes: content.subarray(at, at + chunkBytes) });
+    replacePicture(state, state.table(Files).get(id), owner?.key);
+    return application.runs;
+  }
+
   /** @param target the message that the event refers to. If undefined, the event is left out */
   addEvent(record: RecordOf<'event'>, monotonicTime: number, target: ImportedMessage | undefined): readonly EventRun[] {
     if (target === undefined || (record.kind === 'edit' && clean(record.text ?? '').trim() === '')) return [];
@@ -209,6 +241,9 @@ export class NewChat {
     }
     // An account without devices can be claimed with an invitation link. Prevent that for bots and people with revoked devices.
     if (revoked.length > 0 || isBot(person)) state.setRights(person, role, 'active');
+    const { name, title, timeZone } = record;
+    if (name || title) state.table(Profiles).set(key, { name, title });
+    if (timeZone) state.table(Settings).set(key, { timeZone });
     if (record.ownBudget) state.table(OwnBudgets).set(key, true);
     if (role === 'guest') state.table(GuestEndDates).set(key, record.until ?? 0);
     if (record.removed) this.remove(person);

@@ -1,4 +1,5 @@
 /** The table of all slash commands, in the order of `/help`, and their aliases. `input.ts` parses input with this table. */
+
 import { optional, text } from '../../lib/schema';
 import { type Action, problem } from './actions';
 import { BOTS_AND_LOCKS } from './bots-and-locks';
@@ -6,6 +7,7 @@ import { DEVICES } from './devices';
 import { type CommandEntry, jsonForm } from './entry';
 import { LOCAL } from './local';
 import { MESSAGING, UNSENT_MESSAGES } from './messaging';
+import { PICTURES } from './pictures';
 import { QUERY_COMMANDS } from './queries';
 import { ROOM_OPTIONS } from './room-options';
 import { SETTINGS } from './settings';
@@ -16,6 +18,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   ...UNSENT_MESSAGES,
   DEVICES,
   ...ROOM_OPTIONS,
+  ...PICTURES,
   ...BOTS_AND_LOCKS,
   ...SETTINGS,
   ...LOCAL,

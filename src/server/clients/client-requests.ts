@@ -40,10 +40,10 @@ import type { ServerContext } from '../context';
 import type { PushRequests } from '../push/push-requests';
 import { serverSummaries } from '../reports/server-summaries';
 import type { Indexer } from '../search/indexer';
-import { readFound, searchedRooms } from '../search/results';
+import { authorsNamed, readFound, searchedRooms } from '../search/results';
 import type { AssignedClient } from './assigned';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
-import { readContent } from './downloads';
+import { type ContentRequest, deviceOfTicket, mayDownload, personOnDevice, readContent } from './downloads';
 import { payerFor } from './invitation-tree-rate';
 import { MessageChecks } from './message-checks';
 import type { Openings } from './session-opening';
@@ -67,6 +67,8 @@ const SCAN_BYTES = 64;
 
 /** The maximum number of results in one search response. */
 const MAX_FOUND = 100;
+/** The maximum number of people whose names a `from:` filter may match. */
+const MAX_NAMED = 200;
 /** Each millisecond of a search counts as this many bytes against the rate limit, so that nobody can monopolize the index. */
 const INDEX_BYTES_PER_MS = 32 * 1024;
 /** A search is charged to the rate limit for at most this much of its duration. */
@@ -75,7 +77,8 @@ const MAX_PAID_MS = 250;
 const MATCHED_BYTES = 32 * 1024;
 /** Matching text is slow, so each byte matched counts as this many against the rate limit. */
 const MATCHING_COST = 64;
-const NO_FILE = 'there is no such file; it may have been deleted';
+const NO_FILE = 'there is no such file; it may have been deleted, or you may not be allowed to read its message';
+const BAD_TICKET = 'this link or login is not valid any more; sign in to the chat, and open the file there';
 
 /**
  * The maximum number of commands in one request. They are proposed together, so this bounds how far a session can exceed its
@@ -107,7 +110,9 @@ export class ClientRequests {
     else if (request.type === 'greet') this.openings.onGreet(client);
     else if (request.type === 'open' || request.type === 'open-with-passkey') this.openings.onOpen(client, request);
     else if (request.type === 'cluster') this.onClusterQuery(client, request);
-    else if (request.type === 'content') this.onContent(client, request);
+    else if (request.type === 'content' || request.type === 'download') this.onContent(client, request);
+    else if (request.type === 'query' && request.what === 'branding' && client.session === '')
+      this.onQuery(client, request, () => {});
     else if (client.session === '' || client.opening) this.sendNotOpen(client, request);
     else this.onOpened(client, request);
   }
@@ -135,7 +140,10 @@ export class ClientRequests {
 
   private onOpened(
     client: AssignedClient,
-    request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'open-with-passkey' | 'cluster' | 'content'>>,
+    request: Exclude<
+      ClientRequest,
+      RequestOf<'greet' | 'open' | 'open-with-passkey' | 'cluster' | 'content' | 'download'>
+    >,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
     const id = 'id' in request ? request.id : 0;
@@ -360,12 +368,14 @@ export class ClientRequests {
   private onSearch(client: AssignedClient, request: RequestOf<'search'>, done: Done): void {
     const { id, room: name, onlyJoined, ...query } = request;
     const { person, session } = client;
-    const problem = refuseQuery(request);
+    const named = authorsNamed(this.context.chat, person, query.from);
+    const problem = named.length > MAX_NAMED ? 'from: matches too many people; give a username' : refuseQuery(request);
+    const scannedPeople = query.from === '' ? 0 : this.context.chat.people.size;
     if (problem) this.sendError(client, id, 'bad-text', problem);
     const room = name === '' || problem ? '' : this.readable(client, id, name);
-    if (room === undefined || problem) return done(0);
+    if (room === undefined || problem) return done(SCAN_BYTES * scannedPeople);
     const { position, namedRooms } = this.context.chat;
-    const scanned = namedRooms.size + this.context.chat.conversations(person).length;
+    const scanned = scannedPeople + namedRooms.size + this.context.chat.conversations(person).length;
     let requestedAtMs = 0;
     const task = (): Find => {
       const { chat } = this.context;
@@ -373,7 +383,7 @@ export class ClientRequests {
       const rooms = room === '' ? searchedRooms(chat, person, onlyJoined) : [room];
       const author = chat.people.get(chat.nicks.holderOf(query.from) ?? '')?.number ?? 0;
       const limit = Math.min(Math.max(query.limit, 1), MAX_FOUND);
-      return { ...query, type: 'find', rooms, author, before: query.before || position + 1, limit };
+      return { ...query, type: 'find', rooms, author, named, before: query.before || position + 1, limit };
     };
     this.indexer.find(task, (result) => {
       const cost =
@@ -405,31 +415,42 @@ export class ClientRequests {
   }
 
   /**
-   * Serves a file download. A client with a session must be allowed to read the message that the file is attached to. A gateway
-   * needs no session: the file's URL appears only in that message, so knowing the URL is proof of access. All downloads without a
-   * session share one rate limit, the size of one person's.
+   * Serves a part of a file to the session's person, or to the person whose ticket a gateway shows. All downloads without a session
+   * share one rate limit, the size of one person's, which also bounds the verification of tickets.
    */
-  private onContent(client: AssignedClient, request: RequestOf<'content'>): void {
+  private onContent(client: AssignedClient, request: ContentRequest): void {
+    const payer = payerFor(this.context.chat, client.person || 'links');
+    const start = (done: Done) => this.sendContent(client, request, done);
+    if (!this.context.queries.enqueue(`content ${client.assignment}`, start, payer))
+      this.sendTooMany(client, request.id);
+  }
+
+  private sendContent(client: AssignedClient, request: ContentRequest, done: Done): void {
     const { id, isPreview } = request;
-    const { queries, options } = this.context;
-    const fileNow = () => {
+    const { limits, balancerKey } = this.context.options;
+    const hasTicket = request.type === 'download';
+    const device = hasTicket ? deviceOfTicket(this.context.chat, request.ticket, request.file, balancerKey()) : '';
+    /** The file, if the client may read it now. Otherwise this sends the error. */
+    const readableFile = () => {
       const { chat } = this.context;
+      const reader = hasTicket ? personOnDevice(chat, device) : client.person;
+      if (hasTicket && reader === '') return void this.sendError(client, id, 'bad-token', BAD_TICKET);
       const file = chat.table(Files).get(request.file);
-      if (file?.room && client.person !== '' && !mayRead(chat, client.person, file.room)) return undefined;
-      return file && isWhole(file) && !(isPreview && file.previewBytes === 0) ? file : undefined;
+      if (file && isWhole(file) && !(isPreview && file.previewBytes === 0) && mayDownload(chat, reader, file))
+        return file;
+      this.sendError(client, id, 'no-such-file', NO_FILE);
     };
-    const file = fileNow();
-    if (!file) return this.sendError(client, id, 'no-such-file', NO_FILE);
-    const reading = () => readContent(this.context.history, file, request, options.limits.server.pageBytes / 2);
-    const answer = (content: ServerMessage | undefined) => {
-      if (fileNow()?.number !== file.number) this.sendError(client, id, 'no-such-file', NO_FILE);
+    const file = readableFile();
+    if (!file) return done(0);
+    const reading = () => readContent(this.context.history, file, request, limits.server.pageBytes / 2);
+    this.read(client, id, done, reading, (content) => {
+      const present = readableFile();
+      if (!present) return 0;
+      if (present.number !== file.number) this.sendError(client, id, 'no-such-file', NO_FILE);
       else if (content) this.context.sendTo(client, content);
       else this.sendError(client, id, 'damaged', 'a part of this file was lost with a damaged disk');
       return 0;
-    };
-    const start = (done: Done) => this.read(client, id, done, reading, answer);
-    const payer = payerFor(this.context.chat, client.person || 'links');
-    if (!queries.enqueue(`content ${client.assignment}`, start, payer)) this.sendTooMany(client, id);
+    });
   }
 
   private onPlace(client: AssignedClient, request: RequestOf<'place'>, done: Done): void {
