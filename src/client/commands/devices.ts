@@ -17,5 +17,5 @@ export function devices(typed: string): Action {
   if (verb === 'password') return invite({ type: 'add-password', name });
   if (verb === 'token') return invite({ type: 'add-token', name });
   if (verb === 'remove' && name !== '') return post({ type: 'remove-device', device: name });
-  return problem('/devices takes add, recovery, password, token, remove NAME');
+  return problem('/devices takes add, recovery, password, token, or remove NAME');
 }
