@@ -81,6 +81,6 @@ const list = query('join-links', {
 
 export const joinLinks = feature({
   commands: [since(BUDGETS_VERSION, internal(add)), since(BUDGETS_VERSION, revoke)],
-  queries: [list],
+  queries: [since(BUDGETS_VERSION, list)],
   tables: [JoinLinks],
 });

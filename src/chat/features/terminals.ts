@@ -71,5 +71,5 @@ const progress = query('terminal-stage', {
 
 export const terminals = feature({
   commands: [since(BUDGETS_VERSION, internal(expect)), since(BUDGETS_VERSION, announce)],
-  queries: [waiting, progress],
+  queries: [since(BUDGETS_VERSION, waiting), since(BUDGETS_VERSION, progress)],
 });

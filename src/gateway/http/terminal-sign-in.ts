@@ -18,6 +18,7 @@ import type { Bindings } from './server';
 const CODE_CHARS = 12;
 /** Bounds the queries that strangers can queue up while the servers do not answer. */
 const MAX_UNANSWERED = 32;
+const REFUSED = 'the servers are not upgraded yet, or do not know the key of this gateway';
 
 export function terminalRoutes(connection: ClusterConnection, requests: Requests, gateway: GatewaySession) {
   const throttle = new LoginThrottle();
@@ -28,7 +29,7 @@ export function terminalRoutes(connection: ClusterConnection, requests: Requests
     const shown = codeOfBytes(Buffer.from(sha256(Buffer.from(`${hash} ${device}`)), 'hex').subarray(0, CODE_CHARS));
     const [code, session] = [shown.replaceAll('-', ''), gateway.get()];
     const rows = await session.query('terminal-stage', `${code} ${hash} ${device}`);
-    if (!rows) throw new HttpError({ code: 'unavailable', message: 'the servers do not answer this gateway' });
+    if (!rows) throw new HttpError({ code: 'unavailable', message: REFUSED });
     const { stage, nick = '' } = rows[0] ?? {};
     if (stage === 'expected') await session.post({ type: 'announce-terminal', code, hash, device });
     // The link contains the client key and the balancers' addresses, which strangers must not get.

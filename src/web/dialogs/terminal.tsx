@@ -53,13 +53,15 @@ function Approval({ code }: { code: string }) {
         <p class="refusal" role="alert">
           {WARNING}
         </p>
+      </Entry>
+      <div class="entry">
         <Button label="Decline" action={() => answer('', 'Declined.')} />
         <Button
           label="Approve"
           look="primary"
           action={() => answer(terminal.hash, 'Approved. Go back to your terminal.')}
         />
-      </Entry>
+      </div>
     </Group>
   );
 }
