@@ -65,16 +65,20 @@ export function judge(
   const isProviderSuspect = standing.confirmedAt < suspectedAt;
   if (isProviderSuspect || (refusedAt === 0 && hasOtherCause(standing, result, now))) {
     if (graceUntil === 0) return { ...standing, refusedAt: 0, graceUntil: now + GRACE_DAYS * DAY_MS };
-    // The grace period lasts until there is evidence that signing in is possible.
-    const evidenceAt = isProviderSuspect || result === 'expired' ? workedAt : now;
-    return { ...standing, isSuspended: evidenceAt >= graceUntil };
+    // The grace period lasts until there is evidence that signing in was possible lately.
+    const works = workedAt > now - GRACE_DAYS * DAY_MS || (!isProviderSuspect && result !== 'expired');
+    return { ...standing, isSuspended: works && now >= graceUntil };
   }
   if (refusedAt === 0) return { ...standing, refusedAt: now, graceUntil: 0 };
   const all = everybody().filter((one) => one.graceUntil === 0);
-  const areMost = ({ length }: readonly Standing[]) => length >= (all.length > 2 ? 3 : 2) && 2 * length > all.length;
-  if (areMost(all.filter((one) => one.refusedAt > 0))) return 'suspect-provider';
+  const areMajority = ({ length }: readonly Standing[]) =>
+    length >= (all.length > 2 ? 3 : 2) && 2 * length > all.length;
+  if (areMajority(all.filter((one) => one.refusedAt > 0))) return 'suspect-provider';
   // While most people have not been confirmed since the first refusal, they may yet turn out to be refused too.
-  return { ...standing, isSuspended: !areMost(all.filter((one) => one.refusedAt > 0 || one.confirmedAt < refusedAt)) };
+  return {
+    ...standing,
+    isSuspended: !areMajority(all.filter((one) => one.refusedAt > 0 || one.confirmedAt < refusedAt)),
+  };
 }
 
 function hasOtherCause({ confirmedAt, mayBeStale }: Standing, result: CheckResult, now: number): boolean {

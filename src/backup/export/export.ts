@@ -7,6 +7,7 @@ import { eventsOf } from '../../chat/events';
 import { Passkeys } from '../../chat/features/passkeys';
 import { Files, type StoredFile } from '../../chat/features/uploads';
 import { GuestEndDates } from '../../chat/guest-end-dates';
+import { EmailAddresses, Identities } from '../../chat/identity-state';
 import { HOST_ADMIN, isRecoveryCode, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
@@ -101,6 +102,7 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
       ...(role !== 'member' && role !== 'anonymous' && { role }),
       ...(until > 0 && { until: iso(until) }),
       ...(state === 'removed' && { removed: true }),
+      ...signOnOf(chat, key),
       ...(muted !== '' && { muted }),
       // A recovery code is left out, because it may be used after the export, and must not work again after an import.
       devices: devices
@@ -116,6 +118,14 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
       ...(chat.table(OwnBudgets).has(key) && { ownBudget: true }),
     };
   }
+}
+
+/** The refresh token is a secret, and is left out. */
+function signOnOf(chat: ChatMachine, key: PersonKey) {
+  const [email, linked] = [chat.table(EmailAddresses).of(key)?.id, chat.table(Identities).of(key)];
+  if (!linked) return { email };
+  const { issuer, id, origin, inAdminGroup, standing } = linked;
+  return { email, identity: { issuer, id, origin, inAdminGroup, suspended: standing.isSuspended } };
 }
 
 function* roomsOf(chat: ChatMachine): Iterable<WrittenRecord> {

@@ -8,6 +8,7 @@ import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { invitationsLeft, OwnBudgets, pathToRoot, refuseTreeShare } from '../budgets';
 import { command, feature, internal, listed, query, type Result } from '../feature';
+import { refuseOtherSignIn } from '../identity-state';
 import { syntheticKey } from '../ids';
 import { nickName } from '../names';
 import { refuseNick } from '../nicks';
@@ -39,6 +40,7 @@ export function inviteAs(request: Request, role: 'member' | 'guest', nick: strin
   const key = known?.key ?? syntheticKey('link', author.session, application.round, author.seq);
   const refusal =
     refuseInviter(state, inviter) ??
+    refuseOtherSignIn(state, known?.role === 'guest' ? 'guest' : role) ??
     (known
       ? refuseNewLink(state, inviter, known)
       : (refuseOneMore(request) ?? refuseByTree(state, inviter) ?? refuseNick(state, nick, ''))) ??

@@ -83,6 +83,7 @@ function entryOf(entry: Entry): string {
     case 'expire':
       return `expire ${entry.lock}`;
     case 'legacy-mentions':
+    case 'sign-in-rules':
     case 'sweep':
     case 'erase':
       return entry.type;

@@ -8,6 +8,7 @@ import { Button, Field, Form } from './controls';
 import { formatDevice } from './format';
 import { Entry, Group, List } from './layout';
 import { useDialogContext, useRows } from './queries';
+import { OwnSignOn } from './sign-on';
 
 export function Devices() {
   const { chat } = useDialogContext();
@@ -17,6 +18,7 @@ export function Devices() {
   useEffect(() => () => void chat.checkSignInMethods(), []);
   return (
     <>
+      <OwnSignOn />
       <Group>
         <Entry title="Sign in on another device" detail="With a QR code or a link">
           <Button label="Add a device" look="primary" action={() => requests.invite({ type: 'invite' })} />

@@ -14,6 +14,7 @@ import { AddToRoom } from './members';
 import { goTo, personSummary } from './people';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
+import { SignOnOf } from './sign-on';
 
 export function Person({ nick: requested }: { nick: string }) {
   const { chat, me } = useDialogContext();
@@ -150,6 +151,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           </Entry>
         )}
       </Group>
+      {isPerson && <SignOnOf who={who} />}
       <Group title="In the whole chat">
         {isPerson && !isRemoved && role !== 'admin' && <GuestAccess who={who} isGuest={role === 'guest'} />}
         {isPerson && !isRemoved && role !== 'guest' && (

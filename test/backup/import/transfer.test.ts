@@ -14,6 +14,7 @@ import { refuseText } from '../../../src/chat/text';
 import { mayRead } from '../../../src/chat/visibility';
 import { translateRecord } from '../../../src/lib/legacy-names';
 import { listInvited, runQuery } from '../../chat/queries';
+import { checking, RULES, vouching } from '../../chat/vouching';
 import { ALICE, BOB, code, id, restored, say, verdicts, World } from '../../chat/world';
 import { addPasskey } from '../../passkey';
 import { keyFor } from '../../people';
@@ -40,6 +41,31 @@ describe('JSON Lines', () => {
     const { chat } = await imported({ all: jsonl(...(await exported(await backupOf(world)))) });
     expect(runQuery(chat, keyFor(ALICE), 'guests')).toEqual([{ name: 'bob', until: 1e13, rooms: ['lobby'] }]);
     expect([...chat.people.values()].map(({ role }) => role)).toEqual(['admin', 'guest', 'guest']);
+  });
+
+  test('an export keeps addresses, identities and suspensions, but no refresh token', async () => {
+    const [gateway, maria] = [id(0xd00), id(3)];
+    const world = World.withTwo().governedBy(ALICE, { gatewayKey: keyFor(gateway) });
+    world.timeMs = 1;
+    world.apply(
+      { type: 'sign-in-rules', rules: { ...RULES, checkIntervalMs: 0 } },
+      world.opening(gateway, '', { visit: 'reading' }),
+    );
+    world.does(
+      gateway,
+      vouching('eve', id(4)),
+      ...checking('eve', 'denied'),
+      ...checking('eve', 'denied'),
+      vouching('maria', maria, { token: 'sealed' }),
+    );
+    world.does(ALICE, { type: 'set-email', who: 'bob', email: 'bob@example.org' });
+    const records = await exported(await backupOf(world));
+    expect(jsonl(...records)).not.toContain('sealed');
+    const { chat } = await imported({ all: jsonl(...records) });
+    expect([maria, id(4)].map((one) => mayRead(chat, keyFor(one), 'lobby'))).toEqual([true, false]);
+    expect(runQuery(chat, keyFor(BOB), 'sign-on')).toMatchObject([{ email: 'bob@example.org' }]);
+    const twin = { type: 'person', nick: 'twin', email: 'Bob@example.org' };
+    await expect(imported({ all: jsonl(...records, twin) })).rejects.toThrow(/same email/);
   });
 
   test('an imported export gives the same export, which lacks deleted messages', async () => {
