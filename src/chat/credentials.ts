@@ -4,6 +4,7 @@ import type { AccessRules } from './access';
 import type { Open } from './commands';
 import { refuseOtherSignIn } from './identity-state';
 import { isPasskey, type PersonKey, recoveryCodeKey } from './ids';
+import { type JoinLink, JoinLinks } from './join-link-table';
 import { fold } from './names';
 import { hasDevice, type Person } from './people';
 import type { Refusal } from './refusals';
@@ -37,6 +38,8 @@ export type Identity =
 /** Who opens this session, or why their key and code do not let them in. */
 export function identify(state: ChatState, open: Open): Identity | Refusal {
   const owner = state.people.get(state.personOf(open.key));
+  const link = state.table(JoinLinks).get(open.code);
+  if (link) return identifyByJoinLink(state, open, link, owner);
   const credential = isPasskey(open.code) ? open.code : recoveryCodeKey(open.code);
   const holder = ownerOfCredential(state, credential);
   if (holder && owner && owner !== holder) return otherPerson(owner);
@@ -57,6 +60,14 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
   return onlyReads(state, open)
     ? { kind: 'reader' }
     : { kind: 'new', role: isAnonymous(open) ? 'anonymous' : 'member' };
+}
+
+/** A join link only creates people. It adds nothing to a device that has, or had, an account. */
+function identifyByJoinLink(state: ChatState, open: Open, link: JoinLink, owner?: Person): Identity | Refusal {
+  if (owner) return isRequestedPerson(state, owner, open) ? identify(state, { ...open, code: '' }) : otherPerson(owner);
+  const status = state.table(JoinLinks).statusOf(link);
+  if (status === 'open') return { kind: 'new', role: 'member' };
+  return { code: 'bad-code', message: `this join link is ${status}; ask an admin for a new one` };
 }
 
 /** Whether the nick that the client wants to log in as, if any, is this person's. A former nick counts unless it was taken. */

@@ -6,6 +6,7 @@ import { linkParts } from '../lib/format';
 import { withLegacyLimits } from '../lib/legacy-names';
 import { keyText } from '../lib/signer';
 import { Chat } from './chat';
+import { setFileCookie } from './file-cookie';
 import { GatewayCheck, NO_WEBSOCKETS } from './gateway-check';
 import { GatewaySocket, type Greeting } from './socket';
 import { deviceKey, load, save, takeOutboxes } from './storage';
@@ -17,6 +18,7 @@ import { Ending, Joining, Waiting } from './view/welcome';
 const PAUSE_FACTOR = 2;
 
 const ProviderAnswer = lazy(async () => (await import('./sign-in/signed-out')).ProviderAnswer);
+const JoinTeam = lazy(async () => (await import('./sign-in/join-team')).JoinTeam);
 
 async function start(getKey = deviceKey): Promise<void> {
   const greeted = deferred<Greeting>();
@@ -30,6 +32,7 @@ async function start(getKey = deviceKey): Promise<void> {
     const signer = await getKey();
     // A tab that was still open with a replaced key may have saved posts of another person.
     const outboxes = (await takeOutboxes()).filter(({ saved }) => !saved || saved.device === keyText(signer.key));
+    await setFileCookie(signer);
     // The gateway's greeting has the cluster's name and limits. Prefer the saved one, so that the app can start while offline.
     const greeting = load<Greeting>('greeting') ?? (await greeted.promise);
     const limits = withLegacyLimits(greeting.limits);
@@ -63,7 +66,9 @@ addEventListener('hashchange', () => location.hash.startsWith('#join=') && locat
 queueMicrotask(() => {
   if (location.hash.startsWith('#sign-in=')) return render(<ProviderAnswer onSignedIn={start} />, document.body);
   if (!location.hash.startsWith('#join=')) return start();
-  const nick = linkParts(location.hash.slice(1)).get('nick') ?? '';
+  const link = linkParts(location.hash.slice(1));
+  if (link.has('for')) return render(<JoinTeam code={link.get('join') ?? ''} />, document.body);
+  const nick = link.get('nick') ?? '';
   const onJoin = () => {
     render(null, document.body);
     // A browser that was here before may have a revoked key, and data of another person.

@@ -3,6 +3,7 @@ import path from 'node:path';
 import { withBackup } from '../../src/backup/folder';
 import { restoreServer } from '../../src/backup/restore';
 import { Locks } from '../../src/chat/features/locks';
+import { JoinLinks } from '../../src/chat/join-link-table';
 import { type Marks, unpackMarks } from '../../src/chat/retention';
 import { restore as restoreCommand } from '../../src/cli/data/backup';
 import { init } from '../../src/cli/run/init';
@@ -62,6 +63,7 @@ test('a restore ends all links and codes, but no password or passkey', async () 
     ALICE,
     { type: 'invite', code: code('device') },
     { type: 'invite-person', nick: 'eve', code: code('eve') },
+    { type: 'add-join-link', days: 1, uses: 1, rooms: [], code: code('team') },
     { type: 'recover', nick: 'carol', code: code('carol') },
     { type: 'add-password', name: '', code: code('password') },
     { type: 'add-recovery-code', code: code('recovery') },
@@ -69,6 +71,7 @@ test('a restore ends all links and codes, but no password or passkey', async () 
   );
   const { chat } = await restore(await backupOf(world));
   const works = ['device', 'eve', 'carol', 'password'].filter((one) => chat.invitedBy(code(one), chat.monotonicTime));
+  expect(chat.table(JoinLinks).rows()).toMatchObject([{ isRevoked: true }]);
   expect([works, chat.linksOf(keyFor(ALICE))]).toEqual([['password'], []]);
   expect(chat.people.get(keyFor(ALICE))?.devices.map(({ name }) => name)).toEqual([
     'laptop',

@@ -35,7 +35,10 @@ const commands = fc
       [{ type: 'mark-unread', room, index }],
       [{ type: on ? 'pin' : 'unpin', room, index: 1 }],
       [{ type: 'set-profile', name: on ? nick : '', who: '' }],
-      [{ type: 'favourite', room, on }],
+      [
+        { type: 'favourite', room, on },
+        { type: 'set-chat-name', name: nick },
+      ],
       [{ type: 'set-bot-budget', nick: 'robot', own: on }],
       [{ type: 'upload', secret: String(index).repeat(32), room, bytes: 1, previewBytes: 0 }],
       [
@@ -65,6 +68,8 @@ function logOf(seed: number): readonly Round[] {
       roundOf(0xd00, sent),
     ),
     ...['one', 'two'].map((name) => roundOf(1, [{ type: 'set-email', who: 'bob', email: `${name}@example.org` }])),
+    roundOf(1, [{ type: 'add-join-link', days: 1, uses: 1, rooms: [room], code: 'f'.repeat(32) }]),
+    roundOf(1, [{ type: 'revoke-join-link', number: 1 }]),
     ...drawn.map(([session, sent, other]) => roundOf(session, [...sent, other])),
     roundOf(1, [{ type: 'invite-guest', nick: 'gus', room, until: 1e13, code: 'a'.repeat(32) }]),
     roundOf(1, [{ type: 'make-guest', who: 'gus', until: 2e13 }]),

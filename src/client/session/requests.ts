@@ -5,6 +5,7 @@ import type { Client } from './client';
 import type { AckEvent, ClientEvent, ErrorEvent, InvitedEvent } from './events';
 import type { Invitation } from './invitations';
 import type { Query } from './queries';
+import type { FileToSend } from './transfers';
 
 type AnswerType<Type> = Type extends 'search' ? 'found' : Type extends 'query' ? 'answer' : Type;
 export type AnswerTo<Sent extends Query> = Extract<ClientEvent, { readonly type: AnswerType<Sent['type']> }>;
@@ -28,6 +29,10 @@ export class Requests {
   /** Creates an invitation with which a new device can log in. @param room the room to name in the invitation link */
   invite(invitation: Invitation, room?: string): Promise<InvitedEvent | ErrorEvent> {
     return this.withId((id) => this.client().invite(invitation, { id, line: 0 }, room));
+  }
+
+  upload(file: FileToSend): Promise<AckEvent | ErrorEvent> {
+    return this.withId((id) => this.client().transfers.upload(file, id));
   }
 
   sendQuery<Sent extends Query>(query: Sent): Promise<AnswerTo<Sent> | ErrorEvent> {

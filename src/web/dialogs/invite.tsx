@@ -9,7 +9,7 @@ import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
 import { LastDayField } from './guests';
-import { Entry, Group, List, normalizeName, Placeholder } from './layout';
+import { DialogLink, Entry, Group, List, normalizeName, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';
 
 export function Invite() {
@@ -34,6 +34,14 @@ export function Invite() {
       chat.toasts.add(`${nick} cannot join #${room} yet. ${formatRefusalMessage(letIn.message)}`, true);
     return invited;
   };
+  /** Several words are a full name, from which the username is derived. */
+  const inviteByName = async (name: string, room: string, until?: number) => {
+    if (!name.includes(' ')) return invite(normalizeName(name), room, until);
+    const who = normalizeName(name.replace(/[,'’]/g, '')).toLowerCase();
+    const invited = await invite(who, room, until);
+    if (invited.type !== 'error') await requests.post({ type: 'set-profile', who, name });
+    return invited;
+  };
   return (
     <>
       <Group
@@ -46,9 +54,9 @@ export function Invite() {
         <Form
           label="Create link"
           look="primary"
-          action={(value) => invite(normalizeName(value('nick')), value('room'), endOfDay(value('until')))}
+          action={(value) => inviteByName(value('nick'), value('room'), endOfDay(value('until')))}
         >
-          <Field label="Their username" name="nick" required placeholder="maria" focusOnMount />
+          <Field label="Their username or full name" name="nick" required placeholder="maria" focusOnMount />
           {rooms.length > 0 && (
             <label class="field">
               <span>Their first room</span>
@@ -74,6 +82,11 @@ export function Invite() {
           {asGuest && <LastDayField />}
         </Form>
       </Group>
+      {me.admin && (
+        <Group>
+          <DialogLink to="join-links" detail="Invite the whole team with one link" />
+        </Group>
+      )}
       <List title="Pending invitations" {...invitations} empty="No pending invitations." filter="Find an invitation">
         {({ name: nick, by, until }) => (
           <Entry

@@ -68,8 +68,28 @@ describe('JSON Lines', () => {
     await expect(imported({ all: jsonl(...records, twin) })).rejects.toThrow(/same email/);
   });
 
+  test("photos and the chat's name and icon survive, and what is no picture is left out", async () => {
+    const data = btoa(`RIFF1234WEBP${'x'.repeat(70_000)}`);
+    const kept = [
+      { type: 'chat', name: 'Acme', icon: data },
+      { type: 'photo', nick: 'ann', data },
+    ];
+    const bad = [
+      { type: 'photo', nick: 'bob', data: btoa('<svg/>') },
+      { type: 'photo', nick: 'nobody', data },
+    ];
+    const people = ['ann', 'bob'].map((nick) => ({ type: 'person', nick }));
+    const { folder, told } = await imported({ all: jsonl(...kept, ...bad, ...people, message({})) });
+    expect((await exported(folder)).filter(({ type }) => type === 'chat' || type === 'photo')).toEqual(kept);
+    expect(told).toEqual([
+      expect.stringMatching(/"bob": this is not a PNG/),
+      expect.stringMatching(/"nobody": .*no such/),
+    ]);
+  });
+
   test('an imported export gives the same export, which lacks deleted messages', async () => {
     const world = World.withTwo().governedBy(ALICE);
+    const profile = { name: 'Alice 李', title: 'CTO', timeZone: 'Asia/Tokyo' };
     world.open(id(3), 'mallory');
     world.join(ALICE, 'Secret');
     world.does(
@@ -77,6 +97,7 @@ describe('JSON Lines', () => {
       { type: 'set-room-option', room: 'secret', option: 'invite-only', on: true },
       { type: 'invite-to-room', room: 'secret', nick: 'bob' },
       { type: 'topic', room: 'lobby', text: 'welcome' },
+      { type: 'set-profile', who: '', ...profile },
       { type: 'retain', room: 'secret', ageMs: 0, count: 1, bytes: 0, confirmed: true },
       { type: 'remove-person', who: 'mallory', text: 'spam' },
       { type: 'invite-person', nick: 'carol', code: code('x') },
@@ -95,6 +116,7 @@ describe('JSON Lines', () => {
     const records = await exported(await backupOf(world));
     const { folder, said, told, chat } = await imported({ all: jsonl(...records) });
     expect(await exported(folder)).toEqual(exportedAgain(records));
+    expect(records.find(({ type }) => type === 'person')).toMatchObject(profile);
     expect(records.filter(({ type }) => type === 'event')).toMatchObject([{ target: 1, details: { emoji: 'on 2' } }]);
     expect(said.filter((one) => !one.startsWith('!audit'))).toEqual([
       'alice,robert invitation alice: Secret',

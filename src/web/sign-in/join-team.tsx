@@ -1,0 +1,64 @@
+/** The page of a join link, where a newcomer chooses a name and a username. */
+
+import { useState } from 'preact/hooks';
+import { fold } from '../../chat/names';
+import { usernameFor } from '../../chat/usernames';
+import { sentence } from '../notice-text';
+import { Card } from '../view/welcome';
+import { signIn } from './attempt';
+
+const MAX_CHARS = 64;
+
+export function JoinTeam({ code }: { code: string }) {
+  const [name, setName] = useState('');
+  const [chosenNick, setNick] = useState<string>();
+  const [refusal, setRefusal] = useState('');
+  const [isBusy, setBusy] = useState(false);
+  const nick = (chosenNick ?? (name && usernameFor(name))).trim();
+  const onSubmit = async (event: Event) => {
+    event.preventDefault();
+    if (isBusy) return;
+    setBusy(true);
+    const { message } = await signIn({ code: code.slice(0, MAX_CHARS), nick }, async (session) => {
+      // A browser that is already signed in stays with its account, whose name must not be overwritten.
+      if (fold(session.nick) === fold(nick.normalize('NFKC')))
+        await session.post({ type: 'set-profile', name, who: '' });
+    }).catch((error: Error) => error);
+    setRefusal(sentence(message));
+    setBusy(false);
+  };
+  const field = { required: true, maxLength: MAX_CHARS, dir: 'auto' } as const;
+  return (
+    <Card title="You are invited">
+      <p class="muted">to the chat at {location.host}</p>
+      <form onSubmit={onSubmit}>
+        <label class="field">
+          <span>Your name</span>
+          <input {...field} autocomplete="name" onInput={({ currentTarget }) => setName(currentTarget.value.trim())} />
+        </label>
+        <label class="field">
+          <span>Username</span>
+          <input
+            {...field}
+            autocapitalize="none"
+            spellcheck={false}
+            value={nick}
+            onInput={({ currentTarget }) => setNick(currentTarget.value)}
+          />
+        </label>
+        <p class="refusal" role="alert">
+          {!isBusy && refusal}
+        </p>
+        <button type="submit" class="primary" aria-disabled={isBusy}>
+          {isBusy ? 'Joining…' : 'Join'}
+        </button>
+      </form>
+      <small>
+        Already a member? <a href=".">Sign in</a>
+      </small>
+      <small>
+        To use a terminal instead, run <code>synod chat LINK</code> with this link.
+      </small>
+    </Card>
+  );
+}
