@@ -9,6 +9,8 @@
  *   outsider  a member who is in R                 lost      a device of a recovered admin, who is in R and P
  *   anonymous is in R                              stranger  has the key file
  *   bot       the owner's; is in P                 webhook   the owner's; is in P, and whichever room it names means that one
+ *
+ * The guest is in P, and has no column: they may do what the member may, except in R, and except for `NOT_FOR_GUESTS`.
  */
 
 import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
@@ -202,10 +204,13 @@ const QUERIES = `
   history:by-key      .       .      .        .        .     .    .     .      .        .      .       .
 `;
 
+const NOT_FOR_GUESTS = ['nick', 'invite-person', 'add-bot', 'lock', 'renew', 'unlock', 'locks', 'invited'];
+
 // ---- The scene ----------------------------------------------------------------------------------------------------
 
 const KINDS = [
   'admin',
+  'guest',
   'owner',
   'member',
   'outsider',
@@ -293,6 +298,9 @@ function setScene(stage: Stage): void {
   for (const room of ['old-public', 'old-private'])
     does('owner', { type: 'set-room-option', room, option: 'archived', on: true });
   does('owner', { type: 'invite-to-room', room: 'private', nick: 'invited' });
+  does('owner', { type: 'invite-guest', nick: 'guest', room: 'private', until: 0, code: code('guest') });
+  does('owner', { type: 'add-to-room', nick: 'guest', room: 'old-private' });
+  open('guest', { code: 'guest' });
   for (const who of ['admin', 'outsider', 'anonymous'] as const) does(who, join('public'));
   for (const nick of ['bot', 'webhook'] as const) {
     does('owner', { type: `add-${nick}`, nick, room: 'private', renew: false, code: code(nick) });
@@ -300,7 +308,7 @@ function setScene(stage: Stage): void {
   }
   for (const room of ['public', 'private']) does('dora', lock(`of-${room}`, room, `wanted in ${room}`));
   speak(stage, 'said');
-  for (const who of ['admin', 'owner', 'member', 'outsider', 'anonymous', 'bot', 'removed', 'lost'] as const) {
+  for (const who of ['admin', 'guest', 'owner', 'member', 'outsider', 'anonymous', 'bot', 'removed', 'lost'] as const) {
     does(who, { type: 'add-consumer', name: 'main' }, lock(`of-${who}`, '', ''));
     const marks = Object.values(PLACES).map((room): Command => ({ type: 'read', room, index: 1 }));
     const levels = Object.values(PLACES).map(
@@ -333,8 +341,11 @@ function rowsOf(table: string): ReadonlyMap<string, readonly string[]> {
     .trim()
     .split('\n')
     .map((line) => line.trim().split(/ +/));
-  if (head?.join() !== KINDS.join()) throw new Error('the columns are not the kinds of people');
-  return new Map(rows.map(([name = '', ...cells]) => [name, cells]));
+  if (head?.toSpliced(1, 0, 'guest').join() !== KINDS.join())
+    throw new Error('the columns are not the kinds of people');
+  const ofGuest = (name: string, ofMember = '') =>
+    ofMember.replace(NOT_FOR_GUESTS.includes(name) ? /yes|[RPC]/g : 'R', '.');
+  return new Map(rows.map(([name = '', ...cells]) => [name, cells.toSpliced(1, 0, ofGuest(name, cells[2]))]));
 }
 
 /** Compares a row of a table with what happens. A row without letters is about no place. */
@@ -378,7 +389,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'keyword', text: 'word', on },
     { type: 'follow', room, index: 1, on },
     { type: 'read-thread', room, root: 1, index: 1 },
-    { type: 'ignore', nick: 'erin', on },
+    { type: 'ignore', nick, on },
     { type: 'pause', minutes: 1 },
     { type: 'set-profile', name: 'A Name', who: '' },
     { type: 'quiet-hours', from: '22:00', to: '07:00', timeZone: 'UTC' },
@@ -524,7 +535,8 @@ function serverOf(mode: AccessRules['mode'], kinds: readonly Kind[]): ServerHarn
     stage.does(who, { type: 'upload', secret: secretOf(name), room: '', bytes: name.length, previewBytes: 0 });
     return idOfSecret(secretOf(name));
   };
-  for (const who of ['dora', 'admin', 'owner', 'member', 'outsider', 'anonymous', 'bot'] as const) upload(who, who);
+  for (const who of ['dora', 'admin', 'guest', 'owner', 'member', 'outsider', 'anonymous', 'bot'] as const)
+    upload(who, who);
   for (const [room, name] of [
     ['public', 'public'],
     ['private', 'private'],

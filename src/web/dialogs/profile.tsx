@@ -9,11 +9,12 @@ import type { Chat } from '../chat';
 import { type PushState, pushState } from '../push';
 import { Avatar } from '../view/avatar';
 import { canNotify } from '../view/bell';
+import { isGuest } from './catalog';
 import { Button, Field, Form, type Outcome, Switch, useSetting } from './controls';
 import { formatPresence, roleOf } from './format';
 import { DialogHeader, DialogLink, Entry, Group, List, normalizeName, Summary } from './layout';
 import { PhotoEntry } from './pictures';
-import { useRows, useDialogContext } from './queries';
+import { useDialogContext, useRows } from './queries';
 
 export function Profile() {
   const { chat, me } = useDialogContext();
@@ -31,14 +32,16 @@ export function Profile() {
       <ProfileForm nick={nick} />
       <Group>
         <PhotoEntry />
-        <Form
-          label="Save"
-          of="Username"
-          done="Saved."
-          action={(value) => requests.post({ type: 'nick', nick: normalizeName(value('nick')) })}
-        >
-          <Field label="Username" name="nick" required defaultValue={nick} />
-        </Form>
+        {!isGuest(chat) && (
+          <Form
+            label="Save"
+            of="Username"
+            done="Saved."
+            action={(value) => requests.post({ type: 'nick', nick: normalizeName(value('nick')) })}
+          >
+            <Field label="Username" name="nick" required defaultValue={nick} />
+          </Form>
+        )}
         {me?.away ? (
           <Entry title="You are away" detail={me.away}>
             <Button label="I am back" action={() => requests.post({ type: 'away', text: '' })} />

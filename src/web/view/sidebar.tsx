@@ -10,7 +10,7 @@ import { NO_ROOM } from '../../client/model/rooms';
 import { formatPauseEnd, roomsBySection, sectionOf } from '../../client/model/settings';
 import { chatIcon, chatName } from '../branding';
 import type { Chat } from '../chat';
-import { DialogButton, dialogChoices } from '../dialogs/catalog';
+import { DialogButton, dialogChoices, isGuest } from '../dialogs/catalog';
 import { CONTROL } from '../screen';
 import { Avatar, Nick } from './avatar';
 import { focusRoom } from './focus';
@@ -99,7 +99,7 @@ export function Sidebar({ chat }: { chat: Chat }) {
         )}
         <div class="heading">
           <h2>Rooms</h2>
-          <IconButton icon="plus" label="New room" onClick={() => chat.show('new-room')} />
+          {!isGuest(chat) && <IconButton icon="plus" label="New room" onClick={() => chat.show('new-room')} />}
         </div>
         <ul>{rooms.map(itemOf)}</ul>
         <DialogButton chat={chat} to="rooms" class="item muted" />
