@@ -11,7 +11,7 @@ import { HISTORY_JSON } from './queries';
 import { ADMINS, COMMANDS, expandAlias, findCommand, helpOf, unknown } from './table';
 
 /** The placeholders in a command's usage whose value may contain spaces. */
-const MANY_WORDS = /^(TEXT|WHY|VALUE|PLACE|PATH)$/;
+const MANY_WORDS = /^(TEXT|NICKS|WHY|VALUE|PLACE|PATH)$/;
 
 /** Matches a word after a leading slash that suggests a path, a regex or a code comment. Such input is posted as text. */
 const NO_COMMAND = /[^a-z?-]|^(bin|boot|dev|etc|home|lib|mnt|opt|proc|root|run|srv|sys|tmp|usr|var)$/i;

@@ -18,8 +18,8 @@ export const OPTIONS: ReadonlyMap<string, RoomOption> = new Map([
 export const ROOM_OPTIONS: readonly CommandEntry[] = [
   {
     name: 'invite',
-    usage: '[NICK…]',
-    help: 'add people to this room; without NICK, list its pending invitations',
+    usage: '[NICKS]',
+    help: 'add people to this room; without NICKS, list its pending invitations',
     action: (typed, _, room) => {
       const nicks = typed.match(/[^\s,]+/g)?.map(bareNick);
       if (!nicks) return roomOnly('invitations', room, (name) => queryRows('invited', name));

@@ -80,7 +80,8 @@ export function AddPeople() {
   const { chat } = useDialogContext();
   const { people } = chat.model.current;
   const { rows: [settings] = [], refusal } = useSettings();
-  const inside = useMemo(() => new Set(people.map(({ nick }) => nick)), [people]);
+  // Those who are added stay listed. Otherwise the next row would move under the pointer, and a double click would add them too.
+  const [inside] = useState(() => new Set(people.map(({ nick }) => nick)));
   if (!settings) return <Placeholder refusal={refusal} />;
   if (!mayAddMembers(settings))
     return <Placeholder refusal="This room is private. Only its moderators can add people." />;
@@ -94,9 +95,10 @@ export function AddPeople() {
   );
 }
 
-/** An entry with a button that adds somebody to a room. The entry then disappears, unless they could only be invited. */
+/** An entry with a button that adds somebody to a room. The servers may only invite them instead. */
 export function AddToRoom({ room, nick, ...summary }: { room: string; nick: string } & ComponentProps<typeof Entry>) {
-  const { requests } = useDialogContext().chat;
+  const { requests, model } = useDialogContext().chat;
+  const isIn = model.current.people.some((one) => one.nick === nick);
   const [isSent, setSent] = useState(false);
   const add = async () => {
     const outcome = await requests.post({ type: 'add-to-room', room, nick });
@@ -105,7 +107,11 @@ export function AddToRoom({ room, nick, ...summary }: { room: string; nick: stri
   };
   return (
     <Entry {...summary}>
-      <Button label={isSent ? 'Invited ✓' : 'Add'} of={nick} action={isSent ? async () => undefined : add} />
+      <Button
+        label={isIn ? 'Added ✓' : isSent ? 'Invited ✓' : 'Add'}
+        of={nick}
+        action={isIn || isSent ? async () => undefined : add}
+      />
     </Entry>
   );
 }

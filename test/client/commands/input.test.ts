@@ -46,6 +46,10 @@ describe('a line typed in #lobby', () => {
     ['/msg bob  hi there', command({ type: 'direct', nick: 'bob', text: 'hi there', kind: 'message' })],
     ['/msg @bob hi', command({ type: 'direct', nick: 'bob', text: 'hi', kind: 'message' })],
     ['/msg bob', { type: 'switch', room: '@bob' }],
+    [
+      '/invite bob, @eve',
+      { type: 'commands', commands: ['bob', 'eve'].map((nick) => ({ type: 'add-to-room', room: 'lobby', nick })) },
+    ],
     ['/nick rob', command({ type: 'nick', nick: 'rob' })],
     ['/topic a new one', command({ type: 'topic', room: 'lobby', text: 'a new one' })],
     ['/away lunch', command({ type: 'away', text: 'lunch' })],
