@@ -105,11 +105,15 @@ export class Greed {
         const type = 'type' in schema ? { type: schema.type } : {};
         return (nth) => ({ ...type, ...Object.fromEntries(fields.map(([name, make]) => [name, make(nth)])) });
       }
-      case 'text':
+      case 'text': {
         if (field === 'secret') return (nth) => idOfSecret(fresh[nth] ?? '');
         if (field === 'file') return (nth) => idOfSecret(idOfSecret(fresh[nth] ?? ''));
         if (holds.pattern) return this.patternMaker(field, holds.pattern);
-        return this.textMaker(field, Math.min(holds.max ?? Number.POSITIVE_INFINITY, this.options.maxBytes), fresh);
+        const max = holds.max ?? Number.POSITIVE_INFINITY;
+        const make = this.textMaker(field, Math.min(max, this.options.maxBytes), fresh);
+        // A nick or a key may be longer than a short field allows.
+        return (nth) => (make(nth) as string).slice(0, max);
+      }
       case 'count':
         if (field === 'leaseMs') return this.inTurns([0, MIN_LEASE_MS, holds.max]);
         return this.inTurns([holds.min, holds.min + 1, holds.max]);
