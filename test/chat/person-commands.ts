@@ -75,6 +75,14 @@ export function deviceCommands(key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Comma
     { weight: 1, arbitrary: fc.record({ type: fc.constant('uninvite' as const), nick }) },
     {
       weight: 1,
+      arbitrary: fc.constantFrom<Command>(
+        { type: 'revoke-join-link', number: 1 },
+        { type: 'expect-terminal', code: 'AAAAAAAAAAAA' },
+        { type: 'announce-terminal', code: 'AAAAAAAAAAAA', hash: 'a'.repeat(32), device: 'laptop' },
+      ),
+    },
+    {
+      weight: 1,
       arbitrary: hash.map((code): Command => ({ type: 'add-join-link', days: 1, uses: 2, rooms: ['lobby'], code })),
     },
   );
