@@ -1,13 +1,13 @@
 /** Converts a backup to export records. Only the chat state and one segment are in memory at a time. */
 
 import { type Attachment, isOfFile } from '../../chat/attachments';
-import { Settings } from '../../chat/features/settings';
-import { Profiles } from '../../chat/features/profiles';
 import { OwnBudgets } from '../../chat/budgets';
 import { decodeDetails } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
 import { Passkeys } from '../../chat/features/passkeys';
 import { Branding, pictureOf } from '../../chat/features/pictures';
+import { Profiles } from '../../chat/features/profiles';
+import { Settings } from '../../chat/features/settings';
 import { contentChunks, Files, type StoredFile } from '../../chat/features/uploads';
 import { GuestEndDates } from '../../chat/guest-end-dates';
 import { EmailAddresses, Identities } from '../../chat/identity-state';

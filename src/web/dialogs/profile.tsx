@@ -13,7 +13,7 @@ import { Button, Field, Form, type Outcome, Switch, useSetting } from './control
 import { formatPresence, roleOf } from './format';
 import { DialogHeader, DialogLink, Entry, Group, List, normalizeName, Summary } from './layout';
 import { PhotoEntry } from './pictures';
-import { useRows, useDialogContext } from './queries';
+import { useDialogContext, useRows } from './queries';
 
 export function Profile() {
   const { chat, me } = useDialogContext();
