@@ -122,7 +122,8 @@ testSignIn('a new name appears on the messages that others have open, and finds 
 });
 
 testSignIn('a newcomer comes by the join link, and approves a terminal that polls another gateway', async () => {
-  const joinLink = async (...args: string[]) => (await synod(['join-link', ...args, '--config', cluster.config])).stdout;
+  const joinLink = async (...args: string[]) =>
+    (await synod(['join-link', ...args, '--config', cluster.config])).stdout;
   const page = await visit((await joinLink('add', '--uses', '1', '--url', first)).trim(), PHONE);
   await page.getByLabel('Your name').fill('Maria Lopez');
   await page.waitForFunction("document.forms[0][1].value === 'maria-lopez'");
@@ -138,8 +139,8 @@ testSignIn('a newcomer comes by the join link, and approves a terminal that poll
   const terminal = promisify(execFile)(process.execPath, [BIN, 'chat', second, '--plain'], { env, timeout: 60_000 });
   terminal.child.stdin?.end('from the terminal\n');
   const code = await new Promise<string>((resolve, reject) => {
- terminal.catch(reject);
- terminal.child.stderr?.on('data', (text) => /\w{4}-\w{4}-\w{4}/.exec(text)?.forEach(resolve));
+    terminal.catch(reject);
+    terminal.child.stderr?.on('data', (text) => /\w{4}-\w{4}-\w{4}/.exec(text)?.forEach(resolve));
   });
   await page.goto(`${first}/#terminal`);
   await page.getByLabel('Code from your terminal').fill(code.toLowerCase());
@@ -149,7 +150,10 @@ testSignIn('a newcomer comes by the join link, and approves a terminal that poll
   await press(page, 'Approve');
   expect((await terminal).stderr).toContain('you are signed in as maria');
 
-  const [again, list] = await Promise.all([synod(['chat', second, '--json', '--history', '9'], '', env), joinLink('list')]);
+  const [again, list] = await Promise.all([
+    synod(['chat', second, '--json', '--history', '9'], '', env),
+    joinLink('list'),
+  ]);
   expect(again.stdout).toMatch(/from the terminal/);
   expect(again.stdout).toMatch(/Maria Lopez/);
   expect(list).toMatch(/used up.*1 of 1 joined: maria/s);
@@ -279,3 +283,37 @@ testSignIn(
     cluster.startServer(leader);
   },
 );
+
+testSignIn("a photo needs a login, and the chat's name and icon reach the tab and the signed-out page", async () => {
+  const page = await enter(await invite('pia', '--url', first), PHONE);
+  await synod(['people', 'role', 'pia', 'admin', '--config', cluster.config]);
+  const choose = async (what: string, buffer: Buffer) => {
+    const [chooser] = await Promise.all([page.waitForEvent('filechooser'), press(page, `Choose: ${what}`)]);
+    await chooser.setFiles({ name: 'me.png', mimeType: 'image/png', buffer });
+  };
+  const sizeOf = (where: Page, url: string) =>
+    where.evaluate(
+      `fetch('${url}').then((got) => got.blob()).then(createImageBitmap).then((one) => [one.width, one.height])`,
+    );
+  const picture = await page.screenshot({ caret: 'initial' });
+  await openSettings(page, 'Profile');
+  await choose('Photo', Buffer.from('no picture'));
+  await sees(page, /cannot be read as a picture/, '.manage');
+  await choose('Photo', picture);
+  const [photo = ''] =
+    /files\/photos\/\w+/.exec((await page.getAttribute('.avatar[style*=photos]', 'style')) ?? '') ?? [];
+  expect([await sizeOf(page, photo), (await fetch(`${first}/${photo}`)).status]).toEqual([[256, 256], 401]);
+
+  await press(page, /^Chat name and icon/);
+  await page.getByLabel('Name of the chat').fill('Example Team');
+  await press(page, 'Save: Name');
+  await choose('Icon', picture);
+  await page.getByLabel('Remove: Icon').waitFor();
+  expect(await page.title()).toMatch(/– Example Team$/);
+  await inspect(page, 'branding');
+  const stranger = await visit(second);
+  // The gateway does not wait long for the name, so a busy machine may need another load.
+  while ((await stranger.title()) !== 'Example Team') await stranger.reload();
+  await sees(stranger, 'Example Team', 'main');
+  expect(await sizeOf(stranger, 'icon.svg')).toEqual([512, 512]);
+});

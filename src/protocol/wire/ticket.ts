@@ -6,7 +6,7 @@
 import { keyText, type Signer } from '../../lib/signer';
 
 /** The person's number (0 in a ticket for all files), the device's key or its start, and the signature. */
-export const TICKET = /^(\d{1,15})\.([\w-]{6}|[\w-]{43})([\w-]{86})$/;
+export const TICKET = /^(\d{1,16})\.([\w-]{6}|[\w-]{43})([\w-]{86})$/;
 /** The start of the cookie's name. The web app's port follows, because browsers share cookies among the ports of a host. */
 export const TICKET_COOKIE = 'synod-files-';
 

@@ -3,6 +3,7 @@
 import { useState } from 'preact/hooks';
 import { fold } from '../../chat/names';
 import { usernameFor } from '../../chat/usernames';
+import { chatName } from '../branding';
 import { sentence } from '../notice-text';
 import { Card } from '../view/welcome';
 import { signIn } from './attempt';
@@ -30,7 +31,9 @@ export function JoinTeam({ code }: { code: string }) {
   const field = { required: true, maxLength: MAX_CHARS, dir: 'auto' } as const;
   return (
     <Card title="You are invited">
-      <p class="muted">to the chat at {location.host}</p>
+      <p class="muted">
+        to {chatName()} at {location.host}
+      </p>
       <form onSubmit={onSubmit}>
         <label class="field">
           <span>Your name</span>

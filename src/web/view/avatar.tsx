@@ -47,14 +47,19 @@ interface AvatarProps extends PersonProps {
 export function Avatar({ nick, of = { nick }, bot, presence, size }: AvatarProps) {
   const nicks = useContext(Nicks);
   const profiles = useContext(Profiles);
+  const photo = profileOf(profiles, of)?.photo;
   return (
     <span
       class={`avatar ${size ?? ''} ${presence ?? ''}`}
-      style={COLOURS[colourNumber(nick, nicks ? nicks.split(',') : [], COLOURS.length)]}
-      data-initials={bot ? undefined : initialsOf(nameParts(profiles, of)[0])}
+      style={
+        photo
+          ? { background: `var(--edge) url(files/photos/${photo}) center / cover` }
+          : COLOURS[colourNumber(nick, nicks ? nicks.split(',') : [], COLOURS.length)]
+      }
+      data-initials={bot || photo ? undefined : initialsOf(nameParts(profiles, of)[0])}
       aria-hidden="true"
     >
-      {bot && <Icon name="bot" />}
+      {bot && !photo && <Icon name="bot" />}
     </span>
   );
 }

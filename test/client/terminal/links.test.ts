@@ -1,6 +1,8 @@
+import { withLinks } from '../../../src/client/terminal/view/links';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
-import { linksIn } from '../../../src/client/text/links';
+import { shownText } from '../../../src/client/text/events';
+import { linksIn, markLinks } from '../../../src/client/text/links';
 import { message, roomEvent, Story } from './window-model';
 
 test.each([
@@ -59,4 +61,12 @@ describe('/open', () => {
       expect.objectContaining({ type: 'query', query: { type: 'place', room: 'lobby', time: 0, position: 2 } }),
     );
   });
+});
+
+test("the reader's ticket is added to the link of the message's file, and to no link to another host", () => {
+  const plain = 'https://chat.example/files/f/a';
+  const [url, foreign] = [`${plain}?ticket=1.x`, `https://evil.example/?${plain}`];
+  const text = `${foreign} ${plain}`;
+  expect(shownText({ text, file: { id: 'f', name: 'a', bytes: 1, type: '', url } })).toBe(`${foreign} ${url}`);
+  expect(withLinks([markLinks(text)], url)[0]?.match(/(?<=id=synod;)[!-~]+/g)).toEqual([foreign, url]);
 });

@@ -9,14 +9,19 @@ export const CODES = /(\u001b\[[\d;]*m|\u001b\]8;[^\u001b]*\u001b\\)/;
 const CLOSE = '\u001b]8;;\u001b\\';
 const open = (address: string) => `\u001b]8;id=synod;${address}\u001b\\`;
 
-/** Turns URLs into clickable terminal hyperlinks. @param rows wrapped text whose URLs were delimited by `markLinks` */
-export function withLinks(rows: readonly string[]): readonly string[] {
+/**
+ * Turns URLs into clickable terminal hyperlinks.
+ * @param rows wrapped text whose URLs were delimited by `markLinks`
+ * @param fileUrl a personal link. The rows show it without its ticket, which is long and must not be seen on a shared screen
+ */
+export function withLinks(rows: readonly string[], fileUrl = ''): readonly string[] {
   const text = rows.join('\n');
   if (!text.includes(LINK_START)) return rows;
   const linked = text.replace(MARKED, (_, link: string) => {
     // Split a wrapped link at each line break and the indent after it, which are not part of the URL.
     const parts = link.split(/(\n *)/);
-    const start = open(addressOf(parts.filter((_part, at) => at % 2 === 0).join('')));
+    const address = addressOf(parts.filter((_part, at) => at % 2 === 0).join(''));
+    const start = open(fileUrl.startsWith(`${address}?`) ? addressOf(fileUrl) : address);
     return parts.map((part, at) => (at % 2 === 0 ? `${start}${part}${CLOSE}` : part)).join('');
   });
   return linked.split('\n');

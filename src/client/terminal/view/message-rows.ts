@@ -80,7 +80,8 @@ function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
     if (message.text === file.name) lines.length = 0;
     const hint = styled(`${formatBytes(file.bytes)}, /save or /open`, DIM);
     lines.push({ text: `${styled(printable(file.name), BOLD)} ${hint}` });
-    if (file.url && !message.text.includes(file.url)) lines.push({ text: markLinks(file.url) });
+    const url = file.url?.split('?')[0];
+    if (url && !message.text.includes(url)) lines.push({ text: markLinks(url) });
   }
   // A multi-line list or quotation starts below the nick, so that its bullets or bars line up.
   const [top] = lines;
@@ -94,7 +95,7 @@ function rowsOf(message: DisplayedMessage, frame: Frame): readonly string[] {
       return before === '' ? wrap(text, width, margin, true) : wrap(margin + before + text, width, margin + indent);
     }),
   ];
-  return carryStyles(withLinks(rows), frame.glyphs);
+  return carryStyles(withLinks(rows, file?.url), frame.glyphs);
 }
 
 /** A line before wrapping. `before` is the prefix of its first row, and `indent` that of the others. */
