@@ -197,7 +197,6 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
       'attachments',
       'queries',
       'replies',
-      'usernames',
       'display-names',
       'quiet-hours',
       'features/profiles',

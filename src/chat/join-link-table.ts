@@ -29,7 +29,7 @@ export class JoinLinks implements Table<JoinLink> {
     row: JoinLink,
     since: BUDGETS_VERSION,
     check: ({ code }, snapshot) => snapshot.once('join link', code),
-    bounds: (limits) => ({ 'joinLinks.rooms.room': maxRoomKeyUnits(limits) }),
+    bounds: (limits) => ({ 'joinLinks.rooms.room': maxRoomKeyUnits(limits), 'joinLinks.joined': JOIN_LINKS.maxUses }),
   };
 
   private readonly byCode = new Map<string, JoinLink>();

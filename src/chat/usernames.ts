@@ -26,7 +26,7 @@ export function withSuffix(stem: string, number: number, limits: ChatLimits): st
 }
 
 /** The nick to suggest for a name: `maria-lopez` for "Maria Lopez". */
-export function usernameFor(name: string, limits: ChatLimits = FIRST_LIMITS): string {
+function usernameFor(name: string, limits: ChatLimits = FIRST_LIMITS): string {
   return withSuffix(stemOf(stemOf(name, limits).toLowerCase(), limits), 1, limits);
 }
 

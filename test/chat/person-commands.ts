@@ -78,7 +78,6 @@ export function deviceCommands(key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Comma
       arbitrary: fc.constantFrom<Command>(
         { type: 'revoke-join-link', number: 1 },
         { type: 'expect-terminal', code: 'AAAAAAAAAAAA' },
-        { type: 'announce-terminal', code: 'AAAAAAAAAAAA', hash: 'a'.repeat(32), device: 'laptop' },
       ),
     },
     {

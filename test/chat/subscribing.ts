@@ -20,6 +20,7 @@ export const subscriberCommands: fc.Arbitrary<Command> = fc.oneof(
 
 /** Here positions count from that of the log, and subscriptions from the first one: see `fitted`. */
 export const senderCommands: fc.Arbitrary<Command> = fc.oneof(
+  fc.constant<Command>({ type: 'announce-terminal', code: 'AAAAAAAAAAAA', hash: 'a'.repeat(32), device: 'laptop' }),
   fc.record({ type: fc.constant('send-pushes' as const), vapid: fc.constant(VAPID), position: fc.nat(40) }),
   fc.record({
     type: fc.constant('add-notification' as const),

@@ -46,7 +46,8 @@ const announce = gatewayCommand(
 const waiting = query('terminal', {
   row: { hash: text, device: text },
   answer: ({ state, person }) => {
-    const { code = '', codeUntil = 0 } = state.people.get(person) ?? {};
+    const { code, codeUntil = 0 } = state.people.get(person) ?? {};
+    if (code === undefined) return 'this device has no account';
     const [, hash, device = ''] = /^(\w+) (.*)$/s.exec(code) ?? [];
     return hash && codeUntil >= state.monotonicTime ? [{ hash, device }] : [];
   },

@@ -2,7 +2,6 @@
 
 import { useState } from 'preact/hooks';
 import { fold } from '../../chat/names';
-import { usernameFor } from '../../chat/usernames';
 import { chatName } from '../branding';
 import { sentence } from '../notice-text';
 import { Card } from '../view/welcome';
@@ -10,12 +9,18 @@ import { signIn } from './attempt';
 
 const MAX_CHARS = 64;
 
+/** `maria-lopez` for "Maria Lopez". Importing chat/usernames.ts instead would add its Unicode tables to the web app's first load. */
+function suggestUsername(name: string): string {
+  const words = name.toLowerCase().match(/[\p{L}\p{M}\p{N}]+/gu);
+  return words?.join('-') ?? '';
+}
+
 export function JoinTeam({ code }: { code: string }) {
   const [name, setName] = useState('');
   const [chosenNick, setNick] = useState<string>();
   const [refusal, setRefusal] = useState('');
   const [isBusy, setBusy] = useState(false);
-  const nick = (chosenNick ?? (name && usernameFor(name))).trim();
+  const nick = (chosenNick ?? suggestUsername(name)).trim();
   const onSubmit = async (event: Event) => {
     event.preventDefault();
     if (isBusy) return;
