@@ -105,11 +105,15 @@ export class Greed {
         const type = 'type' in schema ? { type: schema.type } : {};
         return (nth) => ({ ...type, ...Object.fromEntries(fields.map(([name, make]) => [name, make(nth)])) });
       }
-      case 'text':
+      case 'text': {
         if (field === 'secret') return (nth) => idOfSecret(fresh[nth] ?? '');
         if (field === 'file') return (nth) => idOfSecret(idOfSecret(fresh[nth] ?? ''));
         if (holds.pattern) return this.patternMaker(field, holds.pattern);
-        return this.textMaker(field, Math.min(holds.max ?? Number.POSITIVE_INFINITY, this.options.maxBytes), fresh);
+        const max = holds.max ?? Number.POSITIVE_INFINITY;
+        const make = this.textMaker(field, Math.min(max, this.options.maxBytes), fresh);
+        // A nick or a key may be longer than a short field allows.
+        return (nth) => (make(nth) as string).slice(0, max);
+      }
       case 'count':
         if (field === 'leaseMs') return this.inTurns([0, MIN_LEASE_MS, holds.max]);
         return this.inTurns([holds.min, holds.min + 1, holds.max]);
@@ -141,9 +145,10 @@ export class Greed {
 
   /** The longest plain texts that fit: the same few in every burst, or new ones. */
   private patternMaker(field: string, pattern: RegExp): Maker {
-    const length = [64, 32].find((one) => pattern.test('0'.repeat(one)));
+    const length = [64, 43, 32].find((one) => pattern.test('0'.repeat(one)));
     if (!length) throw new Error(`the greedy member cannot make the field ${field} yet`);
-    const padded = (number: number) => number.toString(16).padStart(length, '0');
+    // Only some digits can end a key.
+    const padded = (number: number) => (length === 43 ? 16 * number : number).toString(16).padStart(length, '0');
     if (this.options.random.next() < 0.6) return this.inTurns([0, 1].map(padded));
     return () => {
       this.made += 1;
