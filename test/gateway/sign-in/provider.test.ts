@@ -1,17 +1,20 @@
 /** The providers' refusals here were recorded from Gitea 1.25.5 and Keycloak 26.7.3. */
+
+import { once } from 'node:events';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { checkProvider } from '../../../src/cli/maintain/doctor-sign-in';
 import type { OidcConfig } from '../../../src/config/schema';
 import { Provider } from '../../../src/gateway/sign-in/provider';
 import { systemClock } from '../../../src/lib/machine';
-import { createServer } from 'node:http';
-import { once } from 'node:events';
-import type { AddressInfo } from 'node:net';
 
 // Jest cannot load ES modules, but Node can. The package then uses Node's own `fetch`, so the provider needs a real port.
-jest.mock('openid-client', () => process.getBuiltinModule('module').createRequire(__filename)('openid-client'));
+jest.mock('openid-client', () =>
+  require('node:vm').runInThisContext('process').getBuiltinModule('module').createRequire(__filename)('openid-client'),
+);
 
 type Reply = readonly [status: number, body: object | string, location?: string];
 let replies: Readonly<Record<string, Reply>> = {};
@@ -22,9 +25,13 @@ const clientSecretFile = path.join(folder, 'secret');
 const server = createServer(({ url = '' }, response) => {
   const { issuer } = config;
   const endpoints = ['authorization', 'token', 'userinfo'].map((name) => [`${name}_endpoint`, `${issuer}/${name}`]);
-  const [status, body, location = ''] = replies[url.split(/[/?]/)[1] as string] ?? [200, { issuer, ...Object.fromEntries(endpoints) }];
+  const [status, body, location = ''] = replies[url.split(/[/?]/)[1] as string] ?? [
+    200,
+    { issuer, ...Object.fromEntries(endpoints) },
+  ];
   const type = typeof body === 'string' ? 'text/html; charset=utf-8' : 'application/json';
-  response.writeHead(status, { 'content-type': type, location, connection: 'close' }).end(JSON.stringify(body));
+  response.writeHead(status, { 'content-type': type, location, connection: 'close' });
+  response.end(typeof body === 'string' ? body : JSON.stringify(body));
 });
 
 beforeAll(async () => {
@@ -38,7 +45,10 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-const refusal = (status: number, error: string, description: string): Reply => [status, { error, error_description: description }];
+const refusal = (status: number, error: string, description: string): Reply => [
+  status,
+  { error, error_description: description },
+];
 const BAD_TOKEN = refusal(400, 'invalid_grant', 'Invalid refresh token');
 const BAD_CLIENT = refusal(401, 'unauthorized_client', 'Invalid client or Invalid client credentials');
 
@@ -94,7 +104,7 @@ test.each<[typeof replies, RegExp]>([
   expect(await complaints(given)).toMatch(expected);
 });
 
-test("the doctor refuses a secret that others can read, and only warns of a missing one", async () => {
+test('the doctor refuses a secret that others can read, and only warns of a missing one', async () => {
   chmodSync(clientSecretFile, 0o644);
   await expect(complaints({})).rejects.toThrow('chmod 600');
   rmSync(clientSecretFile);
