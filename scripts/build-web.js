@@ -43,6 +43,9 @@ const withoutUnused = {
   },
 };
 
+/** A call that builds a schema. It has no side effects, so the schemas that only servers use can be left out. */
+const SCHEMA_CALL = /(?<=[=:,] |\()(record|nested|typed|checked|listOf|oneOf|textTo|textLike|optional|withDefault)\(/g;
+
 /** The web app needs the fields and words of the features. Only servers carry out commands, answer queries and keep tables, so that code is left out. */
 const withoutRules = {
   name: 'without the rules of the chat',
@@ -52,7 +55,7 @@ const withoutRules = {
       const rules = rulesIn(ts.createSourceFile(file, contents, ts.ScriptTarget.Latest));
       for (const rule of rules.reverse())
         contents = contents.slice(0, rule.pos) + (Array.isArray(rule) ? '' : 'undefined') + contents.slice(rule.end);
-      return { contents, loader: 'ts' };
+      return { contents: contents.replace(SCHEMA_CALL, '/* @__PURE__ */ $&'), loader: 'ts' };
     }),
 };
 

@@ -46,6 +46,18 @@ test.each<[string, (world: World) => unknown]>([
   expect([world.knock(id(1), 'eve', LINK), world.state.people.size]).toEqual(['bad-code', 2]);
 });
 
+test.each([
+  ['signs out', 'laptop', 'in'],
+  ['removes another device', 'stolen', 'bad-code'],
+])('links whose creator %s', (_, device, verdict) => {
+  const world = closed();
+  world.does(ALICE, add(), { type: 'invite-person', nick: 'tom', code: code('tom') });
+  world.does(ALICE, { type: 'add-token', name: 'stolen', code: code('token') }, { type: 'invite', code: code('own') });
+  world.does(ALICE, { type: 'remove-device', device });
+  const tries = ['team', 'tom', 'own'].map((name, at) => world.knock(id(1 + at), name, { code: code(name) }));
+  expect(tries).toEqual([verdict, verdict, 'bad-code']);
+});
+
 test("nobody can turn the link's code into one of their own, and so catch a newcomer", () => {
   const world = closed();
   world.does(ALICE, add());

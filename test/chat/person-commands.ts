@@ -72,6 +72,15 @@ export function deviceCommands(key: fc.Arbitrary<PersonKey>): fc.Arbitrary<Comma
         code: hash,
       }),
     },
+    {
+      weight: 1,
+      arbitrary: hash.chain((id) =>
+        fc.constantFrom<Command>(
+          { type: 'add-passkey', name: 'passkey', id, origin: 'https://chat.example.org', publicKey: 'AAAA' },
+          { type: 'add-recovery-code', code: id },
+        ),
+      ),
+    },
     { weight: 1, arbitrary: fc.record({ type: fc.constant('uninvite' as const), nick }) },
     {
       weight: 1,
@@ -143,6 +152,12 @@ export function personCommands(
     }),
     fc.record({ type: fc.constant('upload' as const), secret, room, bytes: fc.nat(2), previewBytes: fc.nat(1) }),
     fc.record({ type: fc.constant('cancel-upload' as const), file }),
+    fc.oneof(
+      fc.record({ type: fc.constant('set-picture'), use: fc.constantFrom('photo', 'chat-icon'), file }),
+      fc.record({ type: fc.constant('remove-photo'), who }),
+      fc.record({ type: fc.constant('set-chat-name'), name: text }),
+      fc.constant({ type: 'remove-chat-icon' }),
+    ),
     fc.record({ type: fc.constant('share' as const), room, file, name: text, text, isLink: fc.boolean() }),
     fc.record({ type: fc.constant('slow' as const), room, pauseMs: fc.constantFrom(0, 500, 5000) }),
   );

@@ -35,7 +35,7 @@ function addSecret<const Type extends string>(type: Type, defaultName: string) {
 const remove = command(
   'remove-device',
   { device: text },
-  ({ application, state, person }, { device: requested }): Result => {
+  ({ application, state, person, author }, { device: requested }): Result => {
     const hasKey = ({ key }: Device) => requested.length >= MIN_KEY && key.startsWith(requested);
     const named = person.devices.filter(({ name }) => name === requested);
     const [matching, ...others] = named.length > 0 ? named : person.devices.filter(hasKey);
@@ -45,8 +45,10 @@ const remove = command(
       return { code: 'last-device', message: 'you cannot remove your only device; add another one first' };
     }
     state.revokeDevices(person, [matching]);
-    // Cancel the person's outstanding links and codes: whoever had the removed device may have created them.
-    cancelLinksOf(application, person.key);
+    // Another device may have been stolen, and the thief may have created links. Signing out keeps the invitations of other people.
+    const isSignOut = !state.isLegacy && state.sessions.get(author.session)?.device === matching.key;
+    if (!isSignOut) cancelLinksOf(application, person.key);
+    else if (person.codeBy === person.key) state.endCode(person);
     const message = `${person.nick} has removed this device; to sign in again, use /devices add on another device`;
     endSessionsOf(application, person, matching, message);
   },

@@ -11,9 +11,9 @@ import { Modal, ToastList } from './modal';
 import { NewConversation } from './new-conversation';
 import { Sidebar } from './sidebar';
 import { Switcher } from './switcher';
-import { Viewer } from './viewer';
 
 const DialogView = lazy(async () => (await import('../dialogs/index')).DialogView);
+const Viewer = lazy(async () => (await import('./viewer')).Viewer);
 const EmojiPicker = lazy(async () => (await Promise.all([import('./emoji-picker'), loadEmojiNames()]))[0].EmojiPicker);
 
 export function Overlays({ chat }: { chat: Chat }) {
@@ -40,7 +40,7 @@ export function Overlays({ chat }: { chat: Chat }) {
     case 'new-conversation':
       return <NewConversation chat={chat} />;
     case 'picture':
-      return <Viewer chat={chat} message={overlay.message} />;
+      return <Viewer chat={chat} message={overlay.message} fallback={<ToastList chat={chat} />} />;
     case 'message-menu':
       return <MessageMenu chat={chat} message={overlay.message} near={overlay.near} />;
     case 'delete':
