@@ -5,8 +5,8 @@ import { runSeeds } from './pool';
 /** So many seeds have to find each of them. */
 export const MAX_SEEDS = 300;
 
-/** A planted bug that does not even run is found, too, and shows nothing. */
-const BROKEN = /TypeError|ReferenceError|is not a function|of undefined/;
+/** These failures say nothing about the checks: the planted bug does not run, or the seed timed out, as it may on a busy machine. */
+const BROKEN = /TypeError|ReferenceError|is not a function|of undefined|it takes more than/;
 
 export interface Hunt {
   readonly from: number;

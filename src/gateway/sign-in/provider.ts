@@ -107,11 +107,14 @@ export class Provider {
       if (status === 0 || (status >= 500 && status !== 503)) return { result: 'lost', problem: describeError(error) };
       if (status === 400 && expiresAt !== undefined && expiresAt - EXPIRY_MARGIN_MS < this.clock.wallMs())
         return { result: 'expired' };
-      if (!isRefusalOfGrant(error)) return { result: 'failed', problem: describeError(error) };
-      // Such a token will never work again. As `failed`, it would leave its person unchecked for ever.
-      if (error.error !== 'invalid_grant') return { result: 'expired' };
+      const isRefused = error instanceof client.ResponseBodyError && (status === 400 || status === 403);
+      if (!isRefusalOfGrant(error) && (!isRefused || isRefusalOfClient(error)))
+        return { result: 'failed', problem: describeError(error) };
+      const { error: code, error_description: description } = error as client.ResponseBodyError;
+      // Such a token may never work again. As `failed`, it would leave its person unchecked for ever.
+      if (code !== 'invalid_grant') return { result: 'expired', problem: describeError(error) };
       // Keycloak's offline tokens state no expiry, so after an outage only this description rules that cause out.
-      if (error.error_description === 'User disabled') return { result: 'denied' };
+      if (description === 'User disabled') return { result: 'denied' };
       return { result: expiresAt === undefined ? 'invalid' : 'revoked' };
     }
     const grant = this.grantOf(tokens, subject) ?? before;
@@ -153,9 +156,14 @@ function expiryInside(token: string): number | undefined {
 }
 
 /** Whether the token endpoint has accepted the client, but not its code or refresh token. */
-function isRefusalOfGrant(error: unknown): error is client.ResponseBodyError {
+function isRefusalOfGrant(error: unknown): boolean {
   if (!(error instanceof client.ResponseBodyError)) return false;
   return error.error === 'invalid_grant' || GITEA_BAD_GRANTS.includes(error.error_description ?? '');
+}
+
+function isRefusalOfClient(thrown: unknown): boolean {
+  const { error } = thrown as { error?: unknown };
+  return error === 'invalid_client' || error === 'unauthorized_client' || statusOf(thrown) === 401;
 }
 
 /** Whether userinfo has refused an access token that was just issued. Gitea does so with a web page and status 200. */
@@ -178,7 +186,7 @@ export function describeError(thrown: unknown): string {
   const { attribute, body } = (cause ?? {}) as { attribute?: string; body?: Claims };
   if (attribute === 'issuer') return `its issuer is ${JSON.stringify(body?.issuer).slice(0, 200)}; use exactly that`;
   if (isRefusalOfGrant(thrown)) return 'its code has expired or was already used; sign in again';
-  if (error === 'invalid_client' || error === 'unauthorized_client' || statusOf(thrown) === 401)
+  if (isRefusalOfClient(thrown))
     return "it refuses the chat's client; an admin must check clientId and the client secret";
   if (typeof error === 'string') return `it answered ${/^\w{1,40}$/.test(error) ? error : 'with an error'}`;
   if (statusOf(thrown) > 0) return `it answered with HTTP status ${statusOf(thrown)}`;

@@ -1,4 +1,4 @@
-/** The providers' refusals here were recorded from Gitea 1.25.5 and Keycloak 26.7.3. */
+/** The providers' refusals that have a description were recorded from Gitea 1.25.5 and Keycloak 26.7.3. */
 
 import { once } from 'node:events';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -68,6 +68,12 @@ test.each<[Reply, string]>([
   [[200, 'Down for maintenance'], 'lost'],
 ])('a refresh that gets %j is %s', async (token, result) => {
   expect(await check({ token })).toMatchObject({ result });
+});
+
+test('a refusal with an unknown code starts the grace period, so that nobody stays unchecked', async () => {
+  expect(await check({ token: refusal(400, 'invalid_request', '') })).toMatchObject({ result: 'expired' });
+  expect(await check({ token: refusal(403, 'blocked', '') })).toMatchObject({ result: 'expired' });
+  expect(await check({ token: refusal(429, 'too_many_requests', '') })).toMatchObject({ result: 'failed' });
 });
 
 test.each<[string, Reply, string]>([
