@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Command, Option } from 'commander';
+import { JOIN_LINKS } from '../src/chat/limits';
 import { commandLine } from '../src/cli/program';
 import { JSON_FORMS } from '../src/client/commands/input';
 import { COMMANDS, helpOf } from '../src/client/commands/table';
@@ -149,7 +150,7 @@ export function limits(present: string): string {
       .map((cell) => cell.trim());
   const [head = [], , ...rows] = present.split('\n').map(cellsOf);
   const sources = filesIn('src', '.ts').map((file) => [file, read(file)] as const);
-  const configured: Readonly<Record<string, object>> = { ...defaultLimits(), limits: DEFAULT_LIMITS };
+  const configured: Readonly<Record<string, object>> = { ...defaultLimits(), limits: DEFAULT_LIMITS, JOIN_LINKS };
 
   /** Evaluates `NAME`, or `file/NAME` if several files have that constant. It must be a product of numbers and constants. */
   function constant(source: string): number {

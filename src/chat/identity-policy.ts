@@ -5,13 +5,14 @@
  * All times are on the log's monotonic clock.
  */
 import { count, flag, type Of, oneOf, record } from '../lib/schema';
+import { DAY_MS } from './limits';
 
 /**
  * - `confirmed`: the provider has renewed the token.
  * - `denied`: it has renewed the token, but refuses the person, or they have left the required groups.
  * - `revoked`: it refuses a token that has not expired.
  * - `invalid`: it refuses a token whose lifetime is unknown.
- * - `expired`: there is no token to ask with.
+ * - `expired`: the token is missing, has expired, or can never be used again.
  * - `failed`: it did not handle the request, for example because the client secret is wrong.
  * - `lost`: there was no usable answer, and the provider may have replaced the token.
  */
@@ -39,7 +40,6 @@ export const PROVIDER_HEALTH = {
 };
 
 export const GRACE_DAYS = 3;
-export const DAY_MS = 24 * 3600_000;
 /** A token of unknown lifetime is assumed to last this long. Keycloak's last 30 minutes. */
 const ASSUMED_LIFETIME_MS = 25 * 60_000;
 
@@ -49,7 +49,7 @@ export function confirmedAt(now: number): Standing {
 
 /**
  * @param everybody lists all who are checked, including this person. It is called only before a suspension
- * @returns the new standing, or `suspect-provider` if it refuses most people
+ * @returns the new standing, or `suspect-provider` if the provider refuses most people
  */
 export function judge(
   standing: Standing,
@@ -81,6 +81,7 @@ export function judge(
   };
 }
 
+/** Whether an expired or replaced token could explain a refusal, so that it does not prove that the person was disabled. */
 function hasOtherCause({ confirmedAt, mayBeStale }: Standing, result: CheckResult, now: number): boolean {
   if (result === 'denied') return false;
   return result === 'expired' || mayBeStale || (result === 'invalid' && now - confirmedAt > ASSUMED_LIFETIME_MS);

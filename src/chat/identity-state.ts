@@ -30,7 +30,7 @@ const LinkedIdentity = record({
   id: IdentityId,
   issuer: ISSUER,
   origin: oneOf(IDENTITY_ORIGINS),
-  /** The latest sign-ins, so that none counts twice. */
+  /** The IDs of the latest sign-ins, to refuse a replay. */
   attempts: listOf(RandomId, MAX_ATTEMPTS),
   /** Whether the person was in the group of admins when the provider last said so. */
   inAdminGroup: flag,
@@ -42,6 +42,7 @@ const LinkedIdentity = record({
   standing: Standing,
 });
 export type LinkedIdentity = Of<typeof LinkedIdentity>;
+/** The field values that stop the periodic checks of a person. */
 export const UNCHECKED = { token: '', dueAt: 0, batch: '' };
 
 const ProviderRow = record({ rules: SignInRules, ...PROVIDER_HEALTH });

@@ -36,6 +36,7 @@ export function syntheticKey(
   return `${session}${digits(round, 10)}${digits(step, 11)}${kind.padStart(5, '-')}0`;
 }
 
+/** Whether a key has the form that `syntheticKey` gives, and so must not be registered as a browser's key. */
 export function isSynthetic(key: PersonKey): boolean {
   return /-(link|read|-bot|host)0$/.test(key) || key.endsWith(`${ANONYMOUS_KEY_KIND}0`);
 }

@@ -93,7 +93,7 @@ function isOpenedBySameDevice(session: Session | undefined, { key }: Open): sess
   return session?.device === key;
 }
 
-/** Refuses a suspended person, and a newcomer who must use single sign-on. An admin's link works, so that a server's key always helps. */
+/** Refuses a suspended person, and a newcomer who must use single sign-on. Invited admins are exempt, so a server's key can always make one. */
 function refuseByProvider(state: ChatState, open: Open, identity: Identity): Refusal | undefined {
   if (identity.kind === 'reader') return undefined;
   if (identity.kind === 'new')

@@ -1,6 +1,6 @@
 /** Derives valid nicks and room names from arbitrary text, with the same result on every server. */
 
-import { type ChatLimits, FIRST_LIMITS, MAX_NAME_UNITS } from './limits';
+import { type ChatLimits, MAX_NAME_UNITS } from './limits';
 import { NAME_CHARACTERS, nickName, STABLE } from './names';
 import { refuseNick } from './nicks';
 import type { ChatState } from './state';
@@ -25,8 +25,8 @@ export function withSuffix(stem: string, number: number, limits: ChatLimits): st
   return letters.slice(0, limits.nameChars - suffix.length).join('') + suffix;
 }
 
-/** The nick to suggest for a name: `maria-lopez` for "Maria Lopez". */
-function usernameFor(name: string, limits: ChatLimits = FIRST_LIMITS): string {
+/** Derives a lower-case nick from a name: `maria-lopez` for "Maria Lopez". */
+function usernameFor(name: string, limits: ChatLimits): string {
   return withSuffix(stemOf(stemOf(name, limits).toLowerCase(), limits), 1, limits);
 }
 

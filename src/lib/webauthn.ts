@@ -42,7 +42,7 @@ export function isAssertion({ clientData, authenticatorData, signature }: Assert
   }
 }
 
-/** The origin of a URL. On `localhost` the port does not count, because that is all in which the gateways of a trial differ. */
+/** The origin of a URL. On `localhost` the port is ignored, because the gateways of a local cluster differ only by port. */
 function siteOf(url: string): string {
   const { hostname, origin } = new URL(url);
   return hostname === 'localhost' ? hostname : origin;

@@ -83,7 +83,7 @@ export class Housekeeping {
     }
   }
 
-  /** Does not wait for the next election or `touch`, because a new cluster can take these rules only once it has a version. */
+  /** Proposes the configured sign-in rules if the log has others. Runs at each tick, because they must wait until all servers support them. */
   private proposeSignInRules(now: number): void {
     const { options, chat, propose, log, view } = this.context;
     const rules = options.signIn ?? NO_SIGN_IN;

@@ -5,7 +5,7 @@ import { ISSUER, type SignInRules } from '../access';
 import { type Application, roomOfKey } from '../application';
 import { announceStopped, workingBotsOf } from '../bot-owners';
 import { feature, gatewayCommand, listed, query, type Result, since } from '../feature';
-import { CheckResult, confirmedAt, DAY_MS, GRACE_DAYS, judge } from '../identity-policy';
+import { CheckResult, confirmedAt, GRACE_DAYS, judge } from '../identity-policy';
 import {
   EMAIL_ADDRESS,
   EmailAddress,
@@ -21,7 +21,7 @@ import {
   UNCHECKED,
 } from '../identity-state';
 import { isSynthetic, Name, PersonKey, withoutCommand } from '../ids';
-import { BUDGETS_VERSION, CHECK_BATCH, CHECK_LEASE_MS } from '../limits';
+import { BUDGETS_VERSION, CHECK_BATCH, CHECK_LEASE_MS, DAY_MS } from '../limits';
 import { findPerson, noSuchPerson } from '../nicks';
 import { hasDevice, isBot, newPerson, type Person } from '../people';
 import { refuseNewPerson } from '../preconditions';
@@ -214,7 +214,7 @@ const claimedChecks = query('claimed-checks', {
   format: () => [],
 });
 
-/** `token`: the renewed token, or ''. A report is ignored if its lease has passed on, or the person has signed in since. */
+/** `token`: the renewed token, or ''. A report is ignored if another batch has claimed the check, or the person has signed in since. */
 const reportCheck = gatewayCommand(
   'report-check',
   { id: IdentityId, batch: RandomId, result: CheckResult, token: SealedToken, inAdminGroup: optional(flag) },

@@ -9,7 +9,7 @@ export function onUpload(model: ChatModel, step: UploadEvent): ChatModel {
   const { uploads } = model;
   if (step.isOver) {
     const next = { ...model, uploads: uploads.filter(({ id }) => id !== step.id) };
-    // No message shows that a photo or an icon has arrived.
+    // Uploading a photo or an icon posts no message, so confirm it with a notice.
     return step.id.startsWith('picture ') && step.sent > 0 ? notice(next, `the web app now shows ${step.name}`) : next;
   }
   const at = uploads.findIndex(({ id }) => id === step.id);

@@ -90,8 +90,8 @@ export function fileRoutes(downloads: Downloads, requests: Requests, callers: Ca
     );
 }
 
-/** Prefers the cookie of the port that the browser used. A proxy may hide that port. */
-export function ticketInCookies({ cookie = '', host = '' }: IncomingHttpHeaders): string {
+/** Reads the download ticket from the cookie for the request's port, or else for any port, because a proxy may hide the port. */
+function ticketInCookies({ cookie = '', host = '' }: IncomingHttpHeaders): string {
   const ofPort = (port: string) => new RegExp(`(?:^|; )${TICKET_COOKIE}${port}=([^;]*)`).exec(cookie)?.[1];
   return ofPort(/:(\d{1,5})$/.exec(host)?.[1] ?? '') ?? ofPort('\\d*') ?? '';
 }

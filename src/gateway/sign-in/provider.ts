@@ -96,7 +96,7 @@ export class Provider {
     return { subject, claims: await this.claimsOf(tokens, subject), grant: this.grantOf(tokens, subject) };
   }
 
-  /** Asks whether a person may still sign in. Providers differ in whether the refresh or userinfo tells. Never throws. */
+  /** Asks whether a person may still sign in. Some providers refuse the token refresh, others only userinfo. Never throws. */
   async check(before: Grant): Promise<Checked> {
     const { subject, refreshToken, expiresAt } = before;
     let tokens: Tokens;

@@ -57,7 +57,7 @@ export interface SingleSignOnOptions extends NonNullable<ClusterConfig['signIn']
 }
 
 export class SingleSignOn {
-  /** The provider's name for people. */
+  /** The provider's name, as shown on the sign-in button and in errors. */
   private readonly name: string;
   private readonly redirectUri: string;
   private readonly sealer: Sealer;

@@ -97,7 +97,7 @@ const OPEN_FIELDS = {
   visit: optional(Visit),
 };
 
-/** What a passkey has signed. `id`: the hash of its credential ID. `time`: that in the challenge (proof.ts). */
+/** What a passkey has signed. `id`: the hash of its credential ID. `time`: the timestamp in the challenge (proof.ts). */
 const PasskeyProof = record({ id: Name, time: count, clientData: bytes, authenticatorData: bytes, signature: bytes });
 export type PasskeyProof = Of<typeof PasskeyProof>;
 

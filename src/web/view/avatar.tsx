@@ -1,4 +1,4 @@
-/** The components for a person's avatar (initials on a colour) and name. */
+/** The components for a person's avatar (a photo, or initials on a colour) and name. */
 
 import { createContext } from 'preact';
 import { useContext } from 'preact/hooks';
