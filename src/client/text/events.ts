@@ -92,9 +92,9 @@ export function shownText(message: Pick<MessageEvent, 'text' | 'edited' | 'delet
   const { edited, deleted, file } = message;
   if (deleted) return '(deleted)';
   // An IRC client posts a file by its link, which becomes the reader's own. Only a whole word is replaced, or the author could make
-  // the reader's ticket a part of a link to another host.
+  // the reader's ticket a part of a link to another host. Other white space does not end a word, because a client may drop it.
   const [url = '', plain] = [file?.url, file?.url?.split('?')[0]];
-  const text = url ? message.text.replace(/\S+/g, (word) => (word === plain ? url : word)) : message.text;
+  const text = url ? message.text.replace(/[^ \n]+/g, (word) => (word === plain ? url : word)) : message.text;
   const link = file && !text.includes(url || file.id) ? ` (${formatFile(file, text)}) ${url}`.trimEnd() : '';
   return `${text}${edited ? ' (edited)' : ''}${link}`;
 }

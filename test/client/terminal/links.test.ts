@@ -3,6 +3,7 @@ import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { shownText } from '../../../src/client/text/events';
 import { linksIn, markLinks } from '../../../src/client/text/links';
+import { sanitizeLine } from '../../../src/client/text/sanitize';
 import { message, roomEvent, Story } from './window-model';
 
 test.each([
@@ -69,4 +70,11 @@ test("the reader's ticket is added to the link of the message's file, and to no 
   const text = `${foreign} ${plain}`;
   expect(shownText({ text, file: { id: 'f', name: 'a', bytes: 1, type: '', url } })).toBe(`${foreign} ${url}`);
   expect(withLinks([markLinks(text)], url)[0]?.match(/(?<=id=synod;)[!-~]+/g)).toEqual([foreign, url]);
+});
+
+test.each(['\ufeff', '\u2028'])("an invisible %j does not join the reader's ticket to another link", (gap) => {
+  const plain = 'https://chat.example/files/f/a';
+  const file = { id: 'f', name: 'a', bytes: 1, type: '', url: `${plain}?ticket=1.x` };
+  const line = sanitizeLine(shownText({ text: `https://evil.example/?${gap}${plain}`, file }));
+  expect(linksIn(line).filter((link) => link.includes('ticket'))).toEqual([file.url]);
 });
