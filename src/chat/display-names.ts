@@ -32,13 +32,13 @@ export function simplify(text: string): string {
 
 /**
  * The comparison forms of a display name, with and without accents, each as a list of words. Applying a round must not use them.
- * @returns none if the name has no letters, or has characters whose lookalikes are unknown, such as symbols
+ * @returns none if the name has no letters, a wide gap, or characters whose lookalikes are unknown, such as symbols
  */
 export function skeletonsOfName(name: string): readonly (readonly string[])[] {
-  const plain = name
-    .normalize('NFKC')
-    .replace(/(?:[ ,.'’·・_-]|\u200c|\u200d)+/g, ' ')
-    .trim();
+  const spaced = name.normalize('NFKC').replace(/[,.'’·・_-]|\u200c|\u200d/g, ' ');
+  // A wide gap could push the rest of the name out of a narrow column, and leave somebody else's name there.
+  if (/ {4}/.test(spaced)) return [];
+  const plain = spaced.replace(/ +/g, ' ').trim();
   const bare = plain.normalize('NFD').replace(/\p{M}/gu, '').normalize('NFC');
   if (bare.trim() === '' || !NAME_CHARACTERS.test(plain.replaceAll(' ', ''))) return [];
   return [...new Set([plain, bare])].flatMap(skeletonsOf).map((skeleton) => skeleton.split(' '));

@@ -117,3 +117,21 @@ test('a name comes with messages, finds its person, and its changes go to those 
   for (const type of ['deliver', 'found'] as const)
     expect(eventsOf(server.toldTo(1, type).at(-1)?.runs ?? []).map(eventOf)).toMatchObject([bob]);
 });
+
+test('a name whose end is pushed out of sight is shown with the username', () => {
+  const world = World.withTwo();
+  world.does(ALICE, set({ name: 'Ann Lee' }));
+  world.does(BOB, set({ name: `Ann Lee${' \u200c'.repeat(30)}x` }));
+  expect(rowOf(world.state, 'bob').displayName).toMatch(/\(@bob\)$/);
+});
+
+test('an invitee who is in no room is not announced to those who watch profiles', () => {
+  const server = new ServerHarness();
+  for (const [at, nick] of ['ann', 'bob'].entries()) server.enter(at + 1, at + 1, nick);
+  server.request(2, { type: 'query', id: 1, what: 'profiles', name: '' });
+  const invite = { type: 'invite-person', nick: 'maria', code: code('x') } as const;
+  server.submit(1, 1, 2, [invite, set({ who: 'maria', name: 'Maria Lopez' }), set({ name: 'Ann Lee' })]);
+  server.pass(1000);
+  const sent = JSON.stringify(server.toldTo(2, 'answer'));
+  expect(['Ann Lee', 'Maria Lopez'].filter((name) => sent.includes(name))).toEqual(['Ann Lee']);
+});

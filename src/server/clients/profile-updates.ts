@@ -2,6 +2,7 @@
 
 import { Profiles, profileRow } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
+import type { Person } from '../../chat/people';
 import { maySee } from '../../chat/visibility';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
@@ -30,12 +31,18 @@ export class ProfileUpdates {
     const people = [...this.changed].slice(0, MAX_AT_ONCE).flatMap((key) => chat.people.get(key) ?? []);
     for (const { key } of people) this.changed.delete(key);
     const watchers = [...clients.all()].filter(({ watchesProfiles }) => watchesProfiles);
-    const rows = people.map((one) => ({ key: one.key, row: profileRow(chat, one) }));
+    // Only admins may list invitees, so the others must not be told of one who is in no room yet.
+    const isUnlisted = ({ state, until, rooms }: Person) => state === 'invited' && until > 0 && rooms.size === 0;
+    const rows = people.map((one) => ({ key: one.key, forAdmins: isUnlisted(one), row: profileRow(chat, one) }));
     const send = (to: readonly AssignedClient[]) => {
-      const visible = rows.flatMap(({ key, row }) => (maySee(chat, to[0]?.person ?? '', key) ? row : []));
+      const viewer = to[0]?.person ?? '';
+      const visible = rows
+        .filter(({ key, forAdmins }) => (forAdmins ? chat.isAdmin(viewer) : maySee(chat, viewer, key)))
+        .map(({ row }) => row);
       if (visible.length > 0) sendToAll(to, { type: 'answer', id: 0, what: 'profiles', rows: visible });
     };
-    send(watchers.filter(({ person }) => !chat.isGuest(person)));
+    send(watchers.filter(({ person }) => chat.isAdmin(person)));
+    send(watchers.filter(({ person }) => !chat.isAdmin(person) && !chat.isGuest(person)));
     for (const client of watchers) if (chat.isGuest(client.person)) send([client]);
   }
 }
