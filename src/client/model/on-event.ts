@@ -47,7 +47,8 @@ import { onSidebar } from './sidebar';
 import { closeThread, inThread, onReply, onThreadResponse } from './thread';
 import { onUpload } from './uploads';
 
-const WHOIS_ID = 'profile for whois';
+/** The ID of a query for profiles that supplement another answer. Its errors are not shown. */
+export const WHOIS_ID = 'profile for whois';
 const JOIN_REFUSALS = ['bad-room', 'invite-only', 'room-renamed', 'too-many-rooms'];
 
 export function onEvent(model: ChatModel, event: ClientEvent): Updated {

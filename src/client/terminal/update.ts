@@ -3,19 +3,20 @@
  * model, and user input goes to `input/`. `view/` renders the resulting state as rows.
  */
 
-import { fold } from '../../chat/names';
+import { fold, isConversation, roomLabel } from '../../chat/names';
 import { formatTyping } from '../model/attention';
 import { prefetchNames } from '../model/completion';
-import { andThen, noEffects } from '../model/effects';
+import { andThen, noEffects, sendQuery } from '../model/effects';
 import { answeredBy, changeMessages } from '../model/message-changes';
 import type { ChatModel } from '../model/model';
-import { onEvent } from '../model/on-event';
+import { onEvent, WHOIS_ID } from '../model/on-event';
 import { onPreferenceSet, type PreferenceResult } from '../model/preferences';
 import { withNotice as addNotice, findRoom, notice, viewerOf } from '../model/rooms';
 import { closeThread, inThread } from '../model/thread';
 import { afterChange, type Opening, onFocus, onTick, opening } from '../model/update';
 import type { ClientEvent, RoomEvent } from '../session/events';
 import { clusterLines } from '../text/cluster';
+import { answerLines } from '../text/events';
 import { isOfOthers } from '../text/relevance';
 import { EMPTY_KILL_RING } from './input/editor';
 import type { Key, Mouse } from './input/keys';
@@ -148,11 +149,28 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
     const shown = onCluster(state, event);
     return shown ? noEffects(shown) : withNotice(state, clusterLines(event, noticeWidth(paneOf(state))).join('\n'));
   }
+  if (event.type === 'answer' && event.what === 'profiles' && event.id === WHOIS_ID) {
+    const rows = event.rows
+      .filter(({ name, title, guest }) => name || title || guest)
+      .map((row) => (row.guest ? { ...row, nick: `${row.nick} (guest)` } : row));
+    return rows.length > 0 ? withNotice(state, answerLines({ ...event, rows }).join('\n')) : noEffects(state);
+  }
   // A list of messages, such as the pins, is printed in the room, which a thread may hide.
   const { model, effects } = onEvent(event.type === 'answer' && event.messages ? closeThread(chat) : chat, event);
   if (event.type === 'inbox') return noEffects(openInbox({ ...state, chat: model }));
   const hint = keyHint(model, event);
-  return withChat(windowAfter(state, event), { model: hint ? notice(model, hint) : model, effects });
+  return withChat(windowAfter(state, event), {
+    model: hint ? notice(model, hint) : model,
+    effects: [...effects, ...queryListedProfiles(chat, event)],
+  });
+}
+
+/** Asks for the profiles of the people whom `/names` prints. The members that the window fetches for itself need none. */
+function queryListedProfiles(chat: ChatModel, event: ClientEvent) {
+  if (event.type !== 'answer' || event.what !== 'names' || !chat.profiles) return [];
+  if (findRoom(chat, event.name)?.namesRequested === false) return [];
+  const name = isConversation(event.name) ? event.name.slice(1) : roomLabel(event.name);
+  return [sendQuery({ type: 'query', what: 'profiles', name }, WHOIS_ID)];
 }
 
 /** Applies a session event to the parts of the window's state that are outside the chat model. */

@@ -5,6 +5,7 @@ import { ProfileCache } from '../../../src/client/session/profiles';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { sanitize } from '../../../src/client/text/sanitize';
+import { personRow, whoisRow } from '../rows';
 import { message, Story } from './window-model';
 
 const UNSET = { title: '', timeZone: '', photo: '', guest: false };
@@ -60,4 +61,19 @@ test('the switcher finds him by his name', () => {
   const { story, screen } = inLargeRoom();
   story.press('C-k').type('Okafor');
   expect(screen()).toContain('@bob Bob Okafor');
+});
+
+test.each([
+  ['/names', { what: 'names', name: 'lobby', rows: [personRow('bob')] }, '#lobby'],
+  ['/whois bob', { what: 'whois', name: 'bob', rows: [whoisRow('bob')] }, 'bob'],
+])('%s shows the name, the title and the guest mark', (line, answer, name) => {
+  const { story, screen } = inLargeRoom();
+  story.enter(line).hear({ type: 'answer', ...answer } as never);
+  const queries = story
+    .effects()
+    .flatMap((effect) => (effect.type === 'query' && Object(effect.query).what === 'profiles' ? effect : []));
+  expect(queries).toMatchObject([{ query: { name } }]);
+  const rows = [{ ...BOB, title: 'Auditor', guest: true }];
+  story.hear({ type: 'answer', what: 'profiles', name, rows, id: queries[0]?.id } as never);
+  expect(screen()).toContain('bob (guest): Bob Okafor · Auditor');
 });
