@@ -205,3 +205,68 @@ test('as the only way in, it ends invitations and recovery codes, but a device s
   chat.governedBy(ALICE, { mode: 'open' });
   expect(chat.knock(PHONE, 'stranger')).toBe('not-allowed');
 });
+
+test("taking over a suspended person's bot does not revive the token that they know", () => {
+  const chat = new Chat();
+  chat.signIn('maria', MARIA);
+  chat.open(MARIA, '');
+  chat.ok(
+    MARIA,
+    { type: 'add-bot', nick: 'robot', room: 'lobby', renew: false, code: code('bot') },
+    { type: 'add-webhook', nick: 'pager', room: 'lobby', renew: false, code: code('webhook') },
+  );
+  chat.suspend('maria');
+  chat.does(ALICE, { type: 'take-over-bot', nick: 'robot' });
+  expect(chat.knock(BOT, '', { code: code('bot') })).toBe('suspended');
+  chat.ok(
+    ALICE,
+    { type: 'take-over-bot', nick: 'pager' },
+    { type: 'add-bot', nick: 'robot', room: '', renew: true, code: code('renewed') },
+  );
+  expect(chat.knock(BOT, '', { code: code('renewed') })).toBe('in');
+});
+
+test('a sign-in without a refresh token does not end the checks, unless the earlier token has failed', () => {
+  const chat = new Chat();
+  const signInAndGetRefused = () => {
+    chat.signIn('maria', MARIA, { token: '' });
+    chat.suspend('maria');
+    return hasAccess(chat.state, keyFor(MARIA));
+  };
+  chat.signIn('maria', MARIA);
+  expect(signInAndGetRefused()).toBe(false);
+  chat.signIn('maria', MARIA);
+  chat.check('maria', 'revoked');
+  expect(signInAndGetRefused()).toBe(true);
+});
+
+test('somebody who is both recovered and suspended is told a way back in', () => {
+  const [chat, consent] = [new Chat(), code('consent')];
+  chat.ok(BOB, { type: 'invite', code: consent });
+  chat.signIn('robert', BOB, { consent });
+  chat.suspend('robert');
+  chat.ok(ALICE, { type: 'recover', nick: 'bob', code: code('link') });
+  expect(chat.knock(PHONE, '', { code: code('link') })).toBe('suspended');
+  expect(chat.signIn('robert', PHONE)).toMatch(/unlink it/);
+  chat.ok(ALICE, { type: 'unlink-identity', who: 'bob' }, { type: 'recover', nick: 'bob', code: code('next') });
+  expect(chat.knock(PHONE, '', { code: code('next') })).toBe('in');
+});
+
+test('unlinking a suspended person tells the rooms that their webhooks stop', () => {
+  const chat = new Chat();
+  chat.signIn('maria', MARIA);
+  chat.open(MARIA, '');
+  chat.ok(MARIA, { type: 'add-webhook', nick: 'pager', room: 'lobby', renew: false, code: code('webhook') });
+  chat.suspend('maria');
+  const { events } = chat.does(ALICE, { type: 'unlink-identity', who: 'maria' });
+  expect(chat.knock(WEBHOOK, '', { code: code('webhook') })).toBe('bad-code');
+  expect(events).toContainEqual(expect.objectContaining({ room: 'lobby', kind: 'notice' }));
+});
+
+test('as the only way in, it keeps an unlinked member from relying on a recovery code to sign out', () => {
+  const chat = new Chat();
+  chat.ok(BOB, { type: 'add-recovery-code', code: code('recovery') });
+  chat.configure({ isRequired: true });
+  expect(verdicts(chat.does(BOB, { type: 'remove-device', device: keyFor(BOB) }))).toEqual(['last-device']);
+  chat.ok(BOB, { type: 'remove-device', device: 'recovery code' });
+});

@@ -38,7 +38,7 @@ import type { Refusal } from '../refusals';
 import type { Room } from '../rooms';
 import type { ChatState } from '../state';
 import { excerpt } from '../text';
-import { mayRead } from '../visibility';
+import { hasAccess, mayRead } from '../visibility';
 import { refuseBotName, refuseOneMore } from './invitations';
 import { type AdminResult, adminCommand, anyRoom } from './moderation';
 import { lockOut, remove } from './people';
@@ -104,6 +104,7 @@ function secretOf({ role }: Person): string {
 /**
  * Makes an admin the owner of a bot or webhook, keeping its token or URL. If the former owner's removal or recovery revoked it,
  * a webhook's URL works again. A bot's token stays revoked, because the former owner knows it and could read messages with it.
+ * For the same reason, the bot of a suspended owner needs a new token.
  */
 const takeOver = adminCommand(
   'take-over-bot',
@@ -112,7 +113,7 @@ const takeOver = adminCommand(
     const found = findBot(state, nick);
     if (!('key' in found)) return found;
     const bot = state.editPerson(found.key);
-    if (bot.devices.length === 0) {
+    if (bot.devices.length === 0 || !hasAccess(state, bot.key)) {
       const key = bot.role === 'webhook' ? bot.revoked.at(-1) : undefined;
       if (key === undefined)
         return {

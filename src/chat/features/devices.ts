@@ -4,7 +4,7 @@ import { command, feature, internal, listed, query, type Result } from '../featu
 import { Name, PersonKey } from '../ids';
 import { type Device, freeDeviceName, type Person, refuseDevice, unusedPasswordKey } from '../people';
 import { refuseCode } from '../preconditions';
-import { endSessionsOf, hasProvider } from '../sign-in';
+import { endSessionsOf, isLastWayIn } from '../sign-in';
 import type { ChatState } from '../state';
 import { cancelLinksOf } from '../temporary-accounts';
 
@@ -41,7 +41,7 @@ const remove = command(
     const [matching, ...others] = named.length > 0 ? named : person.devices.filter(hasKey);
     if (!matching || others.length > 0)
       return { code: 'no-such-device', message: 'you have no such device; /devices lists them' };
-    if (person.devices.length === 1 && !hasProvider(state, person)) {
+    if (isLastWayIn(state, person, matching)) {
       return { code: 'last-device', message: 'you cannot remove your only device; add another one first' };
     }
     state.revokeDevices(person, [matching]);

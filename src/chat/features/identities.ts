@@ -33,7 +33,7 @@ import { cancelLinksOf } from '../temporary-accounts';
 import { freeUsername } from '../usernames';
 import { refuseAccess } from '../visibility';
 import { type AdminResult, adminCommand } from './moderation';
-import { changeRole, lockOut, refuseLastAdmin } from './people';
+import { announceOwnerGone, changeRole, lockOut, refuseLastAdmin } from './people';
 import { Profiles } from './profiles';
 
 /** Somebody for whom the provider gave no refresh token is asked to sign in again after this many days. */
@@ -92,6 +92,8 @@ const vouch = gatewayCommand(
       attempts: [...(before?.attempts ?? []), attempt].slice(-MAX_ATTEMPTS),
       inAdminGroup: before?.inAdminGroup ?? false,
       dueAt: now + (token === '' ? UNCHECKED_DAYS * DAY_MS : signInRules(state).checkIntervalMs),
+      // A person can delete `offline_access` from the provider's URL, which must not end their checks.
+      ...(token === '' && before?.id === id && workingCheckOf(before)),
     });
     state.table(IdentityProvider).update({ workedAt: now });
     if (before?.id !== id) {
@@ -105,6 +107,11 @@ const vouch = gatewayCommand(
 );
 type Vouched = Omit<Of<typeof vouch>, 'type'>;
 
+/** The fields of the periodic check; undefined if there is no token, or the provider has refused it. */
+function workingCheckOf({ token, batch, dueAt, standing }: LinkedIdentity): Partial<LinkedIdentity> | undefined {
+  return token === '' || standing.refusedAt || standing.graceUntil ? undefined : { token, batch, dueAt, standing };
+}
+
 /** The account that a sign-in leads to; undefined for a new one. */
 function accountFor({ state, monotonicTime }: Application, vouched: Vouched): Person | Refusal | undefined {
   const { issuer, id, attempt, key, consent, email } = vouched;
@@ -117,7 +124,10 @@ function accountFor({ state, monotonicTime }: Application, vouched: Vouched): Pe
     if (owner && owner !== known)
       return notAllowed(`that account at the provider belongs to ${known.nick}, not to ${owner.nick}`);
     if (owner || identities.of(known.key)?.origin !== 'unconfirmed') return known;
-    return notAllowed(`the account of ${known.nick} was recovered; use the admin's link, then sign in again ${WHERE}`);
+    const advice = identities.isSuspended(known.key)
+      ? 'as it is also suspended, ask an admin to unlink it from single sign-on, and then to recover it again'
+      : `use the admin's link, then sign in again ${WHERE}`;
+    return notAllowed(`the account of ${known.nick} was recovered; ${advice}`);
   }
   if (!vouched.mayJoin) {
     const why =
@@ -288,11 +298,15 @@ const setEmail = adminCommand('set-email', { who: text, email: text }, ({ state 
 });
 
 /** Detaches an account from the provider. A suspended person's devices are revoked, so that this does not let them back in. */
-const unlink = adminCommand('unlink-identity', { who: text }, ({ application, state }, { who }): AdminResult => {
+const unlink = adminCommand('unlink-identity', { who: text }, (request, { who }): AdminResult => {
+  const { application, state, author } = request;
   const person = findPerson(state, who);
   if (!person) return noSuchPerson(who);
   const refusal = state.table(Identities).isSuspended(person.key) && refuseAccess(state, person);
-  if (refusal) lockOut(application, state.editPerson(person.key), refusal);
+  if (refusal) {
+    announceOwnerGone(application, author, person, 'was suspended and unlinked');
+    lockOut(application, state.editPerson(person.key), refusal);
+  }
   state.table(Identities).delete(person.key);
   return `unlinked ${person.nick} from single sign-on`;
 });

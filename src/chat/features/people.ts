@@ -251,7 +251,7 @@ function formerRoomsOf(state: ChatState, { rooms }: Person): Person['formerRooms
  * Posts notices that a person's bots stop working. Call it before their tokens are revoked. @param what happened to the owner,
  * such as "was removed"
  */
-function announceOwnerGone(application: Application, by: Author, { key, nick }: Person, what: string): void {
+export function announceOwnerGone(application: Application, by: Author, { key, nick }: Person, what: string): void {
   const why = (bot: Person) =>
     `its owner, ${nick}, ${what}. An admin can restore it with ${bot.role === 'webhook' ? '/webhook take-over' : '/bot renew'} ${bot.nick}`;
   announceStopped(application, by, workingBotsOf(application.state, key), why);

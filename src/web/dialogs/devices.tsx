@@ -101,7 +101,8 @@ export function SignOut() {
     const outcome = await chat.requests.post({ type: 'remove-device', device: device?.name ?? '' });
     if (outcome.type !== 'error' || outcome.code !== 'last-device') return outcome;
     chat.onRevoked = undefined;
-    return { ...outcome, message: 'That would lock you out. First create a passkey or a recovery code, in Devices.' };
+    const advice = methods ? 'create a passkey or a recovery code' : 'link your account or add a device';
+    return { ...outcome, message: `That would lock you out. First ${advice}, in Devices.` };
   };
   return (
     <Group hint="Your drafts in this browser will be deleted, and unused links that you created will stop working.">
