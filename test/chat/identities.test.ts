@@ -200,7 +200,10 @@ test('as the only way in, it ends invitations and recovery codes, but a device s
     'in',
   ]);
   expect(verdicts(chat.does(BOB, { type: 'invite-person', nick: 'fay', code: code('next') }))).toEqual(['not-allowed']);
-  chat.ok(ALICE, { type: 'invite-guest', nick: 'gus', room: 'lobby', until: 0, code: code('guest') });
+  const guest = { type: 'invite-guest', nick: 'gus', room: 'lobby', until: 0, code: code('guest') } as const;
+  chat.ok(BOB, { type: 'join', room: 'own' });
+  expect(verdicts(chat.does(BOB, { ...guest, room: 'own' }))).toEqual(['missing-role']);
+  chat.ok(ALICE, guest);
   expect(chat.knock(MARIA, '', { code: code('guest') })).toBe('in');
   chat.governedBy(ALICE, { mode: 'open' });
   expect(chat.knock(PHONE, 'stranger')).toBe('not-allowed');

@@ -9,12 +9,13 @@ import type { Application } from '../application';
 import { ownedBy } from '../bot-owners';
 import { command, feature, internal, listed, query, type Result, since } from '../feature';
 import { GuestEndDates } from '../guest-end-dates';
+import { signInRules } from '../identity-state';
 import { HOST_ADMIN, withoutCommand } from '../ids';
 import { BUDGETS_VERSION } from '../limits';
 import { nickName } from '../names';
 import { findPerson, noSuchPerson } from '../nicks';
 import type { Person } from '../people';
-import { notInRoom, roomOf } from '../preconditions';
+import { notInRoom, requireAdmin, roomOf } from '../preconditions';
 import { cancelLinksOf } from '../temporary-accounts';
 import { inviteAs } from './invitations';
 import { endClaimsOf } from './locks';
@@ -40,6 +41,8 @@ const inviteGuest = command(
     const refusal =
       refuseEndDate(application, until) ??
       refuseGuestIn(state, person, room) ??
+      // A member could otherwise invite themselves, and so keep access after the identity provider has disabled them.
+      (signInRules(state).isRequired ? requireAdmin(state, person.key, 'invite guests to this chat') : undefined) ??
       (known?.state === 'invited' && !isIn ? refuseAdding(state, person, known, room) : undefined) ??
       inviteAs(request, 'guest', nick, code, ` as a guest of #${room.name}${formatEndDate(until)}`);
     if (refusal) return refusal;

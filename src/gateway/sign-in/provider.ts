@@ -107,14 +107,13 @@ export class Provider {
       if (status === 0 || (status >= 500 && status !== 503)) return { result: 'lost', problem: describeError(error) };
       if (status === 400 && expiresAt !== undefined && expiresAt - EXPIRY_MARGIN_MS < this.clock.wallMs())
         return { result: 'expired' };
-      const isRefused = error instanceof client.ResponseBodyError && (status === 400 || status === 403);
-      if (!isRefusalOfGrant(error) && (!isRefused || isRefusalOfClient(error)))
-        return { result: 'failed', problem: describeError(error) };
-      const { error: code, error_description: description } = error as client.ResponseBodyError;
-      // Such a token may never work again. As `failed`, it would leave its person unchecked for ever.
-      if (code !== 'invalid_grant') return { result: 'expired', problem: describeError(error) };
+      // A token that is refused with a nonstandard error may never work again. As `failed`, it would leave its person unchecked.
+      const isRefused = error instanceof client.ResponseBodyError && [400, 403].includes(status);
+      if (!isRefusalOfGrant(error))
+        return { result: isRefused && !isRefusalOfClient(error) ? 'expired' : 'failed', problem: describeError(error) };
+      if (error.error !== 'invalid_grant') return { result: 'expired' };
       // Keycloak's offline tokens state no expiry, so after an outage only this description rules that cause out.
-      if (description === 'User disabled') return { result: 'denied' };
+      if (error.error_description === 'User disabled') return { result: 'denied' };
       return { result: expiresAt === undefined ? 'invalid' : 'revoked' };
     }
     const grant = this.grantOf(tokens, subject) ?? before;
@@ -156,7 +155,7 @@ function expiryInside(token: string): number | undefined {
 }
 
 /** Whether the token endpoint has accepted the client, but not its code or refresh token. */
-function isRefusalOfGrant(error: unknown): boolean {
+function isRefusalOfGrant(error: unknown): error is client.ResponseBodyError {
   if (!(error instanceof client.ResponseBodyError)) return false;
   return error.error === 'invalid_grant' || GITEA_BAD_GRANTS.includes(error.error_description ?? '');
 }

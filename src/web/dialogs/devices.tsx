@@ -105,7 +105,7 @@ export function SignOut() {
     return { ...outcome, message: `That would lock you out. First ${advice}, in Devices.` };
   };
   return (
-    <Group hint="Your drafts in this browser will be deleted, and unused links that you created will stop working.">
+    <Group hint="Your drafts in this browser will be deleted.">
       {device && (
         <Entry title={device.name} detail={methods && `To sign in again, you need ${way}.`}>
           <Button label="Sign out" look="danger" action={signOut} />
