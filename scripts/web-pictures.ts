@@ -105,6 +105,8 @@ async function shootInbox(browser: Browser, folder: string): Promise<void> {
 
 /** Opens #launch on a new device of Maya. */
 async function openLaunch(browser: Browser, port: number, maya: JsonClient, size: Size): Promise<Page> {
+  // With a recovery code, the offer of a passkey is not in the picture.
+  await maya.command('/devices recovery');
   const { hash } = new URL(String((await maya.command('/devices add')).link));
   // There it is the late morning.
   const hours = ((new Date().getUTCHours() + 1) % 24) - 12;
