@@ -3,6 +3,7 @@
 import type { Command } from '../../src/chat/commands';
 import { Client } from '../../src/client/session/client';
 import { type ClientEvent, isOtherLog, type MessageEvent } from '../../src/client/session/events';
+import { NOT_UPGRADED } from '../../src/client/session/posts';
 import type { ClusterConfig } from '../../src/config/schema';
 import { unreachable } from '../../src/lib/assert';
 import { type Random, randomInt } from '../../src/lib/prng';
@@ -391,7 +392,8 @@ export class Member {
   }
 
   private onError(code: string, message: string, id = ''): void {
-    if (id === 'profile' && code === 'upgrading') return;
+    // Profiles are refused until the cluster has switched to this version.
+    if (id === 'profile' && message === NOT_UPGRADED) return;
     if (!EXPECTED_ERRORS.includes(code)) throw new Violation('no errors', `${this.name} was told ${code}: ${message}`);
     if (id.startsWith(RULING)) this.rulings.refused += 1;
     // The other person has taken their other nick meanwhile.
