@@ -75,7 +75,10 @@ const textsIn = async (folder: string) => (await messagesIn(folder)).map(({ text
 
 test('a later backup gets only segments that are new or damaged, and keeps nothing that it does not need', async () => {
   const folder = newFolder();
-  const [first, ...others] = (await copy(folder)).snapshot.segments.map(({ name }) => name);
+  // A small early checkpoint has one segment, which the first full checkpoint replaces. Only the segments after that stay.
+  let earlier = await copy(folder);
+  while (earlier.snapshot.segments.length < 2) earlier = await copy(folder);
+  const [first, ...others] = earlier.snapshot.segments.map(({ name }) => name);
   expect(await textsIn(folder)).toEqual(posted);
   damage(folder, first);
   await post(40);
