@@ -36,7 +36,7 @@ export function simplify(text: string): string {
  */
 export function skeletonsOfName(name: string): readonly (readonly string[])[] {
   const spaced = name.normalize('NFKC').replace(/[,.'’·・_-]|\u200c|\u200d/g, ' ');
-  // A wide gap could push the rest of the name out of a narrow column, and leave somebody else's name there.
+  // A narrow column would show "Ann Lee", many spaces and "x" as just "Ann Lee", so such a name never counts as distinct.
   if (/ {4}/.test(spaced)) return [];
   const plain = spaced.replace(/ +/g, ' ').trim();
   const bare = plain.normalize('NFD').replace(/\p{M}/gu, '').normalize('NFC');

@@ -36,7 +36,7 @@ export function addSignedInDevice(
   state.addDevice(person, { key, name: freeDeviceName(person, name), since: time, lastUse: time });
 }
 
-/** Prefers a device with the new one's name, because another one that is rarely used may be the token of a yearly job. */
+/** The device to sign out to make room, if any. One with the same name is probably the same browser before it was cleared, so it goes first. */
 function deviceToEvict(state: ChatState, person: Person, name: string): Device | undefined {
   const online = new Set(state.sessionsOf(person.key).flatMap((one) => (one.online ? [one.device] : [])));
   const byAge = person.devices.toSorted((a, b) => a.lastUse - b.lastUse);

@@ -83,7 +83,7 @@ export class Housekeeping {
     }
   }
 
-  /** Proposes the configured sign-in rules if the log has others. Runs at each tick, because they must wait until all servers support them. */
+  /** Proposes the configured sign-in rules if the replicated ones differ. Checked at each tick, because an upgrade may have to finish first. */
   private proposeSignInRules(now: number): void {
     const { options, chat, propose, log, view } = this.context;
     const rules = options.signIn ?? NO_SIGN_IN;

@@ -26,7 +26,7 @@ interface SeenRoom extends Pick<RoomModel, 'name' | 'topic' | 'isPrivate' | 'lev
 export interface OfflineCopy {
   readonly nick: string;
   readonly rooms: readonly SeenRoom[];
-  /** The profiles that the sidebar shows. Messages have their authors' names themselves. */
+  /** The profiles of the people in the sidebar. Authors need none here, because each saved message contains its `displayName`. */
   readonly people?: readonly Profile[];
 }
 

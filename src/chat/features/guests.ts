@@ -67,7 +67,7 @@ const makeGuest = adminCommand('make-guest', { who: text, until }, (request, { w
     return { code: 'not-allowed', message };
   }
   if (role !== 'guest') {
-    // The guest could use one of their unused invitations to come back as a member.
+    // Cancel the invitations that the person created as a member, or they could use one themselves to become a member again.
     cancelLinksOf(application, key);
     endClaimsOf(application, new Set([key]));
     for (const room of Array.from(rooms.keys(), (one) => state.editRoom(one)))

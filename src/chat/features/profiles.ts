@@ -85,7 +85,7 @@ export class Profiles implements Table<StoredProfile> {
     return this.table.get(key) ?? EMPTY;
   }
 
-  /** Changes the given fields. It accepts any text, such as an identity provider's: of an e-mail address, the first part stays. */
+  /** Changes the given fields. It accepts any text, such as an identity provider's: a name is cut off at its first `@`. */
   set(key: PersonKey, change: { readonly [Field in keyof ProfileFields]?: string | undefined }): void {
     const before = this.of(key);
     const name = cleanProfileText((change.name ?? before.name).split(AT_SIGN, 1).join());

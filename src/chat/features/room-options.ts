@@ -45,7 +45,7 @@ const MAX_LISTED = 64;
 const MAX_INVITED = 500;
 /** For rate limiting, checking whether one bot may post costs as much as scanning this many table entries. */
 const VOICE_CHECK_ENTRIES = 8;
-/** Others may add a person to this many rooms before they have joined the chat. Revoking their invitation adds an event to each. */
+/** The most rooms that an invitee can be in before joining the chat. It bounds the leave events when the invitation is revoked. */
 const MAX_ROOMS_OF_INVITEE = 16;
 /** A member may add a person to this many of the rooms that the member has created. */
 const MAX_ADDED_BY_FOUNDER = 32;

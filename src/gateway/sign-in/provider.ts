@@ -119,7 +119,7 @@ export class Provider {
     const grant = this.grantOf(tokens, subject) ?? before;
     try {
       const claims = await this.claimsOf(tokens, subject);
-      // A missing claim means "no groups", unless it may belong in an ID token that the provider does not send at a refresh.
+      // A provider may list groups only in the ID token, and send none at a refresh. The groups are then unknown, not empty.
       if (!tokens.id_token && !(this.config.groupsClaim in claims)) return { result: 'confirmed', grant };
       const result = isInRequiredGroups(this.config, claims) ? 'confirmed' : 'denied';
       return { result, grant, inAdminGroup: isInGroups(this.config, claims, [this.config.adminGroup]) };

@@ -97,6 +97,8 @@ const OPEN_FIELDS = {
   visit: optional(Visit),
 };
 
+const CONTENT_FIELDS = { id: count, file: FileId, isPreview: flag, offset: count, length: count };
+
 /** What a passkey has signed. `id`: the hash of its credential ID. `time`: the timestamp in the challenge (proof.ts). */
 const PasskeyProof = record({ id: Name, time: count, clientData: bytes, authenticatorData: bytes, signature: bytes });
 export type PasskeyProof = Of<typeof PasskeyProof>;
@@ -126,7 +128,7 @@ export const ClientRequest = union(
   /** Uploads one chunk of a file, by its 1-based index. Index 0 only queries the progress of the upload. */
   typed('chunk', { id: count, file: FileId, index: count, bytes }),
   /** Downloads up to `length` bytes of a file or its preview. The session's person must be allowed to read it. */
-  typed('content', { id: count, file: FileId, isPreview: flag, offset: count, length: count }),
+  typed('content', CONTENT_FIELDS),
   /** The person has started or stopped using this device. No response. Their pushes are held back while they are active. */
   typed('active', { on: flag }),
   PushesRequest,
@@ -136,7 +138,7 @@ export const ClientRequest = union(
   /** Like `open`, for a new device for which a passkey vouches. */
   typed('open-with-passkey', { ...OPEN_FIELDS, passkey: PasskeyProof }),
   /** Like `content`, but for the person whose ticket this is (ticket.ts). It needs no session. */
-  typed('download', { id: count, file: FileId, isPreview: flag, offset: count, length: count, ticket: text }),
+  typed('download', { ...CONTENT_FIELDS, ticket: text }),
 );
 export type ClientRequest = Of<typeof ClientRequest>;
 export type OpenRequest = Extract<ClientRequest, { readonly type: 'open' | 'open-with-passkey' }>;
