@@ -33,7 +33,7 @@ import { GUEST_COMMANDS, NOT_FOR_GUESTS } from './guest-rights';
 import { HOST_ADMIN_COMMANDS, NOT_A_MEMBER } from './host-admin';
 import { HOST_ADMIN } from './ids';
 import { endSlowMode } from './legacy-slow-mode';
-import { BUDGETS_VERSION } from './limits';
+import { PROTOCOL_0_3 } from './limits';
 import { hasLogId } from './log-id';
 import { isConversation } from './names';
 import { applyLegacyMentions, beginLegacyScan, notify, withParent } from './notify';
@@ -107,7 +107,7 @@ function applyEntry(application: Application, entry: Entry): void {
     case 'legacy-mentions':
       return applyLegacyMentions(application, entry);
     case 'version':
-      if (state.isLegacy && entry.version >= BUDGETS_VERSION) beginLegacyScan(state);
+      if (state.isLegacy && entry.version >= PROTOCOL_0_3) beginLegacyScan(state);
       state.cluster = withVersion(state.cluster, entry.version);
       endSlowMode(state);
       return;

@@ -12,7 +12,7 @@
 
 import { type Of, record, SchemaError } from '../lib/schema';
 import { PersonKey } from './ids';
-import { BUDGETS_VERSION } from './limits';
+import { PROTOCOL_0_3 } from './limits';
 import { isBot, type Person } from './people';
 import type { Refusal } from './refusals';
 import type { Session } from './sessions';
@@ -42,7 +42,7 @@ export class OwnBudgets implements Table<OwnBudget> {
   static readonly format: TableFormat<OwnBudget> = {
     name: 'ownBudgets',
     row: OwnBudget,
-    since: BUDGETS_VERSION,
+    since: PROTOCOL_0_3,
     check({ key }, snapshot) {
       snapshot.once('budget', key);
       if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has a quota for an account that does not exist');

@@ -34,7 +34,7 @@ import { Active } from './features/push';
 import { UploadedChunk } from './features/uploads';
 import { ID, Name, PersonKey, SessionId } from './ids';
 import { LegacyMentions } from './legacy-mentions';
-import { BUDGETS_VERSION, ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS } from './limits';
+import { ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS, PROTOCOL_0_3 } from './limits';
 import { hasLogId, LogId } from './log-id';
 import { Resolution } from './notified';
 import { staysInThread } from './replies';
@@ -186,8 +186,7 @@ const SINCE = new Map<string, number | undefined>(
 
 /** The minimum protocol version that the log must have enabled to accept these commands; 0 for any. */
 export function versionNeededBy({ commands }: { readonly commands: readonly (Command | GroupCommand)[] }): number {
-  const versionOf = (one: { readonly type: string }) =>
-    SINCE.get(one.type) ?? (staysInThread(one) ? BUDGETS_VERSION : 0);
+  const versionOf = (one: { readonly type: string }) => SINCE.get(one.type) ?? (staysInThread(one) ? PROTOCOL_0_3 : 0);
   return commands.flatMap(carriedBy).reduce((needed, one) => Math.max(needed, versionOf(one)), 0);
 }
 

@@ -2,7 +2,7 @@
 
 import { count, type Of, record, SchemaError } from '../lib/schema';
 import { PersonKey } from './ids';
-import { BUDGETS_VERSION } from './limits';
+import { PROTOCOL_0_3 } from './limits';
 import type { ChatState } from './state';
 import type { Table, TableFormat } from './table';
 
@@ -13,7 +13,7 @@ export class GuestEndDates implements Table<EndDate> {
   static readonly format: TableFormat<EndDate> = {
     name: 'guestEndDates',
     row: EndDate,
-    since: BUDGETS_VERSION,
+    since: PROTOCOL_0_3,
     check({ key }, snapshot) {
       snapshot.once('end date', key);
       if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has an end date for an unknown guest');

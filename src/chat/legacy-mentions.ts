@@ -4,7 +4,7 @@
  */
 
 import { count, flag, listOf, type Of, record, text, typed } from '../lib/schema';
-import { BUDGETS_VERSION } from './limits';
+import { PROTOCOL_0_3 } from './limits';
 import { MAX_MENTIONS } from './notified';
 import { maxRoomKeyUnits } from './rooms';
 import type { Table, TableFormat } from './table';
@@ -32,7 +32,7 @@ export class UnscannedRooms implements Table<UnscannedRoom> {
   static readonly format: TableFormat<UnscannedRoom> = {
     name: 'unscannedRooms',
     row: UnscannedRoom,
-    since: BUDGETS_VERSION,
+    since: PROTOCOL_0_3,
     check: ({ room }, snapshot) => snapshot.once('room to scan', room),
     bounds: (limits) => ({ 'unscannedRooms.room': maxRoomKeyUnits(limits) }),
   };

@@ -4,7 +4,7 @@ import { invariant } from '../lib/assert';
 import { NEW_CLUSTER } from './cluster';
 import { Epochs } from './epochs';
 import { Erasure, NEVER_ERASED } from './erasure';
-import { BUDGETS_VERSION, type ChatLimits, FIRST_LIMITS } from './limits';
+import { type ChatLimits, FIRST_LIMITS, PROTOCOL_0_3 } from './limits';
 import type { Person } from './people';
 import type { Room } from './rooms';
 import type { Session } from './sessions';
@@ -52,7 +52,7 @@ export abstract class LogState {
    * does (ADR 26).
    */
   get isLegacy(): boolean {
-    return this.cluster.version < BUDGETS_VERSION;
+    return this.cluster.version < PROTOCOL_0_3;
   }
 
   /** Makes the present people, sessions and rooms immutable, so that a snapshot can share them. */

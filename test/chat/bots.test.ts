@@ -2,7 +2,7 @@
 
 import { MAX_BOT_LEAVE_EVENTS } from '../../src/chat/bot-owners';
 import type { Command } from '../../src/chat/commands';
-import { BUDGETS_VERSION } from '../../src/chat/limits';
+import { PROTOCOL_0_3 } from '../../src/chat/limits';
 import { AUDIT_ROOM } from '../../src/chat/names';
 import type { Person } from '../../src/chat/people';
 import { mayRead, missedRanges } from '../../src/chat/visibility';
@@ -255,7 +255,7 @@ describe('a webhook', () => {
       { type: 'cancel-upload', file: secret } as const,
     ];
     expect(verdicts(scene().does(WEBHOOK, ...commands))).toEqual(['not-allowed', 'not-allowed', 'ok', 'ok', 'ok']);
-    const legacy = new World({}, BUDGETS_VERSION - 1);
+    const legacy = new World({}, PROTOCOL_0_3 - 1);
     legacy.open(BOB, 'bob');
     legacy.does(BOB, { type: 'join', room: 'lobby' }, add('webhook', 'alerts'));
     legacy.open(WEBHOOK, '', { code: code('alerts') });

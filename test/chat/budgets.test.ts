@@ -7,7 +7,7 @@ import { MAX_KEYS_OF_PERSON, MAX_USED_KEYS, UsedKeys } from '../../src/chat/exac
 import { Locks, MAX_CLAIMS, MAX_LOCKS } from '../../src/chat/features/locks';
 import { LEGACY_MAX_MARKERS, MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
 import { Files, MIN_BYTES } from '../../src/chat/features/uploads';
-import { BUDGETS_VERSION, type ChatLimits, FIRST_LIMITS } from '../../src/chat/limits';
+import { type ChatLimits, FIRST_LIMITS, PROTOCOL_0_3 } from '../../src/chat/limits';
 import type { Person } from '../../src/chat/people';
 import { brokenPromises } from './promises';
 import { ALICE, audited, code, id, restored, say, told, verdicts, World } from './world';
@@ -144,7 +144,7 @@ describe('a bot', () => {
   });
 
   test('keeps a quota of its own while servers of 0.2.0 may still apply the log', () => {
-    const team = new Team(FILES, BUDGETS_VERSION - 1);
+    const team = new Team(FILES, PROTOCOL_0_3 - 1);
     team.addBot('mal', 'robot');
     expect(['robot', 'mal'].map((nick) => team.takesAll(nick, upload))).toEqual([100, 100]);
   });

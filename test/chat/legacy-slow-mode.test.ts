@@ -1,4 +1,4 @@
-import { BUDGETS_VERSION } from '../../src/chat/limits';
+import { PROTOCOL_0_3 } from '../../src/chat/limits';
 import { keyFor } from '../people';
 import { ALICE, BOB, code, id, restored, say, told, verdicts, World } from './world';
 
@@ -8,7 +8,7 @@ const postsTwice = (world: World, who: string) => verdicts(world.does(who, say('
 
 /** Alice, who is an admin, and Bob in a lobby with slow mode, under the rules of 0.2.0. */
 function slowLobby(): World {
-  const world = World.withTwo({}, BUDGETS_VERSION - 1);
+  const world = World.withTwo({}, PROTOCOL_0_3 - 1);
   expect(told(world.governedBy(ALICE).does(ALICE, slow(10_000)))[0]).toBe('slow lobby alice: 10000');
   return world;
 }
@@ -42,7 +42,7 @@ describe('under the rules of 0.2.0', () => {
     const world = slowLobby();
     world.say(BOB, 'lobby', 'first');
     Object.assign(world, { state: restored(world.state) });
-    world.apply({ type: 'version', version: BUDGETS_VERSION - 1 });
+    world.apply({ type: 'version', version: PROTOCOL_0_3 - 1 });
     expect(verdicts(world.say(BOB, 'lobby', 'second'))).toEqual(['slow-mode']);
   });
 });
@@ -50,7 +50,7 @@ describe('under the rules of 0.2.0', () => {
 test('the next version ends it in every room, and it cannot be set again', () => {
   const world = slowLobby();
   world.say(BOB, 'lobby', 'first');
-  world.apply({ type: 'version', version: BUDGETS_VERSION });
+  world.apply({ type: 'version', version: PROTOCOL_0_3 });
   expect(world.state.roomsByKey.get('lobby')).toMatchObject({ pauseMs: 0, recentPosts: [] });
   const refused = world.does(ALICE, slow(10_000));
   expect([verdicts(refused), refused.events]).toEqual([['not-allowed'], []]);

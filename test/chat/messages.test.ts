@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import { toGroupCommands } from '../../src/chat/commands';
 import type { Messages } from '../../src/chat/features/messages';
-import { BUDGETS_VERSION } from '../../src/chat/limits';
+import { PROTOCOL_0_3 } from '../../src/chat/limits';
 import type { ChatMachine } from '../../src/chat/machine';
 import { Texts } from '../../src/chat/text';
 import { ALICE, BOB, type Done, say, verdicts, World } from './world';
@@ -34,7 +34,7 @@ const cases: fc.Arbitrary<Case> = fc.record({
 
 /** A world in which Bob, who is not an admin, is about to post. */
 function worldOf({ before }: Case): World {
-  const world = World.withTwo({}, before === 'slow' ? BUDGETS_VERSION - 1 : undefined).governedBy(ALICE);
+  const world = World.withTwo({}, before === 'slow' ? PROTOCOL_0_3 - 1 : undefined).governedBy(ALICE);
   if (before === 'slow') world.does(ALICE, { type: 'slow', room: 'lobby', pauseMs: 1000 });
   if (before === 'muted') world.does(ALICE, { type: 'mute', who: 'bob', on: true, text: '' });
   const retain = { type: 'retain', room: 'lobby', ageMs: 0, confirmed: true } as const;

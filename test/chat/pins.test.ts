@@ -1,7 +1,7 @@
 import { type Command, messagesNeededBy, PLACEHOLDER, versionNeededBy } from '../../src/chat/commands';
 import { MAX_PINS_IN_ROOM, MAX_PINS_OF_ONE, Pins } from '../../src/chat/features/pins';
 import type { SessionId } from '../../src/chat/ids';
-import { BUDGETS_VERSION } from '../../src/chat/limits';
+import { PROTOCOL_0_3 } from '../../src/chat/limits';
 import type { MessageEvent } from '../../src/client/session/events';
 import { eventOf, withLater } from '../../src/client/session/rooms';
 import { keyFor } from '../people';
@@ -56,7 +56,7 @@ test('the list has the latest pin first, a second pin changes nothing, and anybo
 
 test('both commands wait until all servers know them', () => {
   for (const command of [pin(1), unpin(1)])
-    expect(versionNeededBy(withMessages().group(BOB, command))).toBe(BUDGETS_VERSION);
+    expect(versionNeededBy(withMessages().group(BOB, command))).toBe(PROTOCOL_0_3);
 });
 
 test('nobody changes pins where they may not post', () => {
@@ -140,7 +140,7 @@ test('a room has a limit, and so has a person together with their bots', () => {
   expect(verdicts(does(world, ALICE, pin(2)))).toEqual(['ok']);
 });
 
-test.each([BUDGETS_VERSION - 1, BUDGETS_VERSION])(
+test.each([PROTOCOL_0_3 - 1, PROTOCOL_0_3])(
   'version %d refuses the placeholder of a pin, and applies later commands',
   (version) => {
     const world = World.withTwo({}, version);

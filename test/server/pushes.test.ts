@@ -3,7 +3,7 @@
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command, CommandOf } from '../../src/chat/commands';
 import { ACTIVE_MS } from '../../src/chat/features/push';
-import { BUDGETS_VERSION } from '../../src/chat/limits';
+import { PROTOCOL_0_3 } from '../../src/chat/limits';
 import type { PushesAnswer } from '../../src/protocol/wire/pushes';
 import { PushRequests } from '../../src/server/push/push-requests';
 import { endpointOf, subscribing, VAPID } from '../chat/subscribing';
@@ -114,7 +114,7 @@ describe('a message is pushed', () => {
     expect(story.does(ANN, reply).pushes()).toEqual(['lobby: yes']);
   });
 
-  test.each([BUDGETS_VERSION - 1, BUDGETS_VERSION])('for @here only while online (protocol %i)', (version) => {
+  test.each([PROTOCOL_0_3 - 1, PROTOCOL_0_3])('for @here only while online (protocol %i)', (version) => {
     const story = new Story({}, version).does(ANN, say('@here one'));
     expect(story.pushes()).toEqual(['lobby: @here one']);
     expect(story.does(BOB, { type: 'close' }).does(ANN, say('@here two')).pushes()).toEqual([]);

@@ -4,7 +4,7 @@ import { firstOf } from '../../lib/first-of';
 import { count, listOf, text } from '../../lib/schema';
 import { command, feature, listed, query, type Result, since } from '../feature';
 import { HOST_ADMIN, PersonKey } from '../ids';
-import { BUDGETS_VERSION, DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
+import { DIRECTORY_ROWS, MAX_NAME_UNITS, PROTOCOL_0_3 } from '../limits';
 import { fold, matches } from '../names';
 import { type Person, PersonState } from '../people';
 import { refuseMuted } from '../preconditions';
@@ -119,5 +119,5 @@ const findProfiles = query('find-profiles', {
 
 export const away = feature({
   commands: [setAway],
-  queries: [people, whois, directory, since(BUDGETS_VERSION, findProfiles)],
+  queries: [people, whois, directory, since(PROTOCOL_0_3, findProfiles)],
 });

@@ -20,7 +20,7 @@ import {
   since,
 } from '../feature';
 import { HOST_ADMIN, syntheticKey } from '../ids';
-import { BUDGETS_VERSION } from '../limits';
+import { PROTOCOL_0_3 } from '../limits';
 import { formatRooms, kindOfBot, nickName } from '../names';
 import { findPerson, noSuchPerson, refuseNick } from '../nicks';
 import { type EditablePerson, isBot, newPerson, type Person, unusedPasswordKey } from '../people';
@@ -282,8 +282,8 @@ export const bots = feature({
     internal(add('add-bot', 'bot')),
     internal(add('add-webhook', 'webhook')),
     removeBot,
-    since(BUDGETS_VERSION, takeOver),
-    since(BUDGETS_VERSION, setBudget),
+    since(PROTOCOL_0_3, takeOver),
+    since(PROTOCOL_0_3, setBudget),
   ],
   queries: [list('bots', 'bot'), list('webhooks', 'webhook'), owned],
   tables: [OwnBudgets],

@@ -11,7 +11,7 @@ import { command, feature, internal, listed, query, type Result, since } from '.
 import { GuestEndDates } from '../guest-end-dates';
 import { signInRules } from '../identity-state';
 import { HOST_ADMIN, withoutCommand } from '../ids';
-import { BUDGETS_VERSION } from '../limits';
+import { PROTOCOL_0_3 } from '../limits';
 import { nickName } from '../names';
 import { findPerson, noSuchPerson } from '../nicks';
 import type { Person } from '../people';
@@ -123,7 +123,7 @@ const list = query('guests', {
 });
 
 export const guests = feature({
-  commands: [since(BUDGETS_VERSION, internal(inviteGuest)), since(BUDGETS_VERSION, makeGuest)],
+  commands: [since(PROTOCOL_0_3, internal(inviteGuest)), since(PROTOCOL_0_3, makeGuest)],
   queries: [list],
   tables: [GuestEndDates],
 });

@@ -21,7 +21,7 @@ import {
   UNCHECKED,
 } from '../identity-state';
 import { isSynthetic, Name, PersonKey, withoutCommand } from '../ids';
-import { BUDGETS_VERSION, CHECK_BATCH, CHECK_LEASE_MS, DAY_MS } from '../limits';
+import { CHECK_BATCH, CHECK_LEASE_MS, DAY_MS, PROTOCOL_0_3 } from '../limits';
 import { findPerson, noSuchPerson } from '../nicks';
 import { hasDevice, isBot, newPerson, type Person } from '../people';
 import { refuseNewPerson } from '../preconditions';
@@ -357,7 +357,7 @@ function signOnRow(state: ChatState, { key, nick: name }: Person) {
 }
 
 export const identities = feature({
-  commands: [vouch, claimChecks, reportCheck, setEmail, unlink].map((one) => since(BUDGETS_VERSION, one)),
+  commands: [vouch, claimChecks, reportCheck, setEmail, unlink].map((one) => since(PROTOCOL_0_3, one)),
   queries: [signOn, mayVouch, claimedChecks],
   tables: [IdentityProvider, Identities, EmailAddresses],
 });

@@ -6,7 +6,7 @@ import { evictFairly } from '../fair-share';
 import { feature, listed, query, since } from '../feature';
 import type { PersonKey } from '../ids';
 import { UnscannedRooms } from '../legacy-mentions';
-import { BUDGETS_VERSION } from '../limits';
+import { PROTOCOL_0_3 } from '../limits';
 import { roomLabel } from '../names';
 import { levelOf } from '../notification-levels';
 import { ONGOING, type Person } from '../people';
@@ -61,7 +61,7 @@ export class Inbox implements Table<StoredItem> {
   static readonly format: TableFormat<StoredItem> = {
     name: 'inbox',
     row: StoredItem,
-    since: BUDGETS_VERSION,
+    since: PROTOCOL_0_3,
     check: ({ room, index }, snapshot) => snapshot.once('message in the inboxes', `${room} ${index}`),
     bounds: (limits) => ({
       'inbox.room': maxRoomKeyUnits(limits),
@@ -275,4 +275,4 @@ const notifications = query('notifications', {
     ),
 });
 
-export const inbox = feature({ queries: [since(BUDGETS_VERSION, notifications)], tables: [Inbox, UnscannedRooms] });
+export const inbox = feature({ queries: [since(PROTOCOL_0_3, notifications)], tables: [Inbox, UnscannedRooms] });

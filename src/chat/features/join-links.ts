@@ -4,7 +4,7 @@ import { count, listOf, oneOf, text } from '../../lib/schema';
 import { feature, internal, listed, query, since } from '../feature';
 import { refuseOtherSignIn } from '../identity-state';
 import { JoinLinks } from '../join-link-table';
-import { BUDGETS_VERSION, DAY_MS, JOIN_LINK_FIELDS, JOIN_LINKS } from '../limits';
+import { DAY_MS, JOIN_LINK_FIELDS, JOIN_LINKS, PROTOCOL_0_3 } from '../limits';
 import { noSuchRoom, refuseCode } from '../preconditions';
 import { type AdminResult, adminCommand } from './moderation';
 
@@ -80,7 +80,7 @@ const list = query('join-links', {
 });
 
 export const joinLinks = feature({
-  commands: [since(BUDGETS_VERSION, internal(add)), since(BUDGETS_VERSION, revoke)],
-  queries: [since(BUDGETS_VERSION, list)],
+  commands: [since(PROTOCOL_0_3, internal(add)), since(PROTOCOL_0_3, revoke)],
+  queries: [since(PROTOCOL_0_3, list)],
   tables: [JoinLinks],
 });

@@ -8,12 +8,12 @@ import type { CheckedMessage, EventRun } from '../events';
 import { aboutMessage, command, event, feature, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import {
-  BUDGETS_VERSION,
   MAX_EDIT_BYTES,
   MAX_EDIT_BYTES_OF_ONE,
   MAX_EDITED_STRETCHES,
   MAX_UNERASED,
   MAX_UNERASED_OF_ONE,
+  PROTOCOL_0_3,
 } from '../limits';
 import { AUDIT_ROOM, isConversation } from '../names';
 import { MENTION_DETAILS } from '../notified';
@@ -34,7 +34,7 @@ class ReplacedTexts implements Table<ReplacedText> {
   static readonly format: TableFormat<ReplacedText> = {
     name: 'replaced',
     row: ReplacedText,
-    since: BUDGETS_VERSION,
+    since: PROTOCOL_0_3,
     check: ({ room, index }, snapshot) => snapshot.once('replaced text', `${index} ${room}`),
     bounds: (limits) => ({
       'replaced.room': maxRoomKeyUnits(limits),

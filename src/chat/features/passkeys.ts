@@ -3,7 +3,7 @@ import { flag, type Of, record, text, textLike, textTo } from '../../lib/schema'
 import { command, feature, internal, query, type Result, since } from '../feature';
 import { refuseOtherSignIn } from '../identity-state';
 import { CODE_HASH, isPasskey, isRecoveryCode, Name, PersonKey, passkeyKey, recoveryCodeKey } from '../ids';
-import { BUDGETS_VERSION } from '../limits';
+import { PROTOCOL_0_3 } from '../limits';
 import { freeDeviceName, isBot, MAX_DEVICES_EVER, refuseDevice } from '../people';
 import { refuseCode } from '../preconditions';
 import { hasProvider, revokeRecoveryCode } from '../sign-in';
@@ -25,7 +25,7 @@ export class Passkeys implements Table<Passkey> {
   static readonly format: TableFormat<Passkey> = {
     name: 'passkeys',
     row: Passkey,
-    since: BUDGETS_VERSION,
+    since: PROTOCOL_0_3,
     check: ({ key }, snapshot) => snapshot.once('passkey', key),
   };
 
@@ -112,7 +112,7 @@ const signInMethods = query('sign-in-methods', {
 });
 
 export const passkeys = feature({
-  commands: [since(BUDGETS_VERSION, internal(addPasskey)), since(BUDGETS_VERSION, internal(addRecoveryCode))],
-  queries: [since(BUDGETS_VERSION, signInMethods)],
+  commands: [since(PROTOCOL_0_3, internal(addPasskey)), since(PROTOCOL_0_3, internal(addRecoveryCode))],
+  queries: [since(PROTOCOL_0_3, signInMethods)],
   tables: [Passkeys],
 });

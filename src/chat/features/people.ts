@@ -34,7 +34,7 @@ import { GuestEndDates } from '../guest-end-dates';
 import { addHostToken } from '../host-admin';
 import { Identities } from '../identity-state';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, type PersonKey, syntheticKey, withoutCommand } from '../ids';
-import { BUDGETS_VERSION, PEOPLE_ROWS } from '../limits';
+import { PEOPLE_ROWS, PROTOCOL_0_3 } from '../limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
 import { findPerson, findPresent, noSuchPerson, refuseNick } from '../nicks';
 import {
@@ -520,7 +520,7 @@ const account = query('account', {
 });
 
 export const people = feature({
-  commands: [setRole, internal(recover), removePerson, erasePerson, since(BUDGETS_VERSION, removeWithInvitees)],
+  commands: [setRole, internal(recover), removePerson, erasePerson, since(PROTOCOL_0_3, removeWithInvitees)],
   events: [erased],
   queries: [accounts, account],
 });

@@ -9,7 +9,7 @@ import { FileId } from '../attachments';
 import { cleanProfileText, MAX_PROFILE_UNITS } from '../display-names';
 import { command, feature, internal, query, type Result, since } from '../feature';
 import type { PersonKey } from '../ids';
-import { BUDGETS_VERSION } from '../limits';
+import { PROTOCOL_0_3 } from '../limits';
 import { findPerson } from '../nicks';
 import { refuseMuted, requireAdmin } from '../preconditions';
 import type { ChatState } from '../state';
@@ -37,7 +37,7 @@ export class Branding implements Table<BrandingRow> {
   static readonly format: TableFormat<BrandingRow> = {
     name: 'branding',
     row: BrandingRow,
-    since: BUDGETS_VERSION,
+    since: PROTOCOL_0_3,
     check: (_, snapshot) => snapshot.once('row', 'branding'),
   };
 
@@ -140,7 +140,7 @@ const branding = query('branding', {
 });
 
 export const pictures = feature({
-  commands: [internal(setPicture), removePhoto, setChatName, removeChatIcon].map((one) => since(BUDGETS_VERSION, one)),
-  queries: [since(BUDGETS_VERSION, branding)],
+  commands: [internal(setPicture), removePhoto, setChatName, removeChatIcon].map((one) => since(PROTOCOL_0_3, one)),
+  queries: [since(PROTOCOL_0_3, branding)],
   tables: [Branding],
 });

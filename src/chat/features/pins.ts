@@ -12,7 +12,7 @@ import type { Request } from '../application';
 import { accountsOf, isExempt, refuseTreeShare, totalOf } from '../budgets';
 import { aboutMessage, command, event, feature, query, type Result, since } from '../feature';
 import type { PersonKey } from '../ids';
-import { BUDGETS_VERSION } from '../limits';
+import { PROTOCOL_0_3 } from '../limits';
 import { isConversation, roomLabel } from '../names';
 import {
   budgetName,
@@ -45,7 +45,7 @@ export class Pins implements Table<Pin> {
   static readonly format: TableFormat<Pin> = {
     name: 'pins',
     row: Pin,
-    since: BUDGETS_VERSION,
+    since: PROTOCOL_0_3,
     check({ room, index }, snapshot) {
       snapshot.once('pin', `${index} ${room}`);
       if (index === 0 || index > snapshot.messagesOf(room))
@@ -228,7 +228,7 @@ const list = query('pins', {
 });
 
 export const pins = feature({
-  commands: [since(BUDGETS_VERSION, aboutMessage(pin)), since(BUDGETS_VERSION, unpin)],
+  commands: [since(PROTOCOL_0_3, aboutMessage(pin)), since(PROTOCOL_0_3, unpin)],
   events: [pinned, unpinned],
   queries: [list],
   tables: [Pins],

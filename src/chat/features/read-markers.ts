@@ -5,7 +5,7 @@ import { count, countFrom, flatListOf, type Of, record, SchemaError, text } from
 import type { Request } from '../application';
 import { command, feature, listed, query, type Result, since } from '../feature';
 import { PersonKey } from '../ids';
-import { BUDGETS_VERSION } from '../limits';
+import { PROTOCOL_0_3 } from '../limits';
 import { isConversation } from '../names';
 import { isBot, type Person } from '../people';
 import { noSuchMessage, notInRoom, roomOrConversation } from '../preconditions';
@@ -158,7 +158,7 @@ export class ReadMarkers extends Markers {
 
 /** The last message of each conversation that a person has closed. A later message brings the conversation back. */
 export class ClosedConversations extends Markers {
-  static readonly format = { ...formatOf('closedConversations', 'closed conversation'), since: BUDGETS_VERSION };
+  static readonly format = { ...formatOf('closedConversations', 'closed conversation'), since: PROTOCOL_0_3 };
 }
 
 /** Checks that a command names a message in one of the sender's rooms, applies `change`, and tells the sender's devices. */
@@ -219,7 +219,7 @@ const markers = query('markers', {
 });
 
 export const readMarkers = feature({
-  commands: [read, since(BUDGETS_VERSION, markUnread), since(BUDGETS_VERSION, closeConversation)],
+  commands: [read, since(PROTOCOL_0_3, markUnread), since(PROTOCOL_0_3, closeConversation)],
   queries: [markers],
   tables: [ReadMarkers, ClosedConversations],
 });

@@ -10,7 +10,7 @@ import { type Request, roomOfKey } from '../application';
 import { isStray, removeStrayBots, watchForMuting } from '../bot-owners';
 import { command, event, feature, listed, messageKind, query, type Result, since } from '../feature';
 import type { PersonKey } from '../ids';
-import { BUDGETS_VERSION } from '../limits';
+import { PROTOCOL_0_3 } from '../limits';
 import { isConversation, roomLabel } from '../names';
 import { findPresent } from '../nicks';
 import { isBot, type Person } from '../people';
@@ -320,7 +320,7 @@ export const roomOptions = feature({
     changeList('let-speak'),
     setRoomOption,
     inviteToRoom,
-    since(BUDGETS_VERSION, addToRoom),
+    since(PROTOCOL_0_3, addToRoom),
   ],
   events: [
     actorEvent('moderator', (nick, by) => `${nick} was made a moderator here by ${by}`),

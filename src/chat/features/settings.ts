@@ -20,7 +20,7 @@ import {
 import type { Request } from '../application';
 import { command, type DateOf, feature, query, type Result, since } from '../feature';
 import { PersonKey } from '../ids';
-import { BUDGETS_VERSION } from '../limits';
+import { PROTOCOL_0_3 } from '../limits';
 import { KeywordIndex } from '../mentions';
 import { fold, isConversation, roomLabel } from '../names';
 import { isBot } from '../people';
@@ -77,7 +77,7 @@ export class Settings implements Table<PersonalSettings> {
   static readonly format: TableFormat<PersonalSettings> = {
     name: 'settings',
     row: PersonalSettings,
-    since: BUDGETS_VERSION,
+    since: PROTOCOL_0_3,
     check({ key }, snapshot) {
       snapshot.once('person with settings', key);
       if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has settings of a person who does not exist');
@@ -281,7 +281,7 @@ const list = query('own-settings', {
 });
 
 export const settings = feature({
-  commands: [favourite, keyword, ignore, pause, quietHours].map((one) => since(BUDGETS_VERSION, one)),
-  queries: [since(BUDGETS_VERSION, list)],
+  commands: [favourite, keyword, ignore, pause, quietHours].map((one) => since(PROTOCOL_0_3, one)),
+  queries: [since(PROTOCOL_0_3, list)],
   tables: [Settings],
 });

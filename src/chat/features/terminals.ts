@@ -15,7 +15,7 @@
 import { oneOf, text, textLike, textTo } from '../../lib/schema';
 import { command, feature, gatewayCommand, internal, query, type Result, since } from '../feature';
 import { CODE_HASH } from '../ids';
-import { BUDGETS_VERSION, MAX_TERMINAL_NAME } from '../limits';
+import { MAX_TERMINAL_NAME, PROTOCOL_0_3 } from '../limits';
 import { refuseDevice } from '../people';
 import { CODE_MS } from './devices';
 
@@ -71,6 +71,6 @@ const progress = query('terminal-stage', {
 });
 
 export const terminals = feature({
-  commands: [since(BUDGETS_VERSION, internal(expect)), since(BUDGETS_VERSION, announce)],
-  queries: [since(BUDGETS_VERSION, waiting), since(BUDGETS_VERSION, progress)],
+  commands: [since(PROTOCOL_0_3, internal(expect)), since(PROTOCOL_0_3, announce)],
+  queries: [since(PROTOCOL_0_3, waiting), since(PROTOCOL_0_3, progress)],
 });

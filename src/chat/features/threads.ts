@@ -6,7 +6,7 @@ import { count, flag, listOf, type Of, record, text, withDefault } from '../../l
 import { evictFairly } from '../fair-share';
 import { command, feature, listed, query, type Result, since } from '../feature';
 import type { PersonKey } from '../ids';
-import { BUDGETS_VERSION } from '../limits';
+import { PROTOCOL_0_3 } from '../limits';
 import { roomLabel } from '../names';
 import { levelOf } from '../notification-levels';
 import { isBot, type Person } from '../people';
@@ -54,7 +54,7 @@ export class Threads implements Table<StoredThread> {
   static readonly format: TableFormat<StoredThread> = {
     name: 'threads',
     row: StoredThread,
-    since: BUDGETS_VERSION,
+    since: PROTOCOL_0_3,
     check: ({ room, root }, snapshot) => snapshot.once('thread', `${room} ${root}`),
     bounds: (limits) => ({ 'threads.room': maxRoomKeyUnits(limits), 'threads.readers': limits.people }),
   };
@@ -279,7 +279,7 @@ const followed = query('threads', {
 });
 
 export const threads = feature({
-  commands: [since(BUDGETS_VERSION, follow), since(BUDGETS_VERSION, readThread)],
-  queries: [since(BUDGETS_VERSION, followed)],
+  commands: [since(PROTOCOL_0_3, follow), since(PROTOCOL_0_3, readThread)],
+  queries: [since(PROTOCOL_0_3, followed)],
   tables: [Threads],
 });

@@ -10,6 +10,7 @@ import type { ClusterConnection } from '../cluster-connection';
 import type { GatewaySession } from '../gateway-session';
 import { HttpError } from '../http-error';
 import { LoginThrottle } from '../login-throttle';
+import { bearerOf } from './api/callers';
 import { json, tooMany } from './api/responses';
 import type { Requests } from './requests';
 import type { Bindings } from './server';
@@ -39,7 +40,7 @@ export function terminalRoutes(connection: ClusterConnection, requests: Requests
 
   return new Hono<{ Bindings: Bindings }>().post('/sign-in/terminal', ({ req, env }) =>
     requests.run(env, async (request) => {
-      const [secret, device] = [req.header('authorization')?.replace(/^Bearer /, '') ?? '', req.query('device') ?? ''];
+      const [secret, device] = [bearerOf(env.incoming.headers) ?? '', req.query('device') ?? ''];
       // The name must look like a host name, so that it cannot put instructions into the approval dialog.
       if (!isMadePassword(secret) || !/^[\w.-]+$/.test(device) || device.length > MAX_TERMINAL_NAME)
         throw new SchemaError('the secret or the name of the device is malformed; use synod chat URL');
