@@ -68,6 +68,10 @@ export interface StatusReport {
 }
 
 export interface ClusterSettings {
+  /** The executable of another version, which also writes the configuration. */
+  readonly bin?: string;
+  /** More options for `synod init`. */
+  readonly initFlags?: readonly string[];
   readonly servers?: number;
   readonly balancers?: number;
   readonly storage?: 'disk' | 'memory';
@@ -95,12 +99,13 @@ export class Cluster extends RealCluster {
   private constructor(private readonly settings: ClusterSettings) {
     super(mkdtempSync(path.join(tmpdir(), 'synod-e2e-')));
     this.isOpen = !settings.closed;
+    this.bin = settings.bin ?? BIN;
   }
 
   /** Writes a configuration on free ports; starts nothing. */
   static async create(settings: ClusterSettings = {}): Promise<Cluster> {
     const cluster = new Cluster(settings);
-    await cluster.init(settings.servers ?? 3, settings.balancers ?? 1);
+    await cluster.init(settings.servers ?? 3, settings.balancers ?? 1, ...(settings.initFlags ?? []));
     cluster.configure((written) => {
       written.limits = settings.limited ? {} : { postsPerSecond: 1_000_000, postBurst: 1_000_000 };
     });

@@ -5,19 +5,19 @@ import type { JsonClient } from './json-client';
 const BETWEEN_POSTS_MS = 5;
 
 export class Load {
-  readonly clients: JsonClient[] = [];
   private posts = 0;
   private timer: NodeJS.Timeout | undefined;
 
-  private constructor() {}
+  /** Lets clients that are in the lobby post until `stop`. */
+  constructor(readonly clients: readonly JsonClient[]) {
+    this.resume();
+  }
 
   /** Brings clients into the lobby and lets them post until `stop`. */
-  static async start(cluster: Cluster, clients = 3): Promise<Load> {
-    const load = new Load();
-    for (let number = 1; number <= clients; number += 1) load.clients.push(cluster.client(`poster${number}`));
-    await Promise.all(load.clients.map((client) => client.joined()));
-    load.resume();
-    return load;
+  static async start(cluster: Cluster, count = 3): Promise<Load> {
+    const clients = Array.from({ length: count }, (_, at) => cluster.client(`poster${at + 1}`));
+    await Promise.all(clients.map((client) => client.joined()));
+    return new Load(clients);
   }
 
   /** The same clients go on after `stop`. */
