@@ -229,7 +229,12 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'store/data-folder': 'all',
     server: ['reports/backup-requests', 'peers/peer-requests', 'round-error'],
   },
-  'gateway/webhooks': { gateway: ['http-error'], chat: ['text'], client: ['text/emoji', 'text/sanitize'] },
+  'gateway/webhooks': {
+    lib: ['format'],
+    gateway: ['http-error'],
+    chat: ['text'],
+    client: ['text/emoji', 'text/folding', 'text/markdown', 'text/sanitize'],
+  },
   'backup/import': {
     lib: 'all',
     'gateway/webhooks': ['slack-message'],

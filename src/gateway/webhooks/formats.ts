@@ -1,5 +1,9 @@
 /** Converts the JSON payloads of common webhook senders to text. Unknown fields are shown as they are, so that nothing is lost. */
+import { clipped } from '../../chat/text';
+import { folded } from '../../client/text/folding';
+import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { type Fields, fieldsOf, listOf, stringOf } from './json';
+import { literal, literalUrl } from './literal';
 import { plainMessage, type Workspace } from './slack-message';
 import { labelled, lines, link, named } from './text-layout';
 
@@ -32,16 +36,26 @@ export const TEXT_FIELDS: readonly string[] = [...FORMATS.flatMap(({ keys }) => 
 const SETTINGS =
   /^(?:channel|username|as_user|token|version|icon_\w+|unfurl_\w+|link_names|mrkdwn|parse|thread_\w+|reply_broadcast|response_type|metadata|props|avatar_url|tts|wait|flags|allowed_mentions|(?:replace|delete)_original|(?:enforce_)?nonce|applied_tags)$/;
 
+/** Match the paths of the fields that usually say what happened, to what, with which result, and where to read more. */
+const TELLING = [
+  /(?:event|event_?(?:type|name|key)|action|^type|^kind)$/i,
+  /(?:title|summary|subject|message|msg|\btext|error)$/i,
+  /(?:name|\bhost|service|description)$/i,
+  /(?:status|state|result|severity|level)$/i,
+  /(?<!(?:avatar|icon|image|callback)_?)(?:url|link)$/i,
+];
+const MAX_KEY_UNITS = 40;
+
 export function jsonText(json: unknown): string {
   const fields = fieldsOf(json);
   if (listOf(fields.alerts).some((one) => fieldsOf(one).labels)) return alertsText(fields);
-  if (!FORMATS.some(({ keys }) => keys.some((key) => key in fields))) return outline(json);
+  if (!FORMATS.some(({ keys }) => keys.some((key) => key in fields))) return unknownText(json);
   const found = FORMATS.map(({ keys, read }) => ({ keys, text: read(fields) })).filter(({ text }) => text !== '');
   const shown = found.flatMap(({ keys }) => keys);
   const rest = Object.entries(fields).filter(([key, value]) => !shown.includes(key) && !isSetting(key, value));
   return lines(
     found.map(({ text }) => text),
-    outline(Object.fromEntries(rest)),
+    unknownText(Object.fromEntries(rest)),
   );
 }
 
@@ -85,6 +99,30 @@ function alertText({ status, labels, annotations, generatorURL }: Fields): strin
       .map(([name, value]) => `${name}=${stringOf(value)}`)
       .join(', '),
     stringOf(generatorURL),
+  );
+}
+
+/**
+ * Formats JSON of an unknown sender. Clients and notifications show only the start of a long message, so that begins with the most
+ * telling fields. All fields follow as code.
+ */
+function unknownText(json: unknown): string {
+  const all = outline(json);
+  if (typeof json !== 'object' || !folded(all)) return all;
+  const leaves = leavesOf(json, []).sort((one, other) => one.path.length - other.path.length);
+  const telling = TELLING.flatMap((name) => leaves.find(({ path }) => name.test(path.join('.'))) ?? []);
+  const first = [...new Set([...telling, ...leaves])].slice(0, TELLING.length);
+  return lines(
+    first.map(({ path, value }) => `- ${literal(path.join('.'))}: ${literalUrl(value) || literal(value)}`),
+    // The search for mentions would take three backticks in a value for the end of the block.
+    ['```', sanitizeWithTabs(all).replaceAll('```', "'''"), '```'],
+  );
+}
+
+function leavesOf(value: unknown, path: readonly string[]): { path: readonly string[]; value: unknown }[] {
+  if (typeof value !== 'object') return stringOf(value).trim() === '' ? [] : [{ path, value }];
+  return Object.entries(fieldsOf(value)).flatMap(([key, inner]) =>
+    leavesOf(inner, [...path, clipped(key, MAX_KEY_UNITS)]),
   );
 }
 

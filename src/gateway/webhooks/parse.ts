@@ -6,11 +6,14 @@ import { isLongerThan, shorten, utf8Length } from '../../chat/text';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { HttpError } from '../http-error';
 import { decodeText } from './charset';
+import { type HostEvent, hostEventText, isHostPayload } from './code-hosts';
 import { jsonText, TEXT_FIELDS } from './formats';
 import { fieldsOf, listOf, truncateJson } from './json';
 
 /** Replaces the end of a message that is too long. */
 const TRUNCATION_NOTE = '\n[the rest was left out]';
+/** Matches a truncated line from its first inline code. Code that has lost its end would no longer disable a mention. */
+const CODE_IN_CUT_LINE = /`.*(?=\n\[.*\]$)/;
 /** Matches a body that starts like JSON, but not text such as `[ERROR] x` or `{web1} is up`. */
 const MEANT_AS_JSON = /^(?:\[\s*)?\{\s*(?:["'\\]|$)/;
 /** Matches a body meant as a JSON array: it starts with a string or object, is unclosed, or has only numbers. Not `[1] done`. */
@@ -36,33 +39,49 @@ const BAD_TYPE = new HttpError({
 
 /**
  * @param maxBytes the maximum size of a message; at least 64
- * @returns a valid message text @throws HttpError 400, 415
+ * @param event set if the request has the headers of a code host
+ * @returns a valid message text, or undefined for an event of a code host that is not posted @throws HttpError 400, 415
  */
-export function readWebhook(body: Uint8Array, contentType: string, maxBytes: number): string {
+export function readWebhook(
+  body: Uint8Array,
+  contentType: string,
+  maxBytes: number,
+  event?: HostEvent,
+): string | undefined {
   const decoded = decodeText(body, contentType);
   const source = decoded.trim();
   const json = parsed(source.replace(RAW_PAYLOAD, ''));
   const saysJson = /json/i.test(contentType);
-  if (typeof json === 'object' || (typeof json === 'string' && saysJson))
-    return nonEmpty(messageOf(json, true, maxBytes));
+  if (typeof json === 'object' || (typeof json === 'string' && saysJson)) return readJson(json, maxBytes, event);
   if (MEANT_AS_JSON.test(source) || (saysJson && (UNQUOTED_JSON.test(source) || JSON_LIST.test(source))))
     throw BAD_JSON;
   if (MULTIPART.test(source)) throw BAD_TYPE;
   const fields = urlEncodedForm(source, contentType);
-  if (fields) return readForm(fields, false, maxBytes);
+  if (fields) return readJson(jsonOf(fields), maxBytes, event);
   if (!TEXT_TYPES.test(contentType)) throw BAD_TYPE;
   return nonEmpty(messageOf(decoded, false, maxBytes));
 }
 
 /** The message text of a form: from the JSON in `payload` or `payload_json`, or else from all fields. May be '' if it has files. */
 export function readForm(fields: Readonly<Record<string, string>>, hasFiles: boolean, maxBytes: number) {
-  const payload = payloadOf(fields);
-  const json = payload === undefined ? fields : parsed(payload);
-  if (json === undefined) throw BAD_JSON;
+  const json = jsonOf(fields);
   if (!hasFiles) return nonEmpty(messageOf(json, true, maxBytes));
   // Discord senders list the form's files as `attachments` with an `id`. Leave those out of the text.
   const attachments = listOf(fieldsOf(json).attachments).filter((one) => !('id' in fieldsOf(one)));
   return messageOf({ ...fieldsOf(json), attachments }, true, maxBytes);
+}
+
+function readJson(json: unknown, maxBytes: number, event: HostEvent | undefined): string | undefined {
+  if (!event || !isHostPayload(event, fieldsOf(json))) return nonEmpty(messageOf(json, true, maxBytes));
+  const text = hostEventText(event, fieldsOf(json));
+  return text && truncateText(text, maxBytes).replace(CODE_IN_CUT_LINE, '');
+}
+
+function jsonOf(fields: Readonly<Record<string, string>>): unknown {
+  const payload = payloadOf(fields);
+  const json = payload === undefined ? fields : parsed(payload);
+  if (json === undefined) throw BAD_JSON;
+  return json;
 }
 
 function payloadOf({ payload = '', payload_json }: Readonly<Record<string, string>>): string | undefined {
@@ -89,9 +108,8 @@ function urlEncodedForm(source: string, contentType: string): Record<string, str
 /** URL-decodes a value, unless a space or non-ASCII text shows that it was never encoded (`curl -d 'text=C++ is at 99%'`). */
 function unescaped(value: string, contentType: string): string {
   if (/[^!-~]/.test(value)) return value;
-  const latin1 = value
-    .replaceAll('+', ' ')
-    .replace(/%([\da-f]{2})/gi, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16)));
+  // Unlike `decodeURIComponent`, `unescape` yields bytes and tolerates a stray `%`. Its `%uXXXX` is no part of a form.
+  const latin1 = unescape(value.replaceAll('+', ' ').replaceAll('%u', '%25u'));
   return decodeText(Buffer.from(latin1, 'latin1'), contentType);
 }
 

@@ -117,6 +117,20 @@ async function sceneOf(gateway: TestGateway, room: string, make: (invitation: In
 }
 
 describe('a webhook', () => {
+  test('posts a large push from GitHub once for each delivery ID, and accepts other events only with its secret', () =>
+    withPrograms(async ({ url, webhook, texts }) => {
+      const commits = [{ id: 'abc', message: `Fix\n${'x'.repeat(MIB)}` }];
+      const push = JSON.stringify({ ref: 'refs/heads/main', sender: { login: 'ann' }, commits });
+      const send = (body: string, id: string) =>
+        webhook(body, { headers: { 'x-github-event': 'push', 'x-github-delivery': id } });
+      for (const id of ['1', '1', '2']) expect((await send(push, id)).status).toBe(200);
+      expect((await send(push.padEnd(5 * MIB + 1), '3')).status).toBe(413);
+      const ping = { method: 'POST', body: '{"hook_id":1}', headers: { 'x-github-event': 'ping' } };
+      expect((await webhook('', ping)).status).toBe(204);
+      expect((await fetch(`${url}/hooks/${invented(1)}`, ping)).status).toBe(404);
+      expect(await texts()).toEqual(Array(2).fill('ann pushed 1 commit to main\n- abc Fix'));
+    }));
+
   test('answers exactly ok, and posts the same body twice if it was answered', () =>
     withPrograms(async ({ webhook, call, room, webhookNick }) => {
       for (const body of ['done', 'done', '{"text":"from Slack"}']) {

@@ -1,5 +1,7 @@
 import fc from 'fast-check';
+import { findMentions } from '../../../src/chat/mentions';
 import { refuseText } from '../../../src/chat/text';
+import { folded } from '../../../src/client/text/folding';
 import { HttpError } from '../../../src/gateway/http-error';
 import { readForm, readWebhook } from '../../../src/gateway/webhooks/parse';
 import requests from './requests.json';
@@ -11,7 +13,7 @@ const CUT = '\n[the rest was left out]';
 /** The text of the message, or the error for the sender. */
 function outcomeOf(...request: Parameters<typeof readWebhook>): string | HttpError {
   try {
-    return readWebhook(...request);
+    return readWebhook(...request) as string;
   } catch (error) {
     if (error instanceof HttpError) return error;
     throw error;
@@ -75,6 +77,32 @@ const LINES: Readonly<Record<string, readonly string[]>> = {
 test.each(requests)('what $sender has sent is read, whatever its header says', ({ sender, contentType, body }) => {
   for (const type of [contentType, FORM, JSON_TYPE, ''])
     expect(read(body, type)).toEqual({ text: LINES[sender]?.join('\n') });
+});
+
+test.each(requests)('what $sender has sent is also read with the headers of a code host', ({ sender, body }) => {
+  for (const host of ['gitea', 'gitlab'] as const)
+    expect(outcomeOf(Buffer.from(body), JSON_TYPE, 65_536, { host, name: 'push' })).toBe(LINES[sender]?.join('\n'));
+});
+
+test('long unknown JSON begins with its most telling fields, and has all fields behind the fold', () => {
+  const counters = Object.fromEntries(Array.from({ length: 20 }, (_, at) => [`n${at}`, at]));
+  const check = { url: 'https://up.example.org/7', status: 'down', title: 'Ask @channel', log: '````\n@here' };
+  const { text = '' } = read(JSON.stringify({ ...counters, check, eventType: 'outage' }));
+  expect(folded(text)?.start.split('\n', 6)).toEqual([
+    '- eventType: outage',
+    '- check.title: Ask `@channel`',
+    '- check.status: down',
+    `- check.url: ${check.url}`,
+    '- n0: 0',
+    '```',
+  ]);
+  for (const [name, value] of Object.entries(counters)) expect(text).toContain(`\n${name}: ${value}\n`);
+  expect(findMentions(text, () => 1).mentions).toEqual([]);
+});
+
+test('a long JSON string is a text', () => {
+  const text = `${'line\n'.repeat(20)}end`;
+  expect(read(JSON.stringify(text), JSON_TYPE)).toEqual({ text });
 });
 
 test.each([

@@ -15,6 +15,8 @@ import { valuesOf } from './operations';
 const MAX_BODY_BYTES = 1024 * 1024;
 /** The maximum size of a multipart form, both before and after decompression. Discord's webhooks have the same limit. */
 const MAX_FORM_BYTES = 10 * 1024 * 1024;
+/** The maximum size of a code host's event. A push to GitHub lists up to 2,048 commits, each with the files that it changed. */
+export const MAX_HOST_EVENT_BYTES = 5 * 1024 * 1024;
 const FORM_LIMITS = { parts: 64, files: 10, fieldSize: MAX_BODY_BYTES };
 const SLICE_BYTES = 16 * 1024;
 /**
@@ -65,8 +67,12 @@ export function encodingOf({ http: { incoming } }: PendingRequest): string {
  * Reads the body of a command within the caller's budget, waits until the caller can write, and decompresses the body.
  * @throws HttpError 408, 413, 415, 429 and those of `Caller.until`; SchemaError
  */
-export async function readBody(request: PendingRequest, caller: Caller): Promise<Buffer> {
-  const maxBytes = isMultipart(request) ? MAX_FORM_BYTES : MAX_BODY_BYTES;
+export async function readBody(
+  request: PendingRequest,
+  caller: Caller,
+  maxBodyBytes = MAX_BODY_BYTES,
+): Promise<Buffer> {
+  const maxBytes = isMultipart(request) ? MAX_FORM_BYTES : maxBodyBytes;
   const hold = (bytes: number) => {
     if (bytes > maxBytes) throw new HttpError({ code: 'too-large', message: `the body exceeds ${maxBytes} bytes` });
     caller.hold(request, REQUEST_BYTES + bytes);

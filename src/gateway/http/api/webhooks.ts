@@ -1,6 +1,6 @@
 /**
  * Incoming webhooks (ADR 43). Most senders never retry, so a request is posted even if its sender has hung up. Requests are
- * deduplicated only by Idempotency-Key: two equal bodies are two messages.
+ * deduplicated only by Idempotency-Key or GitHub's delivery ID: two equal bodies are two messages.
  */
 
 import { safeName } from '../../../chat/attachments';
@@ -8,11 +8,12 @@ import type { CommandOf, PlainCommand } from '../../../chat/commands';
 import type { AckEvent } from '../../../client/session/events';
 import { toDate } from '../../../lib/format';
 import { HttpError, type Problem } from '../../http-error';
+import { hostEventOf } from '../../webhooks/code-hosts';
 import { readForm, readWebhook, truncateText } from '../../webhooks/parse';
 import { inMemory, storeFile } from '../files';
 import type { PendingRequest } from '../requests';
 import type { Caller } from './callers';
-import { type Form, isMultipart, parseForm, queryOf, readBody } from './input';
+import { type Form, isMultipart, MAX_HOST_EVENT_BYTES, parseForm, queryOf, readBody } from './input';
 import { keyOf } from './operations';
 import { json, orThrow, problem, respond, statusOf } from './responses';
 
@@ -33,11 +34,17 @@ export async function postWebhook(request: PendingRequest, caller: Caller): Prom
   const { textBytes } = caller.connection.limits;
   const { headers } = request.http.incoming;
   const contentType = headers['content-type'] ?? '';
-  const body = await readBody(request, caller);
+  const event = hostEventOf(headers);
+  const body = await readBody(request, caller, event && MAX_HOST_EVENT_BYTES);
   const form = isMultipart(request) ? await parseForm(body, contentType) : undefined;
   const files = form?.files ?? [];
-  const text = form ? readForm(form.fields, files.length > 0, textBytes) : readWebhook(body, contentType, textBytes);
-  const key = keyOf(headers, caller);
+  const text = form
+    ? readForm(form.fields, files.length > 0, textBytes)
+    : readWebhook(body, contentType, textBytes, event);
+  if (text === undefined) return new Response(null, { status: 204 });
+  // GitHub keeps the ID when it redelivers an event. Gitea does not, and GitLab sends an Idempotency-Key.
+  const delivery = event?.host === 'github' && headers['x-github-delivery'];
+  const key = keyOf(headers, caller) ?? (delivery ? caller.hashOf('delivery', String(delivery), body) : undefined);
   // Multipart boundaries change with each attempt, so hash a form's content and not its raw body.
   const content = form ? [text, ...files.flatMap((file) => [file.name, file.content])] : [body];
   const digest = key ? caller.hashOf('body', ...content) : '';

@@ -1,0 +1,28 @@
+/** Puts text that strangers wrote, such as the title of an issue, into a message without giving it any effect there. */
+import { clipped } from '../../chat/text';
+import { sanitize } from '../../client/text/sanitize';
+import { stringOf } from './json';
+
+/** The maximum length of a title, an excerpt or a name, in UTF-16 units. */
+const MAX_UNITS = 160;
+/** How much of a text is examined, and the maximum length of a URL. */
+export const READ_UNITS = 2000;
+/** Matches what could begin a mention, a link or formatting. An underscore inside a word cannot. */
+const ACTIVE = /[@＠*`\\]|~~|\]\(|:\/\/|www\.|mailto:|(?<![a-z\d])_|_(?![a-z\d])/i;
+/** Matches a word that is inline code already, apart from punctuation. */
+const CODE = /^\(?`[^`]+`[).,:;]*$/;
+
+/** Shortens a value to one line. Our Markdown has no general escape (ADR 38), so words that could have an effect become code. */
+export function literal(value: unknown): string {
+  const line = sanitize(stringOf(value).slice(0, READ_UNITS)).replace(/\s+/g, ' ').trim();
+  return clipped(line, MAX_UNITS).replace(/(?:`[^`]+`|\S)+/g, (word) =>
+    ACTIVE.test(word) && !CODE.test(word) ? `\`${word.replaceAll('`', "'")}\`` : word,
+  );
+}
+
+/** An HTTP URL in a form that clients show as exactly one link; '' if the value is none. A URL may contain the name of a branch. */
+export function literalUrl(value: unknown): string {
+  const url = stringOf(value).toWellFormed();
+  if (!/^https?:\/\/\S+$/.test(url) || url.length > READ_UNITS) return '';
+  return url.replace(/[^!-~]+|["<>`\\]/g, encodeURIComponent).replaceAll('](', ']%28');
+}
