@@ -245,7 +245,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     config: ['problems'],
     'store/data-folder': 'types',
     'gateway/irc': ['text'],
-    client: ['text/emoji'],
+    client: ['text/emoji', 'session/photo-location'],
   },
   cli: {
     backup: 'all',
@@ -290,6 +290,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   'node-sqlite3-wasm': ['store/search/database.ts'],
   msgpackr: ['protocol/wire/'],
   'fs-native-extensions': ['store/journal/'],
+  yauzl: ['backup/import/archive.ts'],
   zod: ['config/', 'backup/'],
   'neo-blessed': ['client/terminal/'],
   'string-width': ['client/terminal/'],

@@ -9,7 +9,7 @@
  * interrupted backup therefore always leaves a complete one: either the previous or the new.
  */
 
-import { existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
 import { NEVER_ERASED } from '../chat/erasure';
@@ -36,10 +36,12 @@ const LABEL = 'backup.json';
 const NEXT_LABEL = `${LABEL}.new`;
 /** The temporary folder in which an import sorts its messages. */
 export const SCRATCH = 'synod-import.tmp';
+/** The folder in which an import keeps its downloads until it has succeeded. */
+export const DOWNLOADS = 'synod-downloads.tmp';
 /** The file that records which log round is being replayed. If that round crashes the backup, the next run can report it. */
 export const APPLYING = 'applying';
 /** The entries that a folder may have before its first backup is complete. */
-const UNFINISHED: readonly string[] = [...KINDS, LOCK, NEXT_LABEL, SCRATCH, APPLYING, 'lost+found'];
+const UNFINISHED: readonly string[] = [...KINDS, LOCK, NEXT_LABEL, SCRATCH, DOWNLOADS, APPLYING, 'lost+found'];
 
 const Label = z.object({
   format: z.int().max(FORMAT),
@@ -98,6 +100,12 @@ export class Backup {
       `${this.folder}: is a backup of an older version of Synod; make new backups in another folder, ` +
         'and to use this one run synod export of the old version, then synod import of this one',
     );
+  }
+
+  /** Deletes the backup, whether it is complete or not. */
+  async clear(): Promise<void> {
+    rmSync(path.join(this.folder, LABEL), { force: true });
+    for (const kind of KINDS) await this.files.removeOthers(kind, new Set());
   }
 
   /** Loads the backup's snapshot, and verifies it and all its segments. */

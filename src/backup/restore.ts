@@ -46,21 +46,23 @@ export async function restoreServer(
  * @throws StorageError
  */
 export async function refuseUsedFolder(dataDir: string, identity: StorageIdentity): Promise<void> {
-  if (await isFree(dataDir)) return;
-  if (await lacksLogId(dataDir, identity)) return;
+  if ((await usageOf(dataDir, identity)) === 'unused') return;
   throw new StorageError('foreign', `${dataDir}: is not empty; stop its server, and move its contents elsewhere`);
 }
 
-async function lacksLogId(dataDir: string, identity: StorageIdentity): Promise<boolean> {
+/** Whether a server has a data folder open, or a cluster has ever used it. @throws StorageError */
+export async function usageOf(dataDir: string, identity: StorageIdentity): Promise<'unused' | 'used' | 'running'> {
+  if (await isFree(dataDir)) return 'unused';
   let storage: Storage | undefined;
   try {
     storage = await openStorage(dataDir, identity);
     const { log, snapshot } = await loadStored(storage);
-    if (log && log.accepted.length > 0) return false;
-    if (snapshot) return isRestored(snapshot.chat.logId);
-    return (await storage.list('snapshots')).length + (await storage.list('history')).length === 0;
+    if (log && log.accepted.length > 0) return 'used';
+    if (snapshot) return isRestored(snapshot.chat.logId) ? 'unused' : 'used';
+    return (await storage.list('snapshots')).length + (await storage.list('history')).length === 0 ? 'unused' : 'used';
   } catch (error) {
-    if (error instanceof StorageError && error.code !== 'not-permitted') return false;
+    if (error instanceof StorageError && error.code !== 'not-permitted')
+      return error.code === 'locked' ? 'running' : 'used';
     throw error;
   } finally {
     await storage?.close();
@@ -74,8 +76,46 @@ export async function restoreInto(
   files: Storage,
   identity: StorageIdentity,
 ): Promise<Snapshot> {
-  const { chat, round, segments } = snapshot;
   leaveOldCluster(snapshot, identity);
+  return writeInto(storage, snapshot, files, identity);
+}
+
+export interface DataFolder {
+  readonly dataDir: string;
+  readonly identity: StorageIdentity;
+}
+
+/**
+ * Overwrites the data folders of all servers. No server can start from any of them until all are written.
+ * @param amend may change the snapshot's chat, after its sign-in codes have ended
+ * @throws StorageError
+ */
+export function restoreCluster<Result>(
+  snapshot: Snapshot,
+  files: Storage,
+  folders: readonly DataFolder[],
+  amend: () => Result,
+): Promise<Result> {
+  // The calls of `createStorage` are nested, so that all folders stay locked and marked as unfinished until the innermost ends.
+  const open = async (storages: readonly Storage[]): Promise<Result> => {
+    const next = folders[storages.length];
+    if (next) return createStorage(next.dataDir, next.identity, (storage) => open([...storages, storage]));
+    const { identity } = folders[0] as DataFolder;
+    leaveOldCluster(snapshot, identity);
+    const result = amend();
+    for (const storage of storages) await writeInto(storage, snapshot, files, identity);
+    return result;
+  };
+  return open([]);
+}
+
+async function writeInto(
+  storage: Storage,
+  snapshot: Snapshot,
+  files: Storage,
+  identity: StorageIdentity,
+): Promise<Snapshot> {
+  const { chat, round, segments } = snapshot;
   for (const info of segments) await finish(keepSegment(info, await finish(readSegment(info), files)), storage);
   const file = await keepSnapshot(storage, chat, segments, round);
   await storage.write([firstWrite(round, identity)]);

@@ -393,13 +393,19 @@ function dataCommands(program: Command): void {
     .command('export')
     .description('print the people, rooms and messages of a backup as JSON Lines')
     .argument('<folder>', 'a folder written by synod backup')
-    .action(async (folder) => (await import('./data/export-import')).exportChat(folder));
-  clusterCommand(program, 'import', 'convert a Slack export or JSON Lines into a backup to restore')
-    .argument('<path>', 'a file of JSON Lines, or the folder of an unpacked Slack export')
-    .requiredOption('--out <folder>', 'an empty folder for the backup')
-    .option('--me <nick>', 'your username in the imported chat')
+    .action(async (folder) => (await import('./data/export')).exportChat(folder));
+  clusterCommand(program, 'import', 'fill a new cluster from a Slack export or JSON Lines')
+    .argument('<path>', 'the zip file or folder of a Slack export, or a file of JSON Lines')
+    .option('--me <nick>', 'your username or e-mail address in the export; you become an admin')
+    .option('--dry-run', 'only report what would be imported')
+    .option('--replace', 'if the cluster was started before, move its data aside')
+    .option(
+      '--no-download',
+      "do not fetch photos and files from Slack (default: with the export's token, or SLACK_TOKEN)",
+    )
+    .option('--out <folder>', 'write a backup to this empty folder, and leave the cluster as it is')
     .option('--identity <file>', IDENTITY)
-    .action(async (source, flags) => printLine(await (await import('./data/export-import')).importChat(source, flags)));
+    .action(async (source, flags) => printLine(await (await import('./data/import')).importChat(source, flags)));
 }
 
 /** Adds a subcommand that reads a cluster's configuration. */

@@ -87,10 +87,16 @@ export class Catalogue {
    */
   claim(me: string): PersonEntry {
     const isHandwritten = this.origin.kind === 'json-lines' && !this.isExport;
-    const found = this.people
-      .all()
-      .find(({ name, isPerson }) => (isPerson || isHandwritten) && caseless(name) === caseless(me));
-    if (!found) throw badInput(`--me ${me}`, 'nobody in the import has this username; check its spelling');
+    const people = this.people.all().filter(({ isPerson }) => isPerson || isHandwritten);
+    const named = people.filter(({ name, record }) => [caseless(name), record?.email].includes(caseless(me)));
+    const [found, second] = named.length > 1 ? named.filter(({ record }) => !record?.removed) : named;
+    if (second)
+      throw badInput(`--me ${me}`, 'several people in the import have this username; give your e-mail address');
+    if (!found) {
+      const admin = people.find(({ record }) => record?.role === 'admin');
+      const example = admin ? ` (one of its admins is ${shown(admin.name)})` : '';
+      throw badInput(`--me ${me}`, `nobody in the import has this username or address${example}; check its spelling`);
+    }
     return Object.assign(found, { isPerson: true });
   }
 

@@ -1,6 +1,6 @@
 /** Reads the files of an import, and sorts more lines than fit in memory. */
 import { isUtf8 } from 'node:buffer';
-import { closeSync, openSync, readdirSync, readSync, writeFileSync } from 'node:fs';
+import { closeSync, openSync, readSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { lowest } from '../../lib/binary-search';
 import { makeFolder } from '../../lib/directories';
@@ -20,12 +20,6 @@ export function reading<Result>(file: string, read: () => Result): Result {
   } catch (error) {
     throw badInput(file, `cannot be read (${errorCode(error)}); check its name and mode`);
   }
-}
-
-/** The sorted names in a folder, without hidden ones. @throws ExitError */
-export function namesIn(folder: string): readonly string[] {
-  const names = reading(folder, () => readdirSync(folder));
-  return names.filter((name) => !name.startsWith('.')).sort();
 }
 
 /** The lines of a file or a pipe. @throws ExitError */
@@ -63,6 +57,8 @@ interface Head<Item> {
 
 /** An external merge sort. Items with the same key keep their order. */
 export class Sorter<Item> {
+  /** How many items were added. */
+  count = 0;
   private readonly files: string[] = [];
   private waiting: { readonly key: number; readonly json: string }[] = [];
   private size = 0;
@@ -76,6 +72,7 @@ export class Sorter<Item> {
   add(key: number, item: Item): void {
     const json = JSON.stringify([key, item]);
     this.waiting.push({ key, json });
+    this.count += 1;
     this.size += json.length;
     if (this.size >= this.fileSize) this.write();
   }

@@ -6,7 +6,7 @@
  */
 
 import type { AccessRules } from '../../chat/access';
-import { roomOfKey } from '../../chat/application';
+import { type Application, roomOfKey } from '../../chat/application';
 import { typeOf } from '../../chat/attachments';
 import { OwnBudgets } from '../../chat/budgets';
 import type { EventRun } from '../../chat/events';
@@ -33,7 +33,7 @@ import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type
 import type { ImportedMessage } from '../../chat/table';
 import { isLongerThan, shorten, withReason } from '../../chat/text';
 import { splitLine } from '../../gateway/irc/text';
-import { hexOf } from '../../lib/format';
+import { formatBytes, hexOf } from '../../lib/format';
 import type { Machine } from '../../lib/machine';
 import { isKeyText, KEY_BYTES, keyText } from '../../lib/signer';
 import { badInput, clean, type RecordOf, shown } from '../export/records';
@@ -101,8 +101,14 @@ export class NewChat {
    * Imports a message. A text that is too long is split into several messages, and an empty one is dropped.
    * @param monotonicTime the monotonic time from which the message's age counts; never below that of the previous message
    * @param target the message that this one replies to
+   * @param content of the message's file, if that did not come in chunks
    */
-  addMessage(record: RecordOf<'message'>, monotonicTime: number, target?: ImportedMessage): readonly EventRun[] {
+  addMessage(
+    record: RecordOf<'message'>,
+    monotonicTime: number,
+    target?: ImportedMessage,
+    content?: Uint8Array,
+  ): readonly EventRun[] {
     const { room, time, nick, kind, text, bot, file: named } = record;
     const { state } = this;
     const { textBytes } = state.limits;
@@ -110,7 +116,10 @@ export class NewChat {
     const author = this.authorOf(nick);
     const reply = target && { target: target.index, root: target.root, threadOnly: record.threadOnly === true };
     const whole = clean(text);
-    const found = named && kind === 'message' ? state.table(Files).get(named.id) : undefined;
+    const person = this.people.get(this.catalogue.people.get(nick) as PersonEntry);
+    const stored = content && this.addFile(application, content, person);
+    const chunks = application.runs.splice(0);
+    const found = stored ?? (named && kind === 'message' ? state.table(Files).get(named.id) : undefined);
     let file = found?.room === '' && isWhole(found) ? found : undefined;
     if (named && !file)
       this.options.tell(`left out the file ${shown(named.name)}, as its chunks do not all come before its message`);
@@ -122,9 +131,8 @@ export class NewChat {
       if (file) state.table(Files).set({ ...file, room: place.key, messageIndex: place.messages });
       file = undefined;
     }
-    const person = this.people.get(this.catalogue.people.get(nick) as PersonEntry);
     if (person !== undefined) state.editPerson(person).messages += application.runs.length;
-    return application.runs.map((run) => this.withMentions(run));
+    return [...chunks, ...application.runs.map((run) => this.withMentions(run))];
   }
 
   /** Records the mentions of a message or an edit. Imported messages count as read, so they enter no inbox. */
@@ -166,13 +174,18 @@ export class NewChat {
       return [];
     }
     const application = state.newApplication(IMPORT_ROUND, 0, 0);
+    replacePicture(state, this.addFile(application, content, owner?.key), owner?.key);
+    return application.runs;
+  }
+
+  private addFile(application: Application, content: Uint8Array, owner = ''): StoredFile | undefined {
+    const { state, options } = this;
     const [id, chunkBytes] = [hexOf(options.machine.randomBytes(16)), state.limits.fileChunkBytes];
-    beginFile(application, { id, bytes: content.length, previewBytes: 0, chunkBytes }, owner);
+    beginFile(application, { id, bytes: content.length, previewBytes: 0, chunkBytes }, state.people.get(owner));
     const { number } = state.table(Files).get(id) as StoredFile;
     for (let at = 0, index = 1; at < content.length; at += chunkBytes, index += 1)
       applyChunk(application, { file: id, number, index, bytes: content.subarray(at, at + chunkBytes) });
-    replacePicture(state, state.table(Files).get(id), owner?.key);
-    return application.runs;
+    return state.table(Files).get(id);
   }
 
   /** @param target the message that the event refers to. If undefined, the event is left out */
@@ -209,6 +222,15 @@ export class NewChat {
         if (index > 0) state.table(ReadMarkers).set(person, { room, index });
       }
     }
+    const checkQuota = (whose: string, used: number, limit: 'fileQuota' | 'fileQuotaPerPerson') => {
+      if (used > state.limits[limit])
+        this.options.tell(
+          `the files of ${whose} take ${formatBytes(used)}; raise limits.${limit} to allow new uploads`,
+        );
+    };
+    checkQuota('this chat', state.table(Files).used, 'fileQuota');
+    for (const { key, nick } of state.people.values())
+      checkQuota(nick, state.table(Files).usedBy(key), 'fileQuotaPerPerson');
     return state;
   }
 
@@ -218,6 +240,9 @@ export class NewChat {
     const { rooms, nick } = state.editPerson(key);
     if (rooms.size < state.limits.roomsPerPerson) rooms.set(room.key, state.position + 1);
     else this.options.tell(`${nick} is not in #${room.name}, as limits.roomsPerPerson allows no more rooms`);
+    // An invitation lets the person into a private room once they have left another.
+    if (!rooms.has(room.key) && room.options.includes('invite-only'))
+      room.invited = [...new Set([...room.invited, key])];
     return rooms.has(room.key);
   }
 

@@ -5,14 +5,39 @@ import * as z from 'zod';
  * An optional string. Invalid values become undefined instead of failing the import, as old and third-party exports have them.
  */
 export const maybeText = z.string().min(1).optional().catch(undefined);
+export const flag = z.boolean().nullish();
+export const SLACKBOT = 'USLACKBOT';
 const named = z.object({ name: maybeText }).optional().catch(undefined);
 
 export const User = z.object({
   id: z.string(),
   name: maybeText,
-  deleted: z.boolean().nullish(),
-  is_bot: z.boolean().nullish(),
-  profile: z.object({ bot_id: maybeText }).nullish(),
+  real_name: maybeText,
+  tz: maybeText,
+  team_id: maybeText,
+  enterprise_user: z.object({ enterprise_id: maybeText }).nullish(),
+  deleted: flag,
+  is_bot: flag,
+  is_admin: flag,
+  is_owner: flag,
+  is_primary_owner: flag,
+  is_restricted: flag,
+  is_ultra_restricted: flag,
+  is_stranger: flag,
+  profile: z
+    .object({
+      bot_id: maybeText,
+      display_name: maybeText,
+      real_name: maybeText,
+      title: maybeText,
+      email: maybeText,
+      image_72: maybeText,
+      image_192: maybeText,
+      image_512: maybeText,
+      image_original: maybeText,
+      is_custom_image: flag,
+    })
+    .nullish(),
 });
 export type User = z.infer<typeof User>;
 
@@ -21,7 +46,7 @@ export const AuthorFields = z.object({
   text: maybeText,
   user: maybeText,
   user_profile: named,
-  comment: z.object({ user: maybeText }).optional().catch(undefined),
+  comment: z.looseObject({ user: maybeText }).optional().catch(undefined),
   bot_id: maybeText,
   bot_link: maybeText,
   bot_profile: named,
@@ -36,11 +61,11 @@ const AS = ' as ';
 
 /** Maps messages to author IDs. An integration may post under many names, and each name is a separate author. */
 export class Authors {
-  private readonly names = new Map([['USLACKBOT', 'slackbot']]);
+  private readonly names = new Map([[SLACKBOT, 'slackbot']]);
   /** Maps a bot ID to the ID of the Slack user that represents the app. */
   private readonly apps = new Map<string, string>();
   private readonly humans = new Set<string>();
-  private readonly bots = new Set(['USLACKBOT']);
+  private readonly bots = new Set([SLACKBOT]);
 
   constructor(users: readonly User[]) {
     for (const { id, name, is_bot, profile } of users) {

@@ -1,34 +1,34 @@
-/** Reads an unpacked Slack export: lists of users and channels, and a folder for each channel with a file for each day. */
+/**
+ * Reads a Slack export: lists of users and channels, and a folder for each channel with a file for each day. The first pass
+ * validates all records, and finds the names of authors and the files to download. The second pass converts them.
+ */
 
-import { existsSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
-import type { MessageKind } from '../../chat/features/messages';
-import { MAX_EMOJI_UNITS } from '../../chat/features/reactions';
+import { typeOf } from '../../chat/attachments';
+import { MAX_PICTURE_BYTES, refusePicture } from '../../chat/features/pictures';
 import { MAX_IN_CONVERSATION } from '../../chat/limits';
-import { emojiOf } from '../../client/text/emoji';
 import { plainMessage, type Workspace } from '../../gateway/webhooks/slack-message';
 import { pushTo } from '../../lib/multimap';
-import { badInput, type ChatRecord, parse, type RecordOf } from '../export/records';
+import { badInput, type ChatRecord, clean, type RecordOf, shown } from '../export/records';
+import { type ArchiveFile, MAX_ENTRY_BYTES } from './archive';
 import type { Origin } from './catalogue';
-import { namesIn, reading } from './files';
-import { AuthorFields, Authors, isAboutBot, maybeText, User } from './slack-authors';
+import { parseList } from './json-list';
+import type { Report } from './report';
+import { Authors, flag, maybeText, User } from './slack-authors';
+import type { SlackFiles } from './slack-files';
+import { ChannelHistory, filesOf, Message, Pin, refuseMessage } from './slack-history';
+import { peopleOf } from './slack-people';
 
-/** The maximum size of a file in the export. Each file is read into memory at once. */
-const MAX_FILE_BYTES = 256 * 1024 * 1024;
-const DAY_FILE = /^\d{4}-\d\d-\d\d\.json$/;
+/** Captures the top folder of an export from the path of its list of users. */
+const USERS_FILE = /^((?:[^/]+\/)*)(?:org_)?users\.json$/;
+/** Captures the folder of a channel from the path of a day's messages. */
+const DAY_FILE = /^([^/]+)\/\d{4}-\d\d-\d\d\.json$/;
+/** Matches the files that macOS adds to folders and archives. */
+const MACOS_FILE = /(?:^|\/)(?:__MACOSX\/|\._|\.DS_Store$)/;
 /** The lists of public channels, private channels, group DMs and one-to-one DMs. Most exports have only the first. */
 const LISTS = ['channels', 'groups', 'mpims', 'dms'] as const;
-/** The expected top-level files of an export, which are not reported as left out. */
-const KNOWN_FILES = [...LISTS, 'users', 'integration_logs'].map((name) => `${name}.json`);
-/** Matches the subtypes of Slack's system messages, such as joins and pins. */
-const EVENT = /^(?:channel|group)_(?!topic|purpose)|^(?:un)?pinned_item/;
-/** Subtypes of the records of edits and deletions. */
-const CHANGE = /^(?:message_(?:changed|deleted|replied)|tombstone)$/;
-/** The prefix for a thread reply whose parent message is not in the export. */
-const REPLY = '↳ ';
 
-const flag = z.boolean().nullish();
 const note = z.object({ value: maybeText }).nullish();
 const Channel = z.object({
   id: z.string(),
@@ -40,207 +40,220 @@ const Channel = z.object({
   is_mpim: flag,
   is_im: flag,
   is_archived: flag,
+  is_general: flag,
   topic: note,
   purpose: note,
+  pins: z.array(Pin).nullish(),
 });
 type Channel = z.infer<typeof Channel> & { readonly isOpen: boolean; readonly isDirect: boolean };
 
-const Message = z.looseObject({
-  ...AuthorFields.shape,
-  ts: z.coerce
-    .string()
-    .regex(/^\d{1,11}(?:\.\d+)?$/)
-    .optional()
-    .catch(undefined),
-  thread_ts: maybeText,
-  reactions: z
-    .array(z.object({ name: maybeText, users: z.array(z.string().min(1)).catch([]), count: z.number().catch(1) }))
-    .catch([]),
-});
-type Message = z.infer<typeof Message>;
-
-export function isSlackExport(folder: string): boolean {
-  const has = (list: string) => existsSync(path.join(folder, `${list}.json`));
-  return has('users') && LISTS.some(has);
+export interface SlackOptions {
+  readonly files: SlackFiles;
+  readonly report: Report;
+  readonly maxFileBytes: number;
+  readonly progress: (text: string) => void;
 }
 
-/** Converts a Slack export to records, which refer to people and rooms by their Slack IDs. */
+/** Converts a Slack export to records, which refer to people, rooms and files by their Slack IDs. */
 export class SlackExport {
-  /** The number of messages read so far, which is also the record ID of the latest one. */
-  private messages = 0;
-  /** Maps the `ts` of each top-level message in the current channel to its record ID, to resolve thread replies. */
-  private readonly threads = new Map<string | undefined, number>();
   readonly origin: Origin;
-  private readonly users: readonly User[];
-  /** The ids of the users who are not deactivated. */
-  private readonly active: ReadonlySet<string>;
+  private readonly users = new Map<string, User>();
+  private readonly people: Map<string, RecordOf<'person'>>;
   private readonly authors: Authors;
   private readonly channels = new Map<string, Channel>();
-  /** Where each kind of unsupported content was first found, and how often. Each kind is reported once, at the end. */
-  private readonly omissions = new Map<string, { readonly first: string; count: number }>();
+  private readonly days = new Map<Channel, ArchiveFile[]>();
+  private messages = 0;
 
-  /** @throws ExitError */
+  /** Makes the first pass. @throws ExitError */
   constructor(
-    private readonly folder: string,
-    private readonly report: (text: string) => void,
+    private readonly input: string,
+    archive: readonly ArchiveFile[],
+    private readonly options: SlackOptions,
   ) {
-    this.users = listIn(path.join(folder, 'users.json'), User);
-    this.active = new Set(this.users.filter(({ deleted }) => !deleted).map(({ id }) => id));
-    this.authors = new Authors(this.users);
-    for (const list of LISTS) {
-      for (const one of listIn(path.join(folder, `${list}.json`), Channel)) {
-        const isOpen = list === 'channels' && !(one.is_private || one.is_group || one.is_mpim || one.is_im);
-        const isDirect = list === 'dms' || list === 'mpims' || Boolean(one.is_im || one.is_mpim);
-        this.channels.set(one.id, { ...one, isOpen, isDirect });
-      }
+    const entries = entriesOf(input, archive, options.report);
+    const take = <Item>(list: string, item: z.ZodType<Item>) => {
+      const file = entries.get(`${list}.json`);
+      entries.delete(`${list}.json`);
+      return file ? this.listIn(file, item) : [];
+    };
+    for (const user of [...take('users', User), ...take('org_users', User)]) {
+      if (this.users.has(user.id)) options.report.skipped('people', 'listed twice', shown(user.id));
+      else this.users.set(user.id, user);
     }
+    this.people = peopleOf([...this.users.values()], options.report);
+    this.authors = new Authors([...this.users.values()]);
+    for (const list of LISTS) for (const channel of take(list, Channel)) this.addChannel(channel, list);
     const nameOf = (id: string) => this.channels.get(id)?.name?.normalize() ?? this.authors.nameOf(id) ?? id;
     this.origin = { kind: 'slack', idOf: (id) => id, nameOf };
+    this.findDays(entries);
+    this.scan();
   }
 
-  /** @throws ExitError */
-  *records(): Iterable<ChatRecord> {
-    const days = this.daysOfChannels();
-    for (const file of [...days.values()].flat())
-      for (const one of listIn(file, AuthorFields)) this.authors.learnFrom(one);
-    for (const { id, is_bot } of this.users) yield { type: 'person', nick: id, ...(is_bot && { role: 'bot' }) };
-    for (const channel of this.channels.values()) {
-      const members = channel.isDirect ? (channel.members ?? []) : [];
-      const people = members.length === 1 ? [...members, ...members] : members;
-      const isConversation = people.length > 0 && people.length <= MAX_IN_CONVERSATION;
-      if (!isConversation) yield this.roomOf(channel);
-      this.threads.clear();
-      for (const file of days.get(channel) ?? [])
-        yield* this.messagesIn(file, channel, isConversation ? people : channel.id);
+  /** The records of all people and rooms. */
+  *directory(): Iterable<ChatRecord> {
+    yield* this.people.values();
+    // Archived rooms come last, so that they are the ones left out for somebody who is in too many.
+    const channels = [...this.channels.values()].sort((a, b) => Number(!b.is_archived) - Number(!a.is_archived));
+    for (const channel of channels) {
+      const people = participantsOf(channel);
+      if (!people) yield this.roomOf(channel);
+      const kind = `${channel.is_archived ? 'archived ' : ''}${channel.isOpen ? 'public' : 'private'} rooms`;
+      const why = channel.isDirect ? `, since a direct conversation has 1 to ${MAX_IN_CONVERSATION} people` : '';
+      this.options.report.imported('channels', people ? 'as direct conversations' : `as ${kind}${why}`);
     }
-    for (const [what, { first, count }] of this.omissions) this.report(`${first}: left out ${what}, ${count} in all`);
+    // A conversation needs an account for each participant. Those who are not among the users must not get a way in.
+    for (const nick of new Set(channels.flatMap((channel) => participantsOf(channel) ?? [])))
+      if (!this.people.has(nick)) yield { type: 'person', nick, role: 'guest', removed: true };
   }
 
-  /** Counts content that is not imported. @param what its kind, in the singular, such as "a reaction" */
-  private leaveOut(what: string, where: string, count = 1): void {
-    const known = this.omissions.get(what);
-    if (known) known.count += count;
-    else this.omissions.set(what, { first: where, count });
+  /** Makes the second pass, for photos, messages and events. @throws ExitError */
+  async *records(): AsyncIterable<ChatRecord> {
+    yield* this.photos();
+    let done = 0;
+    for (const channel of this.channels.values()) {
+      const room = participantsOf(channel) ?? channel.id;
+      const history = new ChannelHistory({ ...this.options, authors: this.authors, channel, room });
+      for (const file of this.days.get(channel) ?? []) {
+        const where = clean(file.name);
+        const workspace = this.workspaceFor(channel, where);
+        for (const message of this.listIn(file, Message)) {
+          yield* history.convert(message, workspace, where);
+          done += 1;
+          this.options.progress(`converting ${done} of ${this.messages} messages`);
+        }
+      }
+      yield* history.finish(shown(channel.name ?? channel.id));
+    }
+  }
+
+  private addChannel(one: z.infer<typeof Channel>, list: (typeof LISTS)[number]): void {
+    const known = this.channels.get(one.id);
+    if (known) this.options.report.skipped('channels', 'listed twice', shown(one.id));
+    const isPrivate = one.is_private || one.is_group || one.is_mpim || one.is_im || known?.isOpen === false;
+    const isDirect = list === 'dms' || list === 'mpims' || Boolean(one.is_im || one.is_mpim);
+    this.channels.set(one.id, { ...one, isOpen: list === 'channels' && !isPrivate, isDirect });
+  }
+
+  /** Assigns the files with messages to their channels, and reports the entries that are not imported. */
+  private findDays(entries: ReadonlyMap<string, ArchiveFile>): void {
+    const { files, report } = this.options;
+    const owners = new Map<string | undefined, Channel[]>();
+    for (const channel of this.channels.values()) {
+      for (const name of new Set([channel.id, channel.name?.normalize() ?? channel.id])) pushTo(owners, name, channel);
+    }
+    for (const [name, file] of entries) {
+      const folder = DAY_FILE.exec(name)?.[1]?.normalize();
+      // If a public and a private channel share a folder, their messages cannot be told apart, so all go to the private one.
+      const all = owners.get(folder) ?? [];
+      const [channel, second] = all.every(({ isOpen }) => isOpen) ? all : all.filter(({ isOpen }) => !isOpen);
+      if (channel && !second) pushTo(this.days, channel, file);
+      else if (folder) {
+        const why = second
+          ? 'in a folder that two channels share; rename one in its list'
+          : 'in a folder of no listed channel';
+        for (const _ of this.listIn(file, z.unknown())) report.skipped('messages', why, clean(name));
+      } else if (!files.offer(name, file) && !isEmptyList(file))
+        report.skipped('other', 'an unsupported part of the export', clean(name));
+    }
+  }
+
+  private scan(): void {
+    const { files, report, maxFileBytes, progress } = this.options;
+    const maxBytes = Math.min(maxFileBytes, MAX_ENTRY_BYTES);
+    for (const user of this.users.values()) {
+      const url = photoOf(user);
+      if (url || files.unused.has(user.id)) files.want(user.id, { url: url ?? '', maxBytes: MAX_PICTURE_BYTES });
+    }
+    for (const day of [...this.days.values()].flat()) {
+      for (const message of this.listIn(day, Message)) {
+        this.authors.learnFrom(message);
+        for (const { id, size, url_private = '', url_private_download: url = url_private } of filesOf(message))
+          if (id && !refuseMessage(message)) files.want(id, { url, bytes: size, maxBytes });
+        this.messages += 1;
+        progress(`checking ${this.messages} messages`);
+      }
+    }
+    for (const { name } of files.unused.values()) report.skipped('other', 'a file of no imported message', clean(name));
+  }
+
+  private async *photos(): AsyncIterable<ChatRecord> {
+    const { files, report } = this.options;
+    for (const user of this.users.values()) {
+      const content = await files.contentOf(user.id);
+      if (!content && !photoOf(user)) continue;
+      const isInvalid = content && refusePicture({ type: typeOf(content), bytes: content.length });
+      const { how, missing = isInvalid && 'not PNG, JPEG or WebP' } = files.statusOf(user.id);
+      if (missing) report.skipped('photos', missing, shown(user.name ?? user.id));
+      else report.imported('photos', how);
+      if (content && !missing) yield { type: 'photo', nick: user.id, data: Buffer.from(content).toString('base64') };
+    }
   }
 
   private roomOf(channel: Channel): RecordOf<'room'> {
-    const members = (channel.members ?? []).filter((id) => this.active.has(id));
+    const { isOpen, is_archived, is_general } = channel;
+    const members = (channel.members ?? []).filter((id) => this.people.get(id)?.removed === false);
+    const isGuest = (id: string) => this.people.get(id)?.role === 'guest';
     const text = [...new Set([channel.topic?.value, channel.purpose?.value])].filter(Boolean).join(' | ');
     return {
       type: 'room',
       name: channel.id,
-      topic: plainMessage({ text }, this.workspaceFor(channel, this.folder)),
-      options: channel.isOpen ? [] : ['invite-only'],
-      members: channel.is_archived ? [] : members,
-      invited: channel.isOpen ? [] : members,
+      topic: plainMessage({ text }, this.workspaceFor(channel, channel.id)),
+      options: ([!isOpen && 'invite-only', is_archived && 'archived', is_general && 'auto-join'] as const).flatMap(
+        (one) => one || [],
+      ),
+      // An archived room stays in the sidebars of only those who could not read it otherwise.
+      members: is_archived && isOpen ? members.filter(isGuest) : members,
       // The creator becomes a moderator only if still a member, because moderators can read a private room.
-      moderators: members.filter((id) => id === channel.creator),
+      moderators: members.filter((id) => id === channel.creator && !isGuest(id)),
     };
   }
 
-  /** Finds each channel's daily message files, in date order. Reports all other files as left out. */
-  private daysOfChannels(): ReadonlyMap<Channel, readonly string[]> {
-    const owners = new Map<string, Channel[]>();
-    for (const channel of this.channels.values()) {
-      for (const name of new Set([channel.id, channel.name?.normalize() ?? channel.id])) pushTo(owners, name, channel);
-    }
-    const days = new Map<Channel, string[]>();
-    for (const name of namesIn(this.folder).filter((one) => !KNOWN_FILES.includes(one))) {
-      const place = path.join(this.folder, name);
-      // If a public and a private channel share a folder, their messages cannot be told apart, so all go to the private one.
-      const all = owners.get(name.normalize()) ?? [];
-      const [channel, second] = all.every(({ isOpen }) => isOpen) ? all : all.filter(({ isOpen }) => !isOpen);
-      if (!reading(place, () => statSync(place)).isDirectory()) this.skip(place);
-      else if (!channel) this.leaveOut('a folder, as the export lists no such channel', place);
-      else if (second) this.leaveOut('a folder that two channels share (rename one in its list)', place);
-      else {
-        const files = namesIn(place).map((one) => path.join(place, one));
-        const isDay = (file: string) => DAY_FILE.test(path.basename(file));
-        for (const file of files) if (!isDay(file)) this.skip(file);
-        days.set(channel, [...(days.get(channel) ?? []), ...files.filter(isDay)]);
-      }
-    }
-    return days;
-  }
-
-  /** Reports an unknown file as not imported. Empty files are ignored, because Slack exports them for unused features. */
-  private skip(file: string): void {
-    const isEmpty = reading(file, () => statSync(file).size < 16 && /^[\s[\]{}]*$/.test(readFileSync(file, 'utf8')));
-    if (!isEmpty) this.leaveOut('a file that is not a known part of a Slack export', file);
-  }
-
-  private *messagesIn(file: string, channel: Channel, room: RecordOf<'message'>['room']): Iterable<ChatRecord> {
-    const workspace = this.workspaceFor(channel, file);
-    for (const message of listIn(file, Message).sort((a, b) => Number(a.ts ?? 0) - Number(b.ts ?? 0))) {
-      const { ts, thread_ts, subtype } = message;
-      const why = refuse(message);
-      const body = why ? '' : plainMessage(message, workspace);
-      if (body === '') {
-        this.leaveOut(why ?? 'a message without text', file);
-        continue;
-      }
-      const isReply = Boolean(thread_ts) && thread_ts !== ts;
-      const target = isReply ? this.threads.get(thread_ts) : undefined;
-      const text = isReply && !target ? REPLY + body : body;
-      const time = Math.floor(Number(`${ts}e3`));
-      this.messages += 1;
-      if (!isReply) this.threads.set(ts, this.messages);
-      yield {
-        type: 'message',
-        room,
-        time,
-        nick: this.authors.of(message),
-        id: this.messages,
-        ...(target && { target, ...(!subtype?.endsWith('_broadcast') && { threadOnly: true }) }),
-        kind: kindOf(subtype),
-        ...(this.authors.isOfBot(message) && { bot: true }),
-        text,
-      };
-      for (const { nick, emoji } of this.reactionsTo(message, file)) {
-        yield { type: 'event', room, time, nick, target: this.messages, kind: 'reaction', details: { emoji } };
-      }
-    }
-  }
-
-  /** The reactions to a message. Slack exports no time for them, and may list fewer users than its count. */
-  private *reactionsTo({ reactions }: Message, file: string): Iterable<{ nick: string; emoji: string }> {
-    for (const { name, users, count } of reactions) {
-      const emoji = emojiOf(`:${name}:`);
-      const named = name !== undefined && emoji.length <= MAX_EMOJI_UNITS ? users : [];
-      for (const nick of named) yield { nick, emoji };
-      if (count > named.length) this.leaveOut('a reaction', file, count - named.length);
-    }
-  }
-
-  private workspaceFor(here: Channel, file: string): Workspace {
+  private workspaceFor(here: Channel, where: string): Workspace {
     const mayQuote = (id: string) => id === here.id || this.channels.get(id)?.isOpen;
     return {
       mayQuote,
       // A link to another private channel shows the channel's ID, so that its name is not disclosed to non-members.
       nameOf: (id) => (mayQuote(id) === false ? id : (this.channels.get(id)?.name ?? this.authors.nameOf(id))),
-      leaveOut: (what) => this.leaveOut(what, file),
+      // Files have their own section in the report.
+      leaveOut: (what) => what !== 'the content of a file' && this.options.report.skipped('other', what, where),
     };
+  }
+
+  private listIn<Item>(file: ArchiveFile, item: z.ZodType<Item>): Iterable<Item> {
+    const where = path.join(this.input, clean(file.name));
+    if (file.bytes > MAX_ENTRY_BYTES) throw badInput(where, `has more than ${MAX_ENTRY_BYTES} bytes; split it`);
+    return parseList(item, file.read(), where);
   }
 }
 
-/** @returns a description of the message if it is to be left out, otherwise undefined */
-function refuse({ ts, subtype = '', is_ephemeral, hidden }: Message): string | undefined {
-  if (EVENT.test(subtype) || isAboutBot(subtype)) return 'a join, a leave or another channel event';
-  if (CHANGE.test(subtype)) return 'a deleted message, or the record of an edit';
-  if (is_ephemeral || hidden || subtype === 'ephemeral') return 'a message that was not shown to everybody';
-  return ts === undefined ? 'a message without a time' : undefined;
+/** The files by their paths below the export's top folder, in order. An export that was zipped again has a folder around it. */
+function entriesOf(input: string, archive: readonly ArchiveFile[], report: Report): Map<string, ArchiveFile> {
+  const files = archive.filter(({ name }) => !MACOS_FILE.test(name)).sort((a, b) => (a.name < b.name ? -1 : 1));
+  const [top] = files.flatMap(({ name }) => USERS_FILE.exec(name)?.[1] ?? []).sort((a, b) => a.length - b.length);
+  if (top === undefined || !LISTS.some((list) => files.some(({ name }) => name === `${top}${list}.json`)))
+    throw badInput(input, 'is not a Slack export; name the zip file or folder that has users.json and channels.json');
+  const entries = new Map<string, ArchiveFile>();
+  for (const file of files) {
+    const name = file.name.slice(top.length);
+    if (file.name.startsWith(top) && !entries.has(name)) entries.set(name, file);
+    else report.skipped('other', 'an entry outside the export, or with the name of another', clean(file.name));
+  }
+  return entries;
 }
 
-function kindOf(subtype = ''): MessageKind {
-  if (subtype === 'me_message') return 'action';
-  return /^bot_message$|_topic$|_purpose$/.test(subtype) ? 'notice' : 'message';
+/** The people of a direct conversation; undefined if the channel becomes a room. */
+function participantsOf({ isDirect, members }: Channel): string[] | undefined {
+  if (!isDirect || !members?.length || members.length > MAX_IN_CONVERSATION) return undefined;
+  return members.length === 1 ? [...members, ...members] : members;
 }
 
-/** Reads a JSON array from a file. @returns an empty array if the file does not exist */
-function listIn<Item>(file: string, item: z.ZodType<Item>): Item[] {
-  if (!existsSync(file)) return [];
-  const { size } = reading(file, () => statSync(file));
-  if (size > MAX_FILE_BYTES) throw badInput(file, `has more than ${MAX_FILE_BYTES} bytes; make it smaller`);
-  const json = reading(file, () => readFileSync(file, 'utf8'));
-  return parse(z.array(item), json, file);
+/** The URL of a user's photo, unless it is one of Slack's placeholders. */
+function photoOf({ profile }: User): string | undefined {
+  if (profile?.is_custom_image === false) return undefined;
+  return profile?.image_512 ?? profile?.image_192 ?? profile?.image_original ?? profile?.image_72;
+}
+
+/** Slack exports an empty list for each feature that was not used. */
+function isEmptyList(file: ArchiveFile): boolean {
+  return file.bytes < 16 && /^[\s[\]{}]*$/.test(file.read().toString());
 }

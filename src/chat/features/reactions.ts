@@ -8,7 +8,7 @@ import { refuseText } from '../text';
 /** The maximum length of a reaction. It fits the longest emoji, and the names of custom emoji from Slack. */
 export const MAX_EMOJI_UNITS = 64;
 /** How many reactions one person may have on one message. At the limit, a new reaction replaces one of their earlier ones. */
-const MAX_OF_PERSON = 8;
+export const MAX_REACTIONS_OF_PERSON = 8;
 /** How many different reactions are shown below a message. The others are counted. */
 const MAX_SHOWN = 24;
 /** How many of the people who reacted are named in a reaction's tooltip. */
@@ -85,7 +85,7 @@ export const reactions = feature({ commands: [react], events: [reaction, incompl
 function withReaction(all: readonly Reaction[], emoji: string, who: Who): readonly Reaction[] {
   const own = all.filter(({ by }) => by.some((one) => isSamePerson(one, who)));
   if (own.some((one) => isSameEmoji(one.emoji, emoji))) return all;
-  const kept = own.length < MAX_OF_PERSON ? all : without(all, (own[0] as Reaction).emoji, who);
+  const kept = own.length < MAX_REACTIONS_OF_PERSON ? all : without(all, (own[0] as Reaction).emoji, who);
   if (!kept.some((one) => isSameEmoji(one.emoji, emoji))) return [...kept, { emoji, by: [who] }];
   return kept.map((one) => (isSameEmoji(one.emoji, emoji) ? { ...one, by: [...one.by, who] } : one));
 }

@@ -91,18 +91,10 @@ interface RestoreFlags extends ConfigFlags {
 /** @returns what to print */
 export async function restore(folder: string, flags: RestoreFlags): Promise<string> {
   const config = configOf(flags);
-  if (config.storage === 'memory') {
-    throw new ConfigError([
-      `${config.file}: storage: found "memory", but a restored cluster needs "disk"; change it there`,
-    ]);
-  }
   const here = flags.id === undefined ? serversHere(config) : config.servers.filter(({ id }) => id === flags.id);
   if (here.length === 0) throw noServer(config, flags.id === undefined ? 'is on this host' : `has the id ${flags.id}`);
   for (const server of here) await refuseUsedFolder(server.dataDir, identityOf(config, server));
-  if (config.generation !== undefined || config.founders.join() !== config.servers.map(({ id }) => id).join()) {
-    const why = 'a restored cluster takes its members from "servers" alone';
-    throw new ConfigError([`${config.file}: ${why}; remove "founders", "generation" and "members", on all hosts`]);
-  }
+  refuseUnrestorable(config);
   const messages: string[] = [];
   let [time, lastNumber] = [0, 0];
   await withBackup(folder, 'read', async (from) => {
@@ -126,6 +118,19 @@ export async function restore(folder: string, flags: RestoreFlags): Promise<stri
   return [...messages, ...undone, ...lockAdvice(lastNumber), `${others} start the cluster`].join('\n');
 }
 
+/** @throws ConfigError if no cluster with this configuration can begin from a backup */
+export function refuseUnrestorable(config: ClusterConfig): void {
+  if (config.storage === 'memory') {
+    throw new ConfigError([
+      `${config.file}: storage: found "memory", but a restored cluster needs "disk"; change it there`,
+    ]);
+  }
+  if (config.generation !== undefined || config.founders.join() !== config.servers.map(({ id }) => id).join()) {
+    const why = 'a restored cluster takes its members from "servers" alone';
+    throw new ConfigError([`${config.file}: ${why}; remove "founders", "generation" and "members", on all hosts`]);
+  }
+}
+
 /** Advice for the operator after a restore: a backup has no record of the locks and fencing numbers issued after it was made. */
 function lockAdvice(lastNumber: number): readonly string[] {
   const nowMs = thisMachine.clock.wallMs();
@@ -142,7 +147,7 @@ function lockAdvice(lastNumber: number): readonly string[] {
 }
 
 /** Finds this host's servers: the only one whose secret key is here, or else those whose data folder or address is local. */
-function serversHere(config: ClusterConfig): readonly ServerConfig[] {
+export function serversHere(config: ClusterConfig): readonly ServerConfig[] {
   const withKey = config.servers.filter(({ id }) => existsSync(keyFileOf(config, serverHolder(id))));
   if (withKey.length === 1) return withKey;
   return config.servers.filter((server) => existsSync(server.dataDir) || isOnThisHost(server));

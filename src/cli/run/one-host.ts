@@ -94,6 +94,7 @@ export function oneHostSteps(folder: string, url: string, clientsPort: number): 
     ...ifProxy(
       `Let ${hostOf(url)} lead to this host. Open the ports 80 and ${new URL(url).port || 443}, and ${clientsPort} for terminals.`,
     ),
+    `Coming from Slack? First run this, which then prints your invitation: ${ownName()} import EXPORT.zip --me YOU --config ${out}`,
     'Start it in one of three ways. Its last line is your invitation: open it, and you are the admin.',
     '',
     'With systemd, as root:',

@@ -48,7 +48,7 @@ export async function examineFolder(disk: Disk, place: string, identity: Storage
     if (state === 'restoring') {
       throw new StorageError(
         'foreign',
-        `${place}: is left from a restore that did not finish; run synod restore again`,
+        `${place}: is left from a restore that did not finish; run synod restore again, or synod import`,
       );
     }
     // An unfinished folder is created again with the current members, so its stored members need not match.

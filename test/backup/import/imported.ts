@@ -3,6 +3,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { withBackup } from '../../../src/backup/folder';
 import { importFiles } from '../../../src/backup/import/import';
+import { Report } from '../../../src/backup/import/report';
+import { type DownloadOptions, Downloads } from '../../../src/backup/import/slack-downloads';
 import { OPEN_TO_ALL } from '../../../src/chat/access';
 import { FIRST_LIMITS } from '../../../src/chat/limits';
 import { thisMachine } from '../../../src/lib/machine';
@@ -11,6 +13,15 @@ import { keyFor } from '../../people';
 import { messagesIn, newFolder } from '../folders';
 
 export const me = { key: keyFor(ALICE), nick: undefined };
+export const downloadsWith = (options: Partial<DownloadOptions>) =>
+  new Downloads({
+    folder: newFolder(),
+    token: undefined,
+    isEnabled: true,
+    fetch: () => Promise.reject(new Error('offline')),
+    sleep: async () => {},
+    ...options,
+  });
 export const OPTIONS = {
   limits: FIRST_LIMITS,
   access: OPEN_TO_ALL,
@@ -18,17 +29,30 @@ export const OPTIONS = {
   machine: thisMachine,
   segmentBytes: 500,
   tell: () => {},
+  progress: () => {},
+  report: new Report(),
+  downloads: downloadsWith({}),
 };
 
 /** Imports the file `all`, or else the folder with these files as a Slack export. A list is written as JSON. */
-export async function imported(files: Record<string, string | Buffer | object[]>, nick?: string) {
+export async function imported(
+  files: Record<string, string | Buffer | object[]>,
+  nick?: string,
+  downloads = OPTIONS.downloads,
+) {
   const [from, folder] = [newFolder(), newFolder()];
   for (const [name, content] of Object.entries(files)) {
     mkdirSync(path.dirname(path.join(from, name)), { recursive: true });
     writeFileSync(path.join(from, name), Array.isArray(content) ? JSON.stringify(content) : content);
   }
   const told: string[] = [];
-  const options = { ...OPTIONS, me: { ...me, nick }, tell: (text: string) => told.push(text.replace(`${from}/`, '')) };
+  const options = {
+    ...OPTIONS,
+    downloads,
+    report: new Report(),
+    me: { ...me, nick },
+    tell: (text: string) => told.push(text.replace(`${from}/`, '')),
+  };
   const { chat } = await withBackup(folder, 'write', (backup) =>
     importFiles('all' in files ? path.join(from, 'all') : from, backup, options),
   );
@@ -37,7 +61,7 @@ export async function imported(files: Record<string, string | Buffer | object[]>
   const privateRooms = [...chat.roomsByKey.values()].flatMap(({ key, options }) =>
     options.includes('invite-only') ? [key] : [],
   );
-  return { folder, chat, told, messages, said, privateRooms };
+  return { from, report: options.report.lines(), folder, chat, told, messages, said, privateRooms };
 }
 
 export const jsonl = (...records: readonly object[]) => records.map((record) => JSON.stringify(record)).join('\n');

@@ -1,0 +1,75 @@
+/** Converts the users of a Slack export to people, with no more rights than they had there. Pure. */
+import { EMAIL_ADDRESS } from '../../chat/identity-state';
+import { isTimeZone } from '../../chat/quiet-hours';
+import { addCount } from '../../lib/multimap';
+import { type RecordOf, shown } from '../export/records';
+import type { Report } from './report';
+import { SLACKBOT, type User } from './slack-authors';
+
+/** @returns the people by their Slack IDs */
+export function peopleOf(users: readonly User[], report: Report): Map<string, RecordOf<'person'>> {
+  const people = new Map<string, RecordOf<'person'>>();
+  const [home, addresses] = [homeOf(users), addressesOf(users, report)];
+  for (const user of users) {
+    const { id, profile, tz, deleted } = user;
+    const role = roleOf(user, home);
+    report.imported('people', deleted ? 'deactivated, as removed people' : `with the role ${role}`);
+    people.set(id, {
+      type: 'person',
+      nick: id,
+      role,
+      // A bot's token stays behind at Slack. `synod bot add` with the name of a removed bot continues its account.
+      removed: deleted || role === 'bot',
+      name: profile?.display_name ?? profile?.real_name ?? user.real_name,
+      title: profile?.title,
+      timeZone: tz && isTimeZone(tz) ? tz : undefined,
+      email: addresses.get(id),
+    });
+  }
+  return people;
+}
+
+function roleOf(user: User, home: User | undefined): RecordOf<'person'>['role'] {
+  if (user.is_bot || user.id === SLACKBOT) return 'bot';
+  const organization = user.enterprise_user?.enterprise_id;
+  const isInternal =
+    !user.team_id ||
+    user.team_id === home?.team_id ||
+    (organization && organization === home?.enterprise_user?.enterprise_id);
+  // People of other organizations (Slack Connect) saw only the channels that were shared with them.
+  if (user.is_restricted || user.is_ultra_restricted || user.is_stranger || !isInternal) return 'guest';
+  return user.is_admin || user.is_owner || user.is_primary_owner ? 'admin' : 'member';
+}
+
+/** A user of the exported workspace, which the export does not name. It is the largest of those that have an owner or admin. */
+function homeOf(users: readonly User[]): User | undefined {
+  const known = users.filter(({ team_id, is_stranger }) => team_id && !is_stranger);
+  const sizes = new Map<string | undefined, number>();
+  for (const { team_id } of known) addCount(sizes, team_id, 1);
+  known.sort((a, b) => (sizes.get(b.team_id) ?? 0) - (sizes.get(a.team_id) ?? 0));
+  return known.find((user) => user.is_primary_owner || user.is_owner || user.is_admin) ?? known[0];
+}
+
+/** An address claims its account at single sign-on, so a shared one is kept only for a single active user. */
+function addressesOf(users: readonly User[], report: Report): ReadonlyMap<string, string> {
+  const all = users.flatMap((user) =>
+    user.profile?.email && !user.is_bot ? { user, email: user.profile.email.toLowerCase() } : [],
+  );
+  const [holders, activeHolders, kept] = [
+    new Map<string, number>(),
+    new Map<string, number>(),
+    new Map<string, string>(),
+  ];
+  for (const { user, email } of all) {
+    addCount(holders, email, 1);
+    if (!user.deleted) addCount(activeHolders, email, 1);
+  }
+  for (const { user, email } of all) {
+    const isUsable = EMAIL_ADDRESS.test(email) && (user.deleted ? holders : activeHolders).get(email) === 1;
+    if (isUsable) {
+      kept.set(user.id, email);
+      report.imported('addresses');
+    } else report.skipped('addresses', 'invalid, or shared by several people', shown(user.name ?? user.id));
+  }
+  return kept;
+}

@@ -1,0 +1,58 @@
+/** Finds the data folders that an import fills, and protects the data that they may hold. */
+import { execFileSync } from 'node:child_process';
+import { existsSync, renameSync, statSync } from 'node:fs';
+import path from 'node:path';
+import { inFolder } from '../../backup/folder';
+import { type DataFolder, usageOf } from '../../backup/restore';
+import { loadConfig } from '../../config/load';
+import { type ClusterConfig, hostOf } from '../../config/schema';
+import { EXIT, ExitError } from '../../lib/exit';
+import { serverOf } from '../context';
+import { usageError } from '../errors';
+import { identityOf } from '../folders';
+import { FILE, folderOf } from '../run/host-folders';
+import { serversHere } from './backup';
+
+/** The data folder of every server. `isForCopy`: it is in a folder that `synod init --hosts` made for a host. @throws ExitError */
+export function dataFoldersOf(config: ClusterConfig): readonly (DataFolder & { readonly isForCopy: boolean })[] {
+  return config.servers.map((server) => {
+    const copy = path.join(path.dirname(config.file), folderOf(hostOf(server.pub)), FILE);
+    const isForCopy = existsSync(copy);
+    if (!isForCopy && !serversHere(config).includes(server)) {
+      const advice = 'import into the folder that synod init made, or use --out and then synod restore on each host';
+      throw usageError(`${config.file}: server ${server.id} is on another host; ${advice}`);
+    }
+    const { dataDir } = isForCopy ? serverOf(loadConfig(copy), server.id) : server;
+    return { dataDir, identity: identityOf(config, server), isForCopy };
+  });
+}
+
+/** The folders that hold a cluster's data. @throws ExitError if a server is running, or if there are any without `replace` */
+export async function usedFolders(folders: readonly DataFolder[], { replace = false }): Promise<readonly string[]> {
+  const used: string[] = [];
+  const advice = replace ? 'import again' : 'add --replace, which moves its accounts and messages aside';
+  for (const { dataDir, identity } of folders) {
+    const usage = await usageOf(dataDir, identity);
+    if (usage === 'running')
+      throw new ExitError(EXIT.locked, `${dataDir}: the cluster is running; stop it, and ${advice}`);
+    if (usage === 'used') used.push(dataDir);
+  }
+  if (replace || used.length === 0) return used;
+  throw new ExitError(
+    EXIT.data,
+    `${used[0]}: the cluster was started before, and an import begins a new chat; ${advice}`,
+  );
+}
+
+/** @returns the new name of the folder @throws StorageError */
+export function moveAway(dataDir: string): string {
+  const target = `${dataDir}.before-import-${new Date().toISOString().replace(/[-:]/g, '')}`;
+  inFolder(dataDir, 'cannot be renamed', () => renameSync(dataDir, target));
+  return target;
+}
+
+/** If root has imported into the folder of a service's user, hands the new files to that user, whose server could not open them. */
+export function giveToOwner(dataDir: string): void {
+  const owner = [dataDir, path.dirname(dataDir)].map((folder) => statSync(folder)).find(({ uid }) => uid !== 0);
+  if (owner && process.getuid?.() === 0) execFileSync('chown', ['-hR', `${owner.uid}:${owner.gid}`, dataDir]);
+}

@@ -1,0 +1,72 @@
+/** Gives every imported person a way in: single sign-on by their address, or else a personal link. */
+import { LINK_MS } from '../../chat/features/invitations';
+import { Profiles } from '../../chat/features/profiles';
+import { EmailAddresses } from '../../chat/identity-state';
+import type { PersonKey } from '../../chat/ids';
+import type { Person } from '../../chat/people';
+import type { ChatState } from '../../chat/state';
+import { linkOf, newCode } from '../../client/session/invitations';
+import type { OidcConfig } from '../../config/schema';
+import { counted } from '../../lib/format';
+import { thisMachine } from '../../lib/machine';
+import { hashOfCode } from '../../protocol/wire/proof';
+
+interface InvitationOptions {
+  /** The key of the device that runs the import. */
+  readonly device: PersonKey;
+  readonly baseLink: string;
+  /** Where the caller saves the CSV. */
+  readonly file: string;
+  readonly oidc: Pick<OidcConfig, 'domains' | 'required'> | undefined;
+}
+
+/** Adds the one-time codes to the chat. @returns the links as CSV, and the lines that explain them */
+export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc }: InvitationOptions) {
+  const me = [...chat.admins].find((key) => key === chat.personOf(device));
+  const emailOf = (key: PersonKey) => chat.table(EmailAddresses).of(key)?.id ?? '';
+  const isAllowed = (email: string) =>
+    oidc?.domains?.some((one) => email.endsWith(`@${one.toLowerCase()}`)) ?? email !== '';
+  const wayOf = ({ key, role, state }: Person) => {
+    if (state !== 'invited') return key === me ? 'link' : undefined;
+    if (!oidc || role === 'guest') return 'link';
+    if (isAllowed(emailOf(key))) return 'sign-on';
+    return oidc.required ? 'none' : 'link';
+  };
+  const withWay = (way: ReturnType<typeof wayOf>) =>
+    [...chat.people.values()].filter((person) => wayOf(person) === way);
+  const expires = `${new Date(chat.time + LINK_MS).toISOString().slice(0, 16)}Z`;
+  const rows = withWay('link').map(({ key, nick, role }) => {
+    const code = newCode('invite-person', thisMachine);
+    chat.setCode(chat.editPerson(key), hashOfCode(code), chat.monotonicTime + LINK_MS, me ?? key);
+    return { key, nick, role, link: linkOf(baseLink, { join: code, nick }) };
+  });
+  const cells = rows.map(({ key, nick, role, link }) => [
+    nick,
+    chat.table(Profiles).of(key).name,
+    emailOf(key),
+    role,
+    link,
+    expires,
+  ]);
+  const [own, stranded] = [rows.find(({ key }) => key === me), withWay('none').map(({ nick }) => nick)];
+  const lines = [
+    oidc &&
+      `Single sign-on leads to ${counted(withWay('sign-on').length, 'account')} by e-mail address, at ${baseLink.split('#')[0]}`,
+    stranded.length > 0 &&
+      `These people need an address for single sign-on, from synod people email NICK ADDRESS: ${stranded.join(', ')}`,
+    `${file} has ${counted(rows.length, 'personal link')}. Send each person theirs, then delete the file.`,
+    `A link works once, until ${expires}. For a new one: synod invite NICK`,
+    own &&
+      `You are ${own.nick}, an admin, and this terminal is signed in. After the start, open your link in a browser:\n${own.link}`,
+  ];
+  const csv = [['username', 'name', 'email', 'role', 'link', 'expires'], ...cells].map(
+    (row) => `${row.map(csvCell).join()}\n`,
+  );
+  return { csv: csv.join(''), lines: lines.flatMap((line) => line || []) };
+}
+
+/** People chose their own names, and a spreadsheet would run one that starts like a formula, also after a `;` in some locales. */
+function csvCell(text: string): string {
+  const inert = text.replace(/(^|;)(?=[\s"]*[=+@-])/g, "$1'");
+  return /[",;]/.test(inert) ? `"${inert.replaceAll('"', '""')}"` : inert;
+}

@@ -1,0 +1,138 @@
+/** `synod import` builds a backup from a Slack export or JSON Lines, and restores it for all servers of a new cluster (ADR 58). */
+
+import { readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Backup, DOWNLOADS, inFolder, SCRATCH, withBackup } from '../../backup/folder';
+import { isArchive } from '../../backup/import/archive';
+import { dryRun, type ImportOptions, importFiles } from '../../backup/import/import';
+import { Report } from '../../backup/import/report';
+import { Downloads } from '../../backup/import/slack-downloads';
+import { restoreCluster } from '../../backup/restore';
+import { makeKeys } from '../../config/keys/generate';
+import { makeSigner } from '../../config/keys/identity';
+import type { ClusterConfig } from '../../config/schema';
+import { shellWord } from '../../lib/format';
+import { thisMachine } from '../../lib/machine';
+import { ownName } from '../../lib/processes';
+import { keyText } from '../../lib/signer';
+import { type IdentityFlags, signerFor } from '../chat/identity';
+import { targetOf } from '../chat/target';
+import { type ConfigFlags, configOf, DEFAULT_CONFIG, tell } from '../context';
+import { usageError } from '../errors';
+import { contentOf, refuseUnrestorable } from './backup';
+import { dataFoldersOf, giveToOwner, moveAway, usedFolders } from './import-folders';
+import { inviteEverybody } from './import-invitations';
+
+const PROGRESS_MS = 2000;
+
+export interface ImportFlags extends ConfigFlags, IdentityFlags {
+  readonly me?: string;
+  readonly dryRun?: boolean;
+  readonly replace?: boolean;
+  readonly download: boolean;
+  readonly out?: string;
+}
+
+/** @returns what to print @throws ConfigError, ExitError, StorageError */
+export async function importChat(source: string, flags: ImportFlags): Promise<string> {
+  const config = configOf(flags);
+  const folder = flags.out ?? path.join(path.dirname(config.servers[0]?.dataDir ?? ''), SCRATCH);
+  const options = optionsOf(config, flags, folder);
+  const withReport = (...lines: readonly string[]) => [...options.report.lines(), '', ...lines].join('\n').trim();
+  if (flags.dryRun) {
+    await dryRun(source, options);
+    return withReport(`${source} can be imported. This was a dry run: nothing was written or downloaded.`);
+  }
+  if (flags.out !== undefined) {
+    const snapshot = await withBackup(folder, 'write', (backup) => importFiles(source, backup, options));
+    remove(folder, [DOWNLOADS]);
+    const next = 'Begin the cluster from it with synod restore. Whoever has no device then needs synod invite NICK.';
+    return withReport(`${folder}: ${contentOf(snapshot)}`, next);
+  }
+  if (isArchive(source) && flags.me === undefined)
+    throw usageError('--me: give your Slack username or e-mail address, so that you get in as an admin');
+  refuseUnrestorable(config);
+  return withBackup(folder, 'write', async (backup) => {
+    try {
+      await backup.clear();
+      const lines = await fillCluster(source, config, flags, backup, options);
+      if (!options.downloads.isIncomplete) remove(folder, [DOWNLOADS]);
+      else
+        lines.unshift(
+          `Some downloads failed. To retry them, run this again before the start. Otherwise delete ${folder}, if it is left.`,
+        );
+      return withReport(...lines);
+    } finally {
+      remove(
+        folder,
+        readdirSync(folder).filter((name) => name !== DOWNLOADS),
+      );
+      if (readdirSync(folder).length === 0) rmdirSync(folder);
+    }
+  });
+}
+
+async function fillCluster(
+  source: string,
+  config: ClusterConfig,
+  flags: ImportFlags,
+  backup: Backup,
+  options: ImportOptions,
+): Promise<string[]> {
+  const folders = dataFoldersOf(config);
+  await usedFolders(folders, flags);
+  const isCheckout = path.resolve(config.file) === DEFAULT_CONFIG;
+  // The links need the keys, which `npm start` would create only at the first start.
+  if (isCheckout) await makeKeys(config);
+  const { baseLink } = targetOf({ config: config.file });
+  const snapshot = await importFiles(source, backup, options);
+  // The folders are checked again, because somebody may have started the cluster in the meantime.
+  for (const used of await usedFolders(folders, flags)) tell(`moved the data of ${used} to ${moveAway(used)}`);
+  const file = path.join(path.dirname(backup.folder), 'invitations.csv');
+  tell('writing the data folders');
+  const waysIn = await restoreCluster(snapshot, backup.files, folders, () => {
+    const { csv, lines } = inviteEverybody(snapshot.chat, {
+      device: options.me.key,
+      baseLink,
+      file,
+      oidc: config.signIn?.oidc,
+    });
+    inFolder(file, 'cannot be written', () => {
+      rmSync(file, { force: true });
+      writeFileSync(file, csv, { mode: 0o600, flag: 'wx', flush: true });
+    });
+    return lines;
+  });
+  for (const { dataDir } of folders) giveToOwner(dataDir);
+  const start = folders.some(({ isForCopy }) => isForCopy)
+    ? "Copy each host's folder to it and start it, as synod init said. If a host has an earlier copy, stop it and move that away first."
+    : `Start the cluster ${isCheckout ? 'with npm start' : `as synod init said, or with: ${ownName()} run --config ${shellWord(config.file)}`}`;
+  return [`The cluster now has ${contentOf(snapshot)}.`, start, ...waysIn];
+}
+
+function optionsOf({ limits, access }: ClusterConfig, flags: ImportFlags, folder: string): ImportOptions {
+  const token = process.env.SLACK_TOKEN?.trim();
+  let dueMs = thisMachine.clock.monotonicMs() + PROGRESS_MS;
+  const progress = (text: string) => {
+    const nowMs = thisMachine.clock.monotonicMs();
+    if (nowMs < dueMs) return;
+    tell(text);
+    dueMs = nowMs + PROGRESS_MS;
+  };
+  return {
+    limits: limits.chat,
+    access,
+    me: { key: keyText((flags.dryRun ? makeSigner() : signerFor(flags)).key), nick: flags.me },
+    segmentBytes: limits.server.snapshotBytes,
+    downloads: new Downloads({ folder: path.join(folder, DOWNLOADS), token, isEnabled: flags.download, fetch, sleep }),
+    report: new Report(),
+    machine: thisMachine,
+    tell,
+    progress,
+  };
+}
+
+function remove(folder: string, names: readonly string[]): void {
+  for (const name of names) rmSync(path.join(folder, name), { recursive: true, force: true });
+}
