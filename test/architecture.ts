@@ -245,7 +245,8 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     config: ['problems'],
     'store/data-folder': 'types',
     'gateway/irc': ['text'],
-    client: ['text/emoji', 'session/photo-location'],
+    client: ['text/emoji', 'session/photo-location', 'session/invitations'],
+    'protocol/wire': ['proof'],
   },
   cli: {
     backup: 'all',

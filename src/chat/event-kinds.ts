@@ -79,10 +79,12 @@ export const EventKind: Schema<EventKind> = {
 
 /** The details of an event as a JSON object; undefined: it has none. */
 export function encodeDetails(happening: Detailed): string | undefined {
-  const names = Object.keys(KINDS.get(happening.kind)?.details ?? {});
-  const json = JSON.stringify(
-    Object.fromEntries(names.map((name) => [STORED_DETAIL_KEYS.get(name) ?? name, happening[name as keyof Detailed]])),
-  );
+  const stored: Record<string, unknown> = {};
+  for (const name in KINDS.get(happening.kind)?.details) {
+    const value = happening[name as keyof Detailed];
+    if (value !== undefined) stored[STORED_DETAIL_KEYS.get(name) ?? name] = value;
+  }
+  const json = JSON.stringify(stored);
   return json === '{}' ? undefined : json;
 }
 

@@ -1,6 +1,6 @@
 /** A backup under load, and the clusters that begin from it. */
 import { createHash } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { connect } from '../../src/client/library';
 import { Cluster, synod } from './cluster';
@@ -155,3 +155,33 @@ test('if a round ends every server, a backup from a stopped folder has all that 
   await alice.allAcked();
   expect((await run(cluster, 'history', '--json')).match(/(?<="text":")\w+/g)).toEqual(['before', 'after']);
 }, 120_000);
+
+test('a Slack export replaces a used cluster only when told to; then its links work, and a bot gets its name back', async () => {
+  const cluster = await created(1);
+  const at = (name: string) => path.join(cluster.folder, name);
+  mkdirSync(at('slack/general'), { recursive: true });
+  const write = (name: string, ...list: object[]) => writeFileSync(at(`slack/${name}.json`), JSON.stringify(list));
+  write('users', { id: 'U1', name: 'ann' }, { id: 'U2', name: 'bob' }, { id: 'U3', name: 'deploy', is_bot: true });
+  write('channels', { id: 'C1', name: 'general', members: ['U1', 'U2'] });
+  write('general/2024-05-17', { ts: '1715938200.0', user: 'U3', text: 'from Slack' });
+  const command = ['import', at('slack'), '--me', 'ann', '--config', cluster.config];
+  cluster.startAll();
+  await cluster.untilServing();
+  expect(await synod([...command, '--replace'])).toMatchObject({
+    status: 73,
+    stderr: expect.stringContaining('stop it'),
+  });
+  await cluster.signal('server 1', 'SIGTERM');
+  await cluster.signal('balancer', 'SIGTERM');
+  expect(await synod(command)).toMatchObject({ status: 65, stderr: expect.stringContaining('add --replace') });
+  expect(await synod([...command, '--replace'])).toMatchObject({ status: 0 });
+  expect(readdirSync(cluster.folder).join()).toContain('.before-import-');
+  expect(statSync(at('invitations.csv')).mode & 0o777).toBe(0o600);
+
+  cluster.startAll();
+  await cluster.untilServing();
+  const [, code = ''] = /join=(\w+)\/nick=bob/.exec(readFileSync(at('invitations.csv'), 'utf8')) ?? [];
+  await cluster.client('bob', '--join', code).online();
+  await run(cluster, 'bot', 'add', 'deploy', '--room', 'general');
+  expect(await run(cluster, 'history', '--room', 'general')).toContain('from Slack');
+});

@@ -168,6 +168,7 @@ const RecordOfAnyRelease = z.preprocess(translateRecord, ChatRecord);
 
 /** Sanitizes imported text: normalizes line breaks, and removes the characters that the chat does not allow. */
 export function clean(text: string): string {
+  if (!/[^\n -~]/.test(text)) return text;
   return plain(text.replace(/\r\n?|[\v\f\x85]/g, '\n')).toWellFormed();
 }
 

@@ -12,6 +12,7 @@ const READ_BYTES = 64 * 1024;
 /** The maximum length of an input line. It fits the record of a room with as many people as a cluster can have. */
 const MAX_LINE_BYTES = 16 * 1024 * 1024;
 const LINE_BREAK = 0x0a;
+const CARRIAGE_RETURN = 0x0d;
 
 /** Runs a file system read and converts its errors. @throws ExitError */
 export function reading<Result>(file: string, read: () => Result): Result {
@@ -26,7 +27,7 @@ export function reading<Result>(file: string, read: () => Result): Result {
 export function* linesOf(file: string, maxBytes = MAX_LINE_BYTES): Generator<string, void> {
   const decode = (line: Buffer) => {
     if (!isUtf8(line)) throw badInput(file, 'is not UTF-8 text; unpack or convert it first');
-    return line.toString().replace(/^\ufeff|\r$/g, '');
+    return line.toString('utf8', 0, line.length - Number(line.at(-1) === CARRIAGE_RETURN)).replace(/^\ufeff/, '');
   };
   const descriptor = reading(file, () => openSync(file, 'r'));
   try {

@@ -29,25 +29,26 @@ export interface ImportOptions extends NewChatOptions {
   readonly segmentBytes: number;
   readonly downloads: Downloads;
   readonly report: Report;
-  /** Called for every record with what the import is doing. */
+  /** Called often with what the import is doing. */
   readonly progress: (text: string) => void;
 }
 
 interface Source {
   readonly catalogue: Catalogue;
-  readonly records: Iterable<ChatRecord> | AsyncIterable<ChatRecord>;
+  readonly records: Iterable<ChatRecord>;
+  readonly photos?: AsyncIterable<RecordOf<'photo'>>;
   /** The time in milliseconds by which a record is sorted. */
   readonly keyOf: (record: RoomRecord) => number;
   /** The contents of files, if they do not come as `chunk` records. */
-  readonly files?: SlackFiles;
+  readonly files?: SlackFiles | undefined;
 }
 
 /** A record that goes into the history: a message, an event or a chunk of a file. */
 type RoomRecord = RecordOf<'message' | 'event' | 'chunk'>;
 /** Pictures wait on disk too, until the people exist. */
 type SortedRecord = RoomRecord | RecordOf<'photo' | 'chat'>;
-/** The new index and author of each message that is replied to or otherwise referenced; undefined until it is imported. */
-type Targets = Map<string, ImportedMessage | undefined>;
+/** By room and ID, the new index and author of each message that others refer to; undefined until it is imported. */
+type Targets = Map<string, Map<number | undefined, ImportedMessage | undefined>>;
 
 /** @param input a file or pipe of JSON Lines, or the zip file or folder of a Slack export @throws ExitError, StorageError */
 export async function importFiles(input: string, backup: Backup, options: ImportOptions): Promise<Snapshot> {
@@ -58,15 +59,7 @@ export async function importFiles(input: string, backup: Backup, options: Import
     const sorter = new Sorter<SortedRecord>(scratch, SORTED_AT_ONCE);
     const targets = await collect(input, source, sorter);
     const chat = new NewChat(source.catalogue, options);
-    const history = new History([], 0);
-    let bytes = 0;
-    for await (const runs of replay(chat, sorter, targets, source, options)) {
-      history.append(runs);
-      for (const { texts } of runs) bytes += EVENT_BYTES + texts.bytes.length;
-      if (bytes < options.segmentBytes) continue;
-      await backup.flush(history);
-      bytes = 0;
-    }
+    const history = await writeHistory(chat, sorter, targets, backup, { ...options, files: source.files });
     return backup.commit(chat.finish(), history, IMPORT_ROUND + 1);
   }).finally(() => rmSync(scratch, { recursive: true, force: true }));
 }
@@ -105,85 +98,94 @@ async function withSource<Result>(
     // The ID of a Slack message is its time in microseconds, and its events directly follow it.
     const keyOf = (record: RoomRecord & Pick<RecordOf<'message'>, 'id' | 'target'>) =>
       (record.id ?? record.target ?? 0) / 1000;
-    return use({ catalogue, records: slack.records(), keyOf, files });
+    return use({ catalogue, records: slack.records(), photos: slack.photos(), keyOf, files });
   });
 }
 
 /** Reads all records: people and rooms go into the catalogue, and the rest into the sorter. */
 async function collect(
   input: string,
-  { catalogue, records, keyOf }: Source,
+  { catalogue, records, photos, keyOf }: Source,
   sorter?: Sorter<SortedRecord>,
 ): Promise<Targets> {
   const targets: Targets = new Map();
-  let last = { name: '', key: 0 };
-  for await (const record of records) {
+  let last: { readonly room: string; readonly id: number | undefined; readonly key: number } | undefined;
+  for await (const photo of photos ?? []) sorter?.add(0, photo);
+  for (const record of records) {
     catalogue.add(record, input);
     if (record.type === 'photo' || record.type === 'chat') sorter?.add(0, record);
     if (record.type !== 'message' && record.type !== 'event' && record.type !== 'chunk') continue;
     const key = keyOf(record);
     sorter?.add(key, record);
     if (record.type === 'chunk') continue;
-    // A record that still follows its target after sorting needs no entry. That is true of all reactions from Slack.
-    for (const name of targetsOf(record)) if (name !== last.name || key !== last.key) targets.set(name, undefined);
-    if (record.type === 'message') last = { name: nameOfMessage(record, record.id), key };
+    const room = roomOf(record);
+    for (const id of targetsOf(record)) {
+      // A record that still follows its target after sorting needs no entry. That is true of all reactions from Slack.
+      const isAdjacent = id === last?.id && room === last.room && key === last.key;
+      if (!isAdjacent) targets.set(room, (targets.get(room) ?? new Map()).set(id, undefined));
+    }
+    if (record.type === 'message') last = { room, id: record.id, key };
   }
   if (catalogue.isEmpty) throw badInput(input, 'found nothing to import; see docs/reference/export.md');
   return targets;
 }
 
-/** Applies the sorted records to the chat, and yields the events of each. */
-async function* replay(
+/** Applies the sorted records to the chat, and writes their events to the backup. */
+async function writeHistory(
   chat: NewChat,
   sorter: Sorter<SortedRecord>,
   targets: Targets,
-  { files }: Source,
-  { progress, tell }: ImportOptions,
-): AsyncIterable<readonly EventRun[]> {
-  let last: { readonly name: string; readonly message: ImportedMessage | undefined } | undefined;
-  let [done, orphans] = [0, 0];
-  const targetOf = (record: RecordOf<'message' | 'event'>) =>
-    targetsOf(record)
-      .map((name) => targets.get(name) ?? (name === last?.name ? last.message : undefined))
+  backup: Backup,
+  { progress, tell, segmentBytes, files }: ImportOptions & Pick<Source, 'files'>,
+): Promise<History> {
+  const history = new History([], 0);
+  let last:
+    | { readonly room: string; readonly id: number | undefined; readonly message: ImportedMessage | undefined }
+    | undefined;
+  let [done, bytes, orphans] = [0, 0, 0];
+  const add = (record: SortedRecord, time: number, content?: Uint8Array): readonly EventRun[] => {
+    if (record.type === 'chunk') return chat.addChunk(record, time);
+    if (record.type === 'photo') return chat.addPicture(record.data, record.nick);
+    if (record.type === 'chat') return chat.addBranding(record);
+    const room = roomOf(record);
+    const known = targets.get(room);
+    const target = targetsOf(record)
+      .map((id) => (id === last?.id && room === last.room ? last.message : known?.get(id)))
       .find(Boolean);
+    if (record.type === 'event') return chat.addEvent(record, time, target);
+    const runs = chat.addMessage(record, time, target, content);
+    const first = runs.find(({ kind }) => kind !== 'chunk');
+    // The further files of a Slack message have its ID, which goes on naming the first.
+    const message =
+      known?.get(record.id) ??
+      (first && { index: first.index, author: first.author, root: target?.root ?? target?.index });
+    last = { room, id: record.id, message };
+    if (known?.has(record.id)) known.set(record.id, message);
+    return runs;
+  };
   for (const { key, item: record } of sorter.sorted()) {
-    const time = Math.floor(key);
+    const file = record.type === 'message' ? record.file : undefined;
+    const runs = add(record, Math.floor(key), file && (await files?.contentOf(file.id)));
+    if (record.type === 'event' && runs.length === 0) orphans += 1;
     done += 1;
+    history.append(runs);
+    for (const { texts } of runs) bytes += EVENT_BYTES + texts.bytes.length;
+    if (bytes < segmentBytes) continue;
     progress(`writing ${done} of ${sorter.count} records`);
-    if (record.type === 'chunk') yield chat.addChunk(record, time);
-    else if (record.type === 'photo') yield chat.addPicture(record.data, record.nick);
-    else if (record.type === 'chat') yield chat.addBranding(record);
-    else if (record.type === 'event') {
-      const runs = chat.addEvent(record, time, targetOf(record));
-      if (runs.length === 0) orphans += 1;
-      yield runs;
-    } else {
-      const [name, target] = [nameOfMessage(record, record.id), targetOf(record)];
-      const runs = chat.addMessage(record, time, target, record.file && (await files?.contentOf(record.file.id)));
-      const first = runs.find(({ kind }) => kind !== 'chunk');
-      last = {
-        name,
-        message: first && { index: first.index, author: first.author, root: target?.root ?? target?.index },
-      };
-      if (targets.has(name)) targets.set(name, targets.get(name) ?? last.message);
-      yield runs;
-    }
+    await backup.flush(history);
+    bytes = 0;
   }
   if (orphans > 0)
     tell(`left out ${counted(orphans, 'event')}, whose target is not an earlier message of the same room`);
-}
-
-/** The key in `Targets` of the message with this ID in the record's room. */
-function nameOfMessage(record: RecordOf<'message' | 'event'>, id: number | undefined): string {
-  return [id, roomOf(record)].join(' ');
+  return history;
 }
 
 function roomOf({ room }: RoomRecord): string {
   return typeof room === 'string' ? room : room.toSorted().join();
 }
 
-/** The names of the messages that a record may refer to. A reply to a deleted reply falls back on the root, to stay in its thread. */
-function targetsOf(record: RecordOf<'message' | 'event'>): readonly string[] {
+/** The IDs of the messages that a record may refer to. A reply to a deleted reply falls back on the root, to stay in its thread. */
+function targetsOf(record: RecordOf<'message' | 'event'>): readonly number[] {
   const ids = [record.target, record.type === 'message' ? record.root : undefined];
-  return ids.flatMap((id) => (id === undefined ? [] : nameOfMessage(record, id)));
+  return ids.filter((id) => id !== undefined);
 }

@@ -9,7 +9,7 @@ import type { AccessRules } from '../../chat/access';
 import { type Application, roomOfKey } from '../../chat/application';
 import { typeOf } from '../../chat/attachments';
 import { OwnBudgets } from '../../chat/budgets';
-import type { EventRun } from '../../chat/events';
+import type { EventRun, Happening } from '../../chat/events';
 import { Passkeys } from '../../chat/features/passkeys';
 import { Branding, pictureOf, refusePicture, replacePicture } from '../../chat/features/pictures';
 import { Profiles } from '../../chat/features/profiles';
@@ -195,15 +195,11 @@ export class NewChat {
     const { room, time, nick, kind, text = '', details } = record;
     const application = state.newApplication(IMPORT_ROUND, time, Math.min(monotonicTime, state.monotonicTime));
     const author = this.authorOf(nick);
-    const cleaned = JSON.stringify(details ?? {}, (_, value) => (typeof value === 'string' ? clean(value) : value));
-    const happening = {
-      ...(kind !== 'edit' && JSON.parse(cleaned)),
-      kind,
-      target: target.index,
-      text: shorten(clean(text), state.limits.textBytes),
-    };
+    const happening = { kind, target: target.index, text: shorten(clean(text), state.limits.textBytes) };
+    for (const [name, value] of Object.entries((kind !== 'edit' && details) || {}))
+      if (!(name in happening)) Reflect.set(happening, name, typeof value === 'string' ? clean(value) : value);
     const place = this.roomOf(room);
-    application.addEvent(place, author, happening);
+    application.addEvent(place, author, happening as Happening);
     for (const table of state.tables) table.onEventImported?.({ kind, room: place.key, author: author.number }, target);
     return application.runs.map((run) => (kind === 'edit' ? this.withMentions(run) : run));
   }

@@ -68,7 +68,7 @@ export class ChannelHistory {
   }
 
   *convert(message: Message, workspace: Workspace, where: string): Iterable<ChatRecord> {
-    const { authors, files, report } = this.context;
+    const { authors, files, report, room } = this.context;
     const [id = 0, root = id, nick] = [idOf(message.ts), idOf(message.thread_ts), authors.of(message)];
     const checksum = crc32(`${nick} ${message.text}`) | 0;
     const refusal = refuseMessage(message) ?? (this.imported.get(id) === checksum ? 'listed twice' : undefined);
@@ -88,13 +88,15 @@ export class ChannelHistory {
     this.notePin(id, message);
     const record: RecordOf<'message'> = {
       type: 'message',
-      ...this.placeOf(id),
+      room,
+      time: timeOf(id),
       id,
       nick,
       kind: first ? 'message' : kindOf(message.subtype),
       text,
-      ...(root < id && { target: root, threadOnly: !message.subtype?.endsWith('_broadcast') }),
-      ...(authors.isOfBot(message) && { bot: true }),
+      target: root < id ? root : undefined,
+      threadOnly: (root < id && !message.subtype?.endsWith('_broadcast')) || undefined,
+      bot: authors.isOfBot(message) || undefined,
     };
     yield first ? { ...record, ...first, ...(text.trim() && { text }) } : record;
     yield* this.reactionsTo(id, message, where);
@@ -104,12 +106,13 @@ export class ChannelHistory {
 
   /** Yields a first message for each thread that lacks one, and the pins. */
   *finish(where: string): Iterable<ChatRecord> {
-    const { report } = this.context;
+    const { report, room } = this.context;
     for (const id of this.roots) {
       if (!this.imported.has(id))
         yield {
           type: 'message',
-          ...this.placeOf(id),
+          room,
+          time: timeOf(id),
           id,
           nick: SLACKBOT,
           bot: true,
@@ -122,12 +125,8 @@ export class ChannelHistory {
     report.skipped('pins', `a room keeps its latest ${MAX_PINS_IN_ROOM}`, where, found.length - MAX_PINS_IN_ROOM);
     for (const [target, nick] of found.sort(([a], [b]) => a - b).slice(-MAX_PINS_IN_ROOM)) {
       report.imported('pins');
-      yield { type: 'event', ...this.placeOf(target), nick, target, kind: 'pin' };
+      yield { type: 'event', room, time: timeOf(target), nick, target, kind: 'pin' };
     }
-  }
-
-  private placeOf(id: number) {
-    return { room: this.context.room, time: Math.floor(id / 1000) };
   }
 
   private notePin(id: number, message: Message): void {
@@ -141,7 +140,7 @@ export class ChannelHistory {
 
   /** Slack exports no time for a reaction, and may list fewer users than its count. */
   private *reactionsTo(target: number, { reactions }: Message, where: string): Iterable<ChatRecord> {
-    const { report } = this.context;
+    const { report, room } = this.context;
     const counts = new Map<string, number>();
     for (const { name, users, count } of reactions ?? []) {
       const emoji = emojiOf(`:${name}:`);
@@ -157,7 +156,7 @@ export class ChannelHistory {
       for (const nick of kept) {
         addCount(counts, nick, 1);
         report.imported('reactions');
-        yield { type: 'event', ...this.placeOf(target), nick, target, kind: 'reaction', details: { emoji } };
+        yield { type: 'event', room, time: timeOf(target), nick, target, kind: 'reaction', details: { emoji } };
       }
     }
   }
@@ -198,6 +197,10 @@ function attachmentOf({ id = '', name = 'file', title = '', original_w: width, o
 function idOf(ts: unknown): number | undefined {
   const isValid = (typeof ts === 'string' || typeof ts === 'number') && /^\d{1,11}(?:\.\d+)?$/.test(`${ts}`);
   return (isValid && Math.floor(Number(`${ts}e6`))) || undefined;
+}
+
+function timeOf(id: number): number {
+  return Math.floor(id / 1000);
 }
 
 function kindOf(subtype = ''): MessageKind {

@@ -106,9 +106,8 @@ export class SlackExport {
       if (!this.people.has(nick)) yield { type: 'person', nick, role: 'guest', removed: true };
   }
 
-  /** Makes the second pass, for photos, messages and events. @throws ExitError */
-  async *records(): AsyncIterable<ChatRecord> {
-    yield* this.photos();
+  /** Makes the second pass, for messages and events. @throws ExitError */
+  *records(): Iterable<ChatRecord> {
     let done = 0;
     for (const channel of this.channels.values()) {
       const room = participantsOf(channel) ?? channel.id;
@@ -119,8 +118,8 @@ export class SlackExport {
         for (const message of this.listIn(file, Message)) {
           yield* history.convert(message, workspace, where);
           done += 1;
-          this.options.progress(`converting ${done} of ${this.messages} messages`);
         }
+        this.options.progress(`converting ${done} of ${this.messages} messages`);
       }
       yield* history.finish(shown(channel.name ?? channel.id));
     }
@@ -170,13 +169,13 @@ export class SlackExport {
         for (const { id, size, url_private = '', url_private_download: url = url_private } of filesOf(message))
           if (id && !refuseMessage(message)) files.want(id, { url, bytes: size, maxBytes });
         this.messages += 1;
-        progress(`checking ${this.messages} messages`);
       }
+      progress(`checked ${this.messages} messages`);
     }
     for (const { name } of files.unused.values()) report.skipped('other', 'a file of no imported message', clean(name));
   }
 
-  private async *photos(): AsyncIterable<ChatRecord> {
+  async *photos(): AsyncIterable<RecordOf<'photo'>> {
     const { files, report } = this.options;
     for (const user of this.users.values()) {
       const content = await files.contentOf(user.id);

@@ -3,9 +3,11 @@
 import { readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { setFlagsFromString } from 'node:v8';
 import { type Backup, DOWNLOADS, inFolder, SCRATCH, withBackup } from '../../backup/folder';
 import { isArchive } from '../../backup/import/archive';
 import { dryRun, type ImportOptions, importFiles } from '../../backup/import/import';
+import { inviteEverybody } from '../../backup/import/invitations';
 import { Report } from '../../backup/import/report';
 import { Downloads } from '../../backup/import/slack-downloads';
 import { restoreCluster } from '../../backup/restore';
@@ -22,7 +24,6 @@ import { type ConfigFlags, configOf, DEFAULT_CONFIG, tell } from '../context';
 import { usageError } from '../errors';
 import { contentOf, refuseUnrestorable } from './backup';
 import { dataFoldersOf, giveToOwner, moveAway, usedFolders } from './import-folders';
-import { inviteEverybody } from './import-invitations';
 
 const PROGRESS_MS = 2000;
 
@@ -36,6 +37,8 @@ export interface ImportFlags extends ConfigFlags, IdentityFlags {
 
 /** @returns what to print @throws ConfigError, ExitError, StorageError */
 export async function importChat(source: string, flags: ImportFlags): Promise<string> {
+  // By default, V8 lets the heap grow to four times its live data between garbage collections.
+  setFlagsFromString('--heap-growing-percent=40');
   const config = configOf(flags);
   const folder = flags.out ?? path.join(path.dirname(config.servers[0]?.dataDir ?? ''), SCRATCH);
   const options = optionsOf(config, flags, folder);

@@ -82,6 +82,7 @@ class MessageReader {
   private textAndBlocks(mrkdwn: unknown, blocks: unknown): string {
     const text = NO_TEXT.includes(mrkdwn) && listOf(blocks).length > 0 ? '' : this.mrkdwn(mrkdwn);
     const shown = listOf(blocks).map((block) => ({ block: fieldsOf(block), text: this.block(block, 0) }));
+    if (shown.every((one) => one.text === text && !('rows' in one.block)) && text.trim() !== '') return text;
     const known = wordsOf(text);
     const more = shown.filter((one) => 'rows' in one.block || !covers(text, one.text, known)).map((one) => one.text);
     const all = lines(shown.map((one) => one.text));
@@ -92,6 +93,7 @@ class MessageReader {
   // ---- Text with markup -------------------------------------------------------------------------------------------
 
   private mrkdwn(value: unknown): string {
+    if (!/[:*~<&]/.test(stringOf(value))) return stringOf(value);
     const text = stringOf(value).replace(EMOJI_OR_NOT, (whole, names: string | undefined, at: number, all: string) => {
       // Colons inside a word, as in `std::thread::id` or `10:100:5`, are not emoji.
       const isInWord = /^[\w:]{2}$/.test(`${all[at - 1] ?? ''}${all[at + whole.length] ?? ''}`);
@@ -285,7 +287,7 @@ function quoted(text: string): string {
 function styled(text: string, style: Fields): string {
   const word = text.trim();
   const marks = Object.entries(STYLES).flatMap(([name, mark]) => (style[name] && word !== '' ? [mark] : []));
-  return text.replace(word, () => marks.reduce((inner, mark) => mark + inner + mark, word));
+  return marks.length === 0 ? text : text.replace(word, () => marks.reduce((inner, mark) => mark + inner + mark, word));
 }
 
 function listed(items: readonly string[], { style, indent, offset }: Fields): string {
@@ -295,9 +297,10 @@ function listed(items: readonly string[], { style, indent, offset }: Fields): st
 }
 
 /** Whether `text` contains all words of `other` in the same order, ignoring markup. */
-function covers(text: string, other: string, known = wordsOf(text)): boolean {
+function covers(text: string, other: string, wordsOfText?: readonly string[]): boolean {
   const words = wordsOf(other);
   if (words.length === 0) return text.includes(other.trim());
+  const known = wordsOfText ?? wordsOf(text);
   let at = 0;
   return words.every((word) => {
     at = known.indexOf(word, at) + 1;

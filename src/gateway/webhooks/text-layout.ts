@@ -3,8 +3,8 @@ import { stringOf } from './json';
 
 /** Joins the parts with line breaks, skipping blank ones. */
 export function lines(...parts: readonly (string | readonly string[])[]): string {
-  return parts
-    .flat()
+  return ([] as string[])
+    .concat(...parts)
     .filter((part) => part.trim() !== '')
     .join('\n');
 }

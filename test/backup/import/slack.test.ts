@@ -1,10 +1,13 @@
+import fc from 'fast-check';
+import { Pins } from '../../../src/chat/features/pins';
+import { mayRead } from '../../../src/chat/visibility';
 import { exported } from '../folders';
-import { imported } from './imported';
+import { downloadsWith, imported } from './imported';
 
 test('a Slack export', async () => {
   const at = (second: number, more: object) => ({ ts: `${1715938200 + second}.001900`, user: 'U1', ...more });
   const files = [{ name: 'a.png', permalink: 'https://example.org/a', url_private: 'https://example.org/a?t=token' }];
-  const { said, messages, told, folder } = await imported({
+  const { said, messages, told, report, folder } = await imported({
     'users.json': [
       { id: 'U1', name: 'ann' },
       { id: 'U2', name: 'bob' },
@@ -34,12 +37,14 @@ test('a Slack export', async () => {
   expect(messages[0]?.time).toBe('2024-05-17T09:30:00.001Z');
   expect(messages.slice(0, 3).map(({ target }) => target)).toEqual([undefined, 1, undefined]);
   expect(messages[1]).toMatchObject({ threadOnly: true });
-  expect(told).toEqual([
-    'stray: left out a folder, as the export lists no such channel, 1 in all',
-    'cafe\u0301/2024-05-17.json: left out a join, a leave or another channel event, 1 in all',
-    'cafe\u0301/2024-05-17.json: left out a deleted message, or the record of an edit, 1 in all',
-    'cafe\u0301/2024-05-17.json: left out the content of a file, 1 in all',
-    'the nick "Build Bot" becomes Build-Bot',
+  expect(told).toEqual(['the nick "Build Bot" becomes Build-Bot']);
+  expect(report.slice(-6)).toEqual([
+    'messages: 8 read, 5 imported, 3 skipped',
+    '  1 skipped: in a folder of no listed channel (first: stray/2024-05-17.json)',
+    '  1 skipped: joins, leaves and other channel events (first: cafe\u0301/2024-05-17.json)',
+    '  1 skipped: deleted, or the record of an edit (first: cafe\u0301/2024-05-17.json)',
+    'files: 1 read, 0 imported, 1 skipped',
+    '  1 skipped: without an ID (first: cafe\u0301/2024-05-17.json)',
   ]);
   expect((await exported(folder)).filter(({ type }) => type === 'room')).toMatchObject([
     { name: 'café', topic: 'Q&A', options: [], members: ['ann'], moderators: ['ann'] },
@@ -119,7 +124,7 @@ test('what only some could read stays so', async () => {
 });
 
 test('an odd message or file ends nothing, and is counted', async () => {
-  const { said, told } = await imported({
+  const { said, report } = await imported({
     'users.json': users,
     'channels.json': [{ id: 'C1', name: 'a' }],
     'lists.json': [],
@@ -131,11 +136,11 @@ test('an odd message or file ends nothing, and is counted', async () => {
     ),
   });
   expect(said).toEqual(['a message ann: hi']);
-  expect(told.map((one) => one.replace(/.*left out /, ''))).toEqual([
-    'a file that is not a known part of a Slack export, 1 in all',
-    'a message without a time, 1 in all',
-    'a message without text, 1 in all',
-    'a reaction, 3 in all',
+  expect(report.filter((line) => line.includes('skipped:'))).toEqual([
+    '  1 skipped: without a valid time (first: a/2024-05-17.json)',
+    '  1 skipped: without text (first: a/2024-05-17.json)',
+    '  3 skipped: the export does not say whose (first: a/2024-05-17.json)',
+    '  1 skipped: an unsupported part of the export (first: canvases.json)',
   ]);
 });
 
@@ -144,7 +149,7 @@ test('reactions come with their message, and those without a name are counted', 
     { name: '+1::skin-tone-3', users: ['U1'], count: 3 },
     { name: 'ourlogo', users: ['U1'], count: 1 },
   ];
-  const { folder, told } = await imported({
+  const { folder, report } = await imported({
     'users.json': users,
     'channels.json': [{ id: 'C1', name: 'a' }],
     'a/2024-05-17.json': day({ user: 'U1' }, { user: 'U1', reactions }, { user: 'U1' }),
@@ -153,5 +158,122 @@ test('reactions come with their message, and those without a name are counted', 
     { nick: 'ann', target: 2, details: { emoji: '👍🏼', on: true } },
     { nick: 'ann', target: 2, details: { emoji: ':ourlogo:', on: true } },
   ]);
-  expect(told).toEqual([expect.stringContaining('a reaction, 2 in all')]);
+  expect(report).toContain('reactions: 4 read, 2 imported, 2 skipped');
+});
+
+test('people keep their profiles, and gain no rights', async () => {
+  const user = (name: string, more: object) => ({ id: name, name, team_id: 'T1', ...more });
+  const profile = { display_name: '', real_name: 'Ann Lee', title: 'Cook', email: 'Ann@example.org' };
+  const twin = { email: 'twin@example.org' };
+  const { folder, chat } = await imported({
+    'users.json': [
+      user('partner', { team_id: 'T2', is_admin: true }),
+      user('old', { deleted: true, is_admin: true, profile }),
+      user('ann', { is_owner: true, tz: 'Europe/Paris', profile }),
+      user('gwen', { is_restricted: true, tz: 'Nowhere', profile: twin }),
+      user('bob', { profile: twin }),
+    ],
+    'channels.json': [
+      { id: 'C1', name: 'general', is_general: true, members: ['ann', 'old'] },
+      { id: 'C2', name: 'past', is_archived: true, creator: 'gwen', members: ['ann', 'gwen', 'partner'] },
+    ],
+    'groups.json': [{ id: 'G1', name: 'secret', is_archived: true, members: ['bob'] }],
+    'mpims.json': [{ id: 'G2', name: 'nine', members: ['ann', ...'12345678'] }],
+    'dms.json': [{ id: 'D1', members: ['ann', 'stranger'] }],
+  });
+  const readable = (key: string) => [...chat.namedRooms].filter((room) => mayRead(chat, key, room));
+  expect(
+    [...chat.people.values()].map(
+      ({ nick, role, state, key }) => `${nick} ${role} ${state === 'removed' ? state : readable(key)}`,
+    ),
+  ).toEqual([
+    'partner guest past',
+    'old member removed',
+    'ann admin general,nine,past',
+    'gwen guest past',
+    'bob member general,past,secret',
+    'stranger guest removed',
+  ]);
+  expect(chat.roomNamed('past')).toMatchObject({ options: ['archived'], moderators: [] });
+  expect(chat.roomNamed('secret')?.invited).toEqual([]);
+  expect((await exported(folder)).filter((one) => one.type === 'person' && one.email)).toMatchObject([
+    { nick: 'ann', name: 'Ann Lee', title: 'Cook', timeZone: 'Europe/Paris', email: 'ann@example.org' },
+  ]);
+});
+
+test('threads and reactions find their messages, whichever are missing, repeated or out of order', async () => {
+  const tsOf = (at: number) => `1715938200.00000${at}`;
+  const reactions = [{ name: 'tada', users: ['U1'], count: 1 }];
+  // Messages 0 to 2 start threads, and all the others reply.
+  const messageOf = (at: number) => ({ user: 'U1', ts: tsOf(at), thread_ts: tsOf(at % 3), text: `${at}`, reactions });
+  const property = fc.asyncProperty(fc.array(fc.nat(9), { minLength: 1 }), async (listed) => {
+    const { messages, report, folder } = await imported({
+      'users.json': users,
+      'channels.json': [{ id: 'C1', name: 'a' }],
+      'a/2024-05-17.json': listed.map(messageOf),
+    });
+    const kept = [...new Set(listed)].sort();
+    const all = [...new Set(listed.flatMap((at) => [at, at % 3]))].sort();
+    expect(messages.map(({ text, target }) => [text, target])).toEqual(
+      all.map((at) => [
+        kept.includes(at) ? `${at}` : expect.stringContaining('deleted'),
+        at < 3 ? undefined : all.indexOf(at % 3) + 1,
+      ]),
+    );
+    expect((await exported(folder)).flatMap((one) => (one.type === 'event' ? all[one.target - 1] : []))).toEqual(kept);
+    expect(report).toContain(
+      `messages: ${listed.length} read, ${kept.length} imported, ${listed.length - kept.length} skipped`,
+    );
+  });
+  await fc.assert(property, { numRuns: 15 });
+});
+
+test('a room keeps its latest pins', async () => {
+  const { chat, report } = await imported({
+    'users.json': users,
+    'channels.json': [{ id: 'C1', name: 'a', pins: [{ id: '1715938250.0', user: 'U1' }, { id: '1.0' }] }],
+    'a/2024-05-17.json': day(...Array(50).fill({ pinned_to: ['C1'] }), {}, { pinned_to: ['C2'] }),
+  });
+  expect(
+    chat
+      .table(Pins)
+      .of('a')
+      .map(({ index }) => index),
+  ).toEqual(Array.from({ length: 50 }, (_, at) => at + 2));
+  expect(report).toContain('pins: 52 read, 50 imported, 2 skipped');
+});
+
+test('files and photos come from the export or from Slack, and a missing file leaves its name', async () => {
+  const file = (id: string, size = 3) => ({
+    id,
+    name: `${id}.txt`,
+    size,
+    url_private: `https://files.slack.com/${id}`,
+  });
+  const jpeg = (text: string) => Buffer.from(`\xff\xd8\xff${text}`, 'latin1');
+  const place = ' exif:GPSLatitude="48"';
+  const { folder, messages, report } = await imported(
+    {
+      'users.json': users,
+      'channels.json': [{ id: 'C1', name: 'a' }],
+      'a/2024-05-17.json': day(
+        { files: [file('F1'), file('F2'), file('F3'), file('F4', 1e9)] },
+        { text: '', files: [file('F1')], thread_ts: '1715938200.0' },
+      ),
+      '__uploads/F1/F1.txt': 'one',
+      'a/attachments/F2-F2.txt': 'two',
+      '__avatars/U1/me.jpg': jpeg(place),
+    },
+    'ann',
+    downloadsWith({ token: 'secret', fetch: async () => new Response('three') }),
+  );
+  expect(messages.map(({ text, file, target }) => [text, file?.name, target])).toEqual([
+    ['hi\n[file: F4.txt]', 'F1.txt', undefined],
+    ['F2.txt', 'F2.txt', undefined],
+    ['F3.txt', 'F3.txt', undefined],
+    ['F1.txt', 'F1.txt', 1],
+  ]);
+  const contents = (await exported(folder)).flatMap((one) => ('data' in one ? atob(one.data) : []));
+  expect(contents).toEqual([jpeg(' '.repeat(place.length)).toString('latin1'), 'one', 'two', 'three', 'one']);
+  expect(report).toContain('files: 5 read, 4 imported, 1 skipped');
 });

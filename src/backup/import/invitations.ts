@@ -67,6 +67,6 @@ export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc 
 
 /** People chose their own names, and a spreadsheet would run one that starts like a formula, also after a `;` in some locales. */
 function csvCell(text: string): string {
-  const inert = text.replace(/(^|;)(?=[\s"]*[=+@-])/g, "$1'");
-  return /[",;]/.test(inert) ? `"${inert.replaceAll('"', '""')}"` : inert;
+  const sanitized = text.replace(/(^|;)(?=[\s"]*[=+@-])/g, "$1'");
+  return /[",;]/.test(sanitized) ? `"${sanitized.replaceAll('"', '""')}"` : sanitized;
 }
