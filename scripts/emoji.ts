@@ -52,6 +52,17 @@ export const EMOJI_NAMES = ${inRows([...table].map((pair) => pair.join(' ')).sor
 `,
 );
 
+const shortestFirst = [...table.keys()].sort().sort((a, b) => a.length - b.length);
+const preferred = Object.values<string | string[]>(read('en/shortcodes/iamcal.json'))
+  .map((names) => [names].flat()[0] as string)
+  .filter((name) => name !== shortestFirst.find((other) => table.get(other) === table.get(name)));
+write(
+  'slack-emoji-names.ts',
+  `/** The names that Slack reports for emoji, where that is not their shortest name. ${made} */
+export const SLACK_EMOJI_NAMES = ${inRows(preferred.sort())};
+`,
+);
+
 const named = new Set(table.values());
 const all: readonly { hexcode: string; group?: number; order: number; version: number }[] = read('en/data.json');
 const groups = GROUPS.flatMap((name, number) => {

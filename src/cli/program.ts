@@ -167,6 +167,7 @@ function joinLinkCommands(program: Command): void {
 
 function botCommands(program: Command): void {
   const load = () => import('./chat/bots');
+  const slack = 'print the environment variables for a bot that was written for Slack';
   const groups = {
     webhook: program.command('webhook').description('manage webhooks: URLs to which monitoring, CI or curl can post'),
     bot: program.command('bot').description('manage bots and their tokens'),
@@ -177,13 +178,16 @@ function botCommands(program: Command): void {
     .action(async (room, flags) => (await load()).addWebhook(room, flags));
   userCommand(groups.bot, 'add <nick>', 'print the token of a new bot')
     .option('-r, --room <room>', 'a room that you and the bot join')
+    .option('--slack', slack)
+    .option('--url <address>', URL)
     .action(async (nick, flags) => (await load()).addBot(nick, flags));
   for (const kind of ['webhook', 'bot'] as const) {
     const add = (usage: string, description: string) => userCommand(groups[kind], usage, description);
     const secret = kind === 'bot' ? 'token' : 'address';
     add('list', `list your ${kind}s; for admins, all`).action(async (flags) => (await load()).list(kind, flags));
     const renew = add('renew <nick>', `print a new ${secret}; the old one stops working`);
-    if (kind === 'webhook') renew.option('--url <address>', URL);
+    if (kind === 'bot') renew.option('--slack', slack);
+    renew.option('--url <address>', URL);
     renew.action(async (nick, flags) => (await load()).renew(kind, nick, flags));
     add('remove <nick>', `revoke its ${secret}; its messages stay`).action(async (nick, flags) =>
       (await load()).remove(nick, flags),

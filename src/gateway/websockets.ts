@@ -31,8 +31,16 @@ export class WebRequest extends IncomingMessage {
   }
 }
 
+export type { WebSocket };
+
+/**
+ * Offers a new WebSocket to a service with a protocol of its own.
+ * @param admit marks the connection as authenticated @returns whether the service took the socket
+ */
+export type OnWebSocket = (socket: WebSocket, path: string, address: string, admit: () => void) => boolean;
+
 /** Any origin may connect: clients are not identified by cookie, so another website cannot act as a member. */
-export function acceptWebSockets(server: Server, listener: Listener, onClient: OnClient): void {
+export function acceptWebSockets(server: Server, listener: Listener, onClient: OnClient, offer?: OnWebSocket): void {
   const sockets = new WebSocketServer({
     noServer: true,
     clientTracking: false,
@@ -41,7 +49,12 @@ export function acceptWebSockets(server: Server, listener: Listener, onClient: O
     handleProtocols: (offered) => [...offered].find((name) => SUBPROTOCOLS.includes(name)) ?? false,
   });
   server.on('upgrade', (request, tcp, head) =>
-    sockets.handleUpgrade(request, tcp, head, (socket) => serve(socket, request, listener, onClient)),
+    sockets.handleUpgrade(request, tcp, head, (socket) => {
+      const address = listener.clientAddresses.addressOf(request.socket, request.headers);
+      const admit = () => listener.admissionOf(request.socket)(true);
+      socket.on('error', () => {});
+      if (!offer?.(socket, request.url ?? '', address, admit)) serve(socket, request, listener, onClient);
+    }),
   );
 }
 
@@ -75,7 +88,6 @@ function serve(socket: WebSocket, { socket: tcp, headers }: IncomingMessage, lis
     const [line] = text.split(/\r?\n|\r$/, 1);
     if (line) handlers.onLine(line);
   });
-  socket.on('error', () => {});
   const pinging = setInterval(() => socket.bufferedAmount === 0 && socket.ping(), PING_MS);
   socket.on('close', (code) => {
     clearInterval(pinging);

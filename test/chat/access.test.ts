@@ -172,6 +172,8 @@ const QUERIES = `
   absent             R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   typing             R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   typing:heard       R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
+  own-rooms          R..     RPC    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
+  users              yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
   conversations      ...     ..C    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   cluster            yes     yes    yes      yes      yes   yes  yes   yes    yes      yes    yes     yes
   people             yes     yes    yes      yes      yes   yes   .    yes     .        .      .       .
@@ -204,7 +206,18 @@ const QUERIES = `
   history:by-key      .       .      .        .        .     .    .     .      .        .      .       .
 `;
 
-const NOT_FOR_GUESTS = ['nick', 'invite-person', 'add-bot', 'lock', 'renew', 'unlock', 'locks', 'invited'];
+const NOT_FOR_GUESTS = [
+  'nick',
+  'invite-person',
+  'add-bot',
+  'lock',
+  'renew',
+  'unlock',
+  'locks',
+  'invited',
+  'own-rooms',
+  'users',
+];
 
 // ---- The scene ----------------------------------------------------------------------------------------------------
 
@@ -653,6 +666,8 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'unread':
     case 'conversations':
       return lists('', room);
+    case 'own-rooms':
+      return /"messages":[1-9]/.test(JSON.stringify(query(room)));
     case 'rooms:one':
     case 'similar':
       return lists(room, room);
@@ -663,6 +678,7 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'people':
     case 'accounts':
     case 'directory':
+    case 'users':
     case 'find-profiles':
       return lists('', 'dora');
     case 'directory:offline':

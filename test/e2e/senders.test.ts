@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import { findProgram } from '../../bench/lib/browser';
 import { freePorts } from '../../bench/lib/ports';
 import { until } from '../protocol/transport/until';
-import { Cluster } from './cluster';
+import { Cluster, synod } from './cluster';
 import type { JsonClient } from './json-client';
 import { closeAll, closedLater, testWith } from './programs';
 
@@ -154,6 +154,7 @@ testWith(
       summaries.map((summary) => expect.stringContaining(`firing: ${summary}`)),
     );
     expect(await textsOf('backup')).toEqual(['Backup failed\n2 <warnings> & 1 error']);
+    cluster.startServer(leader);
   },
 );
 
@@ -161,10 +162,8 @@ testWith(
   ['schemathesis', 'curl'],
   'httpx-sse reads the events, among them a file that curl posts to a webhook',
   async () => {
-    // The Python beside schemathesis has all of requirements.txt.
-    const python = path.join(realpathSync(findProgram('schemathesis') as string), '../python3');
     const webhook = url + (await addWebhook('builds'));
-    const reader = start(python, [path.join(__dirname, 'read-events.py'), url, await alice.add('bot', 'reader')]);
+    const reader = start(python(), [path.join(__dirname, 'read-events.py'), url, await alice.add('bot', 'reader')]);
     const printed = (count: number) => until('an event', () => reader.output().split('\n').length > count);
     await printed(1);
     await run('curl', ['-sf', '-F', 'payload_json={"content":"failed"}', '-F', `files[0]=@${__filename}`, webhook]);
@@ -183,6 +182,60 @@ testWith(['schemathesis'], 'the API does what its document says', async () => {
   const words = [config, 'run', `${url}/api/openapi.json`, `--header=Authorization: Bearer ${token}`, ...options];
   await run('schemathesis', words, { cwd: cluster.folder });
 });
+
+testWith(
+  ['schemathesis'],
+  'bots in both Bolts answer, react and upload once for each mention, while the leader is killed',
+  async () => {
+    const bots = { py: python(), js: process.execPath };
+    const add = async (nick: string) => {
+      const flags = ['--config', cluster.config, '--room', 'lobby', '--url', url];
+      const { stdout } = await synod(['bot', 'add', nick, '--slack', ...flags]);
+      expect(stdout).toMatch(/^SLACK_API_URL=\S+\nSLACK_BOT_TOKEN=xoxb-\w+\nSLACK_APP_TOKEN=xapp-\w+\n$/);
+      return { PATH: process.env.PATH, ...Object.fromEntries(new URLSearchParams(stdout.replaceAll('\n', '&'))) };
+    };
+    const envs = { py: await add('py'), js: await add('js') };
+    const mention = (id: string) => alice.post(id, `@py @js ${id}`);
+    const by = (who: string) => alice.transcript().filter(({ nick }) => nick === who);
+    const untilPosted = (count: number) =>
+      until(`${count} messages of each`, () => Math.min(by('py').length, by('js').length) >= count);
+    mention('before the first start');
+    await alice.allAcked();
+    for (const nick of ['py', 'js'] as const) start(bots[nick], [path.join(EXAMPLES, `slack-bot.${nick}`)], envs[nick]);
+    await untilPosted(2);
+
+    const { leader } = await cluster.untilServing();
+    for (let at = 0; at < 10; at += 1) mention(`before ${at}`);
+    await untilPosted(3);
+    await cluster.signal(`server ${leader}`, 'SIGKILL');
+    for (let at = 0; at < 4; at += 1) mention(`during ${at}`);
+    await untilPosted(30);
+
+    const mentions = by('alice').filter(({ text }) => text.startsWith('@py'));
+    const expected = mentions.flatMap(({ index }) => [`${index} On it, @alice!`, `${index} request.txt`]).sort();
+    for (const nick of ['py', 'js'] as const) {
+      expect(
+        by(nick)
+          .map(({ target, text }) => `${target} ${text}`)
+          .sort(),
+      ).toEqual(expected);
+      const get = (what: string) =>
+        fetch(`${url}/${what}`, {
+          headers: { authorization: `Bearer ${(envs[nick] as NodeJS.ProcessEnv).SLACK_BOT_TOKEN}` },
+        });
+      const file = by(nick)[1]?.file as { id: string };
+      expect(await (await get(`files/${file.id}/x`)).text()).toMatch(/^<@U\w{10}> <@U\w{10}> before the first start$/);
+      expect(await (await get('slack/api/conversations.history?channel=lobby&limit=15')).json()).toMatchObject({
+        messages: mentions.map(() => ({ reply_count: 4, reactions: [{ name: 'eyes', count: 2 }] })),
+      });
+    }
+  },
+);
+
+/** The Python beside schemathesis has all of requirements.txt. */
+function python(): string {
+  return path.join(realpathSync(findProgram('schemathesis') as string), '../python3');
+}
 
 /** @returns the path of its address */
 async function addWebhook(nick: string): Promise<string> {

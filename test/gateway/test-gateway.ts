@@ -211,7 +211,7 @@ export class TestGateway {
     const files = { url: 'http://gateway/', sessionOf: () => undefined };
     this.http = new HttpService(
       { ...where, sharedConnection: fixed.sharedConnection, baseLink: () => files.url },
-      { ...files, gatewaySession: {} as GatewaySession },
+      { ...files, sealingKey: Buffer.alloc(32), gatewaySession: {} as GatewaySession },
       cluster.log,
     );
     const protocols = {

@@ -10,6 +10,7 @@ import { inbox } from './inbox';
 import { invitations } from './invitations';
 import { joinLinks } from './join-links';
 import { locks } from './locks';
+import { lookups } from './lookups';
 import { membership } from './membership';
 import { messageChanges } from './message-changes';
 import { messages } from './messages';
@@ -66,4 +67,5 @@ export const FEATURES = [
   joinLinks,
   terminals,
   pictures,
+  lookups,
 ] as const;

@@ -4,6 +4,8 @@ import type { AnswerEvent, InvitedEvent } from '../../client/session/events';
 import { table } from '../../client/text/cluster';
 import { dateOf } from '../../client/text/dates';
 import { invitationLines } from '../../client/text/events';
+import { identityOfToken, parseToken, type Token } from '../../config/keys/token';
+import { CONSUMER } from '../../gateway/slack/ids';
 import { EXIT, ExitError } from '../../lib/exit';
 import { print, printResult, tell } from '../context';
 import { asAdmin, asMember } from './admin-session';
@@ -11,17 +13,18 @@ import { roomOf, type Target, targetOf } from './target';
 import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 
 type Kind = 'bot' | 'webhook';
+type BotFlags = SessionFlags & { readonly room?: string; readonly slack?: boolean };
 
 /** The highest numeric suffix to try when looking for a free nick for a webhook that was added without --name. */
 const MAX_NUMBER = 99;
 
-export function addBot(nick: string, flags: SessionFlags & { readonly room?: string }): Promise<void> {
+export function addBot(nick: string, flags: BotFlags): Promise<void> {
   const target = targetOf(flags);
   const room = flags.room === undefined ? '' : roomOf(flags.room, target.limits);
   return asOwner(target, flags, room, async ({ session, done }) => {
     const invited = await done(session.invite({ type: 'add-bot', nick, room, renew: false }));
     if (room === '') tell(`${invited.nick} is in no room yet; /invite ${invited.nick} in a room lets it in`);
-    printSecret(invited, flags);
+    return flags.slack ? setUpForSlack(invited, target, flags) : printSecret(invited, flags);
   });
 }
 
@@ -55,11 +58,12 @@ export function list(kind: Kind, flags: SessionFlags): Promise<void> {
   });
 }
 
-export function renew(kind: Kind, nick: string, flags: SessionFlags): Promise<void> {
-  return asMember(targetOf(flags), flags, 'command', async ({ session, done }) => {
+export function renew(kind: Kind, nick: string, flags: BotFlags): Promise<void> {
+  const target = targetOf(flags);
+  return asMember(target, flags, 'command', async ({ session, done }) => {
     const invited = await done(session.invite({ type: `add-${kind}`, nick, room: '', renew: true }));
     tell(`the old ${kind === 'bot' ? 'token' : 'address'} of ${invited.nick} no longer works`);
-    printSecret(invited, flags);
+    return flags.slack ? setUpForSlack(invited, target, flags) : printSecret(invited, flags);
   });
 }
 
@@ -103,6 +107,21 @@ async function asOwner(target: Target, flags: SessionFlags, room: string, work: 
   const isClosed = target.hostConfig?.access.mode === 'closed';
   await (isClosed ? asMember : withUserSession)(target, flags, 'command', inRoom);
   if (hasNoAccount) await withUserSession(target, flags, 'chat', inRoom);
+}
+
+/** Prints the variables that Bolt reads, and adds the bot's consumer, so that it gets the events from before its first start. */
+async function setUpForSlack({ nick, token = '' }: InvitedEvent, target: Target, flags: SessionFlags): Promise<void> {
+  const { secret } = parseToken(token) as Token;
+  const variables = {
+    SLACK_API_URL: target.baseLink.replace(/\/*(#.*)?$/, '/slack/api/'),
+    SLACK_BOT_TOKEN: `xoxb-${secret}`,
+    SLACK_APP_TOKEN: `xapp-${secret}`,
+  };
+  if (flags.json) print(JSON.stringify({ nick, token, ...variables }));
+  else print(...Object.entries(variables).map((pair) => pair.join('=')));
+  await withUserSession({ ...target, byToken: identityOfToken(secret) }, {}, 'command', ({ session, done }) =>
+    done(session.post({ type: 'add-consumer', name: CONSUMER })),
+  );
 }
 
 function printSecret(invited: InvitedEvent, { json }: SessionFlags): void {

@@ -57,26 +57,32 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const web = webService(connection, limits.clientIntake.frameBytes);
   // The HTTP stack is loaded only if it is needed, to save memory.
   const loaded = flags.webPort === undefined ? undefined : await import('../../gateway/http/service');
+  const sealingKey = signInKeyOf(secret);
   const singleSignOn =
     loaded &&
     signIn &&
     new (await import('../../gateway/sign-in/service')).SingleSignOn({
       ...signIn,
       readSecret: () => readClientSecret(signIn.oidc),
-      sealingKey: signInKeyOf(secret),
+      sealingKey,
       url,
       gatewaySession,
       machine: thisMachine,
       log,
     });
   const http =
-    loaded && new loaded.HttpService(connection, { url, singleSignOn, sessionOf: irc.sessionOf, gatewaySession }, log);
+    loaded &&
+    new loaded.HttpService(
+      connection,
+      { url, sealingKey, singleSignOn, sessionOf: irc.sessionOf, gatewaySession },
+      log,
+    );
   return {
     /** The address of the web app. */
     url: url.replace(/#.*/, '') || DEFAULT_URL,
     protocols: { irc: irc.open, web },
-    /** Handles HTTP requests on the web port; undefined without --web-port. */
-    onRequest: http?.handle,
+    /** Serves the web port; undefined without --web-port. */
+    http,
     hasBalancer: () => connection.sharedConnection.isUp,
     close: () => Promise.all([http?.close(), pushes.close(), singleSignOn?.close()]).then(() => gatewaySession.close()),
   };

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isLoopback } from '../../gateway/client-addresses';
 import { Connections } from '../../gateway/connections';
-import type { HttpHandler } from '../../gateway/http/server';
+import type { HttpService } from '../../gateway/http/service';
 import { listenForIrc } from '../../gateway/irc/sockets';
 import type { ListenAddress, Listener, OnClient } from '../../gateway/listen';
 import { GatewayTls, readTls } from '../../gateway/tls';
@@ -57,9 +57,9 @@ export async function startGateway(flags: GatewayFlags, target: Target): Promise
   const certificates = new Certificates(thisMachine, log);
   const tls = tlsOf(flags, certificates, log);
   const watch = await monitor('gateway', flags, log);
-  const { url, protocols, hasBalancer, onRequest, close } = await connectGateway(target, flags, log);
+  const { url, protocols, hasBalancer, http, close } = await connectGateway(target, flags, log);
   const connections = new Connections(protocols, thisMachine.timers);
-  const listeners = await listen(flags, tls, (socket) => connections.accept(socket), onRequest, log);
+  const listeners = await listen(flags, tls, (socket) => connections.accept(socket), http, log);
   if (flags.proxy !== undefined) certificates.watchProxy(url);
   if (flags.webPort && !isChildOfRun())
     log.info(`the web app is at ${url} (${ownName()} invite NICK lets a browser in)`);
@@ -99,14 +99,16 @@ async function listen(
   { host, port, tlsPort, webPort, proxy }: GatewayFlags,
   tls: GatewayTls | undefined,
   onClient: OnClient,
-  onRequest: HttpHandler | undefined,
+  http: HttpService | undefined,
   log: Logger,
 ): Promise<readonly Listener[]> {
   const address = { host, port, tls: tlsPort === undefined ? tls : undefined, proxies: proxy?.split(',') };
   const warn = (text: string) => log.warn(text);
   const forIrc = (where: ListenAddress) => listenForIrc(where, onClient, warn);
-  const forWeb = async (where: ListenAddress) =>
-    (await import('../../gateway/http/server')).listenForWeb(where, onClient, warn, onRequest as HttpHandler);
+  const forWeb = async (where: ListenAddress) => {
+    const { handle, slack } = http as HttpService;
+    return (await import('../../gateway/http/server')).listenForWeb(where, onClient, warn, handle, slack.onWebSocket);
+  };
   const irc = await listenWhenFree(address, log, forIrc);
   const secure =
     tlsPort !== undefined && (await listenWhenFree({ ...address, host: '::', port: tlsPort, tls }, log, forIrc));

@@ -20,6 +20,8 @@ export interface FileToSend extends ReplyFields {
   readonly isUnposted?: true;
   /** Makes the file the user's photo or the chat's icon. `room` is then ''. */
   readonly use?: PictureUse;
+  /** Determines the file's ID (`idOfSecret`), if that must be known beforehand. By default it is random. */
+  readonly secret?: string;
   readonly name: string;
   readonly bytes: number;
   /** Reads one chunk of the file. Called once per chunk, in order. An exception aborts the upload. */
@@ -91,7 +93,8 @@ export class Transfers {
 
   /** Queues an upload. Emits `upload` events with its progress, and then an `ack` or an `error` with this ID. */
   upload(file: FileToSend, id: string): void {
-    const upload = { id, file, secret: hexOf(this.client.randomBytes(16)), isCancelled: false, isPosted: false };
+    const secret = file.secret ?? hexOf(this.client.randomBytes(16));
+    const upload = { id, file, secret, isCancelled: false, isPosted: false };
     this.uploads = [...this.uploads, upload];
     this.emitProgress(upload, 0);
     this.lastUpload = this.lastUpload.then(() => (upload.isCancelled ? undefined : this.execute(upload)));

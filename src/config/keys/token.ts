@@ -5,6 +5,7 @@
  *
  * SECRET is a code that adds a device to an account; the device's key is derived from it. LINK says how to reach the cluster: an
  * invitation link without a code, in base64url. The HTTP API needs no LINK, and a webhook's URL contains only the SECRET.
+ * Slack's libraries get the SECRET after the prefixes that they expect, `xoxb-` and `xapp-`.
  */
 import { createHash } from 'node:crypto';
 import { keyOfSeed, signerOfKey } from '../../lib/secret-keys';
@@ -20,7 +21,7 @@ export interface Token {
 
 /** @returns undefined if the text is not a well-formed token */
 export function parseToken(token: string): Token | undefined {
-  const [, secret, encoded] = /^(?:synod_)?([2-9a-z]{24})(?:\.([\w-]{1,2000}))?$/.exec(token) ?? [];
+  const [, secret, encoded] = /^(?:synod_|xoxb-|xapp-)?([2-9a-z]{24})(?:\.([\w-]{1,2000}))?$/.exec(token) ?? [];
   if (!secret) return undefined;
   const link = encoded && Buffer.from(encoded, 'base64url').toString().replace('#', '#join=-/');
   return { secret, clientKey: link ? parseInvitation(link)?.key : undefined };

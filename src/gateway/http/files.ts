@@ -49,7 +49,7 @@ const CORS_HEADERS = {
   'access-control-expose-headers': 'location',
 };
 /** The delay before retrying a failed lookup. This gateway's server may lag behind the server that confirmed a new file. */
-const LOOKUP_RETRY_MS = 250;
+export const LOOKUP_RETRY_MS = 250;
 /** The memory limit for download data that is buffered for slow clients, across all downloads. */
 const MAX_UNREAD_BYTES = 32 * 1024 * 1024;
 /**

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { getRequestListener, type HttpBindings } from '@hono/node-server';
 import { KEEP_ALIVE_MS } from '../client-addresses';
 import { type ListenAddress, Listener, type OnClient } from '../listen';
-import { acceptWebSockets, WebRequest } from '../websockets';
+import { acceptWebSockets, type OnWebSocket, WebRequest } from '../websockets';
 import { FairBudget } from './fairness';
 
 /** What a handler gets with a request. `outgoing` always emits `close`, when it is sent or its connection ends. */
@@ -52,13 +52,14 @@ export async function listenForWeb(
   onClient: OnClient,
   warn: (text: string) => void,
   handler: HttpHandler,
+  onWebSocket?: OnWebSocket,
 ): Promise<Listener> {
   const options = { keepAliveTimeout: KEEP_ALIVE_MS, requestTimeout: REQUEST_MS, IncomingMessage: WebRequest };
   const server = address.tls ? createHttpsServer({ ...options, ...address.tls.pems }) : createHttpServer(options);
   const listener = new Listener(server, address, warn);
   const onRequest = requestListener(handler, listener);
   server.on('request', onRequest).on('checkContinue', onRequest);
-  acceptWebSockets(server, listener, onClient);
+  acceptWebSockets(server, listener, onClient, onWebSocket);
   return listener.open();
 }
 

@@ -1,4 +1,4 @@
-/** The Hono app with all HTTP routes of a gateway: the API, webhooks, files and the web app. */
+/** The Hono app with all HTTP routes of a gateway: the API, Slack's API, webhooks, files and the web app. */
 
 import { Hono } from 'hono';
 import { Client } from '../../client/session/client';
@@ -7,6 +7,8 @@ import { settledWithin } from '../../lib/machine';
 import { newKey, signerOfKey } from '../../lib/secret-keys';
 import type { ClusterConnection } from '../cluster-connection';
 import type { GatewaySession } from '../gateway-session';
+import { slackError } from '../slack/errors';
+import { SlackService } from '../slack/service';
 import { Callers } from './api/callers';
 import { apiRoutes } from './api/routes';
 import { BrandingCache } from './branding';
@@ -28,6 +30,7 @@ const NO_PROVIDER = {
 export class HttpService {
   readonly requests: Requests;
   readonly callers: Callers;
+  readonly slack: SlackService;
   private readonly app: Hono<{ Bindings: Bindings }>;
   private client: Client | undefined;
 
@@ -35,14 +38,18 @@ export class HttpService {
     private readonly connection: ClusterConnection,
     options: {
       readonly gatewaySession: GatewaySession;
+      /** A secret key that all gateways of the cluster share. */
+      readonly sealingKey: Uint8Array;
       readonly singleSignOn?: typeof NO_PROVIDER | undefined;
     } & FileOptions,
     log: Logger,
   ) {
     this.requests = new Requests(connection.machine.timers, log);
     this.callers = new Callers(connection);
+    this.slack = new SlackService(this.requests, this.callers, options, connection.machine, log);
     this.app = new Hono<{ Bindings: Bindings }>()
       .route('/', apiRoutes(this.requests, this.callers, options.url))
+      .route('/', this.slack.routes)
       .route('/', (options.singleSignOn ?? NO_PROVIDER).routes(this.requests))
       .route('/', terminalRoutes(connection, this.requests, options.gatewaySession))
       .route('/', fileRoutes(new Downloads(connection, this.reader), this.requests, this.callers, options))
@@ -64,12 +71,20 @@ export class HttpService {
   readonly handle: HttpHandler = (request, http) => {
     if (!this.requests.isClosing) return this.app.fetch(request, http);
     http.outgoing.setHeader('connection', 'close');
-    return refusalOf(http.incoming, RESTARTING);
+    return refusalOf(
+      http.incoming,
+      RESTARTING,
+      false,
+      http.incoming.url?.startsWith('/slack/api/') ? slackError : undefined,
+    );
   };
 
   /** Refuses new requests, ends event streams, and answers all accepted requests. Takes at most 6 s. */
   async close(): Promise<void> {
-    await this.requests.close();
+    await Promise.all([
+      this.requests.close(),
+      settledWithin(CLOSE_SESSIONS_MS, this.slack.close(), this.connection.machine),
+    ]);
     await settledWithin(CLOSE_SESSIONS_MS, this.callers.close(), this.connection.machine);
   }
 }

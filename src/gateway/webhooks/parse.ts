@@ -130,7 +130,7 @@ function badRequest(message: string): HttpError {
 }
 
 /** @returns undefined if the text is not valid JSON */
-function parsed(text: string): unknown {
+export function parsed(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -139,7 +139,7 @@ function parsed(text: string): unknown {
 }
 
 /** Strips colours, and leading and trailing blank lines. The first line keeps its indentation, which a table may need. */
-function cleanText(text: string): string {
+export function cleanText(text: string): string {
   const sanitized = sanitizeWithTabs(text.replace(/\r\n?/g, '\n')).trimEnd();
   return sanitized.slice(sanitized.lastIndexOf('\n', sanitized.search(/\S/)) + 1);
 }

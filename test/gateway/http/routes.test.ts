@@ -35,7 +35,7 @@ beforeAll(async () => {
   const log = { error: (text: string) => void errors.push(text) } as Logger;
   const service = new HttpService(
     connection,
-    { url: '', sessionOf: unexpected, gatewaySession: new GatewaySession(unexpected) },
+    { sealingKey: Buffer.alloc(32), url: '', sessionOf: unexpected, gatewaySession: new GatewaySession(unexpected) },
     log,
   );
   const place = { host: '127.0.0.1', port: 0 };

@@ -179,10 +179,15 @@ export class Caller {
     else budgets.unauthenticated.set(request.http.address, request, bytes);
   }
 
+  /** Postpones closing the session for being idle. */
+  touch(): void {
+    this.usedMs = this.connection.machine.clock.monotonicMs();
+  }
+
   release(request: PendingRequest): void {
     if (this.requests.has(request)) this.hold(request, 0);
     this.requests.delete(request);
-    this.usedMs = this.connection.machine.clock.monotonicMs();
+    this.touch();
     // Drop the idle session of an unverified token. Otherwise sessions for made-up tokens would pile up during an outage.
     if (!this.isValid && this.requests.size === 0) this.session.drop();
   }

@@ -42,6 +42,12 @@ export async function streamEvents(request: PendingRequest, caller: Caller): Pro
   request.abortOnHangUp();
   await caller.until('open', request);
   if (request.http.incoming.method === 'HEAD') return new Response(null, { headers: HEADERS });
+  caller.hold(request, 0);
+  await asStream(caller, async () => stream(request, caller, await request.wait(startOf(request, caller))));
+}
+
+/** Counts `run` as one of the caller's event streams until it ends. @throws HttpError 429 */
+export async function asStream(caller: Caller, run: () => Promise<void>): Promise<void> {
   const nowMs = caller.connection.machine.clock.monotonicMs();
   const streams = streamsByCaller.get(caller) ?? {
     open: 0,
@@ -50,10 +56,9 @@ export async function streamEvents(request: PendingRequest, caller: Caller): Pro
   streamsByCaller.set(caller, streams);
   if (streams.open >= MAX_STREAMS || !streams.starts.take(1, nowMs))
     throw tooMany('too many event streams were opened with this token');
-  caller.hold(request, 0);
   streams.open += 1;
   try {
-    await stream(request, caller, await request.wait(startOf(request, caller)));
+    await run();
   } finally {
     streams.open -= 1;
   }

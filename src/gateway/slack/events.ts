@@ -1,0 +1,57 @@
+/** Translates our events to those of Slack's Events API. */
+import type { MessageEvent, RoomEvent } from '../../client/session/events';
+import { channelId, channelType, type Room, TEAM_ID, tsOf, userId } from './ids';
+import type { Lookup } from './lookup';
+import { emojiName } from './mrkdwn';
+
+export type ChatEvent = MessageEvent | RoomEvent;
+
+/**
+ * Notices, and what bots and webhooks do to messages, yield no events: Bolt answers other bots, so two would talk for ever.
+ * @returns at most two events @throws HttpError
+ */
+export async function slackEventsOf(event: ChatEvent, room: Room, lookup: Lookup): Promise<readonly object[]> {
+  const [channel, channel_type, user] = [channelId(room), channelType(room), userId(event.author)];
+  if (event.type === 'message') {
+    if (event.bot || event.notice || event.deleted || event.author === lookup.self) return [];
+    const message = { ...(await lookup.object(room, event)), channel, channel_type, event_ts: tsOf(event) };
+    const isMention = channel_type !== 'im' && event.mentions?.some(({ person }) => person === lookup.self);
+    return isMention ? [message, { ...message, type: 'app_mention', subtype: undefined }] : [message];
+  }
+  const event_ts = (event.time / 1000).toFixed(6);
+  if (event.event === 'join' || event.event === 'leave') {
+    const type = event.event === 'join' ? 'member_joined_channel' : 'member_left_channel';
+    return [{ type, user, channel, channel_type: room.private ? 'G' : 'C', team: TEAM_ID, event_ts }];
+  }
+  if (event.event !== 'reaction' && event.event !== 'edit' && event.event !== 'delete') return [];
+  if (event.author === lookup.self || (await lookup.rows('users', String(event.author)))?.[0]?.bot) return [];
+  const target = await lookup.messageAt(room, event.target);
+  if (!target) return [];
+  if (event.event === 'reaction') {
+    const [type, item] = [
+      event.on ? 'reaction_added' : 'reaction_removed',
+      { type: 'message', channel, ts: tsOf(target) },
+    ];
+    return [{ type, user, reaction: emojiName(event.emoji), item, item_user: userId(target.author), event_ts }];
+  }
+  const message = await lookup.object(room, target);
+  // The servers erase the earlier text.
+  const previous_message = { ...message, subtype: undefined, text: '' };
+  const change = { type: 'message', hidden: true, channel, channel_type, ts: event_ts, event_ts, previous_message };
+  if (event.event === 'delete') return [{ ...change, subtype: 'message_deleted', deleted_ts: message.ts }];
+  return target.deleted || target.notice ? [] : [{ ...change, subtype: 'message_changed', message }];
+}
+
+/** Wraps an event for Socket Mode. @param id the same each time that the event is sent */
+export function envelopeOf(id: number, event: object, timeMs: number, bot: number): object {
+  const payload = {
+    type: 'event_callback',
+    team_id: TEAM_ID,
+    api_app_id: userId(bot, 'A'),
+    event_id: `Ev${String(id).padStart(10, '0')}`,
+    event_time: Math.floor(timeMs / 1000),
+    authorizations: [{ team_id: TEAM_ID, user_id: userId(bot), is_bot: true, is_enterprise_install: false }],
+    event,
+  };
+  return { type: 'events_api', envelope_id: String(id), accepts_response_payload: false, payload };
+}

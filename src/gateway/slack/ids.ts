@@ -1,0 +1,65 @@
+/** Slack's identifiers. Each is computed from what it names, so all gateways agree without a table (ADR 59). Pure. */
+import type { Attachment } from '../../chat/attachments';
+import type { RowOf } from '../../chat/queries';
+
+export type Room = RowOf<'own-rooms'>;
+
+export const TEAM_ID = 'T0000000001';
+/** The consumer that records which events a bot has received. */
+export const CONSUMER = 'slack';
+/** The fraction of a `ts` is the message's index modulo this. */
+export const TS_INDEXES = 1_000_000;
+
+/** The lengths leave a leading zero, which tells an ID from a name in capitals. */
+const encoded = (number: number, length = 10) => number.toString(36).toUpperCase().padStart(length, '0');
+const decoded = (digits: string) => Number.parseInt(digits, 36);
+
+/** @param prefix `U` for a user, `B` for a bot, `A` for its app */
+export function userId(person = 0, prefix: 'U' | 'B' | 'A' = 'U'): string {
+  return prefix + encoded(person);
+}
+
+/** The number of the person with this user or bot ID; 0 for any other text. */
+export function personOf(id: string): number {
+  return /^[UB]0[\dA-Z]{9}$/.test(id) ? decoded(id.slice(1)) : 0;
+}
+
+/** A conversation's ID lists the other people, because the servers know nothing of it before its first message. */
+export function channelId({ id, people }: Room): string {
+  if (people.length === 0) return `C${encoded(id, 12)}`;
+  return (people.length === 1 ? 'D' : 'G') + people.map((one) => encoded(one)).join('');
+}
+
+export function channelType({ people, private: isPrivate }: Room) {
+  if (people.length > 0) return people.length === 1 ? 'im' : 'mpim';
+  return isPrivate ? 'group' : 'channel';
+}
+
+/** Translates the argument `channel` (a channel ID, a user ID or a name) for the query `own-rooms`. */
+export function roomQueryOf(channel: string): string {
+  if (/^C0[\dA-Z]{11}$/.test(channel)) return `id:${decoded(channel.slice(1))}`;
+  return /^[DGU](?:0[\dA-Z]{9})+$/.test(channel) ? `people:${channel.match(/0.{9}/g)?.map(decoded)}` : channel || '#';
+}
+
+/** A message's `ts`: its time in whole seconds, and its index as the fraction. */
+export function tsOf({ time, index }: { readonly time: number; readonly index: number }): string {
+  return `${Math.floor(time / 1000)}.${String(index % TS_INDEXES).padStart(6, '0')}`;
+}
+
+/** @returns undefined unless the text is a number of seconds */
+export function parseTs(ts: string): { readonly seconds: number; readonly fraction: number } | undefined {
+  const [, seconds, fraction = ''] = /^(\d{1,12})(?:\.(\d*))?$/.exec(ts) ?? [];
+  return seconds ? { seconds: Number(seconds), fraction: Number(fraction.slice(0, 6).padEnd(6, '0')) } : undefined;
+}
+
+type NamedFile = Pick<Attachment, 'id' | 'name'>;
+
+/** A file's ID includes its name, which the last call of an upload does not repeat. */
+export function fileId({ id, name }: NamedFile): string {
+  return `F${id}${Buffer.from(name).toString('hex')}`.toUpperCase();
+}
+
+export function parseFileId(text: string): NamedFile | undefined {
+  const [, id, name = ''] = /^f([\da-f]{32})([\da-f]{2,1024})$/.exec(text.toLowerCase()) ?? [];
+  return id ? { id, name: Buffer.from(name, 'hex').toString() } : undefined;
+}

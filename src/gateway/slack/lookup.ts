@@ -1,0 +1,93 @@
+/** Finds what Slack's identifiers name, with the rights of one bot. Its methods throw HttpError. */
+import type { QueryKind, RowOf } from '../../chat/queries';
+import { rootOf } from '../../chat/replies';
+import type { MessageEvent } from '../../client/session/events';
+import type { Caller } from '../http/api/callers';
+import { orThrow } from '../http/api/responses';
+import { LOOKUP_RETRY_MS } from '../http/files';
+import { fail } from './errors';
+import { parseTs, personOf, type Room, roomQueryOf, TS_INDEXES, tsOf } from './ids';
+import { messageObject } from './objects';
+
+export class Lookup {
+  /** @param url where the bot reaches the gateway, with a final slash */
+  constructor(
+    readonly caller: Caller,
+    readonly url: string,
+  ) {}
+
+  get self(): number {
+    return this.caller.session.person;
+  }
+
+  /** @returns undefined if there is no such thing, which unlike `ChatSession.query` never stands for a failure */
+  async rows<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[] | undefined> {
+    const answer = await this.caller.session.sendQuery({ type: 'query', what, name });
+    return answer.type === 'error' && answer.code === 'not-found'
+      ? undefined
+      : (orThrow(answer).rows as readonly RowOf<What>[]);
+  }
+
+  async room(channel: string): Promise<Room> {
+    const rows = await this.rows('own-rooms', roomQueryOf(channel));
+    const advice = `its owner can /invite ${this.caller.session.nick} there`;
+    return rows?.[0] ?? fail(rows ? 'not_in_channel' : 'channel_not_found', `the bot is in no such room; ${advice}`);
+  }
+
+  async user(id: string, error = 'user_not_found'): Promise<RowOf<'users'>> {
+    return (await this.rows('users', String(personOf(id))))?.[0] ?? fail(error, 'nobody in the chat has this ID');
+  }
+
+  /** The messages before an index, oldest first. @param before 0 for the latest */
+  async history({ name: room }: Room, before: number, limit: number) {
+    const page = await this.caller.session.sendQuery({ type: 'history', room, before, limit });
+    if (page.type === 'error' && page.code === 'no-such-room') return { messages: [], more: false };
+    const { messages, more } = orThrow(page);
+    return { messages: messages.filter((one) => one.type === 'message'), more };
+  }
+
+  /** @returns the message or its tombstone; undefined if the room does not keep it */
+  async messageAt(room: Room, index = 0): Promise<MessageEvent | undefined> {
+    return index ? (await this.history(room, index + 1, 1)).messages.find((one) => one.index === index) : undefined;
+  }
+
+  /** The message or tombstone with a `ts`. In a room with millions of messages, several indexes have to be tried. */
+  async message(room: Room, ts: string, error = 'message_not_found'): Promise<MessageEvent> {
+    for (let index = parseTs(ts)?.fraction ?? Infinity; index <= room.messages + TS_INDEXES; index += TS_INDEXES) {
+      // The bot may have the `ts` from a server that is ahead of ours.
+      if (index > room.messages) await this.pause();
+      const found = await this.messageAt(room, index);
+      if (found && Number(tsOf(found)) === Number(ts)) return found;
+    }
+    return fail(error, 'the room has no message with this timestamp');
+  }
+
+  /** Locates `oldest` or `latest`: the index of the message with this `ts`, or for any other time a number between two indexes. */
+  async place(room: Room, ts: string, error: string): Promise<number> {
+    const { seconds, fraction } = parseTs(ts) ?? fail(error, 'a timestamp is a number of seconds since 1970');
+    const firstFrom = async (ms: number) => {
+      const query = { type: 'place', room: room.name, time: 1000 * seconds + ms, position: 0 } as const;
+      return (room.messages && orThrow(await this.caller.session.sendQuery(query)).index) || room.messages + 1;
+    };
+    const [first, end] = [await firstFrom(0), await firstFrom(1000)];
+    const index = fraction + TS_INDEXES * Math.round((first - fraction) / TS_INDEXES);
+    // Some bots add or subtract a microsecond to include or exclude a message.
+    if (index >= first - 1 && index <= end) return Math.min(Math.max(index, first - 0.5), end - 0.5);
+    return (await firstFrom(Math.floor(fraction / 1000))) - 0.5;
+  }
+
+  /** Converts messages to Slack's form. The first message of each thread is fetched, unless it is among them. */
+  async objects(room: Room, messages: readonly MessageEvent[]) {
+    const known = new Map<number | undefined, MessageEvent | undefined>(messages.map((one) => [one.index, one]));
+    for (const root of messages.map(rootOf)) if (!known.has(root)) known.set(root, await this.messageAt(room, root));
+    return messages.map((one) => messageObject(one, known.get(rootOf(one)), this.url));
+  }
+
+  async object(room: Room, message: MessageEvent) {
+    return messageObject(message, await this.messageAt(room, rootOf(message)), this.url);
+  }
+
+  pause(ms = LOOKUP_RETRY_MS): Promise<void> {
+    return new Promise((resolve) => this.caller.connection.machine.timers.after(ms, resolve));
+  }
+}

@@ -1,0 +1,250 @@
+/** The supported methods of Slack's Web API. docs/reference/slack.md lists them, and how they differ from Slack's. */
+import { idOfSecret, safeName } from '../../chat/attachments';
+import { MAX_THREAD_MESSAGES, rootOf } from '../../chat/replies';
+import { linkTo } from '../../client/commands/history-location';
+import { messageCommandOf } from '../../client/library/arguments';
+import type { MessageEvent } from '../../client/session/events';
+import { emojiOf } from '../../client/text/emoji';
+import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
+import { hexOf } from '../../lib/format';
+import { orThrow } from '../http/api/responses';
+import { fieldsOf, listOf, stringOf } from '../webhooks/json';
+import type { Call } from './call';
+import { fail } from './errors';
+import { channelId, channelType, fileId, parseFileId, personOf, type Room, TEAM_ID, tsOf, userId } from './ids';
+import { emojiName } from './mrkdwn';
+import { channelObject, fileObject, messageObject, userObject } from './objects';
+
+/** The largest page of channels, users or members. */
+const MAX_LISTED = 1000;
+/** One call reads at most this many pages of history to find messages among the replies in threads. */
+const MAX_READS = 10;
+/** No further page is read once the texts of a response have this many UTF-16 units. */
+const MAX_PAGE_UNITS = 256 * 1024;
+const LIST_TYPES = { channel: 'public_channel', group: 'private_channel', im: 'im', mpim: 'mpim' };
+
+/** Each method returns the fields of its response, without `ok`, or throws HttpError. */
+export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>> = {
+  'api.test': async () => {},
+  'auth.test': async ({ self, url, caller }) => {
+    const ids = { team_id: TEAM_ID, user_id: userId(self), bot_id: userId(self, 'B') };
+    return { url, team: caller.connection.cluster, user: caller.session.nick, ...ids, is_enterprise_install: false };
+  },
+  'apps.connections.open': async (call) => ({ url: call.grant('socket', {}).replace('http', 'ws') }),
+
+  'chat.postMessage': (call) => postMessage(call, 'message'),
+  'chat.meMessage': (call) => postMessage(call, 'action'),
+  // A room has no messages that only one member sees, so this is a direct message.
+  'chat.postEphemeral': async (call) => {
+    const [room, { person }] = [await call.channel(), await call.user(call.text('user'))];
+    if (!(await membersOf(call, room)).includes(person)) fail('user_not_in_channel', 'that user is not in the room');
+    const { name } = await call.room(userId(person));
+    return { message_ts: tsOf(await call.post(messageCommandOf(name, await textOf(call)))) };
+  },
+  'chat.update': async (call) => {
+    const { room, message, at } = await call.target('ts');
+    if (message.author !== call.self) fail('cant_update_message', 'a bot can edit only its own messages');
+    const edited = { ...(await call.object(room, { ...message, edited: true })), text: call.text('text') };
+    await call.submit({ type: 'edit', ...at, text: await textOf(call) });
+    return { channel: channelId(room), ts: edited.ts, text: edited.text, message: edited };
+  },
+  'chat.delete': async (call) => {
+    const { room, message, at } = await call.target('ts');
+    if (message.author !== call.self) fail('cant_delete_message', 'a bot can delete only its own messages');
+    await call.submit({ type: 'delete', ...at });
+    return { channel: channelId(room), ts: tsOf(message) };
+  },
+  'chat.getPermalink': async (call) => {
+    const { room, message } = await call.target('message_ts');
+    return { channel: channelId(room), permalink: linkTo(message.room, message.position, call.caller.session.nick) };
+  },
+
+  'reactions.add': (call) => react(call, true),
+  'reactions.remove': (call) => react(call, false),
+  'reactions.get': async (call) => {
+    const { room, message } = await call.target('timestamp');
+    return { type: 'message', channel: channelId(room), message: await call.object(room, message) };
+  },
+  'pins.add': async (call) => {
+    const { message, at } = await call.target('timestamp');
+    return message.pinnedBy ? fail('already_pinned', 'the message is pinned') : call.submit({ type: 'pin', ...at });
+  },
+  'pins.remove': async (call) => {
+    const { message, at } = await call.target('timestamp');
+    return message.pinnedBy ? call.submit({ type: 'unpin', ...at }) : fail('no_pin', 'the message is not pinned');
+  },
+  'pins.list': async (call) => {
+    const room = await call.channel();
+    const pins = orThrow(await call.caller.session.sendQuery({ type: 'query', what: 'pins', name: room.name }));
+    const messages = await call.objects(room, pins.messages ?? []);
+    return { items: messages.map((message) => ({ type: 'message', channel: channelId(room), message })) };
+  },
+
+  'conversations.list': listChannels,
+  'conversations.info': async (call) => ({ channel: channelObject(await call.channel()) }),
+  'conversations.join': async (call) => ({
+    channel: channelObject(await call.channel()),
+    warning: 'already_in_channel',
+  }),
+  'conversations.leave': async (call) => call.submit({ type: 'leave', room: (await call.channel()).name, text: '' }),
+  'conversations.open': async (call) => {
+    if (call.text('channel')) return { channel: channelObject(await call.channel()) };
+    const people = call.text('users').split(/, */).map(personOf);
+    const [room] = (await call.rows('own-rooms', `people:${people}`)) ?? [];
+    return { channel: channelObject(room ?? fail('user_not_found', 'users has to list IDs of people in the chat')) };
+  },
+  'conversations.members': async (call) => {
+    const members = await membersOf(call, await call.channel());
+    return pageOf(
+      call,
+      'members',
+      members.map((one) => userId(one)),
+      String,
+    );
+  },
+  'conversations.setTopic': async (call) => {
+    const [room, topic] = [await call.channel(), await call.content('topic')];
+    await call.submit({ type: 'topic', room: room.name, text: topic });
+    return { channel: channelObject({ ...room, topic }) };
+  },
+  'conversations.history': history,
+  'conversations.replies': replies,
+
+  'users.info': async (call) => ({ user: userObject(await call.user(call.text('user'))) }),
+  'users.profile.get': async (call) => ({
+    profile: userObject(await call.user(call.text('user') || userId(call.self))).profile,
+  }),
+  'users.list': async (call) => pageOf(call, 'members', (await call.rows('users'))?.map(userObject), ({ id }) => id),
+  'users.conversations': async (call) =>
+    ['', userId(call.self)].includes(call.text('user'))
+      ? listChannels(call)
+      : fail('missing_scope', "listing another user's channels is not supported"),
+  'users.lookupByEmail': async () =>
+    fail('missing_scope', 'this is not supported, as only admins see e-mail addresses'),
+  'bots.info': async (call) => {
+    const { person, nick } = await call.user(call.text('bot'), 'bot_not_found');
+    return { bot: { id: userId(person, 'B'), user_id: userId(person), app_id: userId(person, 'A'), name: nick } };
+  },
+
+  'files.getUploadURLExternal': async (call) => {
+    const bytes =
+      call.count('length') || fail('invalid_arguments', 'length has to be the size of the file, at least 1');
+    const secret = hexOf(call.caller.connection.machine.randomBytes(16));
+    const file_id = fileId({ id: idOfSecret(secret), name: safeName(call.text('filename')) });
+    return { upload_url: call.grant('upload', { secret, bytes }), file_id };
+  },
+  'files.completeUploadExternal': completeUpload,
+};
+
+async function textOf(call: Call): Promise<string> {
+  return (await call.content()) || fail('no_text', 'the message has no text, and no blocks or attachments with text');
+}
+
+/** The first message of the thread that `thread_ts` names, if any; or the named reply, if the room no longer keeps that. */
+async function threadOf(call: Call, room: Room): Promise<MessageEvent | undefined> {
+  if (call.text('thread_ts') === '') return undefined;
+  const named = await call.message(room, call.text('thread_ts'), 'thread_not_found');
+  return (await call.messageAt(room, rootOf(named))) ?? named;
+}
+
+async function postMessage(call: Call, kind: 'message' | 'action') {
+  const room = await call.channel();
+  const [root, text] = [await threadOf(call, room), await textOf(call)];
+  const reply = root && { target: root.index, inRoom: call.flag('reply_broadcast') };
+  const posted = await call.post({ ...messageCommandOf(room.name, text, reply), kind });
+  return { channel: channelId(room), ts: tsOf(posted), message: messageObject(posted, root, call.url) };
+}
+
+async function react(call: Call, on: boolean): Promise<void> {
+  const name = call.text('name').replace(/^:|:$/g, '');
+  if (!/^[^\s:]{1,62}(?:::skin-tone-[2-6](?:-[2-6])?)?$/.test(name)) fail('invalid_name', 'name has to name an emoji');
+  const [{ message, at }, emoji] = [await call.target('timestamp'), emojiOf(`:${name}:`)];
+  const existing = message.reactions?.find((one) => emojiName(one.emoji) === emojiName(emoji));
+  const isOn = existing?.by.some(({ author }) => author === call.self) ?? false;
+  if (isOn === on)
+    fail(on ? 'already_reacted' : 'no_reaction', `the bot has ${on ? 'this' : 'no such'} reaction there`);
+  await call.submit({ type: 'react', ...at, emoji: existing?.emoji ?? emoji, on });
+}
+
+async function membersOf(call: Call, { name, people }: Room): Promise<readonly number[]> {
+  if (people.length > 0) return [...new Set([call.self, ...people])];
+  return (await call.rows('names', name))?.map(({ person }) => person) ?? [];
+}
+
+async function listChannels(call: Call) {
+  const types = (call.text('types') || LIST_TYPES.channel).split(/, */);
+  const isWanted = (room: Room) =>
+    types.includes(LIST_TYPES[channelType(room)]) && !(room.archived && call.flag('exclude_archived'));
+  return pageOf(call, 'channels', (await call.rows('own-rooms'))?.filter(isWanted).map(channelObject), ({ id }) => id);
+}
+
+/** A page of a list. The cursor is an ID, so that a change of the list between two calls skips nothing. */
+function pageOf<Item>(call: Call, field: string, all: readonly Item[] = [], idOf: (item: Item) => string) {
+  const [cursor, limit] = [call.text('cursor'), Math.min(call.count('limit') || MAX_LISTED, MAX_LISTED)];
+  const rest = all.filter((one) => idOf(one) >= cursor).sort((a, b) => (idOf(a) < idOf(b) ? -1 : 1));
+  return { [field]: rest.slice(0, limit), response_metadata: { next_cursor: rest[limit] ? idOf(rest[limit]) : '' } };
+}
+
+/** The indexes that `oldest`, `latest` and `inclusive` select are above `after` and below `before`. */
+async function rangeOf(call: Call, room: Room) {
+  const margin = call.flag('inclusive') ? 0.25 : 0;
+  const placeOf = (name: string, otherwise: number) =>
+    Number(call.text(name)) === 0 ? otherwise : call.place(room, call.text(name), `invalid_ts_${name}`);
+  const after = Math.floor((await placeOf('oldest', 0.5)) - margin);
+  const before = Math.ceil((await placeOf('latest', room.messages + 0.5)) + margin);
+  return { after, before, cursor: call.count('cursor', 'invalid_cursor') };
+}
+
+/** @param cursor 0 on the last page */
+async function messagePage(call: Call, room: Room, messages: readonly MessageEvent[], cursor: number) {
+  const response_metadata = { next_cursor: String(cursor || '') };
+  return { messages: await call.objects(room, messages), has_more: cursor > 0, response_metadata };
+}
+
+const isShown = ({ deleted, thread }: MessageEvent) => !deleted || Boolean(thread?.count);
+
+async function history(call: Call) {
+  const room = await call.channel();
+  const { after, before, cursor } = await rangeOf(call, room);
+  const limit = Math.min(call.count('limit') || 100, MAX_PAGE_MESSAGES);
+  const found: MessageEvent[] = [];
+  let [next, units] = [cursor || before, 0];
+  for (let reads = 0; reads < MAX_READS && units < MAX_PAGE_UNITS && next > 0 && found.length <= limit; reads += 1) {
+    const { messages, more } = await call.history(room, next, Math.min((limit + 1) * 4 ** reads, MAX_PAGE_MESSAGES));
+    found.push(...messages.filter((one) => one.index > after && !one.threadOnly && isShown(one)).reverse());
+    units = found.reduce((sum, { text }) => sum + text.length, 0);
+    next = more && messages[0] && messages[0].index > after + 1 ? messages[0].index : 0;
+  }
+  return messagePage(call, room, found.slice(0, limit), found[limit] ? found[limit].index + 1 : next);
+}
+
+async function replies(call: Call) {
+  const room = await call.channel();
+  const named = await call.message(room, call.text('ts'), 'thread_not_found');
+  const [{ after, before, cursor }, index] = [await rangeOf(call, room), rootOf(named) ?? named.index];
+  const limit = Math.min(call.count('limit') || MAX_THREAD_MESSAGES, MAX_THREAD_MESSAGES);
+  const query = { type: 'thread', room: room.name, index, after: Math.max(cursor, after, index), limit } as const;
+  const { messages, moreAfter } = orThrow(await call.caller.session.sendQuery(query));
+  const last = messages.at(-1)?.index ?? 0;
+  const shown = messages.filter((one) => (one.index === index ? cursor === 0 : one.index < before && isShown(one)));
+  return messagePage(call, room, shown, moreAfter && last + 1 < before ? last : 0);
+}
+
+/** Posts each file as a message, the first with the comment. */
+async function completeUpload(call: Call) {
+  const files = listOf(call.json('files', 'invalid_arguments')).map(
+    (one) => parseFileId(stringOf(fieldsOf(one).id)) ?? fail('file_not_found', 'no upload has this ID'),
+  );
+  const channel = call.text('channel_id') || call.text('channels');
+  if (files.length === 0 || !/^[^,]+$/.test(channel))
+    fail('invalid_arguments', 'give files and channel_id; a file in no channel, or in several, is not supported');
+  const room = await call.room(channel);
+  const [root, comment] = [await threadOf(call, room), await call.content('initial_comment')];
+  const shared: object[] = [];
+  for (const { id, name } of files) {
+    const text = shared.length === 0 ? comment : '';
+    const { file } = await call.post({ type: 'share', room: room.name, file: id, name, text, target: root?.index });
+    shared.push(fileObject(file ?? { id, name }, call.url));
+  }
+  return { files: shared };
+}

@@ -1,0 +1,61 @@
+/** Writes texts and emoji as Slack sends them to a bot. webhooks/slack-message.ts converts in the other direction. Pure. */
+import { splitAtCode } from '../../chat/mentions';
+import type { MessageEvent } from '../../client/session/events';
+import { emojiNamed, emojiOf } from '../../client/text/emoji';
+import { MARKED, markLinks, withScheme } from '../../client/text/links';
+import { SLACK_EMOJI_NAMES } from '../../lib/generated/slack-emoji-names';
+import { userId } from './ids';
+
+const EMOJI =
+  /\p{RI}{2}|(?:\p{Emoji}\ufe0f|\p{EPres}|\p{EBase})(?:[\u20e3\u{e0020}-\u{e007f}]|\ufe0f|\p{EMod}|\u200d\p{Emoji})*/gu;
+const SKIN_TONES = [...'🏻🏼🏽🏾🏿'];
+/** Stands for a mention while the text around it is converted. No message can contain these control characters. */
+// biome-ignore lint/suspicious/noControlCharactersInRegex: our own marks
+const MENTION = /\u0003([^\u0004]*)\u0004/g;
+const LABELLED_LINK = /\[([^[\]<>\n]+)\]\(<([^<>|]+)>\)/g;
+/** Captures the mark and the text of `**bold**`, `*italics*` and `~~strikethrough~~`. The first alternative skips links. */
+const STYLED = /<[^>]*>|(?<![\w*~/\\.])(\*\*?|~~)(?!\s)([^*~\n]+)(?<!\s)\1(?![\w*~])/g;
+const MARKS: Readonly<Record<string, string>> = { '**': '*', '*': '_', '~~': '~' };
+
+export function mrkdwnOf({ text, mentions = [] }: Pick<MessageEvent, 'text' | 'mentions'>): string {
+  const marked = mentions.reduceRight((rest, { person, from, to }) => {
+    const everyone = /here/i.test(text.slice(from, to)) ? '!here' : '!channel';
+    return `${rest.slice(0, from)}\u0003${person ? `@${userId(person)}` : everyone}\u0004${rest.slice(to)}`;
+  }, text);
+  const parts = splitAtCode(marked).map((part, at) => (at % 2 === 0 ? proseOf(part) : escaped(part)));
+  return parts.join('').replace(MENTION, '<$1>');
+}
+
+function proseOf(text: string): string {
+  return escaped(markLinks(text))
+    .replace(MARKED, (_, link) =>
+      withScheme(link) === link ? `<${link.replaceAll('|', '%7C')}>` : `<${withScheme(link)}|${link}>`,
+    )
+    .replace(LABELLED_LINK, '<$2|$1>')
+    .replace(STYLED, (whole, mark, inner) => (mark ? MARKS[mark] + inner + MARKS[mark] : whole))
+    .replace(EMOJI, (emoji) => (emojiName(emoji) === emoji ? emoji : `:${emojiName(emoji)}:`));
+}
+
+function escaped(text: string): string {
+  return text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+}
+
+const baseOf = (emoji: string) => emoji.replace(/\ufe0f|\p{EMod}/gu, '');
+let names: ReadonlyMap<string, string> | undefined;
+
+/** Slack's name of a reaction, such as `+1::skin-tone-3`. A word or an unknown emoji is its own name. */
+export function emojiName(emoji: string): string {
+  // Of several names for one emoji, the later one wins.
+  names ??= new Map(
+    [
+      ...emojiNamed('', Infinity)
+        .map(({ name }) => name)
+        .reverse(),
+      ...SLACK_EMOJI_NAMES.trim().split(/\s/),
+    ].map((name) => [baseOf(emojiOf(`:${name}:`)), name]),
+  );
+  const name = baseOf(emoji) && names.get(baseOf(emoji));
+  if (!name) return emoji.replace(/^:(.+):$/, '$1');
+  const tones = new Set(emoji.match(/\p{EMod}/gu)?.map((tone) => SKIN_TONES.indexOf(tone) + 2));
+  return tones.size === 0 ? name : `${name}::skin-tone-${[...tones].join('-')}`;
+}

@@ -1,0 +1,74 @@
+/** Our people, rooms, files and messages as Slack's objects. `url` is where the bot reaches the gateway, with a final slash. Pure. */
+import { type Attachment, urlOfFile } from '../../chat/attachments';
+import type { RowOf } from '../../chat/queries';
+import type { MessageEvent } from '../../client/session/events';
+import { channelId, channelType, fileId, type Room, TEAM_ID, tsOf, userId } from './ids';
+import { emojiName, mrkdwnOf } from './mrkdwn';
+
+export function userObject({ person, nick, name, title, timeZone, admin, bot, guest }: RowOf<'users'>) {
+  const real_name = name || nick;
+  const profile = { real_name, display_name: real_name, title, ...(bot && { bot_id: userId(person, 'B') }) };
+  const flags = { deleted: false, is_admin: admin, is_bot: bot, is_restricted: guest };
+  return { id: userId(person), team_id: TEAM_ID, name: nick, real_name, tz: timeZone || 'UTC', ...flags, profile };
+}
+
+export function channelObject(room: Room) {
+  const [id, type] = [channelId(room), channelType(room)];
+  return {
+    id,
+    ...(type === 'im' ? { user: userId(room.people[0]) } : { name: type === 'mpim' ? `mpdm-${id}` : room.name }),
+    is_channel: room.people.length === 0,
+    is_group: type === 'group',
+    is_im: type === 'im',
+    is_mpim: type === 'mpim',
+    is_private: room.private,
+    is_archived: room.archived,
+    is_member: true,
+    num_members: room.members,
+    topic: { value: room.topic },
+    purpose: { value: '' },
+  };
+}
+
+export function fileObject(file: Pick<Attachment, 'id' | 'name'> & Partial<Attachment>, url: string) {
+  const [{ name, type, bytes }, link] = [file, urlOfFile(url, file)];
+  const filetype = /\.(\w+)$/.exec(name)?.[1]?.toLowerCase() ?? 'binary';
+  const links = { url_private: link, url_private_download: link, permalink: link };
+  return { id: fileId(file), name, title: name, mimetype: type, filetype, size: bytes, ...links };
+}
+
+/** @param root the first message of the thread, if `message` is a reply */
+export function messageObject(message: MessageEvent, root: MessageEvent | undefined, url: string) {
+  const { author, file, thread, reactions = [] } = message;
+  return {
+    type: 'message',
+    subtype: subtypeOf(message),
+    ts: tsOf(message),
+    user: userId(author),
+    team: TEAM_ID,
+    text: message.text === file?.name ? '' : mrkdwnOf(message),
+    ...(message.bot && { bot_id: userId(author, 'B'), app_id: userId(author, 'A') }),
+    ...(message.edited && { edited: { user: userId(author) } }),
+    ...(file && { files: [fileObject(file, url)] }),
+    ...(thread && {
+      thread_ts: tsOf(message),
+      reply_count: thread.count,
+      latest_reply: tsOf({ time: thread.lastTime, index: thread.lastIndex }),
+    }),
+    ...(root && { thread_ts: tsOf(root), parent_user_id: userId(root.author) }),
+    ...(reactions.length > 0 && {
+      reactions: reactions.map(({ emoji, by }) => ({
+        name: emojiName(emoji),
+        count: by.length,
+        users: by.map((one) => userId(one.author)),
+      })),
+    }),
+  };
+}
+
+function subtypeOf({ deleted, file, action, target, threadOnly }: MessageEvent): string | undefined {
+  if (deleted) return 'tombstone';
+  if (file) return 'file_share';
+  if (target && !threadOnly) return 'thread_broadcast';
+  return action && 'me_message';
+}

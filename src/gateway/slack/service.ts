@@ -1,0 +1,167 @@
+/** The routes for programs that were written for Slack: its Web API, the bytes of uploads, and Socket Mode (ADR 59). */
+import { Hono } from 'hono';
+import type { Logger } from '../../lib/log';
+import type { Machine } from '../../lib/machine';
+import { SchemaError } from '../../lib/schema';
+import { bearerOf, type Caller, type Callers } from '../http/api/callers';
+import { asStream } from '../http/api/events';
+import { isMultipart, parseForm, queryOf, readBody } from '../http/api/input';
+import { json, respond } from '../http/api/responses';
+import { type FileContent, storeFile, streamedBody } from '../http/files';
+import type { PendingRequest, Requests } from '../http/requests';
+import type { Bindings } from '../http/server';
+import { HttpError } from '../http-error';
+import { Sealer } from '../sign-in/sealer';
+import { decodeText } from '../webhooks/charset';
+import { type Fields, fieldsOf } from '../webhooks/json';
+import { parsed } from '../webhooks/parse';
+import type { OnWebSocket, WebSocket } from '../websockets';
+import { Call, type Grants } from './call';
+import { fail, slackError } from './errors';
+import { Lookup } from './lookup';
+import { METHODS } from './methods';
+import { SlackSocket } from './socket';
+
+/** How long the URL of a WebSocket or an upload is valid. */
+export const TICKET_MS = 300_000;
+/** The maximum size of what precedes the file in a form. */
+const MAX_PREAMBLE_BYTES = 4096;
+
+/** A ticket is encrypted with a key that all gateways have, so any of them can use it and a proxy's log shows no token. */
+type Ticket<Use extends keyof Grants> = Grants[Use] & {
+  readonly id: string;
+  readonly token: string;
+  readonly url: string;
+  readonly untilMs: number;
+};
+
+export class SlackService {
+  private readonly sealer: Sealer;
+  private readonly sockets = new Map<WebSocket, Promise<unknown>>();
+
+  /** @param options `url` is the address of the web app */
+  constructor(
+    private readonly requests: Requests,
+    private readonly callers: Callers,
+    private readonly options: { readonly url: string; readonly sealingKey: Uint8Array },
+    private readonly machine: Machine,
+    private readonly log: Logger,
+  ) {
+    this.sealer = new Sealer(options.sealingKey, machine);
+  }
+
+  readonly routes = new Hono<{ Bindings: Bindings }>()
+    .on(['GET', 'POST'], '/slack/api/:method', ({ req, env }) =>
+      this.requests.run(env, (request) => this.call(request, req.param('method'), req.url), slackError),
+    )
+    .post('/slack/upload', ({ req, env }) =>
+      this.requests.run(env, (request) => this.upload(request, req.query('ticket'))),
+    );
+
+  readonly onWebSocket: OnWebSocket = (socket, path, address, admit) => {
+    const [isOurs, ticket = ''] = /^\/slack\/socket\b(?:\?ticket=([\w-]+))?/.exec(path) ?? [];
+    if (!isOurs) return false;
+    const serve = async () => {
+      const { token, url, id } = this.open('socket', ticket);
+      const caller = this.callers.get(token, address);
+      await asStream(caller, () => {
+        admit();
+        return new SlackSocket(socket, new Lookup(caller, url)).run(id);
+      });
+    };
+    const onError = (error: Error) => {
+      if (!(error instanceof HttpError)) this.log.error(`internal error in a Slack connection: ${error.stack}`);
+      socket.close(1008, error instanceof HttpError ? error.code : 'gateway-fault');
+    };
+    this.sockets.set(
+      socket,
+      serve()
+        .catch(onError)
+        .finally(() => this.sockets.delete(socket)),
+    );
+    return true;
+  };
+
+  /** Tells all bots to reconnect. Resolves when their positions are saved. */
+  close(): Promise<unknown> {
+    for (const socket of this.sockets.keys()) {
+      socket.send(JSON.stringify({ type: 'disconnect', reason: 'refresh_requested' }));
+      socket.close(1001);
+    }
+    return Promise.all(this.sockets.values());
+  }
+
+  private call(request: PendingRequest, name: string, requestUrl: string): Promise<Response> {
+    const { headers } = request.http.incoming;
+    const token = bearerOf(headers) ?? fail('not_authed', 'send the token as Authorization: Bearer TOKEN');
+    const method = Object.hasOwn(METHODS, name) && METHODS[name];
+    if (!method) fail('unknown_method', `${name.slice(0, 64)} is not supported by Synod; see docs/reference/slack.md`);
+    // Only the configured address has a proxy's scheme and path. A bot that bypasses the proxy may be unable to reach it.
+    const [own, direct] = [new URL(this.options.url.replace(/\/*(#.*)?$/, '/')), new URL('/', requestUrl)];
+    const url = ('x-forwarded-for' in headers || direct.host === own.host ? own : direct).href;
+    const grant: Call['grant'] = (use, details) => {
+      const ticket = {
+        ...details,
+        token,
+        url,
+        id: this.sealer.randomId(),
+        untilMs: this.machine.clock.wallMs() + TICKET_MS,
+      };
+      return `${url}slack/${use}?ticket=${this.sealer.seal(`slack ${use}`, ticket)}`;
+    };
+    return this.callers.serve(token, request, async (caller) => {
+      const call = new Call(caller, url, request, await argumentsOf(request, caller), grant);
+      return json({ ok: true, ...fieldsOf(await method(call)) });
+    });
+  }
+
+  private upload(request: PendingRequest, ticket = ''): Promise<Response> {
+    const { token, secret, bytes } = this.open('upload', ticket);
+    return this.callers.serve(token, request, async (caller) => {
+      await caller.until('writable', request);
+      const body = streamedBody(request);
+      const content = isMultipart(request) ? await request.wait(fileInForm(body, bytes)) : body;
+      if (content.bytes !== bytes) throw wrongLength(bytes);
+      await storeFile(request, caller.session, { room: '', name: 'the file', secret, ...content });
+      return respond(`OK - ${bytes}`, 'text/plain');
+    });
+  }
+
+  private open<Use extends keyof Grants>(use: Use, sealed: string): Ticket<Use> {
+    const ticket = this.sealer.open<Ticket<Use>>(`slack ${use}`, sealed);
+    if (ticket && ticket.untilMs >= this.machine.clock.wallMs()) return ticket;
+    return fail('bad-token', 'this URL is wrong or has expired; request a new one');
+  }
+}
+
+/** Merges the query string with the body, which is JSON or a form. @throws HttpError, SchemaError */
+async function argumentsOf(request: PendingRequest, caller: Caller): Promise<Fields> {
+  const [body, type = ''] = [await readBody(request, caller), request.http.incoming.headers['content-type']];
+  const query = Object.fromEntries(new URLSearchParams(queryOf(request)));
+  if (isMultipart(request)) return { ...query, ...(await parseForm(body, type)).fields };
+  const text = decodeText(body, type);
+  if (!/json/i.test(type) || text === '') return { ...query, ...Object.fromEntries(new URLSearchParams(text)) };
+  return { ...query, ...fieldsOf(parsed(text) ?? fail('invalid_json', 'the body is not valid JSON')) };
+}
+
+/** Streams the first file of a form, whose size is known. `parseForm` holds a form in memory, so it takes only smaller files. */
+async function fileInForm(body: FileContent, bytes: number): Promise<FileContent> {
+  const textAt = async (offset: number, length: number) =>
+    Buffer.from(await body.read(offset, length)).toString('latin1');
+  let preamble = '';
+  while (!preamble.endsWith('\r\n\r\n') || !/;\s*filename\*?=/i.test(preamble)) {
+    if (preamble.length === MAX_PREAMBLE_BYTES) throw new SchemaError('the form has to begin with the file');
+    preamble += await textAt(preamble.length, 1);
+  }
+  const boundary = `\r\n${preamble.trim().split('\r', 1)[0]}`;
+  const read = async (offset: number, length: number) => {
+    const part = await body.read(preamble.length + offset, length);
+    if (offset + length < bytes || (await textAt(preamble.length + bytes, boundary.length)) === boundary) return part;
+    throw wrongLength(bytes);
+  };
+  return { bytes, read };
+}
+
+function wrongLength(bytes: number): HttpError {
+  return new HttpError({ code: 'bad-request', message: `the upload does not have the announced ${bytes} bytes` });
+}

@@ -1,0 +1,215 @@
+/**
+ * One Socket Mode connection (ADR 59). It sends the events after the bot's consumer, and advances the consumer past those that the
+ * bot has received. Of several connections only one sends: the one that last added a marker to the bot's list of consumers.
+ */
+import { numberedName } from '../../chat/names';
+import { type ClientEvent, isOtherLog } from '../../client/session/events';
+import { deferred } from '../../lib/deferred';
+import { hexOf } from '../../lib/format';
+import { orThrow, statusOf } from '../http/api/responses';
+import { fieldsOf } from '../webhooks/json';
+import { parsed } from '../webhooks/parse';
+import type { WebSocket } from '../websockets';
+import { fail } from './errors';
+import { type ChatEvent, envelopeOf, slackEventsOf } from './events';
+import { CONSUMER, type Room, userId } from './ids';
+import type { Lookup } from './lookup';
+
+/** The interval of pings, and the least time that a bot gets to acknowledge an event. Slack allows the same. */
+export const PING_MS = 3000;
+/** A connection is closed after this many pings without a pong or an acknowledgement. */
+export const SILENT_PINGS = 20;
+/** A waiting connection takes over when the consumer stays behind an event for this many pings. */
+export const STALLED_PINGS = 5;
+/** Reading from the cluster pauses while this many events wait to be sent. */
+const MAX_QUEUED = 64;
+const MARKER = `${CONSUMER}-socket.`;
+
+export class SlackSocket {
+  private readonly marker: string;
+  private readonly queue: ChatEvent[] = [];
+  private arrived = deferred();
+  private drained = deferred();
+  /** The position up to which events were sent, now and at the last ping. */
+  private sent = 0;
+  private sentAtPing = 0;
+  /** The position up to which the bot has received events, and the last known position of the consumer. */
+  private received = 0;
+  private saved = 0;
+  private isSaving = false;
+  private pings = 0;
+  /** The value of `pings` at the last acknowledgement, and at the last sign of life. */
+  private ackedAt = -1;
+  private heardAt = 0;
+
+  constructor(
+    private readonly socket: WebSocket,
+    private readonly lookup: Lookup,
+    private readonly caller = lookup.caller,
+  ) {
+    this.marker = MARKER + hexOf(caller.connection.machine.randomBytes(8));
+  }
+
+  /** Runs until the socket is closed. @throws HttpError if the ticket was used before, or the bot loses access */
+  async run(ticketId: string): Promise<void> {
+    const { socket, caller } = this;
+    socket.on('message', (data) => this.onAck(Number(fieldsOf(parsed(String(data))).envelope_id)));
+    socket.on('pong', (data) => this.onPong(Number(String(data))));
+    socket.on('close', () => this.arrived.resolve());
+    // The ticket is the idempotency key, so the servers refuse its second use.
+    const add = { type: 'add-consumer', name: CONSUMER } as const;
+    orThrow(await caller.post(add, caller.hashOf('ticket', ticketId), () => caller.hashOf(this.marker)));
+    if (!this.isOpen) return;
+    await this.takeOver();
+    const reader = caller.openSession({
+      after: (await this.consumers()).position,
+      onEvent: (event) => this.onEvent(event),
+      ready: () => (this.queue.length >= MAX_QUEUED && this.isOpen ? this.drained.promise : undefined),
+    });
+    const stopPings = caller.connection.machine.timers.every(PING_MS, () => this.ping());
+    try {
+      await this.send({ type: 'hello', connection_info: { app_id: userId(this.lookup.self, 'A') } });
+      while (this.isOpen) {
+        this.arrived = deferred();
+        await (this.queue.length > 0 ? this.sendQueued() : this.arrived.promise);
+      }
+    } finally {
+      stopPings();
+      this.drained.resolve();
+      void reader.close();
+      // The first attempt conflicts with a save that is still in flight.
+      await this.save().then(() => this.save());
+      await caller.session.post({ type: 'remove-consumer', name: this.marker });
+    }
+  }
+
+  private get isOpen(): boolean {
+    return this.socket.readyState === this.socket.OPEN;
+  }
+
+  private onEvent(event: ClientEvent): void {
+    if (event.type === 'ended' || (event.type === 'error' && isOtherLog(event.code))) {
+      // Positions may have lost their meaning, so none is saved any more.
+      this.saved = Infinity;
+      this.socket.close();
+    }
+    const isLogged = event.type === 'message' || (event.type === 'room-event' && event.room !== '' && !event.again);
+    if (!isLogged || !this.isOpen) return;
+    this.queue.push(event);
+    this.arrived.resolve();
+  }
+
+  private async sendQueued(): Promise<void> {
+    const events = this.queue.splice(0, MAX_QUEUED);
+    if (this.queue.length < MAX_QUEUED) {
+      this.drained.resolve();
+      this.drained = deferred();
+    }
+    const last = events.at(-1) as ChatEvent;
+    // Lookups use the session of the bot's calls. Once its server knows the last event, it also knows any earlier marker.
+    await this.roomOf(last);
+    const position = await this.waitForTurn(last.position);
+    const rooms = new Map<string | number, Room | undefined>();
+    for (const event of events.filter((one) => one.position > position)) {
+      const key = event.conversation || event.room;
+      if (!rooms.has(key) || event.type === 'room-event') rooms.set(key, await this.roomOf(event));
+      const room = rooms.get(key);
+      if (event.type === 'room-event') rooms.clear();
+      const all = room ? await this.retry(() => slackEventsOf(event, room, this.lookup)) : [];
+      if (!this.isOpen) return;
+      this.sent = event.position;
+      // The last envelope of an event has twice its position as the ID, so half of any ID is a position that was sent completely.
+      const firstId = 2 * event.position - all.length + 1;
+      await Promise.all(all.map((one, at) => this.send(envelopeOf(firstId + at, one, event.time, this.lookup.self))));
+    }
+  }
+
+  /** @returns undefined if the bot is no longer in the event's room */
+  private async roomOf({ room, conversation, position }: ChatEvent): Promise<Room | undefined> {
+    const name = `${conversation ? numberedName(conversation) : room} ${position}`;
+    return (await this.retry(() => this.lookup.rows('own-rooms', name)))[0];
+  }
+
+  /** Repeats a lookup while it has no result, or while the bot's calls use up the session's limit of queries. */
+  private async retry<Result>(find: () => Promise<Result | undefined>): Promise<Result> {
+    for (; ; await this.lookup.pause(50)) {
+      const found = await find().catch((error) => (statusOf(error.code) === 429 ? undefined : Promise.reject(error)));
+      if (found) return found;
+      if (!this.isOpen) fail('ended', 'the connection is closed');
+    }
+  }
+
+  /** Resolves when the operating system has taken the message, so nothing piles up for a bot that does not read. */
+  private send(message: object): Promise<unknown> {
+    return new Promise((resolve) => this.socket.send(JSON.stringify(message), resolve));
+  }
+
+  // ---- Several connections ------------------------------------------------------------------------------------------
+
+  private async consumers() {
+    const rows = await this.retry(() => this.lookup.rows('consumers'));
+    const { position } = rows.find(({ name }) => name === CONSUMER) ?? fail('ended', 'the consumer was removed');
+    this.saved = Math.max(this.saved, position);
+    return { position, markers: rows.map(({ name }) => name).filter((name) => name.startsWith(MARKER)) };
+  }
+
+  private async takeOver(): Promise<void> {
+    for (const name of (await this.consumers()).markers)
+      void this.caller.session.post({ type: 'remove-consumer', name });
+    orThrow(await this.caller.session.post({ type: 'add-consumer', name: this.marker }));
+  }
+
+  /** Waits until this connection may send, or another has delivered the events up to `through`. @returns the consumer's position */
+  private async waitForTurn(through: number): Promise<number> {
+    for (let [before, movedAt] = ['', 0]; ; await this.lookup.pause()) {
+      const { position, markers } = await this.consumers();
+      if (markers.at(-1) === this.marker || position >= through || !this.isOpen) return position;
+      if (`${position} ${markers}` !== before) [before, movedAt] = [`${position} ${markers}`, this.pings];
+      const isVacant = markers.length === 0 || this.pings - movedAt >= STALLED_PINGS;
+      if (isVacant && this.pings - this.heardAt <= 1) await this.takeOver();
+    }
+  }
+
+  // ---- Acknowledgements ---------------------------------------------------------------------------------------------
+
+  /** Bots start on events in order, so an acknowledgement also covers the earlier ones, which no listener may have wanted. */
+  private onAck(id: number): void {
+    this.heardAt = this.ackedAt = this.pings;
+    void this.onReceived(Math.floor(id / 2));
+  }
+
+  /**
+   * A ping carries the position that was sent one interval ago, and its pong confirms events that were never acknowledged. Bolt
+   * for Python answers pings ahead of its queue of events, so a ping confirms nothing while acknowledgements still arrive.
+   */
+  private ping(): void {
+    this.caller.touch();
+    if (this.pings - this.heardAt >= SILENT_PINGS) return this.socket.terminate();
+    this.socket.ping(String(this.ackedAt === this.pings ? 0 : this.sentAtPing));
+    this.sentAtPing = this.sent;
+    this.pings += 1;
+  }
+
+  private onPong(position: number): void {
+    this.heardAt = this.pings;
+    void this.onReceived(position);
+  }
+
+  /** Saves the position at once, and further ones a few times a second, because each counts against the bot's rate limit. */
+  private async onReceived(position: number): Promise<void> {
+    if (Number.isInteger(position) && position <= this.sent) this.received = Math.max(this.received, position);
+    if (this.isSaving) return;
+    this.isSaving = true;
+    for (; this.saved < this.received && this.isOpen; await this.lookup.pause()) await this.save();
+    this.isSaving = false;
+  }
+
+  /** Queries the consumer only after a conflict, because a busy bot's calls can use up the session's limit of queries. */
+  private async save(): Promise<void> {
+    const [{ session }, from, to] = [this.caller, this.saved, this.received];
+    if (to <= from) return;
+    const { type } = await session.post({ type: 'advance', consumer: CONSUMER, from, to, answers: [] });
+    const stored = type === 'ack' ? to : (await session.query('consumers', CONSUMER))?.[0]?.position;
+    this.saved = Math.max(this.saved, stored ?? 0);
+  }
+}

@@ -1,0 +1,418 @@
+/** Slack's Web API and Socket Mode over real sockets, with two gateways on a real cluster. test/e2e/senders.test.ts runs Bolt. */
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import path from 'node:path';
+import { WebSocket } from 'ws';
+import type { Command } from '../../../src/chat/commands';
+import type { ChatSession } from '../../../src/client/session/chat-session';
+import type { InvitedEvent } from '../../../src/client/session/events';
+import { HOLD_MS, PendingRequest } from '../../../src/gateway/http/requests';
+import { listenForWeb } from '../../../src/gateway/http/server';
+import { slackError } from '../../../src/gateway/slack/errors';
+import { userId } from '../../../src/gateway/slack/ids';
+import { METHODS } from '../../../src/gateway/slack/methods';
+import { TICKET_MS } from '../../../src/gateway/slack/service';
+import { PING_MS, SILENT_PINGS } from '../../../src/gateway/slack/socket';
+import { until } from '../../protocol/transport/until';
+import { runs, TestGateway, withAdmin, withGateway } from '../test-gateway';
+
+// biome-ignore lint/suspicious/noExplicitAny: the tests say what they expect of it
+type Json = any;
+
+async function sceneOf(
+  gateway: TestGateway,
+  room: string,
+  does: (command: Command) => Promise<void>,
+  admin: ChatSession,
+) {
+  const other = new TestGateway();
+  const listen = ({ http, connections }: TestGateway) =>
+    listenForWeb(
+      { host: '127.0.0.1', port: 0 },
+      (socket) => connections.accept(socket),
+      () => {},
+      http.handle,
+      http.slack.onWebSocket,
+    );
+  const [first, second] = [await listen(gateway), await listen(other)];
+  const url = `http://127.0.0.1:${first.port}`;
+  const atOther = (link: string) => link.replace(`:${first.port}`, `:${second.port}`);
+  const addBot = async (nick: string, renew = false) =>
+    ((await admin.invite({ type: 'add-bot', nick, room, renew })) as InvitedEvent).token?.replace('synod_', 'xoxb-') ??
+    '';
+  await does({ type: 'join', room });
+  const nick = `bot${runs}`;
+  const token = await addBot(nick);
+  const headers = { authorization: `Bearer ${token}` };
+  const call = async (method: string, args: Json = {}, more = {}): Promise<Json> => {
+    const body = new URLSearchParams({ channel: `#${room}`, ...args });
+    const response = await fetch(`${url}/slack/api/${method}`, {
+      method: 'POST',
+      headers: { ...headers, ...more },
+      body,
+    });
+    return { ...((await response.json()) as Json), status: response.status };
+  };
+  const connect = async (at = (link: string) => link, autoPong = true) => {
+    const socket = new WebSocket(at((await call('apps.connections.open')).url), { autoPong });
+    const all: Json[] = [];
+    socket.on('message', (data) => all.push(JSON.parse(String(data))));
+    await until('hello', () => all[0]?.type === 'hello');
+    const events = () => all.slice(1).map(({ payload }) => payload.event);
+    const texts = () => events().map(({ text }) => text);
+    const gets = (text: string) => until(text, () => texts().includes(text));
+    const ack = (at = -1) => socket.send(JSON.stringify({ envelope_id: all.at(at).envelope_id }));
+    return { socket, all, events, texts, gets, ack };
+  };
+  const consumers = async () => ((await (await fetch(`${url}/api/consumers`, { headers })).json()) as Json).rows;
+  const hangUp = async ({ socket }: { socket: WebSocket }) => {
+    socket.close();
+    await until('the marker is gone', async () => (await consumers()).length === 1);
+  };
+  const say = (text: string, more = {}) => does({ type: 'say', room, text, kind: 'message', ...more });
+  const close = () => Promise.all([first.close(), second.close(), other.stop()]);
+  const user = userId(admin.person);
+  return {
+    gateway,
+    room,
+    nick,
+    token,
+    headers,
+    user,
+    does,
+    say,
+    call,
+    connect,
+    consumers,
+    hangUp,
+    addBot,
+    atOther,
+    close,
+  };
+}
+
+/** A test with a room of the admin "op", and a bot in it. */
+function story(name: string, run: (scene: Awaited<ReturnType<typeof sceneOf>>) => Promise<void>) {
+  test(name, () =>
+    withGateway((gateway, _, room) =>
+      withAdmin(async (does, admin) => {
+        const scene = await sceneOf(gateway, room.slice(1), does, admin);
+        await run(scene).finally(scene.close);
+      }),
+    ),
+  );
+}
+
+const textsOf = ({ messages }: Json) => messages.map(({ text }: Json) => text).join(' ');
+
+afterEach(() => jest.restoreAllMocks());
+
+test('the reference lists exactly the methods that are served', () => {
+  const page = readFileSync(path.join(__dirname, '../../../docs/reference/slack.md'), 'utf8');
+  const listed = page
+    .match(/^\| `\w+\.[^|]*/gm)
+    ?.join()
+    .match(/[\w.]+/g);
+  expect(listed?.sort()).toEqual(Object.keys(METHODS).sort());
+});
+
+story(
+  'a message is posted, changed, reacted to, pinned and deleted, also after a rename',
+  async ({ call, does, room, user }) => {
+    const { id: channel } = (await call('conversations.info', { channel: room })).channel;
+    const blocks = JSON.stringify([
+      { type: 'section', text: { type: 'mrkdwn', text: `*hi* <@${user}> in <#${channel}>` } },
+    ]);
+    const { ts, message } = await call('chat.postMessage', { blocks });
+    const { user_id, bot_id } = await call('auth.test');
+    expect(message).toMatchObject({ ts, user: user_id, bot_id, text: `*hi* <@${user}> in #${room}` });
+    expect(Math.abs(ts - Date.now() / 1000)).toBeLessThan(3600);
+    await does({ type: 'rename-room', room, name: `${room}-new` });
+    await does({ type: 'join', room, create: true });
+    const at = { channel, ts, timestamp: ts, name: 'thumbsup::skin-tone-2', text: 'new' };
+    const twice = async (method: string) => [(await call(method, at)).error, (await call(method, at)).error].join();
+    expect(await call('chat.update', at)).toMatchObject({ ok: true, channel, ts });
+    expect((await call('chat.getPermalink', { channel, message_ts: ts })).permalink).toContain(`${room}-new/`);
+    expect([await twice('reactions.add'), await twice('pins.add')]).toEqual([',already_reacted', ',already_pinned']);
+    const changed = {
+      message: { ts, text: 'new', reactions: [{ name: '+1::skin-tone-2', count: 1, users: [user_id] }] },
+    };
+    expect([await call('reactions.get', at), ...(await call('pins.list', at)).items]).toMatchObject([changed, changed]);
+    expect([await twice('reactions.remove'), await twice('pins.remove')]).toEqual([',no_reaction', ',no_pin']);
+    expect(await twice('chat.delete')).toBe(',message_not_found');
+    expect((await call('conversations.history', at)).messages).toEqual([]);
+    expect(await twice('conversations.leave')).toBe(',not_in_channel');
+  },
+);
+
+story("refusals have Slack's codes, and a sentence", async ({ call, say, does, room }) => {
+  await say('not yours');
+  await does({ type: 'join', room: `${room}-other` });
+  const [{ ts }] = (await call('conversations.history')).messages;
+  for (const [error, method, args, headers] of [
+    ['unknown_method', 'views.open'],
+    ['unknown_method', 'constructor'],
+    ['not_authed', 'auth.test', {}, { authorization: '' }],
+    ['invalid_auth', 'auth.test', {}, { authorization: `Bearer xoxb-${'a'.repeat(24)}` }],
+    ['invalid_json', 'auth.test', {}, { 'content-type': 'application/json' }],
+    ['channel_not_found', 'conversations.history', { channel: `${room}-other` }],
+    ['channel_not_found', 'chat.postMessage', { channel: '', text: 'x' }],
+    ['no_text', 'chat.postMessage'],
+    ['invalid_blocks', 'chat.postMessage', { blocks: '[' }],
+    ['msg_too_long', 'chat.postMessage', { text: 'x'.repeat(100_000) }],
+    ['thread_not_found', 'chat.postMessage', { text: 'x', thread_ts: '1.000001' }],
+    ['cant_update_message', 'chat.update', { ts, text: 'x' }],
+    ['cant_delete_message', 'chat.delete', { ts }],
+    ['restricted_action', 'conversations.setTopic', { topic: 'x' }],
+    ['invalid_cursor', 'conversations.history', { cursor: 'x' }],
+    ['invalid_ts_oldest', 'conversations.history', { oldest: 'x' }],
+    ['user_not_found', 'users.info', { user: 'U9999999999' }],
+    ['user_not_found', 'conversations.open', { channel: '' }],
+    ['user_not_found', 'chat.postEphemeral', { text: 'x' }],
+    ['missing_scope', 'users.lookupByEmail'],
+  ] as Json) {
+    const response_metadata = { messages: [expect.stringMatching(/ \w+ \w+/)] };
+    expect(await call(method, args, headers)).toEqual({ status: 200, ok: false, error, response_metadata });
+  }
+});
+
+story('only a call that did nothing gets a status after which clients repeat it', async ({ call, gateway }) => {
+  const { markSubmitted } = PendingRequest.prototype;
+  jest.spyOn(PendingRequest.prototype, 'markSubmitted').mockImplementation(function (this: PendingRequest) {
+    markSubmitted.call(this);
+    gateway.cutSilently();
+    void gateway.fire(HOLD_MS);
+  });
+  expect(await call('chat.postMessage', { text: 'x' })).toMatchObject({ status: 200, error: 'fatal_error' });
+  const [unsent] = await Promise.all([call('chat.postMessage', { text: 'x' }), gateway.fire(HOLD_MS)]);
+  expect(unsent).toMatchObject({ status: 503, error: 'service_unavailable' });
+  const limited = slackError({ code: 'too-many-queries', message: '' });
+  expect([limited.status, limited.headers.get('retry-after')]).toEqual([429, '1']);
+});
+
+story('history and replies are selected by time, and paged', async ({ call }) => {
+  const post = async (text: string, more = {}) => (await call('chat.postMessage', { text, ...more })).ts;
+  const [a, b] = [await post('a'), await post('b')];
+  const r1 = await post('r1', { thread_ts: a });
+  const r2 = await post('r2', { thread_ts: r1 });
+  const c = await post('c', { thread_ts: a, reply_broadcast: 1 });
+  await post('d');
+  const pages = async (method: string, args: object, cursor = ''): Promise<string> => {
+    const page = await call(`conversations.${method}`, { ...args, cursor });
+    return textsOf(page) + (page.has_more ? `|${await pages(method, args, page.response_metadata.next_cursor)}` : '');
+  };
+  for (const [args, expected] of [
+    [{ limit: 1 }, 'd|c|b|a'],
+    [{ limit: 2, oldest: a }, 'd c|b'],
+    [{ oldest: a, latest: c }, 'b'],
+    [{ oldest: b, latest: c, inclusive: true }, 'c b'],
+    [{ latest: (Number(b) + 1e-6).toFixed(6) }, 'b a'],
+    [{ oldest: a - 9.5, latest: 9_999_999_999 }, 'd c b a'],
+    [{ oldest: 9_999_999_999 }, ''],
+    [{ latest: 1, inclusive: true }, ''],
+  ] as const)
+    expect([args, await pages('history', args)]).toEqual([args, expected]);
+  expect(await pages('replies', { ts: a, limit: 2 })).toBe('a r1 r2|c');
+  expect(await pages('replies', { ts: r2, oldest: r1, latest: c })).toBe('a r2');
+  expect(await pages('replies', { ts: b })).toBe('b');
+  const root = { ts: a, thread_ts: a, reply_count: 3, latest_reply: c };
+  expect((await call('conversations.history')).messages).toMatchObject([
+    {},
+    { thread_ts: a, subtype: 'thread_broadcast' },
+    {},
+    root,
+  ]);
+  expect((await call('conversations.replies', { ts: a })).messages[0]).toMatchObject(root);
+});
+
+story(
+  'a conversation has one ID before and after its first message, and ephemeral messages go there',
+  async (scene) => {
+    const { call, user, addBot, nick, does, room } = scene;
+    const { id: channel } = (await call('conversations.open', { channel: '', users: user })).channel;
+    expect(await call('conversations.history', { channel, oldest: 1 })).toMatchObject({ messages: [] });
+    expect(await call('chat.postMessage', { channel: user, text: 'one' })).toMatchObject({ channel });
+    await call('chat.postEphemeral', { user, text: 'two' });
+    expect(
+      [await call('conversations.history', { channel }), await call('conversations.history')].map(textsOf),
+    ).toEqual(['two one', '']);
+
+    await addBot(`${nick}b`);
+    const first = await call('conversations.members', { limit: 2 });
+    const [third] = (await call('conversations.members', { cursor: first.response_metadata.next_cursor })).members;
+    expect((await call('users.info', { user: third })).user).toMatchObject({ name: `${nick}b`, is_bot: true });
+    const { id } = (await call('conversations.open', { channel: '', users: `${third},${user}` })).channel;
+    expect(await call('chat.meMessage', { channel: id, text: 'waves' })).toMatchObject({ channel: id });
+    expect((await call('conversations.list', { types: 'im,mpim' })).channels).toMatchObject([
+      { id: channel, user },
+      { id, is_mpim: true },
+    ]);
+    expect((await call('users.conversations')).channels).toMatchObject([{ name: room }]);
+
+    const listed = async () => (await call('users.list')).members.map((one: Json) => one.id);
+    expect(await listed()).toContain(third);
+    await does({ type: 'kick', room, who: `${nick}b`, text: '' });
+    expect(await listed()).not.toContain(third);
+    await does({ type: 'remove-bot', nick: `${nick}b` });
+    expect((await call('users.info', { user: third })).error).toBe('user_not_found');
+  },
+);
+
+story(
+  'a file is uploaded through another gateway without a token, and downloaded with it',
+  async ({ call, atOther, headers }) => {
+    const form = new FormData();
+    form.append('body', new File(['hello'], 'Untitled'));
+    for (const body of ['hello', form]) {
+      const upload = async (length: number) => {
+        const { upload_url, file_id: id } = await call('files.getUploadURLExternal', { filename: 'é 1.txt', length });
+        const { status } = await fetch(atOther(upload_url), { method: 'POST', body });
+        return {
+          ...(await call('files.completeUploadExternal', {
+            files: JSON.stringify([{ id }]),
+            channel_id: `room${runs}`,
+          })),
+          status,
+        };
+      };
+      for (const wrong of [4, 6]) expect(await upload(wrong)).toMatchObject({ status: 400, error: 'file_not_found' });
+      const { files } = await upload(5);
+      expect(files).toMatchObject([{ name: 'é 1.txt', size: 5 }]);
+      expect((await call('conversations.history')).messages[0]).toMatchObject({ text: '', files });
+      expect(await (await fetch(files[0].url_private, { headers })).text()).toBe('hello');
+      expect((await fetch(files[0].url_private)).status).toBe(401);
+    }
+  },
+);
+
+story('a ticket hides the token, works once and expires, and a new token ends the connection', async (scene) => {
+  const { call, connect, token, atOther, addBot, nick } = scene;
+  const refusal = async (url: string) => String((await once(new WebSocket(url), 'close'))[1]);
+  const { socket } = await connect();
+  expect(socket.url).not.toContain(token.slice(5));
+  expect(await refusal(atOther(socket.url))).toBe('key-reused');
+  const { upload_url } = await call('files.getUploadURLExternal', { length: 1 });
+  expect(await refusal(upload_url.replace('upload', 'socket'))).toBe('bad-token');
+  const proxied = await call('apps.connections.open', {}, { 'x-forwarded-for': '192.0.2.1' });
+  expect(proxied.url).toMatch(/^ws:\/\/gateway\/slack\/socket\?/);
+  await Promise.all([once(socket, 'close'), addBot(nick, true)]);
+  jest.spyOn(Date, 'now').mockReturnValue(Date.now() + TICKET_MS + 1);
+  expect(await (await fetch(upload_url, { method: 'POST', body: 'x' })).text()).toContain('expired');
+});
+
+story(
+  'a bot gets what people do, but nothing that could start a loop',
+  async ({ call, connect, say, does, room, nick, user, addBot }) => {
+    const bot = await connect();
+    const asOther = { authorization: `Bearer ${await addBot(`${nick}b`)}` };
+    await say(`@${nick} hi`);
+    const { channel, ts: timestamp } = await call('chat.postMessage', { text: `@${nick} hi` }, asOther);
+    await call('reactions.add', { timestamp, name: 'eyes' }, asOther);
+    await call('chat.update', { ts: timestamp, text: 'ho' }, asOther);
+    await say('notice', { kind: 'notice' });
+    await say('reply', { target: 1 });
+    for (const on of [true, false]) await does({ type: 'react', room, index: 1, emoji: '👍🏿', on });
+    await does({ type: 'edit', room, index: 1, text: 'edited' });
+    await does({ type: 'direct', nick, text: 'direct', kind: 'message' });
+    await bot.gets('direct');
+    await does({ type: 'delete', room, index: 1 });
+    await does({ type: 'set-room-option', room, option: 'invite-only', on: true });
+    await say('last');
+    await bot.gets('last');
+    const { ts } = (await call('conversations.history')).messages.at(-1);
+    const mention = { channel, user, ts, text: `<@${(await call('auth.test')).user_id}> hi` };
+    expect(bot.events()).toMatchObject([
+      { type: 'member_joined_channel', channel, user: (await call('auth.test', {}, asOther)).user_id },
+      { type: 'message', channel_type: 'channel', ...mention },
+      { type: 'app_mention', ...mention },
+      { text: 'reply', thread_ts: ts },
+      { type: 'reaction_added', user, reaction: '+1::skin-tone-6', item: { channel, ts } },
+      { type: 'reaction_removed' },
+      { subtype: 'message_changed', message: { ts, text: 'edited' } },
+      { channel_type: 'im', channel: user.replace('U', 'D') },
+      { subtype: 'message_deleted', deleted_ts: ts },
+      { channel_type: 'group', channel },
+    ]);
+  },
+);
+
+story(
+  'a bot that returns gets all after its last acknowledgement, in order',
+  async ({ connect, say, hangUp, atOther, does, room, nick }) => {
+    const first = await connect();
+    for (const text of ['ignored', `@${nick}`, 'open']) await say(text);
+    await first.gets('open');
+    // This acknowledges the `message` of the mention, but not its `app_mention`.
+    first.ack(2);
+    await hangUp(first);
+    const missed = Array.from({ length: 150 }, (_, at) => `m${at}`);
+    await Promise.all(missed.map((text) => say(text)));
+    await does({ type: 'rename-room', room, name: `${room}-new` });
+    await say('last');
+    const second = await connect(atOther);
+    await second.gets('last');
+    expect(second.all.slice(1, 4)).toEqual(first.all.slice(2));
+    expect(second.texts().slice(3)).toEqual([...missed, 'last']);
+    expect(new Set(second.events().map(({ channel }) => channel)).size).toBe(1);
+  },
+);
+
+story(
+  'an acknowledgement is saved while the calls of the bot use up its queries',
+  async ({ connect, say, hangUp, gateway, token }) => {
+    const first = await connect();
+    await say('one');
+    await first.gets('one');
+    jest.spyOn(gateway.http.callers.get(token, '').session, 'query').mockResolvedValue(undefined);
+    first.ack();
+    await hangUp(first);
+    await say('two');
+    const second = await connect();
+    await second.gets('two');
+    expect(second.texts()).toEqual(['two']);
+  },
+);
+
+story('without an acknowledgement, the second pong confirms an event', async ({ connect, say, hangUp, gateway }) => {
+  const first = await connect();
+  for (const text of ['old', 'recent']) {
+    await say(text);
+    await first.gets(text);
+    await Promise.all([once(first.socket, 'ping'), gateway.fire(PING_MS)]);
+  }
+  await hangUp(first);
+  const second = await connect(undefined, false);
+  await second.gets('recent');
+  expect(second.texts()).toEqual(['recent']);
+  for (let pings = 0; pings <= SILENT_PINGS; pings += 1) await gateway.fire(PING_MS);
+  await once(second.socket, 'close');
+  await (await connect()).gets('recent');
+});
+
+story('the newest connection gets the events, and another takes over if it stalls or closes', async (scene) => {
+  const { connect, say, atOther, gateway, consumers } = scene;
+  const [older, newer] = [await connect(), await connect(atOther)];
+  const confirm = async (bot: typeof older, text: string) => {
+    await bot.gets(text);
+    bot.ack();
+    await until('it is saved', async () => (await consumers())[0].position === bot.all.at(-1).envelope_id / 2);
+  };
+  await say('one');
+  await confirm(newer, 'one');
+  await say('two');
+  await newer.gets('two');
+  await until('the older one takes over', () =>
+    gateway
+      .fire(PING_MS)
+      .then(() => once(older.socket, 'ping'))
+      .then(() => older.texts().length > 0),
+  );
+  await confirm(older, 'two');
+  await say('three');
+  await confirm(older, 'three');
+  older.socket.close();
+  await once(older.socket, 'close');
+  await say('four');
+  await newer.gets('four');
+  expect([older.texts().join(), newer.texts().join()]).toEqual(['two,three', 'one,two,four']);
+});
