@@ -77,7 +77,7 @@ export async function restoreInto(
   identity: StorageIdentity,
 ): Promise<Snapshot> {
   leaveOldCluster(snapshot, identity);
-  return writeInto(storage, snapshot, files, identity);
+  return writeInto([storage], snapshot, files, identity);
 }
 
 export interface DataFolder {
@@ -103,22 +103,28 @@ export function restoreCluster<Result>(
     const { identity } = folders[0] as DataFolder;
     leaveOldCluster(snapshot, identity);
     const result = amend();
-    for (const storage of storages) await writeInto(storage, snapshot, files, identity);
+    await writeInto(storages, snapshot, files, identity);
     return result;
   };
   return open([]);
 }
 
 async function writeInto(
-  storage: Storage,
+  storages: readonly Storage[],
   snapshot: Snapshot,
   files: Storage,
   identity: StorageIdentity,
 ): Promise<Snapshot> {
   const { chat, round, segments } = snapshot;
-  for (const info of segments) await finish(keepSegment(info, await finish(readSegment(info), files)), storage);
-  const file = await keepSnapshot(storage, chat, segments, round);
-  await storage.write([firstWrite(round, identity)]);
+  for (const info of segments) {
+    const blocks = await finish(readSegment(info), files);
+    for (const storage of storages) await finish(keepSegment(info, blocks), storage);
+  }
+  let { file } = snapshot;
+  for (const storage of storages) {
+    file = await keepSnapshot(storage, chat, segments, round);
+    await storage.write([firstWrite(round, identity)]);
+  }
   return { ...snapshot, file };
 }
 

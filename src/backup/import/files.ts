@@ -12,7 +12,6 @@ const READ_BYTES = 64 * 1024;
 /** The maximum length of an input line. It fits the record of a room with as many people as a cluster can have. */
 const MAX_LINE_BYTES = 16 * 1024 * 1024;
 const LINE_BREAK = 0x0a;
-const CARRIAGE_RETURN = 0x0d;
 
 /** Runs a file system read and converts its errors. @throws ExitError */
 export function reading<Result>(file: string, read: () => Result): Result {
@@ -27,7 +26,10 @@ export function reading<Result>(file: string, read: () => Result): Result {
 export function* linesOf(file: string, maxBytes = MAX_LINE_BYTES): Generator<string, void> {
   const decode = (line: Buffer) => {
     if (!isUtf8(line)) throw badInput(file, 'is not UTF-8 text; unpack or convert it first');
-    return line.toString('utf8', 0, line.length - Number(line.at(-1) === CARRIAGE_RETURN)).replace(/^\ufeff/, '');
+    return line
+      .toString()
+      .replace(/^\ufeff/, '')
+      .replace(/\r$/, '');
   };
   const descriptor = reading(file, () => openSync(file, 'r'));
   try {
@@ -80,13 +82,13 @@ export class Sorter<Item> {
 
   *sorted(): Iterable<{ readonly key: number; readonly item: Item }> {
     this.write();
-    const readers = this.files.map((file) => linesOf(file, Number.POSITIVE_INFINITY));
+    const readers = this.files.map((file) => this.read(file));
     /** The next item of each file, sorted in descending order, so that `pop` returns the lowest. */
     const heads: Head<Item>[] = [];
     const advance = (file: number) => {
-      const json = readers[file]?.next().value;
-      if (!json) return;
-      const [key, item] = JSON.parse(json) as [number, Item];
+      const next = readers[file]?.next().value;
+      if (!next) return;
+      const [key, item] = next;
       const isLower = (head: Head<Item>) => (head.key - key || head.file - file) < 0;
       const place = lowest(heads.length, (at) => isLower(heads[at] as Head<Item>));
       heads.splice(place, 0, { key, item, file });
@@ -102,12 +104,19 @@ export class Sorter<Item> {
     }
   }
 
+  private *read(file: string): Generator<[number, Item], void> {
+    for (const line of linesOf(file, Number.POSITIVE_INFINITY)) yield* JSON.parse(`[${line}]`);
+  }
+
   private write(): void {
     const file = path.join(this.folder, String(this.files.length));
-    const lines = this.waiting.sort((a, b) => a.key - b.key).map(({ json }) => json);
+    // Small items share a line, because parsing each one separately is slow.
+    const lines = this.waiting
+      .sort((a, b) => a.key - b.key)
+      .map(({ json }, at) => (at % 32 === 0 || json.length > 1024 ? '\n' : ',') + json);
     inFolder(this.folder, 'cannot be written', () => {
       makeFolder(this.folder);
-      writeFileSync(file, lines.join('\n'));
+      writeFileSync(file, lines.join(''));
     });
     this.files.push(file);
     [this.waiting, this.size] = [[], 0];

@@ -6,6 +6,7 @@
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import type { EventRun } from '../../chat/events';
+import { DAY_MS } from '../../chat/limits';
 import { EVENT_BYTES } from '../../chat/retention';
 import type { ImportedMessage } from '../../chat/table';
 import { counted } from '../../lib/format';
@@ -136,12 +137,13 @@ async function writeHistory(
   sorter: Sorter<SortedRecord>,
   targets: Targets,
   backup: Backup,
-  { progress, tell, segmentBytes, files }: ImportOptions & Pick<Source, 'files'>,
+  { progress, tell, segmentBytes, files, machine }: ImportOptions & Pick<Source, 'files'>,
 ): Promise<History> {
   const history = new History([], 0);
   let last:
     | { readonly room: string; readonly id: number | undefined; readonly message: ImportedMessage | undefined }
     | undefined;
+  const nowMs = machine.clock.wallMs();
   let [done, bytes, orphans] = [0, 0, 0];
   const add = (record: SortedRecord, time: number, content?: Uint8Array): readonly EventRun[] => {
     if (record.type === 'chunk') return chat.addChunk(record, time);
@@ -165,7 +167,7 @@ async function writeHistory(
   };
   for (const { key, item: record } of sorter.sorted()) {
     const file = record.type === 'message' ? record.file : undefined;
-    const runs = add(record, Math.floor(key), file && (await files?.contentOf(file.id)));
+    const runs = add(record, retentionTimeOf(Math.floor(key), nowMs), file && (await files?.contentOf(file.id)));
     if (record.type === 'event' && runs.length === 0) orphans += 1;
     done += 1;
     history.append(runs);
@@ -178,6 +180,12 @@ async function writeHistory(
   if (orphans > 0)
     tell(`left out ${counted(orphans, 'event')}, whose target is not an earlier message of the same room`);
   return history;
+}
+
+/** The time from which retention counts a message's age. Old ones are rounded up to a day, which saves recomputing the room's marks. */
+function retentionTimeOf(time: number, nowMs: number): number {
+  const endOfDay = Math.ceil(time / DAY_MS) * DAY_MS;
+  return endOfDay < nowMs - 90 * DAY_MS ? endOfDay : time;
 }
 
 function roomOf({ room }: RoomRecord): string {

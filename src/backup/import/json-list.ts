@@ -4,8 +4,17 @@ import { badInput, parse } from '../export/records';
 
 const [QUOTE, BACKSLASH, COMMA, OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = Buffer.from('"\\,[]{}');
 
-/** @param json `null` counts as an empty list, as exporters in Go write it @throws ExitError */
-export function* parseList<Item>(item: z.ZodType<Item>, json: Buffer, file: string): Iterable<Item> {
+/**
+ * @param json `null` counts as an empty list, as exporters in Go write it
+ * @param isWanted gets the text of each element, which is parsed only if it returns true
+ * @throws ExitError
+ */
+export function* parseList<Item>(
+  item: z.ZodType<Item>,
+  json: Buffer,
+  file: string,
+  isWanted = (_: string) => true,
+): Iterable<Item> {
   const text = (from: number, to?: number) => json.toString('utf8', from, to).trim();
   let at = json.indexOf('[');
   if (at < 0 && text(0) === 'null') return;
@@ -16,7 +25,7 @@ export function* parseList<Item>(item: z.ZodType<Item>, json: Buffer, file: stri
     if (at < 0) throw badInput(where, 'is cut off, or lacks a quote or a bracket; export it again');
     const element = text(start, at);
     const isEmptyList = number === 1 && element === '' && json[at] === CLOSE_LIST;
-    if (!isEmptyList) yield parse(item, element, where);
+    if (!isEmptyList && isWanted(element)) yield parse(item, element, where);
   }
   if (text(at + 1) !== '') throw badInput(file, 'has text after its last record; export it again');
 }

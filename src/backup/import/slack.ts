@@ -1,6 +1,6 @@
 /**
  * Reads a Slack export: lists of users and channels, and a folder for each channel with a file for each day. The first pass
- * validates all records, and finds the names of authors and the files to download. The second pass converts them.
+ * finds the names of authors and the files to download. The second pass converts the messages.
  */
 
 import path from 'node:path';
@@ -92,8 +92,9 @@ export class SlackExport {
   /** The records of all people and rooms. */
   *directory(): Iterable<ChatRecord> {
     yield* this.people.values();
-    // Archived rooms come last, so that they are the ones left out for somebody who is in too many.
-    const channels = [...this.channels.values()].sort((a, b) => Number(!b.is_archived) - Number(!a.is_archived));
+    // People start in their first room. Archived rooms come last, so that they are left out for somebody who is in too many.
+    const rank = ({ is_general, is_archived }: Channel) => (is_general ? 0 : is_archived ? 2 : 1);
+    const channels = [...this.channels.values()].sort((a, b) => rank(a) - rank(b));
     for (const channel of channels) {
       const people = participantsOf(channel);
       if (!people) yield this.roomOf(channel);
@@ -163,12 +164,20 @@ export class SlackExport {
       const url = photoOf(user);
       if (url || files.unused.has(user.id)) files.want(user.id, { url: url ?? '', maxBytes: MAX_PICTURE_BYTES });
     }
+    // Parsing is slow, and only a message with a file, a bot or an unlisted user has anything for this pass.
+    const isWanted = (json: string) => {
+      this.messages += 1;
+      return (
+        /"(?:file|bot_)/.test(json) ||
+        (json.includes('"user_profile"') &&
+          [...json.matchAll(/"user"\s*:\s*"(\w*)/g)].some(([, id = '']) => !this.users.get(id)?.name))
+      );
+    };
     for (const day of [...this.days.values()].flat()) {
-      for (const message of this.listIn(day, Message)) {
+      for (const message of this.listIn(day, Message, isWanted)) {
         this.authors.learnFrom(message);
         for (const { id, size, url_private = '', url_private_download: url = url_private } of filesOf(message))
           if (id && !refuseMessage(message)) files.want(id, { url, bytes: size, maxBytes });
-        this.messages += 1;
       }
       progress(`checked ${this.messages} messages`);
     }
@@ -218,10 +227,10 @@ export class SlackExport {
     };
   }
 
-  private listIn<Item>(file: ArchiveFile, item: z.ZodType<Item>): Iterable<Item> {
+  private listIn<Item>(file: ArchiveFile, item: z.ZodType<Item>, isWanted?: (json: string) => boolean): Iterable<Item> {
     const where = path.join(this.input, clean(file.name));
     if (file.bytes > MAX_ENTRY_BYTES) throw badInput(where, `has more than ${MAX_ENTRY_BYTES} bytes; split it`);
-    return parseList(item, file.read(), where);
+    return parseList(item, file.read(), where, isWanted);
   }
 }
 

@@ -38,7 +38,7 @@ export interface ImportFlags extends ConfigFlags, IdentityFlags {
 /** @returns what to print @throws ConfigError, ExitError, StorageError */
 export async function importChat(source: string, flags: ImportFlags): Promise<string> {
   // By default, V8 lets the heap grow to four times its live data between garbage collections.
-  setFlagsFromString('--heap-growing-percent=40');
+  setFlagsFromString('--heap-growing-percent=70');
   const config = configOf(flags);
   const folder = flags.out ?? path.join(path.dirname(config.servers[0]?.dataDir ?? ''), SCRATCH);
   const options = optionsOf(config, flags, folder);

@@ -70,6 +70,7 @@ class MessageReader {
 
   message(message: Fields): string {
     const body = this.textAndBlocks(message.text, message.blocks);
+    if (!(message.attachments || message.comment || message.files || message.file)) return body.trim() && body;
     const attachments = listOf(message.attachments).map((one) => this.attachment(fieldsOf(one), body));
     const text = lines(body, attachments);
     // Older Slack exports have a single `file` and a `comment` on it, both of which the message's text usually repeats.
@@ -168,7 +169,7 @@ class MessageReader {
       case 'rich_text_list':
         return listed(parts(block.elements), block);
       case 'text':
-        return styled(stringOf(block.text), fieldsOf(block.style));
+        return block.style ? styled(stringOf(block.text), fieldsOf(block.style)) : stringOf(block.text);
       case 'link':
         return link(stringOf(block.text), unescaped(stringOf(block.url)));
       case 'emoji': {
@@ -287,7 +288,7 @@ function quoted(text: string): string {
 function styled(text: string, style: Fields): string {
   const word = text.trim();
   const marks = Object.entries(STYLES).flatMap(([name, mark]) => (style[name] && word !== '' ? [mark] : []));
-  return marks.length === 0 ? text : text.replace(word, () => marks.reduce((inner, mark) => mark + inner + mark, word));
+  return text.replace(word, () => marks.reduce((inner, mark) => mark + inner + mark, word));
 }
 
 function listed(items: readonly string[], { style, indent, offset }: Fields): string {
