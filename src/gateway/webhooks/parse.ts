@@ -26,6 +26,9 @@ const RAW_PAYLOAD = /^(?:\w+=[^&\s]*&){0,16}payload(?:_json)?=(?=\{)/;
 const MULTIPART = /^--\S+\r\ncontent-[\w-]+:/i;
 const FIELD_NAME = /(?:^|&)([\w.%+[\]-]{1,100})=/;
 const MAX_FIELDS = 1000;
+/** Parsing blocks the gateway in proportion to the number of values, so JSON that is longer than an ordinary body has a limit on them. */
+const MAX_JSON_VALUES = 200_000;
+const LONG_JSON_UNITS = 1024 * 1024;
 /** The media types with which a body may be bare text. */
 const TEXT_TYPES = /^(?:$|text\/(?:plain|markdown)|application\/(?:x-www-form-urlencoded|octet-stream)|[^;]*json)/i;
 
@@ -40,7 +43,7 @@ const BAD_TYPE = new HttpError({
 /**
  * @param maxBytes the maximum size of a message; at least 64
  * @param event set if the request has the headers of a code host
- * @returns a valid message text, or undefined for an event of a code host that is not posted @throws HttpError 400, 415
+ * @returns a valid message text, or undefined for an event of a code host that is not posted @throws HttpError 400, 413, 415
  */
 export function readWebhook(
   body: Uint8Array,
@@ -129,8 +132,10 @@ function badRequest(message: string): HttpError {
   return new HttpError({ code: 'bad-request', message });
 }
 
-/** @returns undefined if the text is not valid JSON */
+/** @returns undefined if the text is not valid JSON @throws HttpError 413 */
 export function parsed(text: string): unknown {
+  if (text.length > LONG_JSON_UNITS && text.split(/[,[{]/, MAX_JSON_VALUES + 1).length > MAX_JSON_VALUES)
+    throw new HttpError({ code: 'too-large', message: `The body has more than ${MAX_JSON_VALUES} values.` });
   try {
     return JSON.parse(text);
   } catch {

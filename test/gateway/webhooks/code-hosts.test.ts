@@ -218,3 +218,9 @@ test('fields of the wrong type give a valid message or none', () => {
     ),
   );
 });
+
+test('an event over 1 MiB is refused if it has too many values to be parsed quickly', () => {
+  const pushOf = (files: number) => github('push', { ...push, commits, added: Array(files).fill('a.txt') });
+  expect(read(pushOf(190_000))).toContain(PUSHED);
+  expect(() => read(pushOf(200_001))).toThrow('more than 200000 values');
+});
