@@ -30,8 +30,9 @@ function scene() {
     { get: () => session } as unknown as GatewaySession,
   );
   const poll = async (secret = SECRET, device = 'laptop', address = 'office') => {
-    const http = { address, incoming: { readableEnded: true, headers: {} }, outgoing: {} };
-    const init = { method: 'POST', headers: { authorization: `Bearer ${secret}` } };
+    const headers = { authorization: `Bearer ${secret}` };
+    const http = { address, incoming: { readableEnded: true, headers }, outgoing: {} };
+    const init = { method: 'POST', headers };
     const response = await routes.request(`/sign-in/terminal?device=${device}`, init, http);
     return (await response.json()) as { code: string; entered?: boolean; link?: string; status?: number };
   };
