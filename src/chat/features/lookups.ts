@@ -94,7 +94,7 @@ function mayLookUp(context: QueryContext, other: Person): boolean {
 
 /** The person whose number is `name`, if any; or everybody who is online or in a room of the sender. */
 const users = query('users', {
-  row: { ...PROFILE_ROW, admin: flag, bot: flag },
+  row: { ...PROFILE_ROW, admin: flag, bot: flag, webhook: flag },
   abridged: 'title',
   answer: (context) => {
     const { state, name } = context;
@@ -102,7 +102,12 @@ const users = query('users', {
       name === ''
         ? [...state.people.values()].filter((one) => isNearby(context, one))
         : [state.personNumbered(Number(name)) ?? []].flat().filter((one) => mayLookUp(context, one));
-    return found.map((one) => ({ ...profileRow(state, one), admin: state.isAdmin(one.key), bot: isBot(one) }));
+    return found.map((one) => ({
+      ...profileRow(state, one),
+      admin: state.isAdmin(one.key),
+      bot: isBot(one),
+      webhook: one.role === 'webhook',
+    }));
   },
   scans: ({ state, name }) =>
     name === '' ? [...state.people.values()].reduce((sum, one) => sum + 1 + one.rooms.size, 0) : 0,

@@ -7,14 +7,18 @@ import { emojiName } from './mrkdwn';
 export type ChatEvent = MessageEvent | RoomEvent;
 
 /**
- * Notices, and what bots and webhooks do to messages, yield no events: Bolt answers other bots, so two would talk for ever.
+ * Notices, and what bots do to messages, yield no events: Bolt answers other bots, so two would talk for ever.
+ * Webhooks read nothing, so their messages are delivered.
  * @returns at most two events @throws HttpError
  */
 export async function slackEventsOf(event: ChatEvent, room: Room, lookup: Lookup): Promise<readonly object[]> {
   const [channel, channel_type, user] = [channelId(room), channelType(room), userId(event.author)];
+  const author = async () => (await lookup.rows('users', String(event.author)))?.[0];
   if (event.type === 'message') {
-    if (event.bot || event.notice || event.deleted || event.author === lookup.self) return [];
-    const message = { ...(await lookup.object(room, event)), channel, channel_type, event_ts: tsOf(event) };
+    if (event.notice || event.deleted || event.author === lookup.self) return [];
+    if (event.bot && !(await author())?.webhook) return [];
+    const sender = event.bot && { subtype: 'bot_message', username: event.nick };
+    const message = { ...(await lookup.object(room, event)), ...sender, channel, channel_type, event_ts: tsOf(event) };
     const isMention = channel_type !== 'im' && event.mentions?.some(({ person }) => person === lookup.self);
     return isMention ? [message, { ...message, type: 'app_mention', subtype: undefined }] : [message];
   }
@@ -24,7 +28,7 @@ export async function slackEventsOf(event: ChatEvent, room: Room, lookup: Lookup
     return [{ type, user, channel, channel_type: room.private ? 'G' : 'C', team: TEAM_ID, event_ts }];
   }
   if (event.event !== 'reaction' && event.event !== 'edit' && event.event !== 'delete') return [];
-  if (event.author === lookup.self || (await lookup.rows('users', String(event.author)))?.[0]?.bot) return [];
+  if (event.author === lookup.self || (await author())?.bot) return [];
   const target = await lookup.messageAt(room, event.target);
   if (!target) return [];
   if (event.event === 'reaction') {

@@ -23,6 +23,9 @@ export const SILENT_PINGS = 20;
 export const STALLED_PINGS = 5;
 /** Reading from the cluster pauses while this many events wait to be sent. */
 const MAX_QUEUED = 64;
+/** After sending this many characters, the gateway waits until the bot has read them. */
+const WINDOW_CHARS = 64 * 1024;
+const WINDOW_PING = 'read';
 const MARKER = `${CONSUMER}-socket.`;
 
 export class SlackSocket {
@@ -36,6 +39,8 @@ export class SlackSocket {
   /** The position up to which the bot has received events, and the last known position of the consumer. */
   private received = 0;
   private saved = 0;
+  private unreadChars = 0;
+  private wasRead = deferred();
   private isSaving = false;
   private pings = 0;
   /** The value of `pings` at the last acknowledgement, and at the last sign of life. */
@@ -54,8 +59,8 @@ export class SlackSocket {
   async run(ticketId: string): Promise<void> {
     const { socket, caller } = this;
     socket.on('message', (data) => this.onAck(Number(fieldsOf(parsed(String(data))).envelope_id)));
-    socket.on('pong', (data) => this.onPong(Number(String(data))));
-    socket.on('close', () => this.arrived.resolve());
+    socket.on('pong', (data) => this.onPong(String(data)));
+    socket.on('close', () => this.arrived.resolve()).on('close', () => this.wasRead.resolve());
     // The ticket is the idempotency key, so the servers refuse its second use.
     const add = { type: 'add-consumer', name: CONSUMER } as const;
     orThrow(await caller.post(add, caller.hashOf('ticket', ticketId), () => caller.hashOf(this.marker)));
@@ -120,7 +125,7 @@ export class SlackSocket {
       this.sent = event.position;
       // The last envelope of an event has twice its position as the ID, so half of any ID is a position that was sent completely.
       const firstId = 2 * event.position - all.length + 1;
-      await Promise.all(all.map((one, at) => this.send(envelopeOf(firstId + at, one, event.time, this.lookup.self))));
+      await this.send(...all.map((one, at) => envelopeOf(firstId + at, one, event.time, this.lookup.self)));
     }
   }
 
@@ -139,9 +144,15 @@ export class SlackSocket {
     }
   }
 
-  /** Resolves when the operating system has taken the message, so nothing piles up for a bot that does not read. */
-  private send(message: object): Promise<unknown> {
-    return new Promise((resolve) => this.socket.send(JSON.stringify(message), resolve));
+  /** Resolves when more may be sent. A backlog goes in portions, because Bolt for Python reads until a pause before it acts. */
+  private async send(...messages: readonly object[]): Promise<void> {
+    const texts = messages.map((one) => JSON.stringify(one));
+    await Promise.all(texts.map((text) => new Promise((resolve) => this.socket.send(text, resolve))));
+    this.unreadChars += texts.join('').length;
+    if (this.unreadChars < WINDOW_CHARS || !this.isOpen) return;
+    [this.unreadChars, this.wasRead] = [0, deferred()];
+    this.socket.ping(WINDOW_PING);
+    await this.wasRead.promise;
   }
 
   // ---- Several connections ------------------------------------------------------------------------------------------
@@ -190,9 +201,10 @@ export class SlackSocket {
     this.pings += 1;
   }
 
-  private onPong(position: number): void {
+  private onPong(data: string): void {
     this.heardAt = this.pings;
-    void this.onReceived(position);
+    if (data === WINDOW_PING) this.wasRead.resolve();
+    else void this.onReceived(Number(data));
   }
 
   /** Saves the position at once, and further ones a few times a second, because each counts against the bot's rate limit. */

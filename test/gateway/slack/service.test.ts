@@ -73,6 +73,8 @@ async function sceneOf(
   const close = () => Promise.all([first.close(), second.close(), other.stop()]);
   const user = userId(admin.person);
   return {
+    admin,
+    url,
     gateway,
     room,
     nick,
@@ -372,6 +374,26 @@ story(
     expect(second.texts()).toEqual(['two']);
   },
 );
+
+story('a bot gets more only after it has read what was sent', async ({ connect, say, call }) => {
+  const bot = await connect(undefined, false);
+  const pinged = once(bot.socket, 'ping');
+  for (let count = 0; count < 10; count += 1) await say('x'.repeat(8000));
+  await say('last');
+  const [data] = await pinged;
+  await call('conversations.info');
+  expect(bot.events()).toHaveLength(8);
+  bot.socket.pong(data);
+  await bot.gets('last');
+});
+
+story('a bot gets the messages of webhooks', async ({ connect, admin, room, url }) => {
+  const { link } = (await admin.invite({ type: 'add-webhook', nick: 'alerts', room, renew: false })) as InvitedEvent;
+  const bot = await connect();
+  await fetch(url + link, { method: 'POST', body: 'disk full' });
+  await bot.gets('disk full');
+  expect(bot.events()).toMatchObject([{ subtype: 'bot_message', username: 'alerts', bot_id: expect.any(String) }]);
+});
 
 story('without an acknowledgement, the second pong confirms an event', async ({ connect, say, hangUp, gateway }) => {
   const first = await connect();
