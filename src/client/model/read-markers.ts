@@ -23,7 +23,10 @@ export interface ReadMarkers {
   readonly newlyRead: readonly RoomModel[];
 }
 
-/** Implemented by the view: the indexes of the current room's first and last visible message; undefined if it cannot tell. */
+/**
+ * Implemented by the view: the indexes of the current room's first and last visible message. It may return undefined if it cannot
+ * tell, or if all visible messages are read.
+ */
 export type VisibleMessages = (model: ChatModel, scrolled: Scrolled) => readonly [number, number] | undefined;
 
 export const AT_END: Scrolled = { below: 0, hidden: 0, notices: [] };

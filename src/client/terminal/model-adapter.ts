@@ -121,6 +121,8 @@ export function visibleIn(state: WindowState): VisibleMessages {
   return (chat, scrolled) => {
     const room = chat.current;
     const pane = paneOf({ ...state, chat });
-    return [firstVisible(room, scrolled, pane), lastVisible(room, scrolled, pane)];
+    const last = lastVisible(room, scrolled, pane);
+    // Finding the first one renders the whole pane, which would happen for each message that arrives below it.
+    return last <= (room.readThrough ?? -1) ? undefined : [firstVisible(room, scrolled, pane), last];
   };
 }

@@ -83,6 +83,8 @@ function flagLetter(character: string): string {
 export function cellsOfCharacter(character: string): number {
   const code = character.codePointAt(0) ?? 0;
   if (code < 0x300) return code < 0x20 || (code >= 0x7f && code < 0xa0) ? 0 : 1;
+  // Most rows have a box-drawing character, and `stringWidth` is slow.
+  if (code >= 0x2500 && code < 0x2580) return 1;
   // The vowels and final consonants of a Korean syllable are drawn into the cells of its first letter.
   if (/^[\p{Mn}\p{Me}\p{Cf}\u1160-\u11ff]/u.test(character)) return 0;
   if (/^\p{Emoji_Presentation}/u.test(character)) return 2;
@@ -130,6 +132,7 @@ export function wrap(text: string, width: number, margin: string, isContinued = 
   const beforeCells = cellsOf(before);
   let row = isContinued ? before : '';
   let cells = cellsOf(row);
+  if (text.length <= max && cells + cellsOf(text) <= max) return [(row + text).trimEnd()];
   let isInLink = false;
   const endRow = () => {
     rows.push(row);

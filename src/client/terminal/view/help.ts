@@ -1,5 +1,6 @@
 /** The contents of the help pane (F1): the most common tasks, followed by all commands and keys under headings. Pure. */
 
+import { memoizeLast } from '../../../lib/memoize';
 import { BOTS_AND_LOCKS } from '../../commands/bots-and-locks';
 import { DEVICES } from '../../commands/devices';
 import type { CommandEntry } from '../../commands/entry';
@@ -102,13 +103,13 @@ export const KEYS: Sections = {
 };
 
 /** Renders the help pane. @param admins true for the page of admin commands, false for the general help */
-export function helpRows(admins: boolean, width: number): readonly string[] {
+export const helpRows = memoizeLast((admins: boolean, width: number): readonly string[] => {
   const { rows, last } = helpOn(admins, 'window');
   const remark = wrap(last, width, '    ');
   if (admins) return [...inColumns(rows, width), ...remark];
   const [tasks, commands, keys] = [COMMON_TASKS, commandSections(), KEYS].map((all) => withHeadings(all, width));
   return [tasks, commands, remark, keys].flatMap((part = []) => ['', ...part]).slice(1);
-}
+});
 
 /** The commands that members may use. Those in none of `COMMAND_GROUPS` come last. */
 function commandSections(): Sections {
