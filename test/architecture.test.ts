@@ -7,7 +7,9 @@ import { cyclesAmong, LAYERS, packagesBehind, type SourceFile, violationsOf } fr
 
 const SRC = path.join(__dirname, '..', 'src');
 
-function sources(): readonly SourceFile[] {
+const SOURCES = readSources();
+
+function readSources(): readonly SourceFile[] {
   const names = readdirSync(SRC, { recursive: true, encoding: 'utf8' }).map((name) => name.split(path.sep).join('/'));
   return names
     .filter((name) => /\.tsx?$/.test(name) && !name.endsWith('.d.ts'))
@@ -15,9 +17,8 @@ function sources(): readonly SourceFile[] {
 }
 
 test('the source keeps the rules', () => {
-  const files = sources();
-  expect(files.length).toBeGreaterThan(50);
-  expect(files.flatMap(violationsOf)).toEqual([]);
+  expect(SOURCES.length).toBeGreaterThan(50);
+  expect(SOURCES.flatMap(violationsOf)).toEqual([]);
 });
 
 test('src has only the folders of the architecture', () => {
@@ -25,17 +26,16 @@ test('src has only the folders of the architecture', () => {
 });
 
 test('the chat has no import cycle, not even one of types', () => {
-  const files = sources().filter((file) => file.path.startsWith('chat/'));
+  const files = SOURCES.filter((file) => file.path.startsWith('chat/'));
   expect(cyclesAmong(files)).toEqual([]);
   const back = { path: 'chat/ids.ts', text: `import type { FEATURES } from './features';` };
   expect(cyclesAmong([...files, back]).join('\n')).toContain('chat/ids.ts → chat/features/index.ts');
 });
 
 test('the balancer never loads what unpacks payloads', () => {
-  const files = sources();
-  expect(packagesBehind('balancer/core.ts', files)).not.toContain('msgpackr');
-  expect(packagesBehind('balancer/process.ts', files)).not.toContain('msgpackr');
-  expect(packagesBehind('protocol/wire/peer.ts', files)).toContain('msgpackr');
+  expect(packagesBehind('balancer/core.ts', SOURCES)).not.toContain('msgpackr');
+  expect(packagesBehind('balancer/process.ts', SOURCES)).not.toContain('msgpackr');
+  expect(packagesBehind('protocol/wire/peer.ts', SOURCES)).toContain('msgpackr');
 });
 
 describe('a rule sees what breaks it', () => {

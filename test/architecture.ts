@@ -327,7 +327,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
 
 /** What is wrong with a file, a line each; empty: nothing. */
 export function violationsOf(file: SourceFile): readonly string[] {
-  const found = importsOf(parse(file)).flatMap((one) => [...layering(file, one), ...packages(file, one)]);
+  const found = importsOfFile(file).flatMap((one) => [...layering(file, one), ...packages(file, one)]);
   return found.map((what) => `${file.path}: ${what}`);
 }
 
@@ -340,6 +340,15 @@ function isIn(file: Pick<SourceFile, 'path'>, places: readonly string[]): boolea
 interface Import {
   readonly from: string;
   readonly typesOnly: boolean;
+}
+
+/** Several rules need the imports of a file, and parsing it is slow. */
+const knownImports = new WeakMap<SourceFile, readonly Import[]>();
+
+function importsOfFile(file: SourceFile): readonly Import[] {
+  const imports = knownImports.get(file) ?? importsOf(parse(file));
+  knownImports.set(file, imports);
+  return imports;
 }
 
 function parse({ path: name, text }: SourceFile): ts.SourceFile {
@@ -427,7 +436,7 @@ export function packagesBehind(start: string, files: readonly SourceFile[]): Rea
     const file = byPath.get(name);
     if (!file || visited.has(name)) return;
     visited.add(name);
-    for (const { from, typesOnly } of importsOf(parse(file))) {
+    for (const { from, typesOnly } of importsOfFile(file)) {
       if (typesOnly) continue;
       if (!from.startsWith('.')) found.add(from);
       else for (const ending of ['.ts', '/index.ts']) visit(target(file, from) + ending);
@@ -446,7 +455,7 @@ export function cyclesAmong(files: readonly SourceFile[]): readonly string[] {
     const file = byPath.get(name);
     if (!file || done.has(name)) return;
     if (trail.includes(name)) return void cycles.push([...trail.slice(trail.indexOf(name)), name].join(' → '));
-    for (const { from } of importsOf(parse(file))) {
+    for (const { from } of importsOfFile(file)) {
       if (from.startsWith('.'))
         for (const ending of ['.ts', '/index.ts']) visit(target(file, from) + ending, [...trail, name]);
     }
