@@ -44,9 +44,11 @@ function bundle(outdir) {
     metafile: true,
     format: 'esm',
   });
+  const files = Object.keys(metafile.outputs).filter((name) => name.endsWith('.js'));
+  for (const name of files) if (!metafile.outputs[name].entryPoint) exportValues(path.join(root, name));
   buildSync({
     ...both,
-    entryPoints: Object.keys(metafile.outputs).filter((name) => name.endsWith('.js')),
+    entryPoints: files,
     allowOverwrite: true,
     format: 'cjs',
     supported: { 'dynamic-import': false },
@@ -54,6 +56,12 @@ function bundle(outdir) {
     footer: { js: 'module.exports = { ...module.exports };' },
   });
   writeFileSync(path.join(outdir, 'program/LICENSES.txt'), INCLUDED.map(licenceOf).join('\n'));
+}
+
+/** Turns the export list of a shared file into an object. esbuild would define two getters for each name, at every start. */
+function exportValues(file) {
+  const toObject = (list) => list.replace('export', 'module.exports =').replace(/([\w$]+) as ([\w$]+)/g, '$2: $1');
+  writeFileSync(file, readFileSync(file, 'utf8').replace(/^export \{[^}]*\};$/m, toObject));
 }
 
 function licenceOf(name) {
