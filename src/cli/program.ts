@@ -1,6 +1,7 @@
 /** The command line: all commands with their options and help. */
 import { Argument, Command, type CommandOptions, InvalidArgumentError, Option } from 'commander';
 import { JOIN_LINKS } from '../chat/limits';
+import { EXIT, ExitError } from '../lib/exit';
 import { LOG_FORMATS, setLogFormat, writeError } from '../lib/log';
 import { VERSION } from '../lib/version';
 
@@ -132,13 +133,18 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .argument('<mark>')
     .action(async (mark) => onEnd(await (await import('./chat/lock-guard')).guard(mark)));
   userCommand(program, 'invite', 'print an invitation link, for a browser or a terminal')
-    .argument('<nick>', 'their username, or your own to add a device')
+    .argument('[nick]', 'their username, or your own to add a device')
+.option('--all', 'print a CSV of new links for all who have not joined')
     .option('--url <address>', URL)
     .option('-r, --room <room>', 'a room that they join at once')
     .option('--guest', 'as a guest, who sees only that room and those that they are added to')
     .option('--until <day>', LAST_DAY)
     .option('--revoke', 'revoke the invitation')
-    .action(async (nick, flags) => (await import('./chat/invite')).invite(nick, flags));
+    .action(async (nick, flags) => {
+if (nick !== undefined && !flags.all) return (await import('./chat/invite')).invite(nick, flags);
+if (nick !== undefined || !flags.all || flags.room || flags.guest || flags.until || flags.revoke || flags.json) throw new ExitError(EXIT.usage, 'give either a username, or only --all');
+return (await import('./maintain/people')).inviteAll(flags);
+});
   joinLinkCommands(program);
   botCommands(program);
   program

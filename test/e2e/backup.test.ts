@@ -161,7 +161,8 @@ test('a Slack export replaces a used cluster only when told to; then its links w
   const at = (name: string) => path.join(cluster.folder, name);
   mkdirSync(at('slack/general'), { recursive: true });
   const write = (name: string, ...list: object[]) => writeFileSync(at(`slack/${name}.json`), JSON.stringify(list));
-  write('users', { id: 'U1', name: 'ann' }, { id: 'U2', name: 'bob' }, { id: 'U3', name: 'deploy', is_bot: true });
+  const guest = { id: 'U4', name: 'gwen', is_restricted: true, profile: { real_name: 'Lee, G', email: 'g@example.org' } };
+  write('users', { id: 'U1', name: 'ann' }, { id: 'U2', name: 'bob' }, guest, { id: 'U3', name: 'deploy', is_bot: true });
   write('channels', { id: 'C1', name: 'general', members: ['U1', 'U2'] });
   write('general/2024-05-17', { ts: '1715938200.0', user: 'U3', text: 'from Slack' });
   const command = ['import', at('slack'), '--me', 'ann', '--config', cluster.config];
@@ -182,6 +183,9 @@ test('a Slack export replaces a used cluster only when told to; then its links w
   await cluster.untilServing();
   const [, code = ''] = /join=(\w+)\/nick=bob/.exec(readFileSync(at('invitations.csv'), 'utf8')) ?? [];
   await cluster.client('bob', '--join', code).online();
+  const renewed = await run(cluster, 'invite', '--all');
+  expect(renewed.trim()).toMatch(/^username,name,email,role,link,expires\ngwen,"Lee, G",g@example.org,guest,.*Z$/);
+  await cluster.client('gwen', '--join', /join=(\w+)/.exec(renewed)?.[1] ?? '').online();
   await run(cluster, 'bot', 'add', 'deploy', '--room', 'general');
   expect(await run(cluster, 'history', '--room', 'general')).toContain('from Slack');
 });

@@ -36,6 +36,8 @@ export interface ImportOptions extends NewChatOptions {
 
 interface Source {
   readonly catalogue: Catalogue;
+  /** Present if all people and rooms are known before the records are read. */
+  readonly chat?: NewChat;
   readonly records: Iterable<ChatRecord>;
   readonly photos?: AsyncIterable<RecordOf<'photo'>>;
   /** The time in milliseconds by which a record is sorted. */
@@ -59,7 +61,7 @@ export async function importFiles(input: string, backup: Backup, options: Import
     await source.files?.download(options.progress);
     const sorter = new Sorter<SortedRecord>(scratch, SORTED_AT_ONCE);
     const targets = await collect(input, source, sorter);
-    const chat = new NewChat(source.catalogue, options);
+    const chat = source.chat ?? new NewChat(source.catalogue, options);
     const history = await writeHistory(chat, sorter, targets, backup, { ...options, files: source.files });
     return backup.commit(chat.finish(), history, IMPORT_ROUND + 1);
   }).finally(() => rmSync(scratch, { recursive: true, force: true }));
@@ -69,7 +71,7 @@ export async function importFiles(input: string, backup: Backup, options: Import
 export function dryRun(input: string, options: ImportOptions): Promise<void> {
   return withSource(input, options, async (source) => {
     await collect(input, source);
-    new NewChat(source.catalogue, options).finish();
+    (source.chat ?? new NewChat(source.catalogue, options)).finish();
   });
 }
 
@@ -78,7 +80,7 @@ async function withSource<Result>(
   options: ImportOptions,
   use: (source: Source) => Promise<Result>,
 ): Promise<Result> {
-  const { limits, me } = options;
+  const { limits } = options;
   if (!isArchive(input)) {
     // Clamp times so that they never decrease within a room. Its messages then keep their order even if the clock went back.
     const latest = new Map<string, number>();
@@ -94,12 +96,11 @@ async function withSource<Result>(
     const slack = new SlackExport(input, archive, { ...options, files, maxFileBytes: limits.fileBytes });
     const catalogue = new Catalogue(limits, slack.origin);
     for (const record of slack.directory()) catalogue.add(record, input);
-    // A wrong --me must not show only after hours of downloads.
-    if (me.nick !== undefined) catalogue.claim(me.nick);
+    const chat = new NewChat(catalogue, options);
     // The ID of a Slack message is its time in microseconds, and its events directly follow it.
     const keyOf = (record: RoomRecord & Pick<RecordOf<'message'>, 'id' | 'target'>) =>
       (record.id ?? record.target ?? 0) / 1000;
-    return use({ catalogue, records: slack.records(), photos: slack.photos(), keyOf, files });
+    return use({ catalogue, chat, records: slack.records(chat), photos: slack.photos(), keyOf, files });
   });
 }
 

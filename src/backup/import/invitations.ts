@@ -11,6 +11,8 @@ import { counted } from '../../lib/format';
 import { thisMachine } from '../../lib/machine';
 import { hashOfCode } from '../../protocol/wire/proof';
 
+export const CSV_HEADER = 'username,name,email,role,link,expires';
+
 interface InvitationOptions {
   /** The key of the device that runs the import. */
   readonly device: PersonKey;
@@ -34,20 +36,13 @@ export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc 
   };
   const withWay = (way: ReturnType<typeof wayOf>) =>
     [...chat.people.values()].filter((person) => wayOf(person) === way);
-  const expires = `${new Date(chat.time + LINK_MS).toISOString().slice(0, 16)}Z`;
+  const expires = expiryOf(chat.time);
   const rows = withWay('link').map(({ key, nick, role }) => {
     const code = newCode('invite-person', thisMachine);
     chat.setCode(chat.editPerson(key), hashOfCode(code), chat.monotonicTime + LINK_MS, me ?? key);
-    return { key, nick, role, link: linkOf(baseLink, { join: code, nick }) };
+    const link = linkOf(baseLink, { join: code, nick });
+    return { key, nick, link, csv: csvLine(nick, chat.table(Profiles).of(key).name, emailOf(key), role, link, expires) };
   });
-  const cells = rows.map(({ key, nick, role, link }) => [
-    nick,
-    chat.table(Profiles).of(key).name,
-    emailOf(key),
-    role,
-    link,
-    expires,
-  ]);
   const [own, stranded] = [rows.find(({ key }) => key === me), withWay('none').map(({ nick }) => nick)];
   const lines = [
     oidc &&
@@ -55,14 +50,20 @@ export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc 
     stranded.length > 0 &&
       `These people need an address for single sign-on, from synod people email NICK ADDRESS: ${stranded.join(', ')}`,
     `${file} has ${counted(rows.length, 'personal link')}. Send each person theirs, then delete the file.`,
-    `A link works once, until ${expires}. For a new one: synod invite NICK`,
+    `A link works once, until ${expires}. For new ones: synod invite --all`,
     own &&
       `You are ${own.nick}, an admin, and this terminal is signed in. After the start, open your link in a browser:\n${own.link}`,
   ];
-  const csv = [['username', 'name', 'email', 'role', 'link', 'expires'], ...cells].map(
-    (row) => `${row.map(csvCell).join()}\n`,
-  );
-  return { csv: csv.join(''), lines: lines.flatMap((line) => line || []) };
+  return { csv: [CSV_HEADER, ...rows.map(({ csv }) => csv), ''].join('\n'), lines: lines.flatMap((line) => line || []) };
+}
+
+/** When a link that is made at `nowMs` expires, to the minute. */
+export function expiryOf(nowMs: number): string {
+  return `${new Date(nowMs + LINK_MS).toISOString().slice(0, 16)}Z`;
+}
+
+export function csvLine(...cells: readonly string[]): string {
+  return cells.map(csvCell).join();
 }
 
 /** People chose their own names, and a spreadsheet would run one that starts like a formula, also after a `;` in some locales. */

@@ -57,8 +57,7 @@ export class NewChat {
   private readonly state = new ChatMachine();
   private readonly naming: Naming;
   private readonly people = new Map<PersonEntry, PersonKey>();
-  /** The nicks assigned to authors who get no account. */
-  private readonly authors = new Map<PersonEntry, string>();
+  private readonly nicks = new Map<PersonEntry, string>();
   /**
    * The nicks assigned so far. `Nicks` reports look-alike nicks of different owners as conflicts. Nicks from a Synod export are
    * therefore all registered under one dummy owner, so that existing look-alikes are not renamed.
@@ -81,11 +80,11 @@ export class NewChat {
     this.naming = new Naming(limits, catalogue.origin, options.tell);
     const [people, rooms] = [catalogue.people.all(), catalogue.rooms.all()];
     const importer = options.me.nick === undefined ? undefined : catalogue.claim(options.me.nick);
-    const byClaim = (a: PersonEntry, b: PersonEntry) =>
-      Number(b === importer) - Number(a === importer) || Number(!a.isPerson) - Number(!b.isPerson);
+    const rank = (one: PersonEntry) => (one === importer ? 0 : !one.isPerson ? 3 : one.record?.removed ? 2 : 1);
+    const byClaim = (a: PersonEntry, b: PersonEntry) => rank(a) - rank(b);
     for (const entry of this.naming.inOrder('nick', people.toSorted(byClaim))) {
       if (entry.isPerson) this.addPerson(entry);
-      else this.authors.set(entry, this.giveNick(entry));
+      else this.nickOf(entry.id);
     }
     for (const ruling of catalogue.rulings) this.applyRuling(ruling);
     if (importer) this.addImporter(this.people.get(importer) as PersonKey);
@@ -95,6 +94,17 @@ export class NewChat {
       this.addRoom(entry, privateNames.has(fold(entry.name)));
     }
     state.setAccess(access);
+  }
+
+  /** The nick in the new chat. Somebody who is not known yet becomes an author without an account. */
+  nickOf(written: string): string {
+    const entry = this.catalogue.people.add(written);
+    return this.nicks.get(entry) ?? this.giveNick(entry);
+  }
+
+  setTopic(written: string, topic: string): void {
+    const room = this.roomOf(written);
+    room.topic = this.fitText(topic, `the topic of #${room.name}`);
   }
 
   /**
@@ -313,6 +323,7 @@ export class NewChat {
       (one) => !this.assignedNicks.conflictFor(one, ownerOf(one)) && mayHave(one),
     );
     this.assignedNicks.add({ nick, key: ownerOf(nick) });
+    this.nicks.set(entry, nick);
     return nick;
   }
 
@@ -339,7 +350,7 @@ export class NewChat {
     if (mayBePrivate && !entry.record) {
       this.options.tell(`#${name} is invite-only, as a private room has the same name`);
     }
-    room.topic = this.fitText(record.topic ?? '', `the topic of #${name}`);
+    this.setTopic(entry.id, record.topic ?? '');
     const has = (option: RoomOption) => record.options?.includes(option) || (option === 'archived' && record.closed);
     const mayStart = !has('invite-only') && !has('archived') && this.state.autoJoinRooms.length < MAX_AUTO_JOINED;
     this.state.setRoomOptions(
@@ -353,7 +364,7 @@ export class NewChat {
     room.retention = record.retention ?? KEEP_ALL;
   }
 
-  private roomOf(room: RecordOf<'message'>['room']): EditableRoom {
+  roomOf(room: RecordOf<'message'>['room']): EditableRoom {
     const key =
       typeof room === 'string'
         ? (this.rooms.get(this.catalogue.rooms.get(room) as RoomEntry) ?? AUDIT_ROOM)
@@ -372,7 +383,7 @@ export class NewChat {
     const { state } = this;
     const entry = this.catalogue.people.get(written) as PersonEntry;
     const key = this.people.get(entry) ?? '';
-    const given = this.authors.get(entry) ?? state.nickOf(key);
+    const given = this.nickOf(written);
     // Keep the capitalization of the nick as it was written on this message.
     const own = this.catalogue.origin.nameOf(written);
     const nick = given !== own && fold(given) === fold(own) ? (nickName(own, state.limits) ?? given) : given;

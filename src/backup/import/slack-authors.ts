@@ -97,6 +97,11 @@ export class Authors {
     return !this.humans.has(user) && (this.bots.has(user) || bot_id !== undefined || subtype === 'bot_message');
   }
 
+  /** Who stands for a user in direct messages. A bot gets a second account there, which `synod bot add` cannot continue. */
+  inConversation(id: string): string {
+    return this.bots.has(id) ? `${id}${AS}${this.nameOf(id) ?? id}-slack` : id;
+  }
+
   nameOf(author: string): string | undefined {
     return author.includes(AS) ? author.slice(author.indexOf(AS) + AS.length) : this.names.get(author);
   }

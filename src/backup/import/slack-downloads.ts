@@ -48,6 +48,7 @@ export class Downloads {
     const address = URL.canParse(url) ? new URL(url) : undefined;
     if (!address || !isAtSlack(address)) return 'not stored at Slack';
     if (bytes > maxBytes) return TOO_LARGE;
+    if (existsSync(this.fileOf(address))) return undefined;
     if (!this.options.isEnabled) return 'not in the export, and --no-download is set';
     // The URLs in Slack's own exports carry a token as the parameter `t`.
     const hasAccess = this.options.token || address.searchParams.has('t') || PUBLIC_ORIGIN.test(address.origin);
@@ -57,13 +58,8 @@ export class Downloads {
   /** @returns the file, or why it is missing @throws StorageError */
   async get(download: Download): Promise<ArchiveFile | string> {
     const { folder } = this.options;
-    const { host, pathname } = new URL(download.url);
-    const file = path.join(
-      folder,
-      createHash('sha256')
-        .update(host + pathname)
-        .digest('hex'),
-    );
+    const address = new URL(download.url);
+    const [{ host }, file] = [address, this.fileOf(address)];
     if (existsSync(file)) return fileOnDisk(file);
     const failures = () => this.failuresByHost.get(host) ?? 0;
     const content = failures() < MAX_FAILURES ? await this.withRetries(download) : FAILED;
@@ -76,6 +72,10 @@ export class Downloads {
       renameSync(`${file}.part`, file);
     });
     return fileOnDisk(file);
+  }
+
+  private fileOf({ host, pathname }: URL): string {
+    return path.join(this.options.folder, createHash('sha256').update(`${host}${pathname}`).digest('hex'));
   }
 
   private async withRetries(download: Download): Promise<Buffer | string> {

@@ -91,7 +91,7 @@ export class ChannelHistory {
       room,
       time: timeOf(id),
       id,
-      nick,
+      nick: typeof room === 'string' ? nick : authors.inConversation(nick),
       kind: first ? 'message' : kindOf(message.subtype),
       text,
       target: root < id ? root : undefined,

@@ -9,11 +9,12 @@ import { typeOf } from '../../chat/attachments';
 import { MAX_PICTURE_BYTES, refusePicture } from '../../chat/features/pictures';
 import { MAX_IN_CONVERSATION } from '../../chat/limits';
 import { plainMessage, type Workspace } from '../../gateway/webhooks/slack-message';
-import { pushTo } from '../../lib/multimap';
+import { addTo, pushTo } from '../../lib/multimap';
 import { badInput, type ChatRecord, clean, type RecordOf, shown } from '../export/records';
 import { type ArchiveFile, MAX_ENTRY_BYTES } from './archive';
 import type { Origin } from './catalogue';
 import { parseList } from './json-list';
+import type { NewChat } from './new-chat';
 import type { Report } from './report';
 import { Authors, flag, maybeText, User } from './slack-authors';
 import type { SlackFiles } from './slack-files';
@@ -23,7 +24,9 @@ import { peopleOf } from './slack-people';
 /** Captures the top folder of an export from the path of its list of users. */
 const USERS_FILE = /^((?:[^/]+\/)*)(?:org_)?users\.json$/;
 /** Captures the folder of a channel from the path of a day's messages. */
-const DAY_FILE = /^([^/]+)\/\d{4}-\d\d-\d\d\.json$/;
+const DAY_FILE = /^(.+)\/\d{4}-\d\d-\d\d\.json$/;
+/** Captures the folder of a workspace in the export of an Enterprise Grid, which has lists of its own. */
+const WORKSPACE_FILE = /^(teams\/[^/]+\/)channels\.json$/;
 /** Matches the files that macOS adds to folders and archives. */
 const MACOS_FILE = /(?:^|\/)(?:__MACOSX\/|\._|\.DS_Store$)/;
 /** The lists of public channels, private channels, group DMs and one-to-one DMs. Most exports have only the first. */
@@ -62,6 +65,9 @@ export class SlackExport {
   private readonly authors: Authors;
   private readonly channels = new Map<string, Channel>();
   private readonly days = new Map<Channel, ArchiveFile[]>();
+  /** The IDs of the channels whose messages may be in each folder. */
+  private readonly folders = new Map<string | undefined, Set<string>>();
+  private readonly workspaces: readonly string[];
   private messages = 0;
 
   /** Makes the first pass. @throws ExitError */
@@ -76,13 +82,22 @@ export class SlackExport {
       entries.delete(`${list}.json`);
       return file ? this.listIn(file, item) : [];
     };
-    for (const user of [...take('users', User), ...take('org_users', User)]) {
+    this.workspaces = [...entries.keys()].flatMap((name) => WORKSPACE_FILE.exec(name)?.[1] ?? []);
+    const folders = ['', ...this.workspaces];
+    const local = folders.flatMap((folder) => [...take(`${folder}users`, User)]);
+    const all = take('org_users', User);
+    const localIds = new Set(local.map(({ id }) => id));
+    // The first entry counts. With several workspaces, the admins are those of the organization.
+    for (const user of this.workspaces.length > 1 ? [...all, ...local] : [...local, ...all]) {
+      // Colleagues from a workspace that was not exported saw only the channels that were shared with them.
+      if (local.length > 0 && !localIds.has(user.id)) user.is_stranger = true;
       if (this.users.has(user.id)) options.report.skipped('people', 'listed twice', shown(user.id));
       else this.users.set(user.id, user);
     }
     this.people = peopleOf([...this.users.values()], options.report);
     this.authors = new Authors([...this.users.values()]);
-    for (const list of LISTS) for (const channel of take(list, Channel)) this.addChannel(channel, list);
+    for (const folder of folders)
+    for (const list of LISTS) for (const channel of take(folder + list, Channel)) this.addChannel(channel, list, folder);
     const nameOf = (id: string) => this.channels.get(id)?.name?.normalize() ?? this.authors.nameOf(id) ?? id;
     this.origin = { kind: 'slack', idOf: (id) => id, nameOf };
     this.findDays(entries);
@@ -99,7 +114,8 @@ export class SlackExport {
       const people = participantsOf(channel);
       if (!people) yield this.roomOf(channel);
       const kind = `${channel.is_archived ? 'archived ' : ''}${channel.isOpen ? 'public' : 'private'} rooms`;
-      const why = channel.isDirect ? `, since a direct conversation has 1 to ${MAX_IN_CONVERSATION} people` : '';
+      const grid = this.workspaces.length > 1 ? ', since the export has several workspaces' : '';
+      const why = channel.isDirect ? `, since a direct conversation has 1 to ${MAX_IN_CONVERSATION} people` : grid;
       this.options.report.imported('channels', people ? 'as direct conversations' : `as ${kind}${why}`);
     }
     // A conversation needs an account for each participant. Those who are not among the users must not get a way in.
@@ -107,15 +123,17 @@ export class SlackExport {
       if (!this.people.has(nick)) yield { type: 'person', nick, role: 'guest', removed: true };
   }
 
-  /** Makes the second pass, for messages and events. @throws ExitError */
-  *records(): Iterable<ChatRecord> {
+  /** Makes the second pass, for topics, messages and events. Their mentions get the names that `chat` has given. @throws ExitError */
+  *records(chat: NewChat): Iterable<ChatRecord> {
     let done = 0;
     for (const channel of this.channels.values()) {
       const room = participantsOf(channel) ?? channel.id;
+      const text = [...new Set([channel.topic?.value, channel.purpose?.value])].filter(Boolean).join(' | ');
+      if (room === channel.id) chat.setTopic(room, plainMessage({ text }, this.workspaceFor(chat, channel, room)));
       const history = new ChannelHistory({ ...this.options, authors: this.authors, channel, room });
       for (const file of this.days.get(channel) ?? []) {
         const where = clean(file.name);
-        const workspace = this.workspaceFor(channel, where);
+        const workspace = this.workspaceFor(chat, channel, where);
         for (const message of this.listIn(file, Message)) {
           yield* history.convert(message, workspace, where);
           done += 1;
@@ -126,25 +144,25 @@ export class SlackExport {
     }
   }
 
-  private addChannel(one: z.infer<typeof Channel>, list: (typeof LISTS)[number]): void {
+  private addChannel(one: z.infer<typeof Channel>, list: (typeof LISTS)[number], folder: string): void {
     const known = this.channels.get(one.id);
     if (known) this.options.report.skipped('channels', 'listed twice', shown(one.id));
     const isPrivate = one.is_private || one.is_group || one.is_mpim || one.is_im || known?.isOpen === false;
     const isDirect = list === 'dms' || list === 'mpims' || Boolean(one.is_im || one.is_mpim);
-    this.channels.set(one.id, { ...one, isOpen: list === 'channels' && !isPrivate, isDirect });
+    // A channel is public only within its workspace, whereas a public room is open to the whole chat.
+    const isOpen = list === 'channels' && !isPrivate && this.workspaces.length <= 1;
+    const members = isDirect ? one.members?.map((id) => this.authors.inConversation(id)) : one.members;
+    this.channels.set(one.id, { ...one, members, isOpen, isDirect });
+    for (const name of [one.id, one.name ?? one.id]) addTo(this.folders, (folder + name).normalize(), one.id);
   }
 
   /** Assigns the files with messages to their channels, and reports the entries that are not imported. */
   private findDays(entries: ReadonlyMap<string, ArchiveFile>): void {
     const { files, report } = this.options;
-    const owners = new Map<string | undefined, Channel[]>();
-    for (const channel of this.channels.values()) {
-      for (const name of new Set([channel.id, channel.name?.normalize() ?? channel.id])) pushTo(owners, name, channel);
-    }
     for (const [name, file] of entries) {
       const folder = DAY_FILE.exec(name)?.[1]?.normalize();
       // If a public and a private channel share a folder, their messages cannot be told apart, so all go to the private one.
-      const all = owners.get(folder) ?? [];
+      const all = [...(this.folders.get(folder) ?? [])].flatMap((id) => this.channels.get(id) ?? []);
       const [channel, second] = all.every(({ isOpen }) => isOpen) ? all : all.filter(({ isOpen }) => !isOpen);
       if (channel && !second) pushTo(this.days, channel, file);
       else if (folder) {
@@ -201,11 +219,9 @@ export class SlackExport {
     const { isOpen, is_archived, is_general } = channel;
     const members = (channel.members ?? []).filter((id) => this.people.get(id)?.removed === false);
     const isGuest = (id: string) => this.people.get(id)?.role === 'guest';
-    const text = [...new Set([channel.topic?.value, channel.purpose?.value])].filter(Boolean).join(' | ');
     return {
       type: 'room',
       name: channel.id,
-      topic: plainMessage({ text }, this.workspaceFor(channel, channel.id)),
       options: ([!isOpen && 'invite-only', is_archived && 'archived', is_general && 'auto-join'] as const).flatMap(
         (one) => one || [],
       ),
@@ -216,12 +232,16 @@ export class SlackExport {
     };
   }
 
-  private workspaceFor(here: Channel, where: string): Workspace {
+  private workspaceFor(chat: NewChat, here: Channel, where: string): Workspace {
     const mayQuote = (id: string) => id === here.id || this.channels.get(id)?.isOpen;
     return {
       mayQuote,
-      // A link to another private channel shows the channel's ID, so that its name is not disclosed to non-members.
-      nameOf: (id) => (mayQuote(id) === false ? id : (this.channels.get(id)?.name ?? this.authors.nameOf(id))),
+      nameOf: (id) => {
+        const channel = this.channels.get(id);
+        if (!channel) return this.authors.nameOf(id) && chat.nickOf(id);
+        // A link to another private channel shows the channel's ID, so that its name is not disclosed to non-members.
+        return mayQuote(id) && !channel.isDirect ? chat.roomOf(id).name : id;
+      },
       // Files have their own section in the report.
       leaveOut: (what) => what !== 'the content of a file' && this.options.report.skipped('other', what, where),
     };

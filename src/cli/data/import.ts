@@ -50,7 +50,7 @@ export async function importChat(source: string, flags: ImportFlags): Promise<st
   if (flags.out !== undefined) {
     const snapshot = await withBackup(folder, 'write', (backup) => importFiles(source, backup, options));
     remove(folder, [DOWNLOADS]);
-    const next = 'Begin the cluster from it with synod restore. Whoever has no device then needs synod invite NICK.';
+    const next = 'Begin the cluster from it with synod restore. Then synod invite --all makes the personal links.';
     return withReport(`${folder}: ${contentOf(snapshot)}`, next);
   }
   if (isArchive(source) && flags.me === undefined)

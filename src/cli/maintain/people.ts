@@ -17,6 +17,7 @@ import type { SessionFlags, UserSession } from '../chat/user-session';
 import { configOf, print, printResult, tell } from '../context';
 import { type BotsChoice, handleBotsOf } from './owned-bots';
 import { confirm } from './prompt';
+import { CSV_HEADER, csvLine, expiryOf } from '../../backup/import/invitations';
 import { rescue } from './rescue';
 
 /** The flags of the commands that revoke a person's access: remove, erase and recover. */
@@ -30,14 +31,35 @@ interface RemovalFlags extends SessionFlags {
 /** How long to wait for the servers to report that the person's messages are erased. */
 const ERASE_MS = 120_000;
 
+async function allAccounts(user: UserSession): Promise<readonly RowOf<'accounts'>[]> {
+  const all: RowOf<'accounts'>[] = [];
+  for (;;) {
+    const { rows, more } = await sendQuery(user, 'accounts', all.at(-1)?.name ?? '');
+    all.push(...rows);
+    if (!more) return all;
+  }
+}
+
+/** Prints new links, in the CSV format of an import, for those who have not joined. Open links from other people are kept. */
+export function inviteAll(flags: SessionFlags): Promise<void> {
+  return asAdmin(flags, 'command', async (user) => {
+    const { session, inTime } = user;
+    const accounts = await allAccounts(user);
+    print(CSV_HEADER);
+    for (const { name: nick, role, state, inviter, linkUntil } of accounts) {
+      if (state !== 'invited' || (linkUntil > 0 && ![session.nick, ''].includes(inviter))) continue;
+      const name = (await sendQuery(user, 'profiles', nick)).rows[0]?.name ?? '';
+      const email = (await sendQuery(user, 'sign-on', nick)).rows[0]?.email ?? '';
+      const invited = await inTime(session.invite({ type: 'invite-person', nick }));
+      if (invited.type === 'error') tell(`no link for ${nick}: ${invited.message}`);
+      else print(csvLine(nick, name, email, role, invited.link ?? '', expiryOf(thisMachine.clock.wallMs())));
+    }
+  });
+}
+
 export function list(flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'reading', async (user) => {
-    const all: RowOf<'accounts'>[] = [];
-    for (let isDone = false; !isDone; ) {
-      const { rows, more } = await sendQuery(user, 'accounts', all.at(-1)?.name ?? '');
-      isDone = !more;
-      all.push(...rows);
-    }
+    const all = await allAccounts(user);
     const rows = all.map(({ name, role, state, online, lastUse, inviter }) => {
       return [name, role, state, online ? 'now' : lastUse > 0 ? dateOf(lastUse) : '-', inviter || '-'];
     });
@@ -177,7 +199,7 @@ async function recoverByServerKey(nick: string, flags: SessionFlags): Promise<vo
   tell(`any webhooks and bots of ${nick} have stopped; synod webhook take-over and synod bot renew restore them`);
 }
 
-async function sendQuery<What extends 'accounts' | 'account' | 'owned-bots' | 'guests' | 'sign-on'>(
+async function sendQuery<What extends 'accounts' | 'account' | 'owned-bots' | 'guests' | 'sign-on' | 'profiles'>(
   { session, done }: UserSession,
   what: What,
   name: string,

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { Pins } from '../../../src/chat/features/pins';
 import { mayRead } from '../../../src/chat/visibility';
-import { exported } from '../folders';
+import { exported, newFolder } from '../folders';
 import { downloadsWith, imported } from './imported';
 
 test('a Slack export', async () => {
@@ -276,4 +276,60 @@ test('files and photos come from the export or from Slack, and a missing file le
   const contents = (await exported(folder)).flatMap((one) => ('data' in one ? atob(one.data) : []));
   expect(contents).toEqual([jpeg(' '.repeat(place.length)).toString('latin1'), 'one', 'two', 'three', 'one']);
   expect(report).toContain('files: 5 read, 4 imported, 1 skipped');
+});
+
+test('mentions follow renamed people and rooms, and an active person has the first claim to a name', async () => {
+  const text = '<@U0> <@U1> <@U2> <@U9> <#C2>';
+  const { said, chat } = await imported({
+    'users.json': [{ id: 'U0', name: 'ann', deleted: true }, ...users, { id: 'U2', name: 'bob[m]' }],
+    'channels.json': [
+      { id: 'C1', name: 'a', topic: { value: text } },
+      { id: 'C2', name: '_a' },
+    ],
+    'a/2024-05-17.json': day({ user: 'U1', text }, { user: 'U9', user_profile: { name: 'ann' } }),
+  });
+  const converted = '@ann-2 @ann @bob-m @ann-3 #a-2';
+  expect(said).toEqual([`a message ann: ${converted}`, 'a message ann-3: hi']);
+  expect(chat.roomNamed('a')?.topic).toBe(converted);
+});
+
+test('the account that a new bot can continue has no direct messages', async () => {
+  const { said, chat } = await imported({
+    'users.json': [...users, { id: 'U2', name: 'hr', is_bot: true }],
+    'channels.json': [{ id: 'C1', name: 'a' }],
+    'dms.json': [{ id: 'D1', members: ['U1', 'U2'] }],
+    'a/2024-05-17.json': day({ user: 'U2' }),
+    'D1/2024-05-17.json': day({ user: 'U1' }, { user: 'U2' }),
+  });
+  expect(chat.conversations(chat.nicks.holderOf('hr') ?? '')).toEqual([]);
+  expect(said).toEqual(['a message hr: hi', 'ann,hr-slack message ann: hi', 'ann,hr-slack message hr-slack: hi']);
+  expect(chat.personNamed('hr-slack')).toMatchObject({ role: 'guest', state: 'removed' });
+});
+
+test('the workspaces of an Enterprise Grid arrive, and do not get to read each other', async () => {
+  const workspace = (name: string, id: string) => ({
+    [`teams/${name}/users.json`]: [{ id, name }],
+    [`teams/${name}/channels.json`]: [{ id: `C${id}`, name: 'general', members: [id] }],
+    [`teams/${name}/general/2024-05-17.json`]: day({ user: id }),
+  });
+  const one = { 'org_users.json': [...users, { id: 'U2', name: 'bob' }], 'channels.json': [], ...workspace('ann', 'U1') };
+  const single = await imported(one);
+  expect(single.chat.personNamed('bob')?.role).toBe('guest');
+  expect(single).toMatchObject({ said: ['general message ann: hi'], privateRooms: [] });
+  const { said, privateRooms, report } = await imported({ ...one, ...workspace('bob', 'U2') });
+  expect(said).toEqual(['general message ann: hi', 'general-2 message bob: hi']);
+  expect(privateRooms).toEqual(['general', 'general-2']);
+  expect(report).toContain('  2 as private rooms, since the export has several workspaces');
+});
+
+test('a later run uses the finished downloads, even without a token', async () => {
+  const files = {
+    'users.json': users,
+    'channels.json': [{ id: 'C1', name: 'a' }],
+    'a/2024-05-17.json': day({ files: [{ id: 'F1', url_private: 'https://files.slack.com/F1' }] }),
+  };
+  const folder = newFolder();
+  await imported(files, 'ann', downloadsWith({ folder, token: 'secret', fetch: async () => new Response('one') }));
+  const { report } = await imported(files, 'ann', downloadsWith({ folder }));
+  expect(report).toContain('files: 1 read, 1 imported, 0 skipped');
 });
