@@ -1,5 +1,7 @@
 import fc from 'fast-check';
 import { ChatMachine } from '../../src/chat/machine';
+import { type Marks, NO_MARK, packMarks } from '../../src/chat/retention';
+import { newRoom } from '../../src/chat/rooms';
 import { LISTS } from '../../src/chat/snapshot';
 import { toRow } from '../../src/lib/schema';
 import { batchesOf, logs } from '../chat/snapshot-log';
@@ -23,4 +25,17 @@ test('two states differ in a list exactly if that list is encoded differently', 
     }
   });
   fc.assert(property, { numRuns: 3 });
+});
+
+test.each(Object.keys(NO_MARK))('two states differ if a retention mark has another %s, packed or not', (field) => {
+  const { head, lists } = imageOf(new ChatMachine());
+  const withMarks = (marks: Marks) => ({
+    head,
+    lists: { ...lists, rooms: [{ ...newRoom('lobby', 'lobby', head), marks }] },
+  });
+  const changed = [{ ...NO_MARK, [field]: 1 }];
+  for (const marks of [changed, packMarks(changed)]) {
+    expect(firstDifference(withMarks([NO_MARK]), withMarks(marks))).toBe('rooms');
+    expect(firstDifference(withMarks(changed), withMarks(marks))).toBeUndefined();
+  }
 });

@@ -1,6 +1,8 @@
 /** Compares the whole states of two chats. That is cheaper than comparing their full digests, for which every row is encoded. */
 import type { ChatMachine } from '../../src/chat/machine';
+import { Mark, type Marks, unpackMarks } from '../../src/chat/retention';
 import { ChatFacts, type ChatImage, LISTS } from '../../src/chat/snapshot';
+import { invariant } from '../../src/lib/assert';
 import { type Schema, toRow } from '../../src/lib/schema';
 
 /** A view that is valid until the next round. Unlike `beginSnapshot`, this does not affect which objects the state copies. */
@@ -39,8 +41,30 @@ function isEqual(a: unknown, b: unknown): boolean {
     const left = a[key as never];
     const right = b[key as never];
     if (left === undefined && !(key in b)) return false;
-    if (left !== right && key !== 'edition' && !isEqual(left, right)) return false;
+    if (left === right || key === 'edition') continue;
+    if (!(key === 'marks' && 'retention' in a ? areMarksEqual(left, right) : isEqual(left, right))) return false;
   }
   for (const _ in b) keys -= 1;
   return keys === 0;
+}
+
+invariant(Mark.width === 6, 'areMarksEqual must compare each field of a mark');
+
+/** Retention marks are most of a simulated state, and V8 compares named fields much faster than those of any object. */
+function areMarksEqual(a: Marks, b: Marks): boolean {
+  const [left, right] = [unpackMarks(a), unpackMarks(b)];
+  return (
+    left.length === right.length &&
+    left.every((one, at) => {
+      const other = right[at] as Mark;
+      return (
+        one.position === other.position &&
+        one.index === other.index &&
+        one.time === other.time &&
+        one.bytes === other.bytes &&
+        one.nextTime === other.nextTime &&
+        one.nextBytes === other.nextBytes
+      );
+    })
+  );
 }
