@@ -1,8 +1,11 @@
-/** Turns TypeScript into JavaScript, for Jest and for `sim/loader.js`. */
+/** Turns TypeScript into JavaScript, for Jest, `sim/loader.js` and `cli/typescript.js`. */
 'use strict';
-const { createHash } = require('node:crypto');
-const { readFileSync } = require('node:fs');
-const { transformSync, version } = require('@swc/core');
+const { createHash, randomUUID } = require('node:crypto');
+const { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } = require('node:fs');
+const path = require('node:path');
+const { version } = require('@swc/core/package.json');
+
+const CACHE = path.join(__dirname, '../node_modules/.cache/synod');
 
 const SWC = {
   jsc: { target: 'es2022', parser: { syntax: 'typescript' }, transform: { hidden: { jest: true } } },
@@ -14,10 +17,23 @@ const SWC = {
 const VALUES = "module.exports = Object.defineProperty({ ...module.exports }, '__esModule', { value: true });";
 
 exports.process = (source, filename) => {
-  const { code, map } = transformSync(source, { ...SWC, filename });
+  const { code, map } = require('@swc/core').transformSync(source, { ...SWC, filename });
   return { code: /^export let /m.test(source) ? code : `${code}\n${VALUES}`, map };
 };
 
 const own = `${version} ${readFileSync(__filename, 'utf8')}`;
 
 exports.getCacheKey = (source, filename) => createHash('sha1').update(`${own}\0${filename}\0${source}`).digest('hex');
+
+/** Like `process`, with a cache for scripts outside of Jest, which has its own. `npm ci` empties it. */
+exports.processCached = (source, filename) => {
+  const file = path.join(CACHE, exports.getCacheKey(source, filename));
+  if (existsSync(file)) return JSON.parse(readFileSync(file, 'utf8'));
+  const compiled = exports.process(source, filename);
+  // Other processes may read or write the same file meanwhile, so it appears as a whole.
+  const partial = `${file}.${randomUUID()}`;
+  mkdirSync(CACHE, { recursive: true });
+  writeFileSync(partial, JSON.stringify(compiled));
+  renameSync(partial, file);
+  return compiled;
+};

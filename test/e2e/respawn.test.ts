@@ -9,8 +9,9 @@ let cluster: Cluster;
 afterEach(() => cluster.stop());
 
 test('the balancer and the leader are aborted, and take too much memory', async () => {
-  process.env.NODE_OPTIONS = `--require ${path.join(__dirname, 'swollen.js')}`;
-  cluster = await Cluster.start({ supervised: true }).finally(() => delete process.env.NODE_OPTIONS);
+  const { NODE_OPTIONS } = process.env;
+  process.env.NODE_OPTIONS += ` --require ${path.join(__dirname, 'swollen.js')}`;
+  cluster = await Cluster.start({ supervised: true }).finally(() => Object.assign(process.env, { NODE_OPTIONS }));
   const load = await Load.start(cluster);
   await load.acks(50);
   for (const signal of ['SIGABRT', 'SIGUSR2'] as const) {

@@ -17,7 +17,7 @@ require.extensions['.ts'] = (module, file) => {
     if (source.split(from).length !== 2) throw new Error(`${where} has not exactly one place that reads: ${from}`);
     source = source.replace(from, () => to);
   }
-  const { code, map } = compiler.process(source, file);
+  const { code, map } = compiler.processCached(source, file);
   module._compile(
     `${code}\n//# sourceMappingURL=data:application/json;base64,${Buffer.from(map).toString('base64')}`,
     file,

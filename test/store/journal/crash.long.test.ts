@@ -17,9 +17,13 @@ afterAll(() => folders.remove());
 
 /** Runs the writer until it has printed `lines` lines, and kills it. @returns the last number that it printed */
 async function writeUntilKilled(folder: string, messages: number): Promise<number> {
-  const writer = spawn(process.execPath, ['-r', 'ts-node/register/transpile-only', `${__dirname}/writer.ts`, folder], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
+  const writer = spawn(
+    process.execPath,
+    ['-r', require.resolve('../../cli/typescript'), `${__dirname}/writer.ts`, folder],
+    {
+      stdio: ['ignore', 'pipe', 'inherit'],
+    },
+  );
   let printed = '';
   writer.stdout.on('data', (chunk) => {
     printed += chunk;
@@ -113,7 +117,7 @@ describe('a first start that was killed', () => {
       const folder = folders.next();
       const maker = spawn(
         process.execPath,
-        ['-r', 'ts-node/register/transpile-only', `${__dirname}/writer.ts`, folder],
+        ['-r', require.resolve('../../cli/typescript'), `${__dirname}/writer.ts`, folder],
         {
           stdio: ['ignore', 'pipe', 'inherit'],
         },
