@@ -48,6 +48,11 @@ async function exported(): Promise<string> {
   return run('export', backup);
 }
 
+function hasParts(): boolean {
+  const parts = path.join(cluster.dataDir(1), 'parts');
+  return existsSync(parts) && readdirSync(parts).length > 0;
+}
+
 /** Uses what leaves traces in a data folder, both before a snapshot and after it. */
 async function keepRelease(folder: string): Promise<void> {
   cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
@@ -63,8 +68,17 @@ async function keepRelease(folder: string): Promise<void> {
     await does(ann, room, `/bot add ${room}-bot`, `/webhook add ${room}-webhook`, '/me thinks', '/me types a secret');
     await does(bob, room, `/join ${room}`, '/reply #1 Grüße, **世界** 🎉', '/react tada #1', '/level all');
     await does(ann, room, '/edit #1 thinks again', '/delete #2', `/people invite ${room}-invitee`);
+    await does(ann, room, '/pin #1', '/also #1 for everybody', `/people invite ${room}-guest guest`);
+    await does(ann, room, `/chat-name Our ${room}`, `/profile title Head of ${room}`, '/devices recovery');
+    await does(bob, room, '/profile name Bob Müller', '/favourite', `/keyword ${room}`, '/quiet-hours 22:00-07:00 UTC');
     await run('post', '--nick', 'ann', '--room', room, '--file', PICTURE, 'a picture');
     if (room === 'later') break;
+    // Only a long list is stored in the folder `parts`.
+    for (let count = 0; !hasParts(); count += 1) {
+      const founder = count % 2 ? ann : bob;
+      await does(founder, 'lobby', `/create filler-${count}`);
+      await does(founder, `filler-${count}`, `/topic ${'filler '.repeat(70)}`);
+    }
     for (const part of 'abcdefghijklmnopqrst') ann.post(part, `filler ${part} `.repeat(400));
     await ann.allAcked();
   }
