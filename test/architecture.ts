@@ -157,7 +157,6 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'client/library': ['arguments'],
     gateway: 'all',
     'gateway/http': 'all',
-    'gateway/sign-in': ['sealer'],
     'gateway/webhooks': 'all',
   },
   'gateway/push': {

@@ -15,7 +15,7 @@ import { hasLogId } from '../chat/log-id';
 import { ChatMachine } from '../chat/machine';
 import { EXIT, ExitError } from '../lib/exit';
 import { hexOf } from '../lib/format';
-import { freshRandom, type Machine } from '../lib/machine';
+import { freshRandom, type Machine, pause } from '../lib/machine';
 import { randomInt } from '../lib/prng';
 import type { Requester } from '../protocol/transport/transport';
 import { decodeBatch, encodeEntry } from '../protocol/wire/batch';
@@ -243,8 +243,4 @@ class Source {
     }
     throw new SourceError('runs a version without backups, or its disk is stuck');
   }
-}
-
-function pause({ timers }: Machine, ms: number): Promise<void> {
-  return new Promise((resolve) => timers.after(ms, resolve));
 }

@@ -1,5 +1,6 @@
 /** A file attached to a message: its ID, name and type. Clients, gateways and servers share these rules. */
 import { sha256 } from '#crypto';
+import { baseUrlOf } from '../lib/format';
 import { count, countFrom, flag, nested, type Of, optional, text, textLike } from '../lib/schema';
 import { isLongerThan } from './text';
 
@@ -80,7 +81,7 @@ export function safeName(wanted: string): string {
 export function urlOfFile(webUrl: string, { id, name }: Pick<Attachment, 'id' | 'name'>): string {
   // Also escape `!'()*`, which link detectors would treat as punctuation after the URL.
   const escaped = encodeURIComponent(name).replace(/[!'()*]/g, (one) => `%${one.charCodeAt(0).toString(16)}`);
-  return `${webUrl.replace(/\/?(#.*)?$/, '/')}files/${id}/${escaped}`;
+  return `${baseUrlOf(webUrl)}files/${id}/${escaped}`;
 }
 
 /** The history stores a file's chunks like the messages of a room with this key. No real room key begins with `/`. */

@@ -2,6 +2,7 @@
 import { isIPv4, isIPv6 } from 'node:net';
 import * as z from 'zod';
 import { ACCESS_MODES, type AccessRules, MAX_ISSUER_UNITS, type SignInRules } from '../chat/access';
+import { baseUrlOf } from '../lib/format';
 import { A_NETWORK, isNetwork } from '../lib/networks';
 import { isKeyText } from '../lib/signer';
 import { LIMIT_SETTINGS, type Limits, type Setting, TIMEOUT_SETTINGS } from './limits';
@@ -149,7 +150,7 @@ export type OidcConfig = Readonly<z.output<typeof oidc>>;
 
 /** Where the identity provider sends the browser back to. @param url of the web app */
 export function redirectUriOf(url: string): string {
-  return `${url.replace(/\/*(#.*)?$/, '')}/sign-in/callback`;
+  return `${baseUrlOf(url)}sign-in/callback`;
 }
 
 const server = object('an object with id, pub, rep and dataDir', {

@@ -8,7 +8,7 @@ import { availableParallelism } from 'node:os';
 import { fold } from '../chat/names';
 import { isMadePassword } from '../client/session/invitations';
 import { setBounded } from '../lib/bounded-map';
-import type { Machine } from '../lib/machine';
+import { type Machine, pause } from '../lib/machine';
 import { addTo, removeFrom } from '../lib/multimap';
 import { keyOfSeed } from '../lib/secret-keys';
 import { KEY_BYTES } from '../lib/signer';
@@ -84,7 +84,7 @@ export class FailedLogins {
       if (this.waiting.has(waiter)) return 'too-many';
       this.waiting.add(waiter);
       const ms = Math.min(MAX_WAIT_MS, FIRST_WAIT_MS * 2 ** over);
-      await new Promise<void>((resolve) => this.machine.timers.after(ms, resolve));
+      await pause(this.machine, ms);
       this.waiting.delete(waiter);
     }
     const attempt: Promise<Verdict> = check()

@@ -47,3 +47,8 @@ export function toDate(time: number | string): Date {
 export function linkParts(fragment: string): URLSearchParams {
   return new URLSearchParams(fragment.replaceAll('/', '&'));
 }
+
+/** The address of the web app, without its fragment and with one final slash, so that a path can be appended. */
+export function baseUrlOf(url: string): string {
+  return url.replace(/\/*(#.*)?$/, '/');
+}

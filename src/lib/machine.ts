@@ -101,6 +101,11 @@ export function freshRandom(machine = thisMachine): Random {
   return seededRandom(machine.randomBytes(4).reduceRight((seed, byte) => 256 * seed + byte));
 }
 
+/** Resolves after `ms` milliseconds. */
+export function pause({ timers }: Pick<Machine, 'timers'>, ms: number): Promise<void> {
+  return new Promise((resolve) => timers.after(ms, resolve));
+}
+
 /** Waits for the promise, but at most `timeoutMs`. Rejects if the promise rejects first. */
 export async function settledWithin(
   timeoutMs: number,

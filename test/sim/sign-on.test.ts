@@ -1,8 +1,8 @@
 /** Real checks of single sign-on on the simulator's cluster and under its faults, with two gateways and tokens that work once. */
 import { ChatSession } from '../../src/client/session/chat-session';
+import { Sealer } from '../../src/gateway/sealer';
 import { checkBatch, sealGrant } from '../../src/gateway/sign-in/checker';
 import type { Checked, Grant } from '../../src/gateway/sign-in/provider';
-import { Sealer } from '../../src/gateway/sign-in/sealer';
 import { subscribing } from '../chat/subscribing';
 import { identityOf, issuer, vouching } from '../chat/vouching';
 import { id } from '../chat/world';

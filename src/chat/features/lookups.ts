@@ -8,7 +8,8 @@ import { isConversation, numberedName } from '../names';
 import { isBot, type Person, wasMember } from '../people';
 import { noSuchRoom } from '../preconditions';
 import { conversationKey, conversationNumber, listenersOf, newRoom, partnersIn } from '../rooms';
-import { mayRead } from '../visibility';
+import type { ChatState } from '../state';
+import { mayRead, shareConversation } from '../visibility';
 import { formatProfiles, PROFILE_ROW, profileRow } from './profiles';
 
 /**
@@ -54,42 +55,62 @@ const ownRooms = query('own-rooms', {
   format: (rows) => listed('your rooms', rows, ({ name, id }) => `${name}: ${id}`),
 });
 
+/** @returns undefined if the query fails */
 function roomKeysOf(context: QueryContext, sender: Person): readonly string[] | undefined {
   const { state, name } = context;
-  const joined = [...sender.rooms.keys()];
-  if (name === '') return [...joined, ...state.conversations(sender.key)];
-  if (name.startsWith('people:')) {
-    const numbers = name.slice('people:'.length).split(',', MAX_IN_CONVERSATION + 1);
-    const others = numbers.flatMap((number) => state.personNumbered(Number(number)) ?? []);
-    const key = conversationKey(sender.key, ...others.map((one) => one.key));
-    const isKnown = state.roomsByKey.has(key) || others.every((one) => mayLookUp(context, one));
-    return isKnown && others.length === numbers.length ? [key] : undefined;
-  }
-  const [, named = name, digits] = /^(\S+) (\d+)$/.exec(name) ?? [];
-  const position = Number(digits);
-  if (position > state.position) return undefined;
-  if (digits && !isConversation(named))
-    return joined.filter((key) => state.nameOf(key, position) === named && wasMember(sender, key, position));
-  const resolved = state.resolveRoom(sender.key, named);
-  const isMeant = (key: string) => key === resolved || name === `id:${conversationNumber(key)}`;
-  const key = isConversation(named) ? resolved : [...joined, ...sender.past.map(({ room }) => room)].find(isMeant);
-  return key === undefined ? (digits ? [] : undefined) : [key];
+  if (name === '') return [...sender.rooms.keys(), ...state.conversations(sender.key)];
+  if (name.startsWith('people:')) return conversationWith(context, name.slice('people:'.length));
+  const [, room, position] = /^(\S+) (\d+)$/.exec(name) ?? [];
+  return room ? roomAtPosition(state, sender, room, Number(position)) : roomByNameOrId(state, sender, name);
 }
 
-/** Whether the queries `people` or `names` show this person to the sender. */
-function isNearby({ state, person }: QueryContext, { key, rooms }: Person): boolean {
-  const own = state.people.get(person)?.rooms;
-  return (
-    key !== HOST_ADMIN &&
-    (state.isOnline(key) || [...rooms.keys()].some((room) => own?.has(room) && mayRead(state, person, room)))
+function conversationWith(context: QueryContext, list: string) {
+  const numbers = list.split(',', MAX_IN_CONVERSATION + 1);
+  const others = numbers.flatMap((number) => context.state.personNumbered(Number(number)) ?? []);
+  const key = conversationKey(context.person, ...others.map((one) => one.key));
+  const isKnown = context.state.roomsByKey.has(key) || others.every((one) => mayLookUp(context, one));
+  return isKnown && others.length === numbers.length ? [key] : undefined;
+}
+
+function roomAtPosition(state: ChatState, sender: Person, name: string, position: number) {
+  if (position > state.position) return undefined;
+  if (isConversation(name)) return roomByNameOrId(state, sender, name) ?? [];
+  return [...sender.rooms.keys()].filter(
+    (key) => state.nameOf(key, position) === name && wasMember(sender, key, position),
   );
 }
 
-/** Numbers can be guessed, so they reveal no more than the directory of a member, such as the owner of a bot. */
+function roomByNameOrId(state: ChatState, sender: Person, name: string) {
+  // `resolveRoom` knows a conversation only after its first message.
+  const resolved = isConversation(name) ? state.conversationWith(sender.key, name.slice(1)) : state.resolveRoom(sender.key, name);
+  const isMeant = (key: string) => key === resolved || name === `id:${conversationNumber(key)}`;
+  const key = isConversation(name)
+    ? resolved
+    : [...sender.rooms.keys(), ...sender.past.map(({ room }) => room)].find(isMeant);
+  return key === undefined ? undefined : [key];
+}
+
+function isOwnRoom({ state, person }: QueryContext, room: string): boolean {
+  return state.people.get(person)?.rooms.has(room) === true && mayRead(state, person, room);
+}
+
+/** Whether the queries `people` or `names` show this person to the sender. */
+function isNearby(context: QueryContext, { key, rooms }: Person): boolean {
+  return (
+    key !== HOST_ADMIN && (context.state.isOnline(key) || [...rooms.keys()].some((room) => isOwnRoom(context, room)))
+  );
+}
+
+/** Numbers can be guessed, so they reveal only the people whom the sender's directory, rooms and conversations show anyway. */
 function mayLookUp(context: QueryContext, other: Person): boolean {
-  const role = context.state.people.get(context.person)?.role ?? '';
-  const isListed = other.state === 'active' && other.key !== HOST_ADMIN;
-  return (isListed && ['admin', 'member', 'bot'].includes(role)) || isNearby(context, other);
+  const { state, person } = context;
+  if (isNearby(context, other)) return true;
+  if (other.state !== 'active' || other.key === HOST_ADMIN) return false;
+  return (
+    ['admin', 'member'].includes(state.people.get(person)?.role ?? '') ||
+    other.past.some(({ room }) => isOwnRoom(context, room)) ||
+    shareConversation(state, person, other.key)
+  );
 }
 
 /** The person whose number is `name`, if any; or everybody who is online or in a room of the sender. */

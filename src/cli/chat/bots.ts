@@ -7,6 +7,7 @@ import { invitationLines } from '../../client/text/events';
 import { identityOfToken, parseToken, type Token } from '../../config/keys/token';
 import { CONSUMER } from '../../gateway/slack/ids';
 import { EXIT, ExitError } from '../../lib/exit';
+import { baseUrlOf } from '../../lib/format';
 import { print, printResult, tell } from '../context';
 import { asAdmin, asMember } from './admin-session';
 import { roomOf, type Target, targetOf } from './target';
@@ -113,7 +114,7 @@ async function asOwner(target: Target, flags: SessionFlags, room: string, work: 
 async function setUpForSlack({ nick, token = '' }: InvitedEvent, target: Target, flags: SessionFlags): Promise<void> {
   const { secret } = parseToken(token) as Token;
   const variables = {
-    SLACK_API_URL: target.baseLink.replace(/\/*(#.*)?$/, '/slack/api/'),
+    SLACK_API_URL: `${baseUrlOf(target.baseLink)}slack/api/`,
     SLACK_BOT_TOKEN: `xoxb-${secret}`,
     SLACK_APP_TOKEN: `xapp-${secret}`,
   };

@@ -9,7 +9,7 @@ import {
   makeGatewaySecret,
   readClientSecret,
   readGatewaySecret,
-  signInKeyOf,
+  sealingKeyOf,
   vapidKeysOf,
 } from '../../config/keys/gateway-secret';
 import { DEFAULT_URL } from '../../config/keys/invitation-link';
@@ -57,7 +57,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
   const web = webService(connection, limits.clientIntake.frameBytes);
   // The HTTP stack is loaded only if it is needed, to save memory.
   const loaded = flags.webPort === undefined ? undefined : await import('../../gateway/http/service');
-  const sealingKey = signInKeyOf(secret);
+  const sealingKey = sealingKeyOf(secret);
   const singleSignOn =
     loaded &&
     signIn &&

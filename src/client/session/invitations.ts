@@ -1,5 +1,6 @@
 /** Commands that authorize a new device. The client generates a secret code, and only its hash is written to the log. */
 import type { CommandOf } from '../../chat/commands';
+import { baseUrlOf } from '../../lib/format';
 import type { Machine } from '../../lib/machine';
 import type { InvitedEvent } from './events';
 
@@ -61,7 +62,7 @@ export function formOf(
     const connection = btoa(baseLink).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
     return { token: `synod_${secret}${connection && `.${connection}`}` };
   }
-  if (what === 'add-webhook') return { link: `${baseLink.replace(/\/?(#.*)?$/, '')}/hooks/${secret}` };
+  if (what === 'add-webhook') return { link: `${baseUrlOf(baseLink)}hooks/${secret}` };
   if (what === 'add-join-link' && baseLink !== '') return { link: linkOf(baseLink, { join: invited.join }) };
   return what === 'add-password' || baseLink === '' ? {} : { link: linkOf(baseLink, invited) };
 }

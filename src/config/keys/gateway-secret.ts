@@ -60,8 +60,8 @@ export function vapidKeysOf(secret: Uint8Array): { readonly publicKey: string; r
   return { publicKey: curve.getPublicKey('base64url'), privateKey: key.toString('base64url') };
 }
 
-/** The key with which gateways encrypt pending sign-ins and refresh tokens. */
-export function signInKeyOf(secret: Uint8Array): Uint8Array {
+/** The key with which gateways encrypt pending sign-ins, refresh tokens, and the URLs that Slack bots get. */
+export function sealingKeyOf(secret: Uint8Array): Uint8Array {
   return derived(secret, 'synod single sign-on');
 }
 

@@ -8,6 +8,7 @@ import { DOWNLOAD, safeName, urlOfFile } from '../../chat/attachments';
 import type { ChatSession } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
 import type { Content, FileToSend, TransferError } from '../../client/session/transfers';
+import { pause } from '../../lib/machine';
 import { TICKET, TICKET_COOKIE } from '../../protocol/wire/ticket';
 import type { ClusterConnection } from '../cluster-connection';
 import { HttpError, type Problem } from '../http-error';
@@ -124,9 +125,7 @@ export class Downloads {
     request.abortOnHangUp();
     request.setTimeout();
     const { media, size } = await this.read(request, file, 0, 0).catch(async () => {
-      await request.wait(
-        new Promise<void>((resolve) => this.connection.machine.timers.after(LOOKUP_RETRY_MS, resolve)),
-      );
+      await request.wait(pause(this.connection.machine, LOOKUP_RETRY_MS));
       return this.read(request, file, 0, 0);
     });
     const range = rangeOf(incoming.headers.range, size);

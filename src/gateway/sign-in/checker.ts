@@ -2,8 +2,8 @@
 import { CHECK_BATCH, CHECK_LEASE_MS, MAX_SEALED_TOKEN_UNITS } from '../../chat/limits';
 import type { ChatSession } from '../../client/session/chat-session';
 import type { Clock } from '../../lib/machine';
+import type { Sealer } from '../sealer';
 import type { Checked, Grant, Provider } from './provider';
-import type { Sealer } from './sealer';
 
 export interface CheckerOptions {
   readonly issuer: string;

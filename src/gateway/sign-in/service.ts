@@ -21,10 +21,10 @@ import { GRACE_MS, type PendingRequest, type Requests } from '../http/requests';
 import type { Bindings } from '../http/server';
 import { HttpError, type Problem } from '../http-error';
 import { LoginThrottle } from '../login-throttle';
+import { Sealer } from '../sealer';
 import { checkBatch, sealGrant } from './checker';
 import { isInRequiredGroups, personIn } from './claims';
 import { type Binding, describeError, Provider } from './provider';
-import { Sealer } from './sealer';
 
 /** How long somebody may take at the provider. */
 const ATTEMPT_MS = 10 * 60_000;

@@ -1,24 +1,30 @@
 /** Translates our events to those of Slack's Events API. */
 import type { MessageEvent, RoomEvent } from '../../client/session/events';
-import { channelId, channelType, type Room, TEAM_ID, tsOf, userId } from './ids';
+import { channelId, channelType, type RoomRow, TEAM_ID, tsOf, userId } from './ids';
 import type { Lookup } from './lookup';
 import { emojiName } from './mrkdwn';
 
-export type ChatEvent = MessageEvent | RoomEvent;
+export type LoggedEvent = MessageEvent | RoomEvent;
 
 /**
  * Notices, and what bots do to messages, yield no events: Bolt answers other bots, so two would talk for ever.
  * Webhooks read nothing, so their messages are delivered.
  * @returns at most two events @throws HttpError
  */
-export async function slackEventsOf(event: ChatEvent, room: Room, lookup: Lookup): Promise<readonly object[]> {
+export async function slackEventsOf(event: LoggedEvent, room: RoomRow, lookup: Lookup): Promise<readonly object[]> {
   const [channel, channel_type, user] = [channelId(room), channelType(room), userId(event.author)];
   const author = async () => (await lookup.rows('users', String(event.author)))?.[0];
   if (event.type === 'message') {
     if (event.notice || event.deleted || event.author === lookup.self) return [];
     if (event.bot && !(await author())?.webhook) return [];
     const sender = event.bot && { subtype: 'bot_message', username: event.nick };
-    const message = { ...(await lookup.object(room, event)), ...sender, channel, channel_type, event_ts: tsOf(event) };
+    const message = {
+      ...(await lookup.toSlackMessage(room, event)),
+      ...sender,
+      channel,
+      channel_type,
+      event_ts: tsOf(event),
+    };
     const isMention = channel_type !== 'im' && event.mentions?.some(({ person }) => person === lookup.self);
     return isMention ? [message, { ...message, type: 'app_mention', subtype: undefined }] : [message];
   }
@@ -38,7 +44,7 @@ export async function slackEventsOf(event: ChatEvent, room: Room, lookup: Lookup
     ];
     return [{ type, user, reaction: emojiName(event.emoji), item, item_user: userId(target.author), event_ts }];
   }
-  const message = await lookup.object(room, target);
+  const message = await lookup.toSlackMessage(room, target);
   // The servers erase the earlier text.
   const previous_message = { ...message, subtype: undefined, text: '' };
   const change = { type: 'message', hidden: true, channel, channel_type, ts: event_ts, event_ts, previous_message };

@@ -2,7 +2,7 @@
 import type { Attachment } from '../../chat/attachments';
 import type { RowOf } from '../../chat/queries';
 
-export type Room = RowOf<'own-rooms'>;
+export type RoomRow = RowOf<'own-rooms'>;
 
 export const TEAM_ID = 'T0000000001';
 /** The consumer that records which events a bot has received. */
@@ -25,12 +25,12 @@ export function personOf(id: string): number {
 }
 
 /** A conversation's ID lists the other people, because the servers know nothing of it before its first message. */
-export function channelId({ id, people }: Room): string {
+export function channelId({ id, people }: RoomRow): string {
   if (people.length === 0) return `C${encoded(id, 12)}`;
   return (people.length === 1 ? 'D' : 'G') + people.map((one) => encoded(one)).join('');
 }
 
-export function channelType({ people, private: isPrivate }: Room) {
+export function channelType({ people, private: isPrivate }: RoomRow) {
   if (people.length > 0) return people.length === 1 ? 'im' : 'mpim';
   return isPrivate ? 'group' : 'channel';
 }
@@ -51,6 +51,11 @@ export function parseTs(ts: string): { readonly seconds: number; readonly fracti
   const [, seconds, fraction = ''] = /^(\d{1,12})(?:\.(\d*))?$/.exec(ts) ?? [];
   return seconds ? { seconds: Number(seconds), fraction: Number(fraction.slice(0, 6).padEnd(6, '0')) } : undefined;
 }
+
+/** The ID of a Socket Mode envelope. The event at a position of the log has at most two envelopes. */
+export const envelopeId = (position: number, isLast: boolean) => 2 * position - (isLast ? 0 : 1);
+/** The position up to which a bot has all envelopes once it has this one. */
+export const positionOfEnvelope = (id: number) => Math.floor(id / 2);
 
 type NamedFile = Pick<Attachment, 'id' | 'name'>;
 

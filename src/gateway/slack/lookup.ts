@@ -2,11 +2,12 @@
 import type { QueryKind, RowOf } from '../../chat/queries';
 import { rootOf } from '../../chat/replies';
 import type { MessageEvent } from '../../client/session/events';
+import { pause } from '../../lib/machine';
 import type { Caller } from '../http/api/callers';
 import { orThrow } from '../http/api/responses';
 import { LOOKUP_RETRY_MS } from '../http/files';
 import { fail } from './errors';
-import { parseTs, personOf, type Room, roomQueryOf, TS_INDEXES, tsOf } from './ids';
+import { parseTs, personOf, type RoomRow, roomQueryOf, TS_INDEXES, tsOf } from './ids';
 import { messageObject } from './objects';
 
 export class Lookup {
@@ -28,7 +29,7 @@ export class Lookup {
       : (orThrow(answer).rows as readonly RowOf<What>[]);
   }
 
-  async room(channel: string): Promise<Room> {
+  async room(channel: string): Promise<RoomRow> {
     const rows = await this.rows('own-rooms', roomQueryOf(channel));
     const advice = `its owner can /invite ${this.caller.session.nick} there`;
     return rows?.[0] ?? fail(rows ? 'not_in_channel' : 'channel_not_found', `the bot is in no such room; ${advice}`);
@@ -39,7 +40,7 @@ export class Lookup {
   }
 
   /** The messages before an index, oldest first. @param before 0 for the latest */
-  async history({ name: room }: Room, before: number, limit: number) {
+  async history({ name: room }: RoomRow, before: number, limit: number) {
     const page = await this.caller.session.sendQuery({ type: 'history', room, before, limit });
     if (page.type === 'error' && page.code === 'no-such-room') return { messages: [], more: false };
     const { messages, more } = orThrow(page);
@@ -47,12 +48,12 @@ export class Lookup {
   }
 
   /** @returns the message or its tombstone; undefined if the room does not keep it */
-  async messageAt(room: Room, index = 0): Promise<MessageEvent | undefined> {
+  async messageAt(room: RoomRow, index = 0): Promise<MessageEvent | undefined> {
     return index ? (await this.history(room, index + 1, 1)).messages.find((one) => one.index === index) : undefined;
   }
 
   /** The message or tombstone with a `ts`. In a room with millions of messages, several indexes have to be tried. */
-  async message(room: Room, ts: string, error = 'message_not_found'): Promise<MessageEvent> {
+  async message(room: RoomRow, ts: string, error = 'message_not_found'): Promise<MessageEvent> {
     for (let index = parseTs(ts)?.fraction ?? Infinity; index <= room.messages + TS_INDEXES; index += TS_INDEXES) {
       // The bot may have the `ts` from a server that is ahead of ours.
       if (index > room.messages) await this.pause();
@@ -62,8 +63,8 @@ export class Lookup {
     return fail(error, 'the room has no message with this timestamp');
   }
 
-  /** Locates `oldest` or `latest`: the index of the message with this `ts`, or for any other time a number between two indexes. */
-  async place(room: Room, ts: string, error: string): Promise<number> {
+  /** Locates `oldest` or `latest` among the indexes of a room. The two bounds differ only if a message has exactly this `ts`. */
+  async boundsOf(room: RoomRow, ts: string, error: string): Promise<{ firstAtOrAfter: number; firstAfter: number }> {
     const { seconds, fraction } = parseTs(ts) ?? fail(error, 'a timestamp is a number of seconds since 1970');
     const firstFrom = async (ms: number) => {
       const query = { type: 'place', room: room.name, time: 1000 * seconds + ms, position: 0 } as const;
@@ -72,22 +73,23 @@ export class Lookup {
     const [first, end] = [await firstFrom(0), await firstFrom(1000)];
     const index = fraction + TS_INDEXES * Math.round((first - fraction) / TS_INDEXES);
     // Some bots add or subtract a microsecond to include or exclude a message.
-    if (index >= first - 1 && index <= end) return Math.min(Math.max(index, first - 0.5), end - 0.5);
-    return (await firstFrom(Math.floor(fraction / 1000))) - 0.5;
+    const isIndex = index >= first - 1 && index <= end;
+    const firstAtOrAfter = isIndex ? Math.max(index, first) : await firstFrom(Math.floor(fraction / 1000));
+    return { firstAtOrAfter, firstAfter: isIndex ? Math.min(index + 1, end) : firstAtOrAfter };
   }
 
   /** Converts messages to Slack's form. The first message of each thread is fetched, unless it is among them. */
-  async objects(room: Room, messages: readonly MessageEvent[]) {
+  async toSlackMessages(room: RoomRow, messages: readonly MessageEvent[]) {
     const known = new Map<number | undefined, MessageEvent | undefined>(messages.map((one) => [one.index, one]));
     for (const root of messages.map(rootOf)) if (!known.has(root)) known.set(root, await this.messageAt(room, root));
     return messages.map((one) => messageObject(one, known.get(rootOf(one)), this.url));
   }
 
-  async object(room: Room, message: MessageEvent) {
+  async toSlackMessage(room: RoomRow, message: MessageEvent) {
     return messageObject(message, await this.messageAt(room, rootOf(message)), this.url);
   }
 
   pause(ms = LOOKUP_RETRY_MS): Promise<void> {
-    return new Promise((resolve) => this.caller.connection.machine.timers.after(ms, resolve));
+    return pause(this.caller.connection.machine, ms);
   }
 }

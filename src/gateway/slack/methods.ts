@@ -11,7 +11,7 @@ import { orThrow } from '../http/api/responses';
 import { fieldsOf, listOf, stringOf } from '../webhooks/json';
 import type { Call } from './call';
 import { fail } from './errors';
-import { channelId, channelType, fileId, parseFileId, personOf, type Room, TEAM_ID, tsOf, userId } from './ids';
+import { channelId, channelType, fileId, parseFileId, personOf, type RoomRow, TEAM_ID, tsOf, userId } from './ids';
 import { emojiName } from './mrkdwn';
 import { channelObject, fileObject, messageObject, userObject } from './objects';
 
@@ -44,7 +44,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   'chat.update': async (call) => {
     const { room, message, at } = await call.target('ts');
     if (message.author !== call.self) fail('cant_update_message', 'a bot can edit only its own messages');
-    const edited = { ...(await call.object(room, { ...message, edited: true })), text: call.text('text') };
+    const edited = { ...(await call.toSlackMessage(room, { ...message, edited: true })), text: call.text('text') };
     await call.submit({ type: 'edit', ...at, text: await textOf(call) });
     return { channel: channelId(room), ts: edited.ts, text: edited.text, message: edited };
   },
@@ -63,7 +63,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   'reactions.remove': (call) => react(call, false),
   'reactions.get': async (call) => {
     const { room, message } = await call.target('timestamp');
-    return { type: 'message', channel: channelId(room), message: await call.object(room, message) };
+    return { type: 'message', channel: channelId(room), message: await call.toSlackMessage(room, message) };
   },
   'pins.add': async (call) => {
     const { message, at } = await call.target('timestamp');
@@ -76,7 +76,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   'pins.list': async (call) => {
     const room = await call.channel();
     const pins = orThrow(await call.caller.session.sendQuery({ type: 'query', what: 'pins', name: room.name }));
-    const messages = await call.objects(room, pins.messages ?? []);
+    const messages = await call.toSlackMessages(room, pins.messages ?? []);
     return { items: messages.map((message) => ({ type: 'message', channel: channelId(room), message })) };
   },
 
@@ -141,7 +141,7 @@ async function textOf(call: Call): Promise<string> {
 }
 
 /** The first message of the thread that `thread_ts` names, if any; or the named reply, if the room no longer keeps that. */
-async function threadOf(call: Call, room: Room): Promise<MessageEvent | undefined> {
+async function threadOf(call: Call, room: RoomRow): Promise<MessageEvent | undefined> {
   if (call.text('thread_ts') === '') return undefined;
   const named = await call.message(room, call.text('thread_ts'), 'thread_not_found');
   return (await call.messageAt(room, rootOf(named))) ?? named;
@@ -166,14 +166,14 @@ async function react(call: Call, on: boolean): Promise<void> {
   await call.submit({ type: 'react', ...at, emoji: existing?.emoji ?? emoji, on });
 }
 
-async function membersOf(call: Call, { name, people }: Room): Promise<readonly number[]> {
+async function membersOf(call: Call, { name, people }: RoomRow): Promise<readonly number[]> {
   if (people.length > 0) return [...new Set([call.self, ...people])];
   return (await call.rows('names', name))?.map(({ person }) => person) ?? [];
 }
 
 async function listChannels(call: Call) {
   const types = (call.text('types') || LIST_TYPES.channel).split(/, */);
-  const isWanted = (room: Room) =>
+  const isWanted = (room: RoomRow) =>
     types.includes(LIST_TYPES[channelType(room)]) && !(room.archived && call.flag('exclude_archived'));
   return pageOf(call, 'channels', (await call.rows('own-rooms'))?.filter(isWanted).map(channelObject), ({ id }) => id);
 }
@@ -186,19 +186,19 @@ function pageOf<Item>(call: Call, field: string, all: readonly Item[] = [], idOf
 }
 
 /** The indexes that `oldest`, `latest` and `inclusive` select are above `after` and below `before`. */
-async function rangeOf(call: Call, room: Room) {
-  const margin = call.flag('inclusive') ? 0.25 : 0;
-  const placeOf = (name: string, otherwise: number) =>
-    Number(call.text(name)) === 0 ? otherwise : call.place(room, call.text(name), `invalid_ts_${name}`);
-  const after = Math.floor((await placeOf('oldest', 0.5)) - margin);
-  const before = Math.ceil((await placeOf('latest', room.messages + 0.5)) + margin);
+async function rangeOf(call: Call, room: RoomRow) {
+  const boundsOf = (name: string) =>
+    Number(call.text(name)) === 0 ? undefined : call.boundsOf(room, call.text(name), `invalid_ts_${name}`);
+  const [oldest, latest, isInclusive] = [await boundsOf('oldest'), await boundsOf('latest'), call.flag('inclusive')];
+  const after = ((isInclusive ? oldest?.firstAtOrAfter : oldest?.firstAfter) ?? 1) - 1;
+  const before = (isInclusive ? latest?.firstAfter : latest?.firstAtOrAfter) ?? room.messages + 1;
   return { after, before, cursor: call.count('cursor', 'invalid_cursor') };
 }
 
 /** @param cursor 0 on the last page */
-async function messagePage(call: Call, room: Room, messages: readonly MessageEvent[], cursor: number) {
+async function messagePage(call: Call, room: RoomRow, messages: readonly MessageEvent[], cursor: number) {
   const response_metadata = { next_cursor: String(cursor || '') };
-  return { messages: await call.objects(room, messages), has_more: cursor > 0, response_metadata };
+  return { messages: await call.toSlackMessages(room, messages), has_more: cursor > 0, response_metadata };
 }
 
 const isShown = ({ deleted, thread }: MessageEvent) => !deleted || Boolean(thread?.count);

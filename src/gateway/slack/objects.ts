@@ -2,7 +2,7 @@
 import { type Attachment, urlOfFile } from '../../chat/attachments';
 import type { RowOf } from '../../chat/queries';
 import type { MessageEvent } from '../../client/session/events';
-import { channelId, channelType, fileId, type Room, TEAM_ID, tsOf, userId } from './ids';
+import { channelId, channelType, fileId, type RoomRow, TEAM_ID, tsOf, userId } from './ids';
 import { emojiName, mrkdwnOf } from './mrkdwn';
 
 export function userObject({ person, nick, name, title, timeZone, admin, bot, guest }: RowOf<'users'>) {
@@ -12,7 +12,7 @@ export function userObject({ person, nick, name, title, timeZone, admin, bot, gu
   return { id: userId(person), team_id: TEAM_ID, name: nick, real_name, tz: timeZone || 'UTC', ...flags, profile };
 }
 
-export function channelObject(room: Room) {
+export function channelObject(room: RoomRow) {
   const [id, type] = [channelId(room), channelType(room)];
   return {
     id,

@@ -1,5 +1,6 @@
 /** The routes for programs that were written for Slack: its Web API, the bytes of uploads, and Socket Mode (ADR 59). */
 import { Hono } from 'hono';
+import { baseUrlOf } from '../../lib/format';
 import type { Logger } from '../../lib/log';
 import type { Machine } from '../../lib/machine';
 import { SchemaError } from '../../lib/schema';
@@ -11,10 +12,9 @@ import { type FileContent, storeFile, streamedBody } from '../http/files';
 import type { PendingRequest, Requests } from '../http/requests';
 import type { Bindings } from '../http/server';
 import { HttpError } from '../http-error';
-import { Sealer } from '../sign-in/sealer';
+import { Sealer } from '../sealer';
 import { decodeText } from '../webhooks/charset';
-import { type Fields, fieldsOf } from '../webhooks/json';
-import { parsed } from '../webhooks/parse';
+import { type Fields, fieldsOf, parseJson } from '../webhooks/json';
 import type { OnWebSocket, WebSocket } from '../websockets';
 import { Call, type Grants } from './call';
 import { fail, slackError } from './errors';
@@ -97,7 +97,7 @@ export class SlackService {
     const method = Object.hasOwn(METHODS, name) && METHODS[name];
     if (!method) fail('unknown_method', `${name.slice(0, 64)} is not supported by Synod; see docs/reference/slack.md`);
     // Only the configured address has a proxy's scheme and path. A bot that bypasses the proxy may be unable to reach it.
-    const [own, direct] = [new URL(this.options.url.replace(/\/*(#.*)?$/, '/')), new URL('/', requestUrl)];
+    const [own, direct] = [new URL(baseUrlOf(this.options.url)), new URL('/', requestUrl)];
     const url = ('x-forwarded-for' in headers || direct.host === own.host ? own : direct).href;
     const grant: Call['grant'] = (use, details) => {
       const ticket = {
@@ -141,7 +141,7 @@ async function argumentsOf(request: PendingRequest, caller: Caller): Promise<Fie
   if (isMultipart(request)) return { ...query, ...(await parseForm(body, type)).fields };
   const text = decodeText(body, type);
   if (!/json/i.test(type) || text === '') return { ...query, ...Object.fromEntries(new URLSearchParams(text)) };
-  return { ...query, ...fieldsOf(parsed(text) ?? fail('invalid_json', 'the body is not valid JSON')) };
+  return { ...query, ...fieldsOf(parseJson(text) ?? fail('invalid_json', 'the body is not valid JSON')) };
 }
 
 /** Streams the first file of a form, whose size is known. `parseForm` holds a form in memory, so it takes only smaller files. */

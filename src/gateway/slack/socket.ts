@@ -7,12 +7,11 @@ import { type ClientEvent, isOtherLog } from '../../client/session/events';
 import { deferred } from '../../lib/deferred';
 import { hexOf } from '../../lib/format';
 import { orThrow, statusOf } from '../http/api/responses';
-import { fieldsOf } from '../webhooks/json';
-import { parsed } from '../webhooks/parse';
+import { fieldsOf, parseJson } from '../webhooks/json';
 import type { WebSocket } from '../websockets';
 import { fail } from './errors';
-import { type ChatEvent, envelopeOf, slackEventsOf } from './events';
-import { CONSUMER, type Room, userId } from './ids';
+import { envelopeOf, type LoggedEvent, slackEventsOf } from './events';
+import { CONSUMER, envelopeId, positionOfEnvelope, type RoomRow, userId } from './ids';
 import type { Lookup } from './lookup';
 
 /** The interval of pings, and the least time that a bot gets to acknowledge an event. Slack allows the same. */
@@ -26,16 +25,18 @@ const MAX_QUEUED = 64;
 /** After sending this many characters, the gateway waits until the bot has read them. */
 const WINDOW_CHARS = 64 * 1024;
 const WINDOW_PING = 'read';
+/** The delay before a lookup for an event is repeated. */
+const RETRY_MS = 50;
 const MARKER = `${CONSUMER}-socket.`;
 
 export class SlackSocket {
   private readonly marker: string;
-  private readonly queue: ChatEvent[] = [];
+  private readonly queue: LoggedEvent[] = [];
   private arrived = deferred();
   private drained = deferred();
   /** The position up to which events were sent, now and at the last ping. */
   private sent = 0;
-  private sentAtPing = 0;
+  private positionAtLastPing = 0;
   /** The position up to which the bot has received events, and the last known position of the consumer. */
   private received = 0;
   private saved = 0;
@@ -44,8 +45,8 @@ export class SlackSocket {
   private isSaving = false;
   private pings = 0;
   /** The value of `pings` at the last acknowledgement, and at the last sign of life. */
-  private ackedAt = -1;
-  private heardAt = 0;
+  private lastAckPing = -1;
+  private lastHeardPing = 0;
 
   constructor(
     private readonly socket: WebSocket,
@@ -58,7 +59,7 @@ export class SlackSocket {
   /** Runs until the socket is closed. @throws HttpError if the ticket was used before, or the bot loses access */
   async run(ticketId: string): Promise<void> {
     const { socket, caller } = this;
-    socket.on('message', (data) => this.onAck(Number(fieldsOf(parsed(String(data))).envelope_id)));
+    socket.on('message', (data) => this.onAck(Number(fieldsOf(parseJson(String(data))).envelope_id)));
     socket.on('pong', (data) => this.onPong(String(data)));
     socket.on('close', () => this.arrived.resolve()).on('close', () => this.wasRead.resolve());
     // The ticket is the idempotency key, so the servers refuse its second use.
@@ -110,11 +111,11 @@ export class SlackSocket {
       this.drained.resolve();
       this.drained = deferred();
     }
-    const last = events.at(-1) as ChatEvent;
+    const last = events.at(-1) as LoggedEvent;
     // Lookups use the session of the bot's calls. Once its server knows the last event, it also knows any earlier marker.
     await this.roomOf(last);
     const position = await this.waitForTurn(last.position);
-    const rooms = new Map<string | number, Room | undefined>();
+    const rooms = new Map<string | number, RoomRow | undefined>();
     for (const event of events.filter((one) => one.position > position)) {
       const key = event.conversation || event.room;
       if (!rooms.has(key) || event.type === 'room-event') rooms.set(key, await this.roomOf(event));
@@ -123,21 +124,23 @@ export class SlackSocket {
       const all = room ? await this.retry(() => slackEventsOf(event, room, this.lookup)) : [];
       if (!this.isOpen) return;
       this.sent = event.position;
-      // The last envelope of an event has twice its position as the ID, so half of any ID is a position that was sent completely.
-      const firstId = 2 * event.position - all.length + 1;
-      await this.send(...all.map((one, at) => envelopeOf(firstId + at, one, event.time, this.lookup.self)));
+      const idOf = (at: number) => envelopeId(event.position, at === all.length - 1);
+      await this.send(...all.map((one, at) => envelopeOf(idOf(at), one, event.time, this.lookup.self)));
     }
   }
 
-  /** @returns undefined if the bot is no longer in the event's room */
-  private async roomOf({ room, conversation, position }: ChatEvent): Promise<Room | undefined> {
+  /**
+   * The event may come from a server that is ahead of the one for lookups. The query fails until that has caught up, and is retried.
+   * @returns undefined if the bot is no longer in the event's room
+   */
+  private async roomOf({ room, conversation, position }: LoggedEvent): Promise<RoomRow | undefined> {
     const name = `${conversation ? numberedName(conversation) : room} ${position}`;
     return (await this.retry(() => this.lookup.rows('own-rooms', name)))[0];
   }
 
   /** Repeats a lookup while it has no result, or while the bot's calls use up the session's limit of queries. */
   private async retry<Result>(find: () => Promise<Result | undefined>): Promise<Result> {
-    for (; ; await this.lookup.pause(50)) {
+    for (; ; await this.lookup.pause(RETRY_MS)) {
       const found = await find().catch((error) => (statusOf(error.code) === 429 ? undefined : Promise.reject(error)));
       if (found) return found;
       if (!this.isOpen) fail('ended', 'the connection is closed');
@@ -172,12 +175,12 @@ export class SlackSocket {
 
   /** Waits until this connection may send, or another has delivered the events up to `through`. @returns the consumer's position */
   private async waitForTurn(through: number): Promise<number> {
-    for (let [before, movedAt] = ['', 0]; ; await this.lookup.pause()) {
+    for (let [before, lastProgressPing] = ['', 0]; ; await this.lookup.pause()) {
       const { position, markers } = await this.consumers();
       if (markers.at(-1) === this.marker || position >= through || !this.isOpen) return position;
-      if (`${position} ${markers}` !== before) [before, movedAt] = [`${position} ${markers}`, this.pings];
-      const isVacant = markers.length === 0 || this.pings - movedAt >= STALLED_PINGS;
-      if (isVacant && this.pings - this.heardAt <= 1) await this.takeOver();
+      if (`${position} ${markers}` !== before) [before, lastProgressPing] = [`${position} ${markers}`, this.pings];
+      const isVacant = markers.length === 0 || this.pings - lastProgressPing >= STALLED_PINGS;
+      if (isVacant && this.pings - this.lastHeardPing <= 1) await this.takeOver();
     }
   }
 
@@ -185,8 +188,8 @@ export class SlackSocket {
 
   /** Bots start on events in order, so an acknowledgement also covers the earlier ones, which no listener may have wanted. */
   private onAck(id: number): void {
-    this.heardAt = this.ackedAt = this.pings;
-    void this.onReceived(Math.floor(id / 2));
+    this.lastHeardPing = this.lastAckPing = this.pings;
+    void this.onReceived(positionOfEnvelope(id));
   }
 
   /**
@@ -195,14 +198,14 @@ export class SlackSocket {
    */
   private ping(): void {
     this.caller.touch();
-    if (this.pings - this.heardAt >= SILENT_PINGS) return this.socket.terminate();
-    this.socket.ping(String(this.ackedAt === this.pings ? 0 : this.sentAtPing));
-    this.sentAtPing = this.sent;
+    if (this.pings - this.lastHeardPing >= SILENT_PINGS) return this.socket.terminate();
+    this.socket.ping(String(this.lastAckPing === this.pings ? 0 : this.positionAtLastPing));
+    this.positionAtLastPing = this.sent;
     this.pings += 1;
   }
 
   private onPong(data: string): void {
-    this.heardAt = this.pings;
+    this.lastHeardPing = this.pings;
     if (data === WINDOW_PING) this.wasRead.resolve();
     else void this.onReceived(Number(data));
   }

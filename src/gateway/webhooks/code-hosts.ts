@@ -10,7 +10,7 @@ import { literal, literalUrl, READ_UNITS } from './literal';
 import { lines, named } from './text-layout';
 
 /** The sender of a request and its name for the event, according to the headers. */
-export interface HostEvent {
+export interface CodeHostEvent {
   readonly host: 'github' | 'gitea' | 'gitlab';
   readonly name: string;
 }
@@ -31,14 +31,14 @@ const VERBS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** @param headers with names in lower case */
-export function hostEventOf(headers: Fields): HostEvent | undefined {
+export function hostEventOf(headers: Fields): CodeHostEvent | undefined {
   // Gitea comes first, because it sends GitHub's headers too.
   const host = (['gitea', 'github', 'gitlab'] as const).find((one) => headers[`x-${one}-event`]);
   return host && { host, name: stringOf(headers[`x-${host}-event`]) };
 }
 
 /** Whether a payload is in the host's own format. Gitea's Slack and Discord formats and GitLab's templates have the same headers. */
-export function isHostPayload({ host }: HostEvent, body: Fields): boolean {
+export function isHostPayload({ host }: CodeHostEvent, body: Fields): boolean {
   const texts = TEXT_FIELDS.filter((key) => key in body);
   if (host !== 'gitlab') return texts.length === 0;
   // GitLab's own push events have a `message`, for annotated tags.
@@ -46,7 +46,7 @@ export function isHostPayload({ host }: HostEvent, body: Fields): boolean {
 }
 
 /** @returns a message of at most five lines that ends with a link, or undefined if the event is not to be posted */
-export function hostEventText(event: HostEvent, body: Fields): string | undefined {
+export function hostEventText(event: CodeHostEvent, body: Fields): string | undefined {
   const text = event.host === 'gitlab' ? fromGitLab(event, body) : fromGitHub(event, body);
   const { full_name, name } = fieldsOf(body.repository);
   const repository = literal(full_name ?? fieldsOf(body.project).path_with_namespace ?? name);
@@ -54,7 +54,7 @@ export function hostEventText(event: HostEvent, body: Fields): string | undefine
 }
 
 /** Reads an event of GitHub, or of Gitea, which follows GitHub's format. */
-function fromGitHub({ host, name }: HostEvent, body: Fields): string | undefined {
+function fromGitHub({ host, name }: CodeHostEvent, body: Fields): string | undefined {
   const actor = literal(fieldsOf(body.sender).login ?? fieldsOf(body.pusher).login ?? fieldsOf(body.pusher).name);
   // Both hosts report a deletion as `delete`. GitHub always sends a push as well, but Gitea does so only for tags.
   if (name === 'push' && host === 'github') return push(actor, body, body.compare, 'releases/tag');
@@ -95,7 +95,7 @@ function gitHubBuild(name: string, body: Fields): string | undefined {
   return failure(run.name || fieldsOf(body.workflow).name, ref, run.display_title, run.html_url);
 }
 
-function fromGitLab({ name }: HostEvent, body: Fields): string | undefined {
+function fromGitLab({ name }: CodeHostEvent, body: Fields): string | undefined {
   const [object, user] = [fieldsOf(body.object_attributes), fieldsOf(body.user)];
   const kind = body.object_kind ?? body.event_name;
   const item = kind === 'note' ? fieldsOf(body.merge_request ?? body.issue ?? body.snippet ?? body.commit) : object;

@@ -37,7 +37,7 @@ const SETTINGS =
   /^(?:channel|username|as_user|token|version|icon_\w+|unfurl_\w+|link_names|mrkdwn|parse|thread_\w+|reply_broadcast|response_type|metadata|props|avatar_url|tts|wait|flags|allowed_mentions|(?:replace|delete)_original|(?:enforce_)?nonce|applied_tags)$/;
 
 /** Match the paths of the fields that usually say what happened, to what, with which result, and where to read more. */
-const TELLING = [
+const SUMMARY_FIELDS = [
   /(?:event|event_?(?:type|name|key)|action|^type|^kind)$/i,
   /(?:title|summary|subject|message|msg|\btext|error)$/i,
   /(?:name|\bhost|service|description)$/i,
@@ -110,8 +110,8 @@ function unknownText(json: unknown): string {
   const all = outline(json);
   if (typeof json !== 'object' || !folded(all)) return all;
   const leaves = leavesOf(json, []).sort((one, other) => one.path.length - other.path.length);
-  const telling = TELLING.flatMap((name) => leaves.find(({ path }) => name.test(path.join('.'))) ?? []);
-  const first = [...new Set([...telling, ...leaves])].slice(0, TELLING.length);
+  const summary = SUMMARY_FIELDS.flatMap((name) => leaves.find(({ path }) => name.test(path.join('.'))) ?? []);
+  const first = [...new Set([...summary, ...leaves])].slice(0, SUMMARY_FIELDS.length);
   return lines(
     first.map(({ path, value }) => `- ${literal(path.join('.'))}: ${literalUrl(value) || literal(value)}`),
     // The search for mentions would take three backticks in a value for the end of the block.

@@ -6,9 +6,9 @@ import { isLongerThan, shorten, utf8Length } from '../../chat/text';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { HttpError } from '../http-error';
 import { decodeText } from './charset';
-import { type HostEvent, hostEventText, isHostPayload } from './code-hosts';
+import { type CodeHostEvent, hostEventText, isHostPayload } from './code-hosts';
 import { jsonText, TEXT_FIELDS } from './formats';
-import { fieldsOf, listOf, truncateJson } from './json';
+import { fieldsOf, listOf, parseJson, truncateJson } from './json';
 
 /** Replaces the end of a message that is too long. */
 const TRUNCATION_NOTE = '\n[the rest was left out]';
@@ -26,9 +26,6 @@ const RAW_PAYLOAD = /^(?:\w+=[^&\s]*&){0,16}payload(?:_json)?=(?=\{)/;
 const MULTIPART = /^--\S+\r\ncontent-[\w-]+:/i;
 const FIELD_NAME = /(?:^|&)([\w.%+[\]-]{1,100})=/;
 const MAX_FIELDS = 1000;
-/** Parsing blocks the gateway in proportion to the number of values, so JSON that is longer than an ordinary body has a limit on them. */
-const MAX_JSON_VALUES = 200_000;
-const LONG_JSON_UNITS = 1024 * 1024;
 /** The media types with which a body may be bare text. */
 const TEXT_TYPES = /^(?:$|text\/(?:plain|markdown)|application\/(?:x-www-form-urlencoded|octet-stream)|[^;]*json)/i;
 
@@ -49,11 +46,11 @@ export function readWebhook(
   body: Uint8Array,
   contentType: string,
   maxBytes: number,
-  event?: HostEvent,
+  event?: CodeHostEvent,
 ): string | undefined {
   const decoded = decodeText(body, contentType);
   const source = decoded.trim();
-  const json = parsed(source.replace(RAW_PAYLOAD, ''));
+  const json = parseJson(source.replace(RAW_PAYLOAD, ''));
   const saysJson = /json/i.test(contentType);
   if (typeof json === 'object' || (typeof json === 'string' && saysJson)) return readJson(json, maxBytes, event);
   if (MEANT_AS_JSON.test(source) || (saysJson && (UNQUOTED_JSON.test(source) || JSON_LIST.test(source))))
@@ -74,7 +71,7 @@ export function readForm(fields: Readonly<Record<string, string>>, hasFiles: boo
   return messageOf({ ...fieldsOf(json), attachments }, true, maxBytes);
 }
 
-function readJson(json: unknown, maxBytes: number, event: HostEvent | undefined): string | undefined {
+function readJson(json: unknown, maxBytes: number, event: CodeHostEvent | undefined): string | undefined {
   if (!event || !isHostPayload(event, fieldsOf(json))) return nonEmpty(messageOf(json, true, maxBytes));
   const text = hostEventText(event, fieldsOf(json));
   return text && truncateText(text, maxBytes).replace(CODE_IN_CUT_LINE, '');
@@ -82,7 +79,7 @@ function readJson(json: unknown, maxBytes: number, event: HostEvent | undefined)
 
 function jsonOf(fields: Readonly<Record<string, string>>): unknown {
   const payload = payloadOf(fields);
-  const json = payload === undefined ? fields : parsed(payload);
+  const json = payload === undefined ? fields : parseJson(payload);
   if (json === undefined) throw BAD_JSON;
   return json;
 }
@@ -130,17 +127,6 @@ function nonEmpty(text: string): string {
 
 function badRequest(message: string): HttpError {
   return new HttpError({ code: 'bad-request', message });
-}
-
-/** @returns undefined if the text is not valid JSON @throws HttpError 413 */
-export function parsed(text: string): unknown {
-  if (text.length > LONG_JSON_UNITS && text.split(/[,[{]/, MAX_JSON_VALUES + 1).length > MAX_JSON_VALUES)
-    throw new HttpError({ code: 'too-large', message: `The body has more than ${MAX_JSON_VALUES} values.` });
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }
 
 /** Strips colours, and leading and trailing blank lines. The first line keeps its indentation, which a table may need. */

@@ -2,9 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import { Identities } from '../../../src/chat/identity-state';
 import { hasAccess } from '../../../src/chat/visibility';
+import { Sealer } from '../../../src/gateway/sealer';
 import { type CheckerOptions, checkBatch, sealGrant } from '../../../src/gateway/sign-in/checker';
 import type { Checked, Grant } from '../../../src/gateway/sign-in/provider';
-import { Sealer } from '../../../src/gateway/sign-in/sealer';
 import { randomInt, seededRandom } from '../../../src/lib/prng';
 import { runQuery } from '../../chat/queries';
 import { identityOf, issuer, RULES, vouching } from '../../chat/vouching';

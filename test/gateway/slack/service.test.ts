@@ -287,6 +287,40 @@ story(
   },
 );
 
+story(
+  'guessing IDs reveals nobody whom the directory hides from a bot',
+  async ({ call, admin, does, room, nick, gateway }) => {
+    await does({ type: 'join', room: `${room}-far` });
+    for (const [who, meet] of [
+      [`${nick}b`, () => call('chat.postMessage', { channel: `@${nick}b`, text: 'hi' })],
+      [
+        `${nick}c`,
+        () =>
+          does({ type: 'invite-to-room', room, nick: `${nick}c` }).then(() =>
+            does({ type: 'kick', room, who: `${nick}c`, text: '' }),
+          ),
+      ],
+    ] as const) {
+      const { token = '' } = (await admin.invite({
+        type: 'add-bot',
+        nick: who,
+        room: `${room}-far`,
+        renew: false,
+      })) as InvitedEvent;
+      const { user_id: user } = await call('auth.test', {}, { authorization: `Bearer ${token}` });
+      await gateway.http.callers.get(token, '').session.close();
+      await until('it is offline', async () => !JSON.stringify(await call('users.list')).includes(user));
+      const found = async () => [
+        (await call('users.info', { user })).ok,
+        (await call('conversations.info', { channel: user })).ok,
+      ];
+      expect(await found()).toEqual([false, false]);
+      await meet();
+      await until('it is found', async () => (await found()).every(Boolean));
+    }
+  },
+);
+
 story('a ticket hides the token, works once and expires, and a new token ends the connection', async (scene) => {
   const { call, connect, token, atOther, addBot, nick } = scene;
   const refusal = async (url: string) => String((await once(new WebSocket(url), 'close'))[1]);

@@ -88,7 +88,7 @@ function commandOf(action: Action): PlainCommand {
 const ROOM = { room: textLike(/[\s\S]/, 'the name of a room') };
 const POST: JsonForm = { ...formOf('post'), fields: { ...formOf('post').fields, ...ROOM } };
 
-/** The OpenAPI summaries, by command type. */
+/** The OpenAPI summaries, by the name of a command or query. */
 const SUMMARIES: Readonly<Record<string, string>> = {
   post: 'post a message in a room, or to @nick; with target, reply in the thread of that message, and with inRoom in the room too',
   read: 'mark a room as read up to a message',
@@ -118,6 +118,8 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   lock: 'take a lock, or wait in the queue for it; with leaseMs the claim ends unless it is renewed',
   renew: 'restart the time of a lease',
   unlock: 'release a lock, or stop waiting for it',
+  'own-rooms': 'your rooms and conversations with IDs that survive a rename, or the one with a name or `id:ID`',
+  users: 'the profiles of those who are online or in your rooms, or of the person whose number is `name`',
 };
 
 /** @param extraResult returns more fields for the result, which always has the command's log `position` */
@@ -335,7 +337,7 @@ const QUERY_OPERATIONS = PUBLIC_QUERIES.map(({ what, row, messageList, maxRows }
   return {
     method: 'GET',
     name: what,
-    summary: `the query ${what} of the chat; ${names} says what is asked about`,
+    summary: SUMMARIES[what] ?? `the query ${what} of the chat; ${names} says what is asked about`,
     fields: { [subject]: optional(text), name: optional(text) },
     result: objectOf({
       rows: listOf(record(row)),

@@ -1,6 +1,6 @@
 /** Encrypts and authenticates JSON values (AES-256-GCM), so that gateways can leave their state with browsers and servers. */
 import { createCipheriv, createDecipheriv, createHmac } from 'node:crypto';
-import type { Machine } from '../../lib/machine';
+import type { Machine } from '../lib/machine';
 
 const IV_BYTES = 12;
 const TAG_BYTES = 16;
