@@ -13,6 +13,8 @@ const SUBPROTOCOLS = [WEB_APP, BINARY_IRC, 'text.ircv3.net'];
 const MAX_MESSAGE_BYTES = 96 * 1024;
 /** The interval of WebSocket pings. Proxies close a connection that is silent for a minute. */
 const PING_MS = 25_000;
+/** Pings get no pong while this much is unsent, or a client that never reads could fill the memory with pongs. */
+const MAX_UNSENT_BYTES = 64 * 1024;
 const LOCAL_ORIGIN = /^https?:\/\/(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/;
 
 /**
@@ -44,6 +46,7 @@ export function acceptWebSockets(server: Server, listener: Listener, onClient: O
   const sockets = new WebSocketServer({
     noServer: true,
     clientTracking: false,
+    autoPong: false,
     allowSynchronousEvents: false,
     maxPayload: MAX_MESSAGE_BYTES,
     handleProtocols: (offered) => [...offered].find((name) => SUBPROTOCOLS.includes(name)) ?? false,
@@ -53,6 +56,7 @@ export function acceptWebSockets(server: Server, listener: Listener, onClient: O
       const address = listener.clientAddresses.addressOf(request.socket, request.headers);
       const admit = () => listener.admissionOf(request.socket)(true);
       socket.on('error', () => {});
+      socket.on('ping', (data) => socket.bufferedAmount < MAX_UNSENT_BYTES && socket.pong(data));
       if (!offer?.(socket, request.url ?? '', address, admit)) serve(socket, request, listener, onClient);
     }),
   );

@@ -82,7 +82,9 @@ function roomAtPosition(state: ChatState, sender: Person, name: string, position
 
 function roomByNameOrId(state: ChatState, sender: Person, name: string) {
   // `resolveRoom` knows a conversation only after its first message.
-  const resolved = isConversation(name) ? state.conversationWith(sender.key, name.slice(1)) : state.resolveRoom(sender.key, name);
+  const resolved = isConversation(name)
+    ? state.conversationWith(sender.key, name.slice(1))
+    : state.resolveRoom(sender.key, name);
   const isMeant = (key: string) => key === resolved || name === `id:${conversationNumber(key)}`;
   const key = isConversation(name)
     ? resolved

@@ -246,14 +246,19 @@ export function inMemory(content: Buffer): FileContent {
 
 /** The request body as file content that is read on demand, which applies backpressure. @throws HttpError 411 */
 export function streamedBody(request: PendingRequest): FileContent {
-  const { incoming, outgoing } = request.http;
-  const declared = incoming.headers['content-length'] ?? '';
+  const declared = request.http.incoming.headers['content-length'] ?? '';
   if (!/^\d{1,15}$/.test(declared))
     throw new HttpError({ code: 'length-needed', message: 'send the size of the file in a Content-Length header' });
+  return { bytes: Number(declared), read: readerOf(request) };
+}
+
+/** Returns a function that reads consecutive parts of the request body. */
+export function readerOf(request: PendingRequest): FileContent['read'] {
+  const { incoming, outgoing } = request.http;
   request.abortOnHangUp();
   const source: AsyncIterator<Buffer> = incoming.iterator({ destroyOnReturn: false });
   let rest: Buffer = Buffer.alloc(0);
-  const read = async (offset: number, length: number) => {
+  return async (offset, length) => {
     // Send 100 Continue only at the first read, which means that the servers have space for the file.
     if (offset === 0 && incoming.headers.expect !== undefined) outgoing.writeContinue();
     const part = Buffer.alloc(length);
@@ -270,7 +275,6 @@ export function streamedBody(request: PendingRequest): FileContent {
     }
     return part;
   };
-  return { bytes: Number(declared), read };
 }
 
 /** The file name in a Content-Disposition header (RFC 6266). Also accepts raw UTF-8, which some clients send. */

@@ -30,6 +30,7 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
     const ids = { team_id: TEAM_ID, user_id: userId(self), bot_id: userId(self, 'B') };
     return { url, team: caller.connection.cluster, user: caller.session.nick, ...ids, is_enterprise_install: false };
   },
+  'team.info': async ({ url, caller }) => ({ team: { id: TEAM_ID, name: caller.connection.cluster, url } }),
   'apps.connections.open': async (call) => ({ url: call.grant('socket', {}).replace('http', 'ws') }),
 
   'chat.postMessage': (call) => postMessage(call, 'message'),
@@ -44,8 +45,11 @@ export const METHODS: Readonly<Record<string, (call: Call) => Promise<unknown>>>
   'chat.update': async (call) => {
     const { room, message, at } = await call.target('ts');
     if (message.author !== call.self) fail('cant_update_message', 'a bot can edit only its own messages');
-    const edited = { ...(await call.toSlackMessage(room, { ...message, edited: true })), text: call.text('text') };
-    await call.submit({ type: 'edit', ...at, text: await textOf(call) });
+    const text = await textOf(call);
+    const edited = await call.toSlackMessage(room, { ...message, text, mentions: [], edited: true });
+    // Only the servers find mentions, so the bot's own mrkdwn is more exact, if it sent any.
+    edited.text = call.text('text') || edited.text;
+    await call.submit({ type: 'edit', ...at, text });
     return { channel: channelId(room), ts: edited.ts, text: edited.text, message: edited };
   },
   'chat.delete': async (call) => {

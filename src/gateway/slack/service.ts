@@ -3,12 +3,20 @@ import { Hono } from 'hono';
 import { baseUrlOf } from '../../lib/format';
 import type { Logger } from '../../lib/log';
 import type { Machine } from '../../lib/machine';
-import { SchemaError } from '../../lib/schema';
-import { bearerOf, type Caller, type Callers } from '../http/api/callers';
+import { bearerOf, type Caller, type Callers, REQUEST_BYTES } from '../http/api/callers';
 import { asStream } from '../http/api/events';
-import { isMultipart, parseForm, queryOf, readBody } from '../http/api/input';
+import {
+  fileInForm,
+  isMultipart,
+  parseForm,
+  queryOf,
+  readBody,
+  readBodyWithToken,
+  wrongLength,
+} from '../http/api/input';
 import { json, respond } from '../http/api/responses';
-import { type FileContent, storeFile, streamedBody } from '../http/files';
+import { FairQueue } from '../http/fairness';
+import { storeFile, streamedBody } from '../http/files';
 import type { PendingRequest, Requests } from '../http/requests';
 import type { Bindings } from '../http/server';
 import { HttpError } from '../http-error';
@@ -24,8 +32,8 @@ import { SlackSocket } from './socket';
 
 /** How long the URL of a WebSocket or an upload is valid. */
 export const TICKET_MS = 300_000;
-/** The maximum size of what precedes the file in a form. */
-const MAX_PREAMBLE_BYTES = 4096;
+/** Further calls of a bot wait, so that their lookups stay below the session's limit of queries. Bolt for Python does not retry a 429. */
+export const MAX_RUNNING_CALLS = 64;
 
 /** A ticket is encrypted with a key that all gateways have, so any of them can use it and a proxy's log shows no token. */
 type Ticket<Use extends keyof Grants> = Grants[Use] & {
@@ -37,6 +45,7 @@ type Ticket<Use extends keyof Grants> = Grants[Use] & {
 
 export class SlackService {
   private readonly sealer: Sealer;
+  private readonly queues = new WeakMap<Caller, FairQueue>();
   private readonly sockets = new Map<WebSocket, Promise<unknown>>();
 
   /** @param options `url` is the address of the web app */
@@ -91,9 +100,11 @@ export class SlackService {
     return Promise.all(this.sockets.values());
   }
 
-  private call(request: PendingRequest, name: string, requestUrl: string): Promise<Response> {
+  private async call(request: PendingRequest, name: string, requestUrl: string): Promise<Response> {
     const { headers } = request.http.incoming;
-    const token = bearerOf(headers) ?? fail('not_authed', 'send the token as Authorization: Bearer TOKEN');
+    const form = bearerOf(headers) ? undefined : await readBodyWithToken(request, this.callers);
+    const token = bearerOf(headers) ?? new URLSearchParams(String(form)).get('token');
+    if (!token) fail('not_authed', 'send the token as Authorization: Bearer TOKEN, or as the field token of a form');
     const method = Object.hasOwn(METHODS, name) && METHODS[name];
     if (!method) fail('unknown_method', `${name.slice(0, 64)} is not supported by Synod; see docs/reference/slack.md`);
     // Only the configured address has a proxy's scheme and path. A bot that bypasses the proxy may be unable to reach it.
@@ -110,8 +121,15 @@ export class SlackService {
       return `${url}slack/${use}?ticket=${this.sealer.seal(`slack ${use}`, ticket)}`;
     };
     return this.callers.serve(token, request, async (caller) => {
-      const call = new Call(caller, url, request, await argumentsOf(request, caller), grant);
-      return json({ ok: true, ...fieldsOf(await method(call)) });
+      if (form) {
+        caller.hold(request, REQUEST_BYTES + form.length);
+        await caller.until('writable', request);
+      }
+      const args = await argumentsOf(request, form ?? (await readBody(request, caller)));
+      const queue = this.queues.get(caller) ?? new FairQueue(MAX_RUNNING_CALLS);
+      this.queues.set(caller, queue);
+      const [result, withdraw] = queue.add('', '', () => method(new Call(caller, url, request, args, grant)));
+      return json({ ok: true, ...fieldsOf(await request.wait(result).finally(withdraw)) });
     });
   }
 
@@ -119,8 +137,7 @@ export class SlackService {
     const { token, secret, bytes } = this.open('upload', ticket);
     return this.callers.serve(token, request, async (caller) => {
       await caller.until('writable', request);
-      const body = streamedBody(request);
-      const content = isMultipart(request) ? await request.wait(fileInForm(body, bytes)) : body;
+      const content = isMultipart(request) ? await request.wait(fileInForm(request, bytes)) : streamedBody(request);
       if (content.bytes !== bytes) throw wrongLength(bytes);
       await storeFile(request, caller.session, { room: '', name: 'the file', secret, ...content });
       return respond(`OK - ${bytes}`, 'text/plain');
@@ -135,33 +152,11 @@ export class SlackService {
 }
 
 /** Merges the query string with the body, which is JSON or a form. @throws HttpError, SchemaError */
-async function argumentsOf(request: PendingRequest, caller: Caller): Promise<Fields> {
-  const [body, type = ''] = [await readBody(request, caller), request.http.incoming.headers['content-type']];
+async function argumentsOf(request: PendingRequest, body: Buffer): Promise<Fields> {
+  const type = request.http.incoming.headers['content-type'] ?? '';
   const query = Object.fromEntries(new URLSearchParams(queryOf(request)));
   if (isMultipart(request)) return { ...query, ...(await parseForm(body, type)).fields };
   const text = decodeText(body, type);
   if (!/json/i.test(type) || text === '') return { ...query, ...Object.fromEntries(new URLSearchParams(text)) };
   return { ...query, ...fieldsOf(parseJson(text) ?? fail('invalid_json', 'the body is not valid JSON')) };
-}
-
-/** Streams the first file of a form, whose size is known. `parseForm` holds a form in memory, so it takes only smaller files. */
-async function fileInForm(body: FileContent, bytes: number): Promise<FileContent> {
-  const textAt = async (offset: number, length: number) =>
-    Buffer.from(await body.read(offset, length)).toString('latin1');
-  let preamble = '';
-  while (!preamble.endsWith('\r\n\r\n') || !/;\s*filename\*?=/i.test(preamble)) {
-    if (preamble.length === MAX_PREAMBLE_BYTES) throw new SchemaError('the form has to begin with the file');
-    preamble += await textAt(preamble.length, 1);
-  }
-  const boundary = `\r\n${preamble.trim().split('\r', 1)[0]}`;
-  const read = async (offset: number, length: number) => {
-    const part = await body.read(preamble.length + offset, length);
-    if (offset + length < bytes || (await textAt(preamble.length + bytes, boundary.length)) === boundary) return part;
-    throw wrongLength(bytes);
-  };
-  return { bytes, read };
-}
-
-function wrongLength(bytes: number): HttpError {
-  return new HttpError({ code: 'bad-request', message: `the upload does not have the announced ${bytes} bytes` });
 }

@@ -7,7 +7,7 @@ import { type ClientEvent, isOtherLog } from '../../client/session/events';
 import { deferred } from '../../lib/deferred';
 import { hexOf } from '../../lib/format';
 import { orThrow, statusOf } from '../http/api/responses';
-import { fieldsOf, parseJson } from '../webhooks/json';
+import { fieldsOf, parseJson, stringOf } from '../webhooks/json';
 import type { WebSocket } from '../websockets';
 import { fail } from './errors';
 import { envelopeOf, type LoggedEvent, slackEventsOf } from './events';
@@ -27,6 +27,9 @@ const WINDOW_CHARS = 64 * 1024;
 const WINDOW_PING = 'read';
 /** The delay before a lookup for an event is repeated. */
 const RETRY_MS = 50;
+/** While a bot has this many calls in progress, each event is delayed. An asynchronous bot would start on its whole backlog at once. */
+const BUSY_CALLS = 32;
+export const BUSY_PAUSE_MS = 500;
 const MARKER = `${CONSUMER}-socket.`;
 
 export class SlackSocket {
@@ -59,7 +62,7 @@ export class SlackSocket {
   /** Runs until the socket is closed. @throws HttpError if the ticket was used before, or the bot loses access */
   async run(ticketId: string): Promise<void> {
     const { socket, caller } = this;
-    socket.on('message', (data) => this.onAck(Number(fieldsOf(parseJson(String(data))).envelope_id)));
+    socket.on('message', (data) => this.onAck(Number(stringOf(fieldsOf(parseJson(String(data))).envelope_id))));
     socket.on('pong', (data) => this.onPong(String(data)));
     socket.on('close', () => this.arrived.resolve()).on('close', () => this.wasRead.resolve());
     // The ticket is the idempotency key, so the servers refuse its second use.
@@ -122,6 +125,7 @@ export class SlackSocket {
       const room = rooms.get(key);
       if (event.type === 'room-event') rooms.clear();
       const all = room ? await this.retry(() => slackEventsOf(event, room, this.lookup)) : [];
+      if (all.length > 0 && this.caller.requestCount >= BUSY_CALLS) await this.lookup.pause(BUSY_PAUSE_MS);
       if (!this.isOpen) return;
       this.sent = event.position;
       const idOf = (at: number) => envelopeId(event.position, at === all.length - 1);

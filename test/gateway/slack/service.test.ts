@@ -10,9 +10,11 @@ import { HOLD_MS, PendingRequest } from '../../../src/gateway/http/requests';
 import { listenForWeb } from '../../../src/gateway/http/server';
 import { slackError } from '../../../src/gateway/slack/errors';
 import { userId } from '../../../src/gateway/slack/ids';
+import { Lookup } from '../../../src/gateway/slack/lookup';
 import { METHODS } from '../../../src/gateway/slack/methods';
-import { TICKET_MS } from '../../../src/gateway/slack/service';
-import { PING_MS, SILENT_PINGS } from '../../../src/gateway/slack/socket';
+import { MAX_RUNNING_CALLS, TICKET_MS } from '../../../src/gateway/slack/service';
+import { BUSY_PAUSE_MS, PING_MS, SILENT_PINGS } from '../../../src/gateway/slack/socket';
+import { deferred } from '../../../src/lib/deferred';
 import { until } from '../../protocol/transport/until';
 import { runs, TestGateway, withAdmin, withGateway } from '../test-gateway';
 
@@ -133,6 +135,7 @@ story(
     await does({ type: 'join', room, create: true });
     const at = { channel, ts, timestamp: ts, name: 'thumbsup::skin-tone-2', text: 'new' };
     const twice = async (method: string) => [(await call(method, at)).error, (await call(method, at)).error].join();
+    expect((await call('chat.update', { channel, ts, markdown_text: '**a**' })).text).toBe('*a*');
     expect(await call('chat.update', at)).toMatchObject({ ok: true, channel, ts });
     expect((await call('chat.getPermalink', { channel, message_ts: ts })).permalink).toContain(`${room}-new/`);
     expect([await twice('reactions.add'), await twice('pins.add')]).toEqual([',already_reacted', ',already_pinned']);
@@ -316,10 +319,52 @@ story(
       ];
       expect(await found()).toEqual([false, false]);
       await meet();
-      await until('it is found', async () => (await found()).every(Boolean));
+      // A command of the bot makes its server catch up with those of the admin.
+      await call('chat.postMessage', { text: 'x' });
+      expect(await found()).toEqual([true, true]);
     }
   },
 );
+
+story('the token may be in a small form, and an upload may be chunked, as with slack-go', async ({ call, token }) => {
+  const noHeader = { authorization: '' };
+  expect(await call('chat.postMessage', { token, text: 'é' }, noHeader)).toMatchObject({ message: { text: 'é' } });
+  expect((await call('team.info', { token }, noHeader)).team.id).toBe((await call('auth.test')).team_id);
+  expect((await call('auth.test', { token: 'wrong' }, noHeader)).error).toBe('invalid_auth');
+  expect((await call('auth.test', { token, text: 'x'.repeat(200_000) }, noHeader)).error).toBe('too_large');
+  const form = new FormData();
+  form.append('file', new File(['hello'], 'a'));
+  const { body, headers } = new Response(form);
+  const { upload_url } = await call('files.getUploadURLExternal', { length: 5 });
+  expect(await (await fetch(upload_url, { method: 'POST', body, headers, duplex: 'half' })).text()).toBe('OK - 5');
+});
+
+story('calls take turns, and events are paced meanwhile', async ({ call, connect, say, gateway, token }) => {
+  const [bot, release, caller] = [await connect(), deferred(), gateway.http.callers.get(token, '')];
+  const method = jest.spyOn(METHODS as Json, 'api.test').mockReturnValue(release.promise);
+  const pause = jest.spyOn(Lookup.prototype, 'pause');
+  const calls = Array.from({ length: MAX_RUNNING_CALLS + 2 }, () => call('api.test'));
+  await until(
+    'all have arrived',
+    () => caller.requestCount === calls.length && method.mock.calls.length >= MAX_RUNNING_CALLS,
+  );
+  await say('paced');
+  await bot.gets('paced');
+  expect(pause).toHaveBeenCalledWith(BUSY_PAUSE_MS);
+  expect(method).toHaveBeenCalledTimes(MAX_RUNNING_CALLS);
+  release.resolve();
+  expect((await Promise.all(calls)).filter(({ ok }) => !ok)).toEqual([]);
+});
+
+story('a malformed acknowledgement is ignored, and pongs do not pile up', async ({ connect, say }) => {
+  const { socket, gets } = await connect();
+  for (const text of ['', 'null', '{"envelope_id":{"toString":0}}']) socket.send(text);
+  jest.spyOn(WebSocket.prototype, 'bufferedAmount', 'get').mockReturnValueOnce(Infinity);
+  for (const data of ['behind', 'caught up']) socket.ping(data);
+  expect(String(await once(socket, 'pong'))).toBe('caught up');
+  await say('still there');
+  await gets('still there');
+});
 
 story('a ticket hides the token, works once and expires, and a new token ends the connection', async (scene) => {
   const { call, connect, token, atOther, addBot, nick } = scene;

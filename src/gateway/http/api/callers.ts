@@ -82,6 +82,11 @@ export class Callers {
     }
   }
 
+  /** Sets the bytes charged to a request whose token is not known yet; 0 releases it. It may be evicted, now or later. */
+  holdWithoutToken(request: PendingRequest, bytes: number): void {
+    this.budgets.unauthenticated.set(request.http.address, request, bytes);
+  }
+
   /** Returns the caller for a token, opening a session on first use. @throws HttpError 401, 429 */
   get(token: string, address: string): Caller {
     // The part of a token after the dot is only for programs that connect to the cluster directly.
@@ -151,6 +156,11 @@ export class Caller {
       void this.session.close();
     });
     this.idle.within(IDLE_MS);
+  }
+
+  /** The number of this caller's requests in progress. */
+  get requestCount(): number {
+    return this.requests.size;
   }
 
   /** Opens one more session with this token. */

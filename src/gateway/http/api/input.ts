@@ -5,9 +5,9 @@ import { Dicer } from '@fastify/busboy';
 import { type Fields, SchemaError } from '../../../lib/schema';
 import { HttpError, type Problem } from '../../http-error';
 import { decodeText } from '../../webhooks/charset';
-import { nameIn } from '../files';
+import { type FileContent, nameIn, readerOf } from '../files';
 import type { PendingRequest } from '../requests';
-import { type Caller, REQUEST_BYTES } from './callers';
+import { type Caller, type Callers, REQUEST_BYTES } from './callers';
 import { jsonSchemaOf } from './json-schema';
 import { valuesOf } from './operations';
 
@@ -18,6 +18,8 @@ const MAX_FORM_BYTES = 10 * 1024 * 1024;
 /** The maximum size of a code host's event. A push to GitHub lists up to 2,048 commits, each with the files that it changed. */
 export const MAX_HOST_EVENT_BYTES = 5 * 1024 * 1024;
 const FORM_LIMITS = { parts: 64, files: 10, fieldSize: MAX_BODY_BYTES };
+/** The maximum size of what precedes the file in a form. */
+const MAX_PREAMBLE_BYTES = 4096;
 const SLICE_BYTES = 16 * 1024;
 /**
  * A request body up to this size is read at once, so that it is not lost if the client disconnects early. A larger body is read
@@ -93,6 +95,18 @@ export async function readBody(
   return body as Buffer;
 }
 
+/** Reads a small body that has the token in it, within the budget of unauthenticated requests. @throws HttpError 408, 413, 429 */
+export async function readBodyWithToken(request: PendingRequest, callers: Callers): Promise<Buffer> {
+  const hold = (bytes: number) => {
+    const message = `with a body of more than ${EAGER_BYTES} bytes, send the token as Authorization: Bearer TOKEN`;
+    if (bytes > EAGER_BYTES) throw new HttpError({ code: 'too-large', message });
+    if (!request.isAnswered) callers.holdWithoutToken(request, REQUEST_BYTES + bytes);
+  };
+  request.setTimeout(BODY_MS, TOO_SLOW);
+  hold(0);
+  return request.wait(receive(request, 0, hold)).finally(() => callers.holdWithoutToken(request, 0));
+}
+
 /** @param hold called with the size whenever the body grows beyond `declared`; it throws to reject the body */
 function receive({ http: { incoming, outgoing } }: PendingRequest, declared: number, hold: (bytes: number) => void) {
   return new Promise<Buffer>((resolve, reject) => {
@@ -156,6 +170,29 @@ export async function parseForm(body: Buffer, contentType: string): Promise<Form
     }
   }
   return { fields: Object.fromEntries(fields), files: files.filter(({ content }) => content.length > 0) };
+}
+
+/** Streams the first file of a form, whose size is known. `parseForm` holds a form in memory, so it takes only smaller files. */
+export async function fileInForm(request: PendingRequest, bytes: number): Promise<FileContent> {
+  const readPart = readerOf(request);
+  const textAt = async (offset: number, length: number) =>
+    Buffer.from(await readPart(offset, length)).toString('latin1');
+  let preamble = '';
+  while (!preamble.endsWith('\r\n\r\n') || !/;\s*filename\*?=/i.test(preamble)) {
+    if (preamble.length === MAX_PREAMBLE_BYTES) throw new SchemaError('the form has to begin with the file');
+    preamble += await textAt(preamble.length, 1);
+  }
+  const boundary = `\r\n${preamble.trim().split('\r', 1)[0]}`;
+  const read = async (offset: number, length: number) => {
+    const part = await readPart(preamble.length + offset, length);
+    if (offset + length < bytes || (await textAt(preamble.length + bytes, boundary.length)) === boundary) return part;
+    throw wrongLength(bytes);
+  };
+  return { bytes, read };
+}
+
+export function wrongLength(bytes: number): HttpError {
+  return new HttpError({ code: 'bad-request', message: `the upload does not have the announced ${bytes} bytes` });
 }
 
 interface Part {

@@ -118,8 +118,8 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   lock: 'take a lock, or wait in the queue for it; with leaseMs the claim ends unless it is renewed',
   renew: 'restart the time of a lease',
   unlock: 'release a lock, or stop waiting for it',
-  'own-rooms': 'your rooms and conversations with IDs that survive a rename, or the one with a name or `id:ID`',
-  users: 'the profiles of those who are online or in your rooms, or of the person whose number is `name`',
+  'own-rooms': 'your rooms and conversations with IDs that survive a rename, or the one with a name or id:ID',
+  users: 'the profiles of those who are online or in your rooms, or of the person with a number',
 };
 
 /** @param extraResult returns more fields for the result, which always has the command's log `position` */
