@@ -32,7 +32,8 @@ import { FORMAT, LOCK, OLDEST_FORMAT, OWNER } from '../store/journal/folder';
 import { openFiles } from '../store/journal/server-storage';
 import { type KeptFile, type Storage, StorageError } from '../store/journal/storage';
 
-const LABEL = 'backup.json';
+/** The file whose presence marks a backup as complete. */
+export const LABEL = 'backup.json';
 const NEXT_LABEL = `${LABEL}.new`;
 /** The temporary folder in which an import sorts its messages. */
 export const SCRATCH = 'synod-import.tmp';

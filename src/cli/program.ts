@@ -134,17 +134,18 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .action(async (mark) => onEnd(await (await import('./chat/lock-guard')).guard(mark)));
   userCommand(program, 'invite', 'print an invitation link, for a browser or a terminal')
     .argument('[nick]', 'their username, or your own to add a device')
-.option('--all', 'print a CSV of new links for all who have not joined')
+    .option('--all', 'print a CSV of new links for all who have not joined')
     .option('--url <address>', URL)
     .option('-r, --room <room>', 'a room that they join at once')
     .option('--guest', 'as a guest, who sees only that room and those that they are added to')
     .option('--until <day>', LAST_DAY)
     .option('--revoke', 'revoke the invitation')
     .action(async (nick, flags) => {
-if (nick !== undefined && !flags.all) return (await import('./chat/invite')).invite(nick, flags);
-if (nick !== undefined || !flags.all || flags.room || flags.guest || flags.until || flags.revoke || flags.json) throw new ExitError(EXIT.usage, 'give either a username, or only --all');
-return (await import('./maintain/people')).inviteAll(flags);
-});
+      if (nick !== undefined && !flags.all) return (await import('./chat/invite')).invite(nick, flags);
+      if (nick !== undefined || !flags.all || flags.room || flags.guest || flags.until || flags.revoke || flags.json)
+        throw new ExitError(EXIT.usage, 'give either a username, or only --all');
+      return (await import('./maintain/people')).inviteAll(flags);
+    });
   joinLinkCommands(program);
   botCommands(program);
   program
@@ -409,10 +410,7 @@ function dataCommands(program: Command): void {
     .option('--me <nick>', 'your username or e-mail address in the export; you become an admin')
     .option('--dry-run', 'only report what would be imported')
     .option('--replace', 'if the cluster was started before, move its data aside')
-    .option(
-      '--no-download',
-      "do not fetch photos and files from Slack (default: with the export's token, or SLACK_TOKEN)",
-    )
+    .option('--no-download', 'skip the photos and files that would have to be downloaded from Slack')
     .option('--out <folder>', 'write a backup to this empty folder, and leave the cluster as it is')
     .option('--identity <file>', IDENTITY)
     .action(async (source, flags) => printLine(await (await import('./data/import')).importChat(source, flags)));

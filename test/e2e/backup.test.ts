@@ -161,8 +161,17 @@ test('a Slack export replaces a used cluster only when told to; then its links w
   const at = (name: string) => path.join(cluster.folder, name);
   mkdirSync(at('slack/general'), { recursive: true });
   const write = (name: string, ...list: object[]) => writeFileSync(at(`slack/${name}.json`), JSON.stringify(list));
-  const guest = { id: 'U4', name: 'gwen', is_restricted: true, profile: { real_name: 'Lee, G', email: 'g@example.org' } };
-  write('users', { id: 'U1', name: 'ann' }, { id: 'U2', name: 'bob' }, guest, { id: 'U3', name: 'deploy', is_bot: true });
+  const guest = {
+    id: 'U4',
+    name: 'gwen',
+    is_restricted: true,
+    profile: { real_name: 'Lee, G', email: 'g@example.org' },
+  };
+  write('users', { id: 'U1', name: 'ann' }, { id: 'U2', name: 'bob' }, guest, {
+    id: 'U3',
+    name: 'deploy',
+    is_bot: true,
+  });
   write('channels', { id: 'C1', name: 'general', members: ['U1', 'U2'] });
   write('general/2024-05-17', { ts: '1715938200.0', user: 'U3', text: 'from Slack' });
   const command = ['import', at('slack'), '--me', 'ann', '--config', cluster.config];

@@ -168,7 +168,8 @@ const RecordOfAnyRelease = z.preprocess(translateRecord, ChatRecord);
 
 /** Sanitizes imported text: normalizes line breaks, and removes the characters that the chat does not allow. */
 export function clean(text: string): string {
-  if (!/[^\n -~]/.test(text)) return text;
+  // Fast path: most texts have no control characters.
+  if (!/[^\n -~\xa0-\uffff]/.test(text)) return text.toWellFormed();
   return plain(text.replace(/\r\n?|[\v\f\x85]/g, '\n')).toWellFormed();
 }
 

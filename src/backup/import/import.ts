@@ -18,10 +18,10 @@ import { isArchive, withArchive } from './archive';
 import { Catalogue, JSON_LINES } from './catalogue';
 import { linesOf, Sorter } from './files';
 import { IMPORT_ROUND, NewChat, type NewChatOptions } from './new-chat';
-import type { Report } from './report';
-import { SlackExport } from './slack';
-import type { Downloads } from './slack-downloads';
-import { SlackFiles } from './slack-files';
+import type { ImportReport } from './report';
+import type { Downloads } from './slack/downloads';
+import { SlackExport } from './slack/export';
+import { SlackFiles } from './slack/files';
 
 const SORTED_AT_ONCE = 8 * 1024 * 1024;
 
@@ -29,7 +29,7 @@ export interface ImportOptions extends NewChatOptions {
   /** The approximate size of each history segment. */
   readonly segmentBytes: number;
   readonly downloads: Downloads;
-  readonly report: Report;
+  readonly report: ImportReport;
   /** Called often with what the import is doing. */
   readonly progress: (text: string) => void;
 }
@@ -96,6 +96,7 @@ async function withSource<Result>(
     const slack = new SlackExport(input, archive, { ...options, files, maxFileBytes: limits.fileBytes });
     const catalogue = new Catalogue(limits, slack.origin);
     for (const record of slack.directory()) catalogue.add(record, input);
+    // This checks --me before the downloads, which can take hours.
     const chat = new NewChat(catalogue, options);
     // The ID of a Slack message is its time in microseconds, and its events directly follow it.
     const keyOf = (record: RoomRecord & Pick<RecordOf<'message'>, 'id' | 'target'>) =>

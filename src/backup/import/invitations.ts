@@ -28,25 +28,30 @@ export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc 
   const emailOf = (key: PersonKey) => chat.table(EmailAddresses).of(key)?.id ?? '';
   const isAllowed = (email: string) =>
     oidc?.domains?.some((one) => email.endsWith(`@${one.toLowerCase()}`)) ?? email !== '';
-  const wayOf = ({ key, role, state }: Person) => {
+  const signInMethodOf = ({ key, role, state }: Person) => {
     if (state !== 'invited') return key === me ? 'link' : undefined;
     if (!oidc || role === 'guest') return 'link';
     if (isAllowed(emailOf(key))) return 'sign-on';
     return oidc.required ? 'none' : 'link';
   };
-  const withWay = (way: ReturnType<typeof wayOf>) =>
-    [...chat.people.values()].filter((person) => wayOf(person) === way);
+  const withMethod = (method: ReturnType<typeof signInMethodOf>) =>
+    [...chat.people.values()].filter((person) => signInMethodOf(person) === method);
   const expires = expiryOf(chat.time);
-  const rows = withWay('link').map(({ key, nick, role }) => {
+  const rows = withMethod('link').map(({ key, nick, role }) => {
     const code = newCode('invite-person', thisMachine);
     chat.setCode(chat.editPerson(key), hashOfCode(code), chat.monotonicTime + LINK_MS, me ?? key);
     const link = linkOf(baseLink, { join: code, nick });
-    return { key, nick, link, csv: csvLine(nick, chat.table(Profiles).of(key).name, emailOf(key), role, link, expires) };
+    return {
+      key,
+      nick,
+      link,
+      csv: csvLine(nick, chat.table(Profiles).of(key).name, emailOf(key), role, link, expires),
+    };
   });
-  const [own, stranded] = [rows.find(({ key }) => key === me), withWay('none').map(({ nick }) => nick)];
+  const [own, stranded] = [rows.find(({ key }) => key === me), withMethod('none').map(({ nick }) => nick)];
   const lines = [
     oidc &&
-      `Single sign-on leads to ${counted(withWay('sign-on').length, 'account')} by e-mail address, at ${baseLink.split('#')[0]}`,
+      `Single sign-on leads to ${counted(withMethod('sign-on').length, 'account')} by e-mail address, at ${baseLink.split('#')[0]}`,
     stranded.length > 0 &&
       `These people need an address for single sign-on, from synod people email NICK ADDRESS: ${stranded.join(', ')}`,
     `${file} has ${counted(rows.length, 'personal link')}. Send each person theirs, then delete the file.`,
@@ -54,7 +59,10 @@ export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc 
     own &&
       `You are ${own.nick}, an admin, and this terminal is signed in. After the start, open your link in a browser:\n${own.link}`,
   ];
-  return { csv: [CSV_HEADER, ...rows.map(({ csv }) => csv), ''].join('\n'), lines: lines.flatMap((line) => line || []) };
+  return {
+    csv: [CSV_HEADER, ...rows.map(({ csv }) => csv), ''].join('\n'),
+    lines: lines.flatMap((line) => line || []),
+  };
 }
 
 /** When a link that is made at `nowMs` expires, to the minute. */

@@ -80,7 +80,9 @@ export class NewChat {
     this.naming = new Naming(limits, catalogue.origin, options.tell);
     const [people, rooms] = [catalogue.people.all(), catalogue.rooms.all()];
     const importer = options.me.nick === undefined ? undefined : catalogue.claim(options.me.nick);
-    const rank = (one: PersonEntry) => (one === importer ? 0 : !one.isPerson ? 3 : one.record?.removed ? 2 : 1);
+    // A removed person yields their name to an active one. A Synod export has no such conflicts, and keeps its order.
+    const yields = ({ record }: PersonEntry) => record?.removed && !catalogue.isExport;
+    const rank = (one: PersonEntry) => (one === importer ? 0 : !one.isPerson ? 3 : yields(one) ? 2 : 1);
     const byClaim = (a: PersonEntry, b: PersonEntry) => rank(a) - rank(b);
     for (const entry of this.naming.inOrder('nick', people.toSorted(byClaim))) {
       if (entry.isPerson) this.addPerson(entry);

@@ -10,7 +10,7 @@ interface Outcome {
   count: number;
 }
 
-export class Report {
+export class ImportReport {
   private readonly outcomes = new Map(KINDS.map((kind) => [kind, new Map<string, Outcome>()]));
 
   /** @param how such as "as guests" */

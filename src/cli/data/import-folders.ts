@@ -1,5 +1,5 @@
 /** Finds the data folders that an import fills, and protects the data that they may hold. */
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { existsSync, renameSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { inFolder } from '../../backup/folder';
@@ -7,7 +7,8 @@ import { type DataFolder, usageOf } from '../../backup/restore';
 import { loadConfig } from '../../config/load';
 import { type ClusterConfig, hostOf } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
-import { serverOf } from '../context';
+import { shellWord } from '../../lib/format';
+import { serverOf, tell } from '../context';
 import { usageError } from '../errors';
 import { identityOf } from '../folders';
 import { FILE, folderOf } from '../run/host-folders';
@@ -54,5 +55,8 @@ export function moveAway(dataDir: string): string {
 /** If root has imported into the folder of a service's user, hands the new files to that user, whose server could not open them. */
 export function giveToOwner(dataDir: string): void {
   const owner = [dataDir, path.dirname(dataDir)].map((folder) => statSync(folder)).find(({ uid }) => uid !== 0);
-  if (owner && process.getuid?.() === 0) execFileSync('chown', ['-hR', `${owner.uid}:${owner.gid}`, dataDir]);
+  if (!owner || process.getuid?.() !== 0) return;
+  const args = ['-hR', `${owner.uid}:${owner.gid}`, dataDir];
+  if (spawnSync('chown', args, { stdio: 'ignore' }).status !== 0)
+    tell(`${dataDir} still belongs to root; before the start, run: chown ${args.map(shellWord).join(' ')}`);
 }

@@ -4,12 +4,12 @@ import { readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
-import { type Backup, DOWNLOADS, inFolder, SCRATCH, withBackup } from '../../backup/folder';
+import { type Backup, DOWNLOADS, inFolder, LABEL, SCRATCH, withBackup } from '../../backup/folder';
 import { isArchive } from '../../backup/import/archive';
 import { dryRun, type ImportOptions, importFiles } from '../../backup/import/import';
 import { inviteEverybody } from '../../backup/import/invitations';
-import { Report } from '../../backup/import/report';
-import { Downloads } from '../../backup/import/slack-downloads';
+import { ImportReport } from '../../backup/import/report';
+import { Downloads } from '../../backup/import/slack/downloads';
 import { restoreCluster } from '../../backup/restore';
 import { makeKeys } from '../../config/keys/generate';
 import { makeSigner } from '../../config/keys/identity';
@@ -45,27 +45,33 @@ export async function importChat(source: string, flags: ImportFlags): Promise<st
   const withReport = (...lines: readonly string[]) => [...options.report.lines(), '', ...lines].join('\n').trim();
   if (flags.dryRun) {
     await dryRun(source, options);
-    return withReport(`${source} can be imported. This was a dry run: nothing was written or downloaded.`);
+    const verdict = await checkCluster(source, config, flags).then(
+      () => `${source} can be imported.`,
+      (error) => `${source} is valid, but the import would stop: ${error.message}`,
+    );
+    return withReport(verdict, 'This was a dry run: nothing was written or downloaded.');
   }
+  await checkCluster(source, config, flags);
+  const finishDownloads = (retry: string, leftover: string) => {
+    if (options.downloads.isIncomplete)
+      return [`Some downloads failed. To retry them, ${retry}. Otherwise delete ${leftover}, if it is left.`];
+    remove(folder, [DOWNLOADS]);
+    return [];
+  };
   if (flags.out !== undefined) {
     const snapshot = await withBackup(folder, 'write', (backup) => importFiles(source, backup, options));
-    remove(folder, [DOWNLOADS]);
+    const retry = finishDownloads(
+      `delete ${path.join(folder, LABEL)} and run this again`,
+      path.join(folder, DOWNLOADS),
+    );
     const next = 'Begin the cluster from it with synod restore. Then synod invite --all makes the personal links.';
-    return withReport(`${folder}: ${contentOf(snapshot)}`, next);
+    return withReport(...retry, `${folder}: ${contentOf(snapshot)}`, next);
   }
-  if (isArchive(source) && flags.me === undefined)
-    throw usageError('--me: give your Slack username or e-mail address, so that you get in as an admin');
-  refuseUnrestorable(config);
   return withBackup(folder, 'write', async (backup) => {
     try {
       await backup.clear();
       const lines = await fillCluster(source, config, flags, backup, options);
-      if (!options.downloads.isIncomplete) remove(folder, [DOWNLOADS]);
-      else
-        lines.unshift(
-          `Some downloads failed. To retry them, run this again before the start. Otherwise delete ${folder}, if it is left.`,
-        );
-      return withReport(...lines);
+      return withReport(...finishDownloads('run this again before the start', folder), ...lines);
     } finally {
       remove(
         folder,
@@ -76,6 +82,15 @@ export async function importChat(source: string, flags: ImportFlags): Promise<st
   });
 }
 
+/** Checks what an import into the cluster needs besides a valid source. @throws ExitError, StorageError */
+async function checkCluster(source: string, config: ClusterConfig, flags: ImportFlags): Promise<void> {
+  if (flags.out !== undefined) return;
+  if (isArchive(source) && flags.me === undefined)
+    throw usageError('--me: give your Slack username or e-mail address, so that you get in as an admin');
+  refuseUnrestorable(config);
+  await usedFolders(dataFoldersOf(config), flags);
+}
+
 async function fillCluster(
   source: string,
   config: ClusterConfig,
@@ -84,7 +99,6 @@ async function fillCluster(
   options: ImportOptions,
 ): Promise<string[]> {
   const folders = dataFoldersOf(config);
-  await usedFolders(folders, flags);
   const isCheckout = path.resolve(config.file) === DEFAULT_CONFIG;
   // The links need the keys, which `npm start` would create only at the first start.
   if (isCheckout) await makeKeys(config);
@@ -111,7 +125,10 @@ async function fillCluster(
   const start = folders.some(({ isForCopy }) => isForCopy)
     ? "Copy each host's folder to it and start it, as synod init said. If a host has an earlier copy, stop it and move that away first."
     : `Start the cluster ${isCheckout ? 'with npm start' : `as synod init said, or with: ${ownName()} run --config ${shellWord(config.file)}`}`;
-  return [`The cluster now has ${contentOf(snapshot)}.`, start, ...waysIn];
+  const noUrl =
+    'The configuration has no url, so the links lead to localhost, and browsers need synod gateway there. ' +
+    'Once the web app has an address, replace the links with: synod invite --all --url ADDRESS';
+  return [`The cluster now has ${contentOf(snapshot)}.`, start, ...(config.url ? [] : [noUrl]), ...waysIn];
 }
 
 function optionsOf({ limits, access }: ClusterConfig, flags: ImportFlags, folder: string): ImportOptions {
@@ -129,7 +146,7 @@ function optionsOf({ limits, access }: ClusterConfig, flags: ImportFlags, folder
     me: { key: keyText((flags.dryRun ? makeSigner() : signerFor(flags)).key), nick: flags.me },
     segmentBytes: limits.server.snapshotBytes,
     downloads: new Downloads({ folder: path.join(folder, DOWNLOADS), token, isEnabled: flags.download, fetch, sleep }),
-    report: new Report(),
+    report: new ImportReport(),
     machine: thisMachine,
     tell,
     progress,

@@ -1,6 +1,7 @@
 /** `synod people`: lists accounts, sets roles, recovers an account after a lost device, and removes or erases people. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { CSV_HEADER, csvLine, expiryOf } from '../../backup/import/invitations';
 import { type Command, needsConfirmation } from '../../chat/commands';
 import type { RowOf } from '../../chat/queries';
 import type { AnswerEvent, ErasedEvent } from '../../client/session/events';
@@ -17,7 +18,6 @@ import type { SessionFlags, UserSession } from '../chat/user-session';
 import { configOf, print, printResult, tell } from '../context';
 import { type BotsChoice, handleBotsOf } from './owned-bots';
 import { confirm } from './prompt';
-import { CSV_HEADER, csvLine, expiryOf } from '../../backup/import/invitations';
 import { rescue } from './rescue';
 
 /** The flags of the commands that revoke a person's access: remove, erase and recover. */

@@ -238,6 +238,7 @@ function nextStepsOnHosts(file: string, hosts: readonly string[], balancers: num
     balancers > 1
       ? `Balancers run on ${hosts.slice(0, balancers).join(', ')}. Clients need to reach only one of them.`
       : `The balancer runs on ${hosts[0]}. All clients connect to it.`,
+    `To move in from Slack, first run: ${ownName()} import slack.zip --me YOU --config ${shellWord(folder)}`,
     'Install synod on each host, then copy its folder there:',
     ...hosts.map((host) => `  scp -r ${shellWord(path.join(folder, folderOf(host)))} ${shellWord(`${host}:`)}`),
     'Start it on each host, or use its service manager:',

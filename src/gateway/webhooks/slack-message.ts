@@ -2,7 +2,7 @@
  * Turns a message in Slack's format into plain text: its text, blocks, attachments and files. Pure.
  *
  * It accepts any JSON, because exports and webhook senders differ in what they write, and Slack keeps adding block types.
- * Everything that Slack would display is either kept or reported to `leaveOut`.
+ * Everything that Slack would display, except the content of files, is either kept or reported to `leaveOut`.
  */
 import { emojiOf } from '../../client/text/emoji';
 import { type Fields, fieldsOf, listOf, stringOf } from './json';
@@ -70,6 +70,7 @@ class MessageReader {
 
   message(message: Fields): string {
     const body = this.textAndBlocks(message.text, message.blocks);
+    // Fast path: most messages have only a body.
     if (!(message.attachments || message.comment || message.files || message.file)) return body.trim() && body;
     const attachments = listOf(message.attachments).map((one) => this.attachment(fieldsOf(one), body));
     const text = lines(body, attachments);
@@ -83,6 +84,7 @@ class MessageReader {
   private textAndBlocks(mrkdwn: unknown, blocks: unknown): string {
     const text = NO_TEXT.includes(mrkdwn) && listOf(blocks).length > 0 ? '' : this.mrkdwn(mrkdwn);
     const shown = listOf(blocks).map((block) => ({ block: fieldsOf(block), text: this.block(block, 0) }));
+    // Fast path: blocks usually repeat the text exactly.
     if (shown.every((one) => one.text === text && !('rows' in one.block)) && text.trim() !== '') return text;
     const known = wordsOf(text);
     const more = shown.filter((one) => 'rows' in one.block || !covers(text, one.text, known)).map((one) => one.text);
@@ -94,6 +96,7 @@ class MessageReader {
   // ---- Text with markup -------------------------------------------------------------------------------------------
 
   private mrkdwn(value: unknown): string {
+    // Fast path: every pattern below needs one of these characters.
     if (!/[:*~<&]/.test(stringOf(value))) return stringOf(value);
     const text = stringOf(value).replace(EMOJI_OR_NOT, (whole, names: string | undefined, at: number, all: string) => {
       // Colons inside a word, as in `std::thread::id` or `10:100:5`, are not emoji.
@@ -254,7 +257,6 @@ class MessageReader {
 
   /** @param context the text converted so far, which is not repeated */
   private file(file: Fields, context: string): string {
-    this.workspace.leaveOut('the content of a file');
     const [name, title, address] = [stringOf(file.name), this.mrkdwn(file.title), stringOf(file.permalink)];
     const label = covers(name, title) ? name : [title, name].filter(Boolean).join(', ');
     // Snippets, emails and posts include a preview of their beginning. A post's preview is HTML.

@@ -3,6 +3,7 @@ import { stringOf } from './json';
 
 /** Joins the parts with line breaks, skipping blank ones. */
 export function lines(...parts: readonly (string | readonly string[])[]): string {
+  // An import calls this for every message, and `concat` is faster than `flat`.
   return ([] as string[])
     .concat(...parts)
     .filter((part) => part.trim() !== '')

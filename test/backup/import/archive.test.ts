@@ -7,7 +7,7 @@ import * as z from 'zod';
 import { withBackup } from '../../../src/backup/folder';
 import { dryRun, importFiles } from '../../../src/backup/import/import';
 import { parseList } from '../../../src/backup/import/json-list';
-import { Report } from '../../../src/backup/import/report';
+import { ImportReport } from '../../../src/backup/import/report';
 import { messagesIn, newFolder } from '../folders';
 import { imported, OPTIONS } from './imported';
 
@@ -43,7 +43,7 @@ test('a damaged zip file is refused', async () => {
 });
 
 test('a dry run gives the same report, and a symbolic link is refused', async () => {
-  const [{ from, report: expected }, report] = [await imported(FILES), new Report()];
+  const [{ from, report: expected }, report] = [await imported(FILES), new ImportReport()];
   await dryRun(from, { ...OPTIONS, report });
   expect(report.lines()).toEqual(expected);
   symlinkSync(newFolder(), path.join(from, '__uploads'));
@@ -53,6 +53,7 @@ test('a dry run gives the same report, and a symbolic link is refused', async ()
 test.each([
   ['[{}, {"text": "a', 'record 2: is cut off'],
   ['[{}, {}, {text}]', 'record 3: not valid JSON'],
+  [Buffer.from('[{}, {"text": "café"}]', 'latin1'), 'record 2: is not UTF-8'],
   ['[{},]', 'record 2: not valid JSON'],
   ['[{}, 7]', 'record 2: Invalid input'],
   ['{"messages": []}', 'is not a JSON list'],

@@ -3,8 +3,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { withBackup } from '../../../src/backup/folder';
 import { importFiles } from '../../../src/backup/import/import';
-import { Report } from '../../../src/backup/import/report';
-import { type DownloadOptions, Downloads } from '../../../src/backup/import/slack-downloads';
+import { ImportReport } from '../../../src/backup/import/report';
+import { type DownloadOptions, Downloads } from '../../../src/backup/import/slack/downloads';
 import { OPEN_TO_ALL } from '../../../src/chat/access';
 import { FIRST_LIMITS } from '../../../src/chat/limits';
 import { thisMachine } from '../../../src/lib/machine';
@@ -30,7 +30,7 @@ export const OPTIONS = {
   segmentBytes: 500,
   tell: () => {},
   progress: () => {},
-  report: new Report(),
+  report: new ImportReport(),
   downloads: downloadsWith({}),
 };
 
@@ -49,7 +49,7 @@ export async function imported(
   const options = {
     ...OPTIONS,
     downloads,
-    report: new Report(),
+    report: new ImportReport(),
     me: { ...me, nick },
     tell: (text: string) => told.push(text.replace(`${from}/`, '')),
   };

@@ -188,10 +188,10 @@ test('people keep their profiles, and gain no rights', async () => {
     ),
   ).toEqual([
     'partner guest past',
-    'old member removed',
     'ann admin general,nine,past',
     'gwen guest past',
     'bob member general,past,secret',
+    'old member removed',
     'stranger guest removed',
   ]);
   expect(chat.roomNamed('past')).toMatchObject({ options: ['archived'], moderators: [] });
@@ -312,7 +312,11 @@ test('the workspaces of an Enterprise Grid arrive, and do not get to read each o
     [`teams/${name}/channels.json`]: [{ id: `C${id}`, name: 'general', members: [id] }],
     [`teams/${name}/general/2024-05-17.json`]: day({ user: id }),
   });
-  const one = { 'org_users.json': [...users, { id: 'U2', name: 'bob' }], 'channels.json': [], ...workspace('ann', 'U1') };
+  const one = {
+    'org_users.json': [...users, { id: 'U2', name: 'bob' }],
+    'channels.json': [],
+    ...workspace('ann', 'U1'),
+  };
   const single = await imported(one);
   expect(single.chat.personNamed('bob')?.role).toBe('guest');
   expect(single).toMatchObject({ said: ['general message ann: hi'], privateRooms: [] });

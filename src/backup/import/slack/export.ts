@@ -5,21 +5,21 @@
 
 import path from 'node:path';
 import * as z from 'zod';
-import { typeOf } from '../../chat/attachments';
-import { MAX_PICTURE_BYTES, refusePicture } from '../../chat/features/pictures';
-import { MAX_IN_CONVERSATION } from '../../chat/limits';
-import { plainMessage, type Workspace } from '../../gateway/webhooks/slack-message';
-import { addTo, pushTo } from '../../lib/multimap';
-import { badInput, type ChatRecord, clean, type RecordOf, shown } from '../export/records';
-import { type ArchiveFile, MAX_ENTRY_BYTES } from './archive';
-import type { Origin } from './catalogue';
-import { parseList } from './json-list';
-import type { NewChat } from './new-chat';
-import type { Report } from './report';
-import { Authors, flag, maybeText, User } from './slack-authors';
-import type { SlackFiles } from './slack-files';
-import { ChannelHistory, filesOf, Message, Pin, refuseMessage } from './slack-history';
-import { peopleOf } from './slack-people';
+import { typeOf } from '../../../chat/attachments';
+import { MAX_PICTURE_BYTES, refusePicture } from '../../../chat/features/pictures';
+import { MAX_IN_CONVERSATION } from '../../../chat/limits';
+import { plainMessage, type Workspace } from '../../../gateway/webhooks/slack-message';
+import { addTo, pushTo } from '../../../lib/multimap';
+import { badInput, type ChatRecord, clean, type RecordOf, shown } from '../../export/records';
+import { type ArchiveFile, MAX_ENTRY_BYTES } from '../archive';
+import type { Origin } from '../catalogue';
+import { parseList } from '../json-list';
+import type { NewChat } from '../new-chat';
+import type { ImportReport } from '../report';
+import { Authors, flag, maybeText, User } from './authors';
+import type { SlackFiles } from './files';
+import { ChannelHistory, filesOf, Pin, refuseMessage, SlackMessage } from './history';
+import { peopleOf } from './people';
 
 /** Captures the top folder of an export from the path of its list of users. */
 const USERS_FILE = /^((?:[^/]+\/)*)(?:org_)?users\.json$/;
@@ -52,7 +52,7 @@ type Channel = z.infer<typeof Channel> & { readonly isOpen: boolean; readonly is
 
 export interface SlackOptions {
   readonly files: SlackFiles;
-  readonly report: Report;
+  readonly report: ImportReport;
   readonly maxFileBytes: number;
   readonly progress: (text: string) => void;
 }
@@ -97,7 +97,8 @@ export class SlackExport {
     this.people = peopleOf([...this.users.values()], options.report);
     this.authors = new Authors([...this.users.values()]);
     for (const folder of folders)
-    for (const list of LISTS) for (const channel of take(folder + list, Channel)) this.addChannel(channel, list, folder);
+      for (const list of LISTS)
+        for (const channel of take(folder + list, Channel)) this.addChannel(channel, list, folder);
     const nameOf = (id: string) => this.channels.get(id)?.name?.normalize() ?? this.authors.nameOf(id) ?? id;
     this.origin = { kind: 'slack', idOf: (id) => id, nameOf };
     this.findDays(entries);
@@ -134,7 +135,7 @@ export class SlackExport {
       for (const file of this.days.get(channel) ?? []) {
         const where = clean(file.name);
         const workspace = this.workspaceFor(chat, channel, where);
-        for (const message of this.listIn(file, Message)) {
+        for (const message of this.listIn(file, SlackMessage)) {
           yield* history.convert(message, workspace, where);
           done += 1;
         }
@@ -192,7 +193,7 @@ export class SlackExport {
       );
     };
     for (const day of [...this.days.values()].flat()) {
-      for (const message of this.listIn(day, Message, isWanted)) {
+      for (const message of this.listIn(day, SlackMessage, isWanted)) {
         this.authors.learnFrom(message);
         for (const { id, size, url_private = '', url_private_download: url = url_private } of filesOf(message))
           if (id && !refuseMessage(message)) files.want(id, { url, bytes: size, maxBytes });
@@ -242,8 +243,7 @@ export class SlackExport {
         // A link to another private channel shows the channel's ID, so that its name is not disclosed to non-members.
         return mayQuote(id) && !channel.isDirect ? chat.roomOf(id).name : id;
       },
-      // Files have their own section in the report.
-      leaveOut: (what) => what !== 'the content of a file' && this.options.report.skipped('other', what, where),
+      leaveOut: (what) => this.options.report.skipped('other', what, where),
     };
   }
 
@@ -255,7 +255,7 @@ export class SlackExport {
 }
 
 /** The files by their paths below the export's top folder, in order. An export that was zipped again has a folder around it. */
-function entriesOf(input: string, archive: readonly ArchiveFile[], report: Report): Map<string, ArchiveFile> {
+function entriesOf(input: string, archive: readonly ArchiveFile[], report: ImportReport): Map<string, ArchiveFile> {
   const files = archive.filter(({ name }) => !MACOS_FILE.test(name)).sort((a, b) => (a.name < b.name ? -1 : 1));
   const [top] = files.flatMap(({ name }) => USERS_FILE.exec(name)?.[1] ?? []).sort((a, b) => a.length - b.length);
   if (top === undefined || !LISTS.some((list) => files.some(({ name }) => name === `${top}${list}.json`)))

@@ -1,8 +1,8 @@
 /** Finds the content of a Slack export's files and photos: in the export itself, or else at Slack. */
-import { withoutLocation } from '../../client/session/photo-location';
-import { counted } from '../../lib/format';
-import type { ArchiveFile } from './archive';
-import { type Download, type Downloads, TOO_LARGE } from './slack-downloads';
+import { withoutLocation } from '../../../client/session/photo-location';
+import { counted } from '../../../lib/format';
+import type { ArchiveFile } from '../archive';
+import { type Download, type Downloads, TOO_LARGE } from './downloads';
 
 /** Captures the ID of a file or a user from the paths at which slackdump stores files and photos. */
 const STORED = /^(?:__uploads|__avatars)\/(\w+)\/[^/]+$|^[^/]+\/attachments\/(\w+)-[^/]*$/;

@@ -1,17 +1,17 @@
 /** Converts the messages of one Slack channel, with their threads, files, reactions and pins. They may come in any order. */
 import { crc32 } from 'node:zlib';
 import * as z from 'zod';
-import { safeName } from '../../chat/attachments';
-import type { MessageKind } from '../../chat/features/messages';
-import { MAX_PINS_IN_ROOM } from '../../chat/features/pins';
-import { MAX_EMOJI_UNITS, MAX_REACTIONS_OF_PERSON } from '../../chat/features/reactions';
-import { emojiOf } from '../../client/text/emoji';
-import { plainMessage, type Workspace } from '../../gateway/webhooks/slack-message';
-import { addCount } from '../../lib/multimap';
-import { type ChatRecord, clean, type RecordOf } from '../export/records';
-import type { Report } from './report';
-import { AuthorFields, type Authors, isAboutBot, maybeText, SLACKBOT } from './slack-authors';
-import type { SlackFiles } from './slack-files';
+import { safeName } from '../../../chat/attachments';
+import type { MessageKind } from '../../../chat/features/messages';
+import { MAX_PINS_IN_ROOM } from '../../../chat/features/pins';
+import { MAX_EMOJI_UNITS, MAX_REACTIONS_OF_PERSON } from '../../../chat/features/reactions';
+import { emojiOf } from '../../../client/text/emoji';
+import { plainMessage, type Workspace } from '../../../gateway/webhooks/slack-message';
+import { addCount } from '../../../lib/multimap';
+import { type ChatRecord, clean, type RecordOf } from '../../export/records';
+import type { ImportReport } from '../report';
+import { AuthorFields, type Authors, isAboutBot, maybeText, SLACKBOT } from './authors';
+import type { SlackFiles } from './files';
 
 /** Matches the subtypes of Slack's system messages, such as joins and pins. */
 const EVENT = /^(?:channel|group)_(?!topic|purpose)|^(?:un)?pinned_item/;
@@ -37,7 +37,7 @@ type File = z.infer<typeof File>;
 export const Pin = z.object({ id: z.coerce.string(), user: maybeText });
 const Reaction = z.object({ name: maybeText, users: z.array(z.string().min(1)).catch([]), count: z.int().catch(1) });
 
-export const Message = z.looseObject({
+export const SlackMessage = z.looseObject({
   ...AuthorFields.shape,
   files: z.array(File.catch({})).nullish(),
   file: File.nullish(),
@@ -45,14 +45,14 @@ export const Message = z.looseObject({
   pinned_to: z.array(z.string()).nullish(),
   pinned_info: z.object({ pinned_by: maybeText }).nullish(),
 });
-type Message = z.infer<typeof Message>;
+type SlackMessage = z.infer<typeof SlackMessage>;
 
 interface Context {
   readonly channel: { readonly id: string; readonly pins?: readonly z.infer<typeof Pin>[] | null | undefined };
   readonly room: RecordOf<'message'>['room'];
   readonly authors: Authors;
   readonly files: SlackFiles;
-  readonly report: Report;
+  readonly report: ImportReport;
 }
 
 /** The `id` of each resulting message is its Slack timestamp in microseconds. */
@@ -67,7 +67,7 @@ export class ChannelHistory {
     for (const { id, user = SLACKBOT } of context.channel.pins ?? []) this.pins.set(idOf(id) ?? id, user);
   }
 
-  *convert(message: Message, workspace: Workspace, where: string): Iterable<ChatRecord> {
+  *convert(message: SlackMessage, workspace: Workspace, where: string): Iterable<ChatRecord> {
     const { authors, files, report, room } = this.context;
     const [id = 0, root = id, nick] = [idOf(message.ts), idOf(message.thread_ts), authors.of(message)];
     const checksum = crc32(`${nick} ${message.text}`) | 0;
@@ -129,7 +129,7 @@ export class ChannelHistory {
     }
   }
 
-  private notePin(id: number, message: Message): void {
+  private notePin(id: number, message: SlackMessage): void {
     if (message.pinned_to?.includes(this.context.channel.id) && !this.pins.has(id))
       this.pins.set(id, message.pinned_info?.pinned_by ?? SLACKBOT);
     for (const { id: file = '' } of filesOf(message)) {
@@ -139,7 +139,7 @@ export class ChannelHistory {
   }
 
   /** Slack exports no time for a reaction, and may list fewer users than its count. */
-  private *reactionsTo(target: number, { reactions }: Message, where: string): Iterable<ChatRecord> {
+  private *reactionsTo(target: number, { reactions }: SlackMessage, where: string): Iterable<ChatRecord> {
     const { report, room } = this.context;
     const counts = new Map<string, number>();
     for (const { name, users, count } of reactions ?? []) {
@@ -161,7 +161,7 @@ export class ChannelHistory {
     }
   }
 
-  private skip(message: Message, why: string, where: string): void {
+  private skip(message: SlackMessage, why: string, where: string): void {
     const { report } = this.context;
     report.skipped('messages', why, where);
     report.skipped('files', NO_MESSAGE, where, filesOf(message).length);
@@ -170,7 +170,7 @@ export class ChannelHistory {
 }
 
 /** Why a message is not imported; undefined if it is. */
-export function refuseMessage({ ts, subtype = '', is_ephemeral, hidden }: Message): string | undefined {
+export function refuseMessage({ ts, subtype = '', is_ephemeral, hidden }: SlackMessage): string | undefined {
   if (EVENT.test(subtype) || isAboutBot(subtype)) return 'joins, leaves and other channel events';
   if (CHANGE.test(subtype)) return 'deleted, or the record of an edit';
   if (is_ephemeral || hidden || subtype === 'ephemeral') return 'not shown to everybody';
@@ -178,12 +178,12 @@ export function refuseMessage({ ts, subtype = '', is_ephemeral, hidden }: Messag
 }
 
 /** The files that a message shares. Old exports have a single `file`, and repeat it with each comment on it. */
-export function filesOf({ files, file, subtype }: Message): readonly File[] {
+export function filesOf({ files, file, subtype }: SlackMessage): readonly File[] {
   return files ?? (file && subtype !== 'file_comment' ? [file] : []);
 }
 
 /** Takes the attached files out of a message, so that its text names only the missing ones. */
-function without(attached: readonly File[], message: Message): object {
+function without(attached: readonly File[], message: SlackMessage): object {
   if (attached.length === 0) return message;
   const files = filesOf(message).filter((file) => !attached.includes(file));
   return { ...message, files, file: undefined, comment: message.comment ?? attached[0]?.initial_comment };

@@ -2,9 +2,9 @@
 import { createHash } from 'node:crypto';
 import { existsSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { makeFolder } from '../../lib/directories';
-import { inFolder } from '../folder';
-import { type ArchiveFile, fileOnDisk } from './archive';
+import { makeFolder } from '../../../lib/directories';
+import { inFolder } from '../../folder';
+import { type ArchiveFile, fileOnDisk } from '../archive';
 
 /** Only these origins get the token. */
 const FILE_ORIGIN = /^https:\/\/files(?:-origin|-edge)?\.slack(?:-gov)?\.com$/;

@@ -1,13 +1,13 @@
 /** Converts the users of a Slack export to people, with no more rights than they had there. Pure. */
-import { EMAIL_ADDRESS } from '../../chat/identity-state';
-import { isTimeZone } from '../../chat/quiet-hours';
-import { addCount } from '../../lib/multimap';
-import { type RecordOf, shown } from '../export/records';
-import type { Report } from './report';
-import { SLACKBOT, type User } from './slack-authors';
+import { EMAIL_ADDRESS } from '../../../chat/identity-state';
+import { isTimeZone } from '../../../chat/quiet-hours';
+import { addCount } from '../../../lib/multimap';
+import { type RecordOf, shown } from '../../export/records';
+import type { ImportReport } from '../report';
+import { SLACKBOT, type User } from './authors';
 
 /** @returns the people by their Slack IDs */
-export function peopleOf(users: readonly User[], report: Report): Map<string, RecordOf<'person'>> {
+export function peopleOf(users: readonly User[], report: ImportReport): Map<string, RecordOf<'person'>> {
   const people = new Map<string, RecordOf<'person'>>();
   const [home, addresses] = [homeOf(users), addressesOf(users, report)];
   for (const user of users) {
@@ -51,7 +51,7 @@ function homeOf(users: readonly User[]): User | undefined {
 }
 
 /** An address claims its account at single sign-on, so a shared one is kept only for a single active user. */
-function addressesOf(users: readonly User[], report: Report): ReadonlyMap<string, string> {
+function addressesOf(users: readonly User[], report: ImportReport): ReadonlyMap<string, string> {
   const all = users.flatMap((user) =>
     user.profile?.email && !user.is_bot ? { user, email: user.profile.email.toLowerCase() } : [],
   );
