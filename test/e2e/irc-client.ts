@@ -33,7 +33,10 @@ export class IrcClient {
       });
       if (isUp) {
         socket.on('error', () => {}).on('close', () => this.take('*closed'));
-        createInterface({ input: socket }).on('line', (line) => this.take(line));
+        // readline repeats the errors of its input, such as the reset by a killed gateway, and throws if nobody listens.
+        createInterface({ input: socket })
+          .on('line', (line) => this.take(line))
+          .on('error', () => {});
         return socket;
       }
       await new Promise((resolve) => setTimeout(resolve, 100));
