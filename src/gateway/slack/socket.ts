@@ -160,6 +160,8 @@ export class SlackSocket {
     [this.unreadChars, this.wasRead] = [0, deferred()];
     this.socket.ping(WINDOW_PING);
     await this.wasRead.promise;
+    // The calls that this portion causes have to arrive before they can delay the next one.
+    if (this.queue.length > 0) await this.lookup.pause(BUSY_PAUSE_MS);
   }
 
   // ---- Several connections ------------------------------------------------------------------------------------------
