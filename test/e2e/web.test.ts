@@ -236,8 +236,10 @@ testPage('nothing is lost to a silent network, closed tabs or a full storage', a
 
   // An outbox that is still there would make room for the next one.
   await until('no outbox is left', () => three.evaluate(`!Object.keys(localStorage).join().includes('outbox ')`));
+  // The storage is cleared first, because the page deletes an offline copy that it cannot update, which also makes room.
   await three.evaluate(
-    `for (let size = 2 ** 22, key = 0; size >= 1; ) try { localStorage[key++] = 'x'.repeat(size) } catch { size /= 2 }`,
+    `localStorage.clear();
+    for (let size = 2 ** 22, key = 0; size >= 1; ) try { localStorage[key++] = 'x'.repeat(size) } catch { size /= 2 }`,
   );
   await say(three, 'with a full storage');
   await sees(three, /browser storage is full/, '.toast');
