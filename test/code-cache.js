@@ -13,7 +13,8 @@ const FOLDER = process.env.SYNOD_TEST_HOMES;
 const load = require.extensions['.js'];
 
 require.extensions['.js'] = (module, filename) => {
-  if (module.path !== PROGRAM) return load(module, filename);
+  // Some tests start the program without the variables `SYNOD_*`.
+  if (module.path !== PROGRAM || !FOLDER) return load(module, filename);
   const cache = cacheOf(filename);
   const cachedData = existsSync(cache) ? readFileSync(cache) : undefined;
   const script = new Script(wrap(readFileSync(filename, 'utf8')), { filename, cachedData });
