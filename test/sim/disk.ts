@@ -165,9 +165,10 @@ export class VirtualDisk {
     return this.files.has(path) && !this.isDamaged(path);
   }
 
-  /** It has this segment whole, or one that was written in its place. */
+  /** It has this segment whole, or one that was written in its place. A partial download does not count. */
   hasVersionOf(path: string): boolean {
-    return this.files.paths('history').some((one) => areVersions(one, path) && this.hasWhole(one));
+    const segments = this.files.paths('history').filter((one) => !one.endsWith('.part'));
+    return segments.some((one) => areVersions(one, path) && this.hasWhole(one));
   }
 
   /** It was damaged or removed, and not replaced since. */

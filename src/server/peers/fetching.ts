@@ -7,8 +7,8 @@ import type { FileChunk, FileInfo } from '../../protocol/wire/peer';
 import { call } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../context';
 
-/** Backoff for a peer that did not respond, in request timeouts. */
-const SILENCE_TIMEOUTS = 6;
+/** Backoff for a peer that did not respond or has a damaged copy, in request timeouts. */
+const BACKOFF_TIMEOUTS = 6;
 /** A stalled transfer moves to another peer only after this many request timeouts, because it then restarts from the beginning. */
 const STALL_TIMEOUTS = 6;
 /** A file can be corrupted in transit, so a peer's copy counts as damaged only after this many hash mismatches. */
@@ -125,7 +125,7 @@ export class Fetching {
       transfer.requestedAtMs = undefined;
       this.onNoData(transfer);
       if (transfer.peer !== 0) continue;
-      this.sources.backOff(peer, this.context.nowMs(), this.timeouts(SILENCE_TIMEOUTS));
+      this.sources.backOff(peer, this.context.nowMs(), this.timeouts(BACKOFF_TIMEOUTS));
       transfer.silent.add(peer);
       this.endIfGone(transfer);
     }
@@ -176,7 +176,11 @@ export class Fetching {
       this.context.log('warn', text);
       transfer.wrong.push(transfer.peer);
       if (transfer.wrong.filter((peer) => peer === transfer.peer).length < MAX_WRONG_COPIES) this.restart(transfer);
-      else this.giveUpOnPeer(transfer);
+      else {
+        // Without a backoff, a server that catches up would download a file that is damaged everywhere in a tight loop.
+        this.sources.backOff(transfer.peer, this.context.nowMs(), this.timeouts(BACKOFF_TIMEOUTS));
+        this.giveUpOnPeer(transfer);
+      }
       this.sendRequests();
     });
   }

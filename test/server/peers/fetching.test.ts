@@ -137,6 +137,18 @@ test('a file that no peer sends is given up, and for certain once all have said 
   expect([fetched, gone]).toEqual([[], [`${file.name}?`, file.name]]);
 });
 
+test('a file that is damaged on all peers is fetched again only after a pause', async () => {
+  const { fetching, gone, requested, pass } = await setUp(FILES.slice(0, 1), [lying, lying]);
+  await pass(TICK_MS);
+  expect(gone).toHaveLength(1);
+  requested.length = 0;
+  fetching.add(FILES.slice(0, 1));
+  await pass(requestTimeoutMs);
+  expect(requested).toHaveLength(0);
+  await pass(10 * requestTimeoutMs);
+  expect(gone).toHaveLength(2);
+});
+
 test('a large file arrives although a peer often does not answer in time', async () => {
   const large = fileOf(7, 200 * TRANSFER_CHUNK_BYTES);
   let requests = 0;
