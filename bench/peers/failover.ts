@@ -9,6 +9,11 @@ import { NODES, type PeerClient, type PeerCluster } from './peer';
 /** Nodes of some peers take long to come back. */
 const MAX_KILLS = 5;
 const RETRY_MS = 10;
+/**
+ * How often a client posts beyond its window. Posts that a dead leader never answers fill the window until they time out,
+ * so without these probes the pause would be that timeout (findings/etcd-forwarded-write.sh).
+ */
+const PROBE_EVERY_MS = 50;
 const GIVE_UP_MS = 60_000;
 
 export async function failover(
@@ -55,6 +60,7 @@ async function acknowledgedBy(posters: readonly Poster[], sinceMs: number): Prom
 class Poster {
   readonly ackTimesMs: number[] = [];
   private posting = false;
+  private probes: NodeJS.Timeout | undefined;
   private connected: Promise<PeerClient> | undefined;
 
   constructor(
@@ -66,25 +72,25 @@ class Poster {
   start(window: number): void {
     this.posting = true;
     for (let count = 0; count < window; count += 1) void this.keepPosting();
+    this.probes = setInterval(() => this.post().catch(() => {}), PROBE_EVERY_MS);
   }
 
   stop(): void {
     this.posting = false;
+    clearInterval(this.probes);
     this.connected?.then((client) => client.close()).catch(() => {});
   }
 
   private async keepPosting(): Promise<void> {
-    while (this.posting) {
-      try {
-        const client = await this.open();
-        await new Promise<void>((resolve, reject) => {
-          client.post((error) => (error ? reject(error) : resolve()));
-        });
-        this.ackTimesMs.push(performance.now());
-      } catch {
-        await sleep(RETRY_MS);
-      }
-    }
+    while (this.posting) await this.post().catch(() => sleep(RETRY_MS));
+  }
+
+  private async post(): Promise<void> {
+    const client = await this.open();
+    await new Promise<void>((resolve, reject) => {
+      client.post((error) => (error ? reject(error) : resolve()));
+    });
+    this.ackTimesMs.push(performance.now());
   }
 
   /** The client; where it has lost its connection, one of the next node. */
