@@ -27,7 +27,7 @@ import { Checks, type OpenedShell, type Watched } from './checks';
 import { configOf, NEXT_VERSION, serverConfigOf, WARDEN } from './config';
 import { type Copy, VirtualDisk } from './disk';
 import { diskOf } from './files';
-import { partsIn } from './kept-files';
+import { partsIn, provisionalSegments } from './kept-files';
 import { Member } from './member';
 import { Network } from './network';
 import { type Plan, streamOf } from './plan';
@@ -287,7 +287,9 @@ export class VirtualCluster {
       .filter(isSpare)
       .filter((_, at, all) => at === 0 || at === all.length - 1);
     const paths = [...disk.files.paths('history'), ...snapshots.map(([path = '']) => path).filter(isSpare), ...parts];
-    return paths.filter((path) => disk.hasWhole(path) && this.hasAnother((other) => other.hasWhole(path), slot));
+    const provisional = new Map(this.servers.map((one) => [one.disk, provisionalSegments(one.disk)]));
+    const keeps = (other: VirtualDisk, path: string) => other.hasWhole(path) && !provisional.get(other)?.includes(path);
+    return paths.filter((path) => disk.hasWhole(path) && this.hasAnother((other) => keeps(other, path), slot));
   }
 
   private hasAnother(has: (disk: VirtualDisk) => boolean, slot: ServerSlot): boolean {

@@ -12,6 +12,7 @@ import type { Checkpoints } from '../../src/server/disk/checkpoints';
 import { type PageQuery, readPage } from '../../src/store/history/reading';
 import type { SegmentInfo } from '../../src/store/history/segment';
 import type { Work } from '../../src/store/journal/file-tasks';
+import { numberOf } from '../../src/store/journal/storage';
 import { beyondBounds } from '../greedy/bounds';
 import type { Opened, Watched } from './checks';
 import type { VirtualDisk } from './disk';
@@ -89,13 +90,22 @@ export function segmentsOf(core: object): readonly string[] {
 }
 
 /** The parts that a snapshot file lists. */
-export function partsIn({ files }: VirtualDisk, snapshot: string): readonly string[] {
-  const file = files.get(snapshot);
-  return (
-    Buffer.from(file.read(0, file.size))
-      .toString('latin1')
-      .match(/parts\/\d{15}-[0-9a-f]{32}/g) ?? []
-  );
+export function partsIn(disk: VirtualDisk, snapshot: string): readonly string[] {
+  return textOf(disk, snapshot).match(/parts\/\d{15}-[0-9a-f]{32}/g) ?? [];
+}
+
+/** The segments that only a snapshot ahead of the log lists. A server removes them if it abandons that catch-up. */
+export function provisionalSegments(disk: VirtualDisk): readonly string[] {
+  const committed = disk.durable.state?.committed ?? 0;
+  const segmentsIn = (snapshot: string) => textOf(disk, snapshot).match(/history\/\d{15}-[0-9a-f]{32}/g) ?? [];
+  const snapshots = disk.files.paths('snapshots');
+  const installed = new Set(snapshots.filter((path) => numberOf(path) <= committed).flatMap(segmentsIn));
+  return snapshots.flatMap(segmentsIn).filter((path) => !installed.has(path));
+}
+
+function textOf({ files }: VirtualDisk, path: string): string {
+  const file = files.get(path);
+  return Buffer.from(file.read(0, file.size)).toString('latin1');
 }
 
 function checkNames(id: number, { files, isDamaged }: VirtualDisk): void {

@@ -20,6 +20,7 @@ test.each([
   ['one command of a consumer carries many answers', 7_320_363],
   ['a server is killed while it repairs a segment that the others have written again', 7_320_541],
   ['a server votes while no peer is subscribed to it, and is rolled back to a copy later', 11_638_872],
+  ['the only other copy of a segment is left from an interrupted catch-up', 839_856_727],
 ])('it is no violation if %s', async (_, seed) => {
   expect((await simulate(planOf(seed))).violation).toBeUndefined();
 });
