@@ -3,7 +3,8 @@
 const { createHash, randomUUID } = require('node:crypto');
 const { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
-const { version } = require('@swc/core/package.json');
+// Keep this import at the top level. Without it, test processes have crashed inside swc.
+const { transformSync, version } = require('@swc/core');
 
 const CACHE = path.join(__dirname, '../node_modules/.cache/synod');
 
@@ -17,7 +18,7 @@ const SWC = {
 const VALUES = "module.exports = Object.defineProperty({ ...module.exports }, '__esModule', { value: true });";
 
 exports.process = (source, filename) => {
-  const { code, map } = require('@swc/core').transformSync(source, { ...SWC, filename });
+  const { code, map } = transformSync(source, { ...SWC, filename });
   return { code: /^export let /m.test(source) ? code : `${code}\n${VALUES}`, map };
 };
 
