@@ -21,19 +21,27 @@ export interface ListenAddress {
 export type OnClient = (socket: ClientSocket) => SocketHandlers;
 
 /** The maximum number of connections that have not logged in. */
-const MAX_UNAUTHENTICATED = 4096;
+export const MAX_UNAUTHENTICATED = 4096;
+/** A connection that has not logged in after this time is assumed to be idle, and is evicted first. */
+const LOGIN_GRACE_MS = 30_000;
 /** The longest time that a newly accepted connection waits for others, so that their logins can be processed as one batch. */
 const GATHER_MS = 100;
 /** How long a closing socket may take to flush. */
 const FLUSH_MS = 2000;
+
+interface Unauthenticated {
+  readonly peer: string;
+  readonly socket: Socket;
+  readonly sinceMs: number;
+}
 
 export class Listener {
   readonly clientAddresses: ClientAddresses;
   /** The bound port, set by `open`. */
   port = 0;
   private readonly sockets = new Set<Socket>();
-  /** Unauthenticated connections, by `peerOf`. Over the limit the oldest is evicted, so that idle ones cannot lock others out. */
-  private readonly unauthenticated = new Map<string, Socket>();
+  /** Unauthenticated connections, by `peerOf`, oldest first. */
+  private readonly unauthenticated = new Map<string, Unauthenticated>();
   /** Accepted connections that `startTogether` has not passed on yet. */
   private readonly arrived: Socket[] = [];
   private readonly closed: Promise<void>;
@@ -77,12 +85,23 @@ export class Listener {
     const peer = peerOf(socket);
     return (isAdmitted) => {
       if (isAdmitted || socket.destroyed) this.unauthenticated.delete(peer);
-      else if (!this.unauthenticated.has(peer)) this.unauthenticated.set(peer, socket);
-      if (this.unauthenticated.size <= MAX_UNAUTHENTICATED) return;
-      const [oldestPeer, oldest] = this.unauthenticated.entries().next().value as [string, Socket];
-      this.unauthenticated.delete(oldestPeer);
-      oldest.destroy();
+      else if (!this.unauthenticated.has(peer))
+        this.unauthenticated.set(peer, { peer, socket, sinceMs: performance.now() });
+      if (this.unauthenticated.size > MAX_UNAUTHENTICATED) this.evict();
     };
+  }
+
+  /**
+   * Closes an unauthenticated connection: the oldest if it is idle, or else the one of median age. Closing the newest would let
+   * idle connections lock others out. Always closing the oldest would livelock in a mass reconnect, because each evicted client
+   * returns and evicts the one whose login is closest to finishing.
+   */
+  private evict(): void {
+    const byAge = [...this.unauthenticated.values()];
+    const isOldestIdle = performance.now() - (byAge[0] as Unauthenticated).sinceMs > LOGIN_GRACE_MS;
+    const { peer, socket } = byAge[isOldestIdle ? 0 : MAX_UNAUTHENTICATED / 2] as Unauthenticated;
+    this.unauthenticated.delete(peer);
+    socket.destroy();
   }
 
   /** Releases the port, so that a restarted gateway can bind it. Existing connections stay open. */
