@@ -9,6 +9,8 @@ const MAX_SLOT_MS = 1000;
 
 export class ConcurrencyLimiter {
   private running = 0;
+  /** Unlike `running`, this includes the tasks that have given up their slot, as most do under heavy load. */
+  private unfinished = 0;
   private turns = 0;
   /** Queues by priority: logouts (`out`), logged-in clients (`in`), `new` clients. Logouts go first because they free nicks. */
   private readonly waiting = { out: new Set<() => void>(), in: new Set<() => void>(), new: new Set<() => void>() };
@@ -16,7 +18,7 @@ export class ConcurrencyLimiter {
   constructor(private readonly timers: Timers) {}
 
   get isCrowded(): boolean {
-    return this.running >= MAX_RUNNING / 2;
+    return this.unfinished >= MAX_RUNNING / 2;
   }
 
   /** Runs `work` as soon as a slot is free. */
@@ -29,9 +31,11 @@ export class ConcurrencyLimiter {
       isReleased = true;
     };
     const cancel = this.timers.after(MAX_SLOT_MS, release);
+    this.unfinished += 1;
     try {
       return await work();
     } finally {
+      this.unfinished -= 1;
       cancel();
       release();
     }

@@ -24,3 +24,15 @@ test('a few pass at a time, mostly those who are in, and nobody keeps a place fo
   expect(begun.slice(257).filter((who) => who === 'new')).toHaveLength(32);
   jest.useRealTimers();
 });
+
+test('it is crowded until the tasks have finished, even if they were too slow to keep their slots', async () => {
+  jest.useFakeTimers();
+  const limiter = new ConcurrencyLimiter(systemTimers);
+  for (let count = 0; count < 100; count += 1)
+    void limiter.pass('in', () => new Promise((resolve) => setTimeout(resolve, 5000)));
+  await jest.advanceTimersByTimeAsync(4000);
+  expect(limiter.isCrowded).toBe(true);
+  await jest.advanceTimersByTimeAsync(1000);
+  expect(limiter.isCrowded).toBe(false);
+  jest.useRealTimers();
+});
