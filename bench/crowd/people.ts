@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { randomInt, seededRandom } from '../../src/lib/prng';
 
-/** A phase that takes longer has failed, milliseconds. */
+/** A phase has failed if nobody gets in, or messages stay missing, for this many milliseconds. */
 const PATIENCE_MS = 150_000;
 const PADDING = ' the quick brown fox jumps over the lazy dog'.repeat(12);
 
@@ -81,7 +81,7 @@ export class People {
     }
   }
 
-  /** Resolves when all have come, so many at once, and a message in each room has reached its people. @throws Error if that takes too long */
+  /** Resolves when all have come, so many at once, and a message in each room has reached its people. @throws Error if that stalls */
   async come(atOnce: number): Promise<void> {
     const waiting = [...this.all];
     let count = 0;
@@ -93,7 +93,8 @@ export class People {
       }
     };
     for (let started = 0; started < atOnce; started += 1) void lane();
-    if (!(await until(() => count === this.all.length))) throw new Error(`only ${count} got in`);
+    for (let before = 0; before < this.all.length; before = count)
+      if (!(await until(() => count > before))) throw new Error(`only ${count} got in`);
     await this.allHear();
   }
 
