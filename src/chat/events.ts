@@ -153,7 +153,8 @@ export function lastPositionOf({ position, texts }: Pick<EventRun, 'position' | 
 
 /** Wraps a single event in the batched form, `EventRun`. */
 export function runOf({ text, ...event }: ChatEvent): EventRun {
-  return { ...event, texts: Texts.of([text]) };
+  // A spread would be slower (findings/node-spread-classes.sh).
+  return Object.assign(event, { texts: Texts.of([text]) });
 }
 
 /** Expands batched events into individual ones. */

@@ -30,6 +30,8 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
      */
     answerBytesPerSec: 16 * MIB,
     answerBytesAtOnce: 2 * MIB,
+    /** Once everybody's queries have cost this much, which takes some tens of milliseconds, further ones wait for the next tick. */
+    answerBytesPerTick: 4 * MIB,
     /** The fraction of its time that this server may spend reading files for peers that catch up by copying its data. */
     restoreShare: 3 / 4,
     /** The burst allowance of the `restoreShare` limit, in milliseconds. It makes up for idle time between a peer's requests. */
@@ -88,6 +90,10 @@ export function serverLimits(settings: LimitSettings, paxos: PaxosLimits, deadAf
 }
 export type ServerLimits = Readonly<ReturnType<typeof serverLimits>>;
 
+export type QueryLimits = Pick<
+  ServerLimits,
+  'queriesOfClient' | 'answerBytesPerSec' | 'answerBytesAtOnce' | 'answerBytesPerTick'
+>;
 export type RateLimits = Pick<ServerLimits, 'postsPerSecond' | 'postBurst'>;
 /** Bounds on the queue of uncommitted commands. A batch that exceeds them is dropped, and the client resends it. */
 export type PendingLimits = Pick<

@@ -398,7 +398,7 @@ export class ServerCore {
 
   /** Slows ticks when idle, to about two heartbeat intervals. A follower still wakes when the leader's heartbeat is overdue. */
   private maybeBecomeIdle(nowMs: number): void {
-    if (this.isActive) this.lastActiveMs = nowMs;
+    if (this.isActive || this.context.queries.isSaturated) this.lastActiveMs = nowMs;
     this.isActive = false;
     this.idleTickMs = 0;
     if (nowMs - this.lastActiveMs < IDLE_AFTER_MS || !this.housekeeping.serving()) return;

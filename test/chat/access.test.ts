@@ -27,7 +27,7 @@ import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/clien
 import { ticketBytes, ticketForAllFiles } from '../../src/protocol/wire/ticket';
 import { addPasskey } from '../passkey';
 import { keyFor, person, personKey } from '../people';
-import { ServerHarness } from '../server/harness';
+import { ServerHarness, UNLIMITED_QUERIES } from '../server/harness';
 import { searchRequest } from '../store/search/in-memory';
 import { subscribing, VAPID } from './subscribing';
 import { checking, issuer, vouching } from './vouching';
@@ -521,11 +521,7 @@ describe('the command', () => {
 // ---- Queries, against a server ----------------------------------------------------------------------------------
 
 function serverOf(mode: AccessRules['mode'], kinds: readonly Kind[]): ServerHarness {
-  const server = new ServerHarness(
-    { answerBytesAtOnce: 1e9, answerBytesPerSec: 1e9 },
-    undefined,
-    accessOf(mode, personKey(1)),
-  );
+  const server = new ServerHarness(UNLIMITED_QUERIES, undefined, accessOf(mode, personKey(1)));
   const sent = new Map<Who, number>();
   const stage: Stage = {
     open: (who, how) => {

@@ -10,7 +10,7 @@ import { executeTask } from '../../src/store/journal/file-tasks';
 import { KINDS } from '../../src/store/journal/files';
 import { personKey } from '../people';
 import { searchRequest } from '../store/search/in-memory';
-import { LIMITS, ServerHarness, say } from './harness';
+import { LIMITS, ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
 const [ANN, BOB] = [1, 2];
 const SECRET = 'tulip-4711';
@@ -22,7 +22,7 @@ class Scene extends ServerHarness {
   private readonly sent = new Map<number, number>();
 
   constructor(limits = {}) {
-    super({ answerBytesAtOnce: 1e9, ...limits }, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ANN) });
+    super({ ...UNLIMITED_QUERIES, ...limits }, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ANN) });
     this.enter(ANN, ANN, 'ann');
     this.enter(BOB, BOB, 'bob');
   }

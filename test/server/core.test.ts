@@ -438,6 +438,33 @@ describe('many queries of one client', () => {
   });
 });
 
+describe('status queries of many clients without a session', () => {
+  function queried(limits: ConstructorParameters<typeof ServerHarness>[0]) {
+    const server = new ServerHarness(limits);
+    server.enter(7, 1, 'alice');
+    server.pass(2000);
+    for (let assignment = 100; assignment < 500; assignment += 1) {
+      server.assign(assignment);
+      server.request(assignment, { type: 'cluster', id: 1 });
+    }
+    return server;
+  }
+
+  test('do not delay the query of a person', () => {
+    const server = queried({});
+    server.request(7, { type: 'cluster', id: 1 });
+    expect(server.toldTo(7, 'cluster')).toHaveLength(1);
+  });
+
+  test('keep the server from going idle until they are answered', () => {
+    const server = queried({ answerBytesPerTick: 1 });
+    server.pass(3000);
+    expect([server.toldTo(499, 'cluster').length, server.core.isIdle]).toEqual([0, false]);
+    server.pass(3000);
+    expect([server.toldTo(499, 'cluster').length, server.core.isIdle]).toEqual([1, true]);
+  });
+});
+
 test('a server that does not hear the balancer says that it cannot serve, until it hears it again', () => {
   const server = new ServerHarness();
   const hear = () => server.core.onBalancer({ type: 'beat', instance: 'b', connected: 1, needed: 1 });

@@ -215,3 +215,6 @@ function groupOf(client: number, firstSeq: number, commands: readonly Command[],
     commands: toGroupCommands(commands),
   });
 }
+
+/** Limits for tests that send many queries while no time passes. */
+export const UNLIMITED_QUERIES = { answerBytesAtOnce: 1e12, answerBytesPerTick: 1e12 };

@@ -4,7 +4,7 @@ import { eventsOf } from '../../src/chat/events';
 import { KeywordIndex } from '../../src/chat/mentions';
 import { encodeEntry } from '../../src/protocol/wire/batch';
 import { hashOfCode } from '../../src/protocol/wire/proof';
-import { ServerHarness, say } from './harness';
+import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
 const [ANN, BOB, EVE] = [1, 2, 3];
 const room = 'lobby';
@@ -22,7 +22,7 @@ const read = (index: number): Command => ({ type: 'read', room, index });
 class Story {
   private readonly sent = [0, 1, 1, 1];
 
-  constructor(readonly server = new ServerHarness({ answerBytesAtOnce: 1e9 })) {
+  constructor(readonly server = new ServerHarness(UNLIMITED_QUERIES)) {
     for (const [at, nick] of ['ann', 'bob', 'eve'].entries()) server.enter(at + 1, at + 1, nick);
   }
 
@@ -117,7 +117,7 @@ test('a group with very many mentions is applied whole', () => {
 });
 
 test('what was unread under 0.2.0 stays unread, and its threads notify their writers', () => {
-  const server = new ServerHarness({ answerBytesAtOnce: 1e9 }, undefined, undefined, undefined, 17);
+  const server = new ServerHarness(UNLIMITED_QUERIES, undefined, undefined, undefined, 17);
   const story = new Story(server).does(ANN, say('@bob'), say('ask Bob')).does(BOB, read(1));
   story.does(EVE, { ...reply(1), inRoom: true } as Command).does(ANN, { ...reply(3), inRoom: true } as Command);
   for (let page = 0; page < 3; page += 1) story.does(ANN, ...Array(100).fill(say('filler')));

@@ -8,7 +8,7 @@ import type { PushesAnswer } from '../../src/protocol/wire/pushes';
 import { PushRequests } from '../../src/server/push/push-requests';
 import { endpointOf, subscribing, VAPID } from '../chat/subscribing';
 import { personKey } from '../people';
-import { ServerHarness, say } from './harness';
+import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
 const [ANN, BOB, GATEWAY] = [1, 2, 9];
 
@@ -19,7 +19,7 @@ class Story {
 
   constructor(subscription: Partial<CommandOf<'subscribe'>> | 'none' = {}, version?: number) {
     this.server = new ServerHarness(
-      { answerBytesAtOnce: 1e9 },
+      UNLIMITED_QUERIES,
       undefined,
       {
         ...OPEN_TO_ALL,

@@ -6,7 +6,7 @@ import { eventsOf } from '../../src/chat/events';
 import { placesOf, termsOf } from '../../src/chat/search-words';
 import { NO_PROGRESS } from '../../src/store/search/tasks';
 import { searchRequest } from '../store/search/in-memory';
-import { ServerHarness, say } from './harness';
+import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 import { VirtualCluster } from './virtual';
 
 const NICKS = ['ann', 'bob'];
@@ -41,7 +41,7 @@ test('a search finds what a scan of the present texts finds, newest first', asyn
   const property = fc.asyncProperty(
     fc.array(fc.tuple(step, query), { size: 'medium', maxLength: 60 }),
     async (steps) => {
-      const server = new ServerHarness({ snapshotBytes: 1500, erasePauseMs: 100, answerBytesAtOnce: 1e12 });
+      const server = new ServerHarness({ snapshotBytes: 1500, erasePauseMs: 100, ...UNLIMITED_QUERIES });
       const seqs = [1, 1];
       const does = async (who: number, command: Command) => {
         seqs[who] = (seqs[who] as number) + 1;

@@ -15,7 +15,7 @@ import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/clien
 import { subscribing, VAPID } from '../chat/subscribing';
 import { code } from '../chat/world';
 import { personKey } from '../people';
-import { ServerHarness, say } from './harness';
+import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
 /** Ann is an admin, stays in all rooms, and posts the secrets. Mal has invited Ivy. */
 const PEOPLE = ['ann', 'bea', 'mal', 'ivy'] as const;
@@ -147,7 +147,7 @@ const ACTS = {
 
 class Scene {
   readonly model = new Model();
-  private readonly server = new ServerHarness({ answerBytesAtOnce: 1e12, queriesOfClient: 1000 }, undefined, {
+  private readonly server = new ServerHarness({ ...UNLIMITED_QUERIES, queriesOfClient: 1000 }, undefined, {
     ...OPEN_TO_ALL,
     firstAdmin: personKey(1),
     gatewayKey: personKey(GATEWAY),

@@ -96,6 +96,7 @@ function limits({
       // A person's devices share this, and may all have to catch up in tiny pages.
       answerBytesPerSec: 20_000_000,
       answerBytesAtOnce: 200_000,
+      answerBytesPerTick: 100_000,
       waitingBytes: 300_000,
     },
     // Who sleeps has too much waiting.

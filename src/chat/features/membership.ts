@@ -137,13 +137,14 @@ export const PERSON_ROW = { ...COMMON_FIELDS, admin: flag, speaker: flag };
 export type PersonRow = ValuesOf<typeof PERSON_ROW>;
 
 export function personRow(state: ChatState, key: PersonKey): PersonRow {
-  return { ...commonFields(state, key), admin: state.isAdmin(key), speaker: false };
+  return Object.assign(commonFields(state, key), { admin: state.isAdmin(key), speaker: false });
 }
 
 export function memberRow(state: ChatState, key: PersonKey, moderator: boolean, speaker = false): MemberRow {
-  return { ...commonFields(state, key), moderator, speaker };
+  return Object.assign(commonFields(state, key), { moderator, speaker });
 }
 
+/** Extend the result with `Object.assign`. A spread makes long lists slow (findings/node-spread-classes.sh). */
 function commonFields(state: ChatState, key: PersonKey): ValuesOf<typeof COMMON_FIELDS> {
   const { nick, number, away, role } = state.people.get(key) as Person;
   return {

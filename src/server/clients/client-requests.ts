@@ -135,7 +135,9 @@ export class ClientRequests {
       sendTo(client, { type: 'cluster', id, server: options.id, ballot: followed, servers });
       done(0);
     };
-    if (!queries.enqueue(`assignment ${client.assignment}`, start)) this.sendTooMany(client, id);
+    // All clients without a session share one person's rate limit.
+    const payer = payerFor(this.context.chat, client.person || 'status');
+    if (!queries.enqueue(`assignment ${client.assignment}`, start, payer)) this.sendTooMany(client, id);
   }
 
   private onOpened(

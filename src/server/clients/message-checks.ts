@@ -65,7 +65,7 @@ export class MessageChecks {
     this.waiting.delete(client);
   }
 
-  /** Runs the lookup through the query queue, so that it is rate limited and one person's lookups delay nobody else. */
+  /** Runs the lookup through the query queue, so that it counts against the person's rate limit. */
   private check(client: AssignedClient, group: Group, waiting: Submitted[]): void {
     const { queries, files } = this.context;
     const { session, person } = client;

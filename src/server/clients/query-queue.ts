@@ -2,9 +2,12 @@
  * Queues and rate limits the expensive client queries, such as reading pages, searching and listing. Each session runs one query
  * at a time, and a few more may wait. A person's sessions and bots share a budget of bytes per second, which includes bytes read
  * from disk, and so does their invitation tree. Exceeding a budget delays only those who share it.
+ *
+ * The server also has a budget per tick, for which people take turns. Without it, a burst from many people would block the thread
+ * for seconds. The server would be taken for dead, and its clients would repeat the burst on the next server.
  */
 
-import type { ServerLimits } from '../../config/server-limits';
+import type { QueryLimits } from '../../config/server-limits';
 import { type Payer, TreeRate } from './invitation-tree-rate';
 
 /** The fixed rate-limit cost of a query, added to the bytes of its response. */
@@ -30,16 +33,21 @@ interface Reader {
 }
 
 export class QueryQueue {
-  /** The people with recent queries, by payer key. */
+  /** The people with recent queries, by payer key. The most recently served person comes last. */
   private readonly readers = new Map<string, Reader>();
   private readonly trees: TreeRate;
   /** The time of the last tick; undefined before the first. */
   private nowMs: number | undefined;
+  /** The cost of everybody's queries since the last tick. */
+  private tickBytes = 0;
 
-  constructor(
-    private readonly limits: Pick<ServerLimits, 'queriesOfClient' | 'answerBytesPerSec' | 'answerBytesAtOnce'>,
-  ) {
+  constructor(private readonly limits: QueryLimits) {
     this.trees = new TreeRate(limits.answerBytesPerSec, limits.answerBytesAtOnce);
+  }
+
+  /** Whether the server's budget is spent, so that no query starts before the next tick. */
+  get isSaturated(): boolean {
+    return this.tickBytes >= this.limits.answerBytesPerTick;
   }
 
   /**
@@ -63,30 +71,34 @@ export class QueryQueue {
     return true;
   }
 
-  /** Refills each person's budget, and starts the queries that were waiting for it. */
+  /** Refills the budgets, and starts the queries that were waiting for them. */
   tick(nowMs: number): void {
     const { answerBytesPerSec, answerBytesAtOnce } = this.limits;
     const more = (Math.max(0, nowMs - (this.nowMs ?? nowMs)) * answerBytesPerSec) / 1000;
     this.nowMs = nowMs;
+    this.tickBytes = 0;
     this.trees.cleanUp(nowMs);
-    for (const [person, reader] of this.readers) {
+    // Iterate over copies, because serving a query moves its person and its queue to the end.
+    for (const [person, reader] of [...this.readers]) {
       reader.credit = Math.min(answerBytesAtOnce, reader.credit + more);
-      for (const [session, queue] of [...reader.queues]) this.next(reader, session, queue);
+      if (!this.isSaturated) for (const [session, queue] of [...reader.queues]) this.next(reader, session, queue);
       if (reader.credit === answerBytesAtOnce && reader.queues.size === 0) this.readers.delete(person);
     }
   }
 
   private next(reader: Reader, session: string, queue: Queue): void {
-    if (queue.isBusy || reader.busy >= MAX_RUNNING_PER_PERSON || reader.credit <= 0) return;
+    if (this.isSaturated || queue.isBusy || reader.busy >= MAX_RUNNING_PER_PERSON || reader.credit <= 0) return;
     if (this.trees.waitMs(reader.payer, this.nowMs ?? 0) > 0) return;
     const start = queue.waiting.shift();
     if (!start) return;
     queue.isBusy = true;
     reader.busy += 1;
+    this.readers.delete(reader.payer.key);
+    this.readers.set(reader.payer.key, reader);
     // Charge the fixed cost up front, so that people who share a rate limit cannot exceed it by all starting queries at once.
-    this.trees.charge(reader.payer, QUERY_BYTES, this.nowMs ?? 0);
+    this.chargeShared(reader.payer, QUERY_BYTES);
     start((bytes) => {
-      this.trees.charge(reader.payer, bytes, this.nowMs ?? 0);
+      this.chargeShared(reader.payer, bytes);
       queue.isBusy = false;
       reader.busy -= 1;
       reader.credit -= bytes + QUERY_BYTES;
@@ -94,5 +106,11 @@ export class QueryQueue {
       if (queue.waiting.length > 0) reader.queues.set(session, queue);
       this.next(reader, session, queue);
     });
+  }
+
+  /** Charges the budgets that a person shares with others: the invitation tree's and the server's. */
+  private chargeShared(payer: Payer, bytes: number): void {
+    this.trees.charge(payer, bytes, this.nowMs ?? 0);
+    this.tickBytes += bytes;
   }
 }

@@ -4,7 +4,12 @@
  */
 import { QueryQueue } from '../../../src/server/clients/query-queue';
 
-const LIMITS = { queriesOfClient: 4, answerBytesPerSec: 1_000_000, answerBytesAtOnce: 500_000 };
+const LIMITS = {
+  queriesOfClient: 4,
+  answerBytesPerSec: 1_000_000,
+  answerBytesAtOnce: 500_000,
+  answerBytesPerTick: 1e9,
+};
 
 function setUp() {
   const queue = new QueryQueue(LIMITS);
@@ -81,7 +86,7 @@ test('a session that asks nothing more is forgotten', () => {
 });
 
 test('the sessions of a person share what they may get, and take turns', () => {
-  const queue = new QueryQueue({ queriesOfClient: 4, answerBytesPerSec: 100_000, answerBytesAtOnce: 100_000 });
+  const queue = new QueryQueue({ ...LIMITS, answerBytesPerSec: 100_000, answerBytesAtOnce: 100_000 });
   const answered: string[] = [];
   const enqueue = (session: string, person: string) => {
     const start = (done: (bytes: number) => void) => {
@@ -96,4 +101,37 @@ test('the sessions of a person share what they may get, and take turns', () => {
   expect(answered).toEqual(['a1', 'b1']);
   for (const nowMs of [1000, 2000, 3000]) queue.tick(nowMs);
   expect(answered.slice(2)).toEqual(['a1', 'a2', 'a1']);
+});
+
+describe('many people at once', () => {
+  /** Each has a query that is answered synchronously. Four of those use up the server's budget for a tick. */
+  function crowd(people: number) {
+    const queue = new QueryQueue({ ...LIMITS, answerBytesPerTick: 400_000 });
+    const answered: number[] = [];
+    const enqueue = (person: number) =>
+      queue.enqueue(`person ${person}`, (done) => {
+        answered.push(person);
+        done(100_000);
+      });
+    for (let person = 0; person < people; person += 1) enqueue(person);
+    return { queue, answered, enqueue };
+  }
+
+  test('are answered over several ticks, so that the server can send heartbeats in between', () => {
+    const { queue, answered } = crowd(100);
+    for (let tick = 1; tick <= 25; tick += 1) {
+      expect(answered).toHaveLength(4 * tick);
+      queue.tick(10 * tick);
+    }
+    expect(answered).toEqual(Array.from({ length: 100 }, (_, person) => person));
+  });
+
+  test('take turns, although the first ones keep asking', () => {
+    const { queue, answered, enqueue } = crowd(10);
+    for (let tick = 1; tick <= 3; tick += 1) {
+      for (const person of [0, 1, 2, 3]) enqueue(person);
+      queue.tick(1000 * tick);
+    }
+    expect(new Set(answered).size).toBe(10);
+  });
 });
