@@ -21,7 +21,9 @@ export interface ListenAddress {
 export type OnClient = (socket: ClientSocket) => SocketHandlers;
 
 /** The maximum number of connections that have not logged in. */
-export const MAX_UNAUTHENTICATED = 4096;
+export const MAX_UNAUTHENTICATED = 6144;
+/** This many of the oldest unauthenticated connections are evicted only once they are idle. */
+const PROTECTED_OLDEST = 2048;
 /** A connection that has not logged in after this time is assumed to be idle, and is evicted first. */
 const LOGIN_GRACE_MS = 30_000;
 /** The longest time that a newly accepted connection waits for others, so that their logins can be processed as one batch. */
@@ -92,14 +94,14 @@ export class Listener {
   }
 
   /**
-   * Closes an unauthenticated connection: the oldest if it is idle, or else the one of median age. Closing the newest would let
-   * idle connections lock others out. Always closing the oldest would livelock in a mass reconnect, because each evicted client
-   * returns and evicts the one whose login is closest to finishing.
+   * Closes an unauthenticated connection: the oldest if it is idle, or else the oldest unprotected one. Closing the newest
+   * would let idle connections lock others out. Always closing the oldest would livelock in a mass reconnect, because each
+   * evicted client returns and evicts the one whose login is closest to finishing.
    */
   private evict(): void {
     const byAge = [...this.unauthenticated.values()];
     const isOldestIdle = performance.now() - (byAge[0] as Unauthenticated).sinceMs > LOGIN_GRACE_MS;
-    const { peer, socket } = byAge[isOldestIdle ? 0 : MAX_UNAUTHENTICATED / 2] as Unauthenticated;
+    const { peer, socket } = byAge[isOldestIdle ? 0 : PROTECTED_OLDEST] as Unauthenticated;
     this.unauthenticated.delete(peer);
     socket.destroy();
   }

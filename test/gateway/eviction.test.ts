@@ -46,7 +46,7 @@ test('idle connections do not lock out new ones, or evict those that have logged
   const members = connect(10);
   for (const { logIn } of members) logIn();
   connect(MAX_UNAUTHENTICATED);
-  const newcomers = connect(MAX_UNAUTHENTICATED / 2);
+  const newcomers = connect(4096);
   expect(stillOpen([...members, ...newcomers]).length).toBe(members.length + newcomers.length);
 });
 

@@ -438,30 +438,44 @@ describe('many queries of one client', () => {
   });
 });
 
-describe('status queries of many clients without a session', () => {
-  function queried(limits: ConstructorParameters<typeof ServerHarness>[0]) {
-    const server = new ServerHarness(limits);
+describe('a server with a budget of one query per tick', () => {
+  const HISTORY = { type: 'history', room: 'lobby', before: 0, limit: 1 } as const;
+
+  function withQueries(count: number) {
+    const server = new ServerHarness({ answerBytesPerTick: 1, queriesOfClient: 1000 });
     server.enter(7, 1, 'alice');
     server.pass(2000);
-    for (let assignment = 100; assignment < 500; assignment += 1) {
-      server.assign(assignment);
-      server.request(assignment, { type: 'cluster', id: 1 });
-    }
+    for (let id = 1; id <= count; id += 1) server.request(7, { ...HISTORY, id });
     return server;
   }
 
-  test('do not delay the query of a person', () => {
-    const server = queried({});
-    server.request(7, { type: 'cluster', id: 1 });
-    expect(server.toldTo(7, 'cluster')).toHaveLength(1);
+  test('does not go idle until all queries are answered', () => {
+    const server = withQueries(400);
+    server.pass(3000);
+    expect([server.toldTo(7, 'history').length, server.core.isIdle]).toEqual([301, false]);
+    server.pass(3000);
+    expect([server.toldTo(7, 'history').length, server.core.isIdle]).toEqual([400, true]);
   });
 
-  test('keep the server from going idle until they are answered', () => {
-    const server = queried({ answerBytesPerTick: 1 });
-    server.pass(3000);
-    expect([server.toldTo(499, 'cluster').length, server.core.isIdle]).toEqual([0, false]);
-    server.pass(3000);
-    expect([server.toldTo(499, 'cluster').length, server.core.isIdle]).toEqual([1, true]);
+  test('does not delay a status query', () => {
+    const server = withQueries(2);
+    server.assign(8);
+    server.request(8, { type: 'cluster', id: 1 });
+    expect(server.toldTo(8, 'cluster')).toHaveLength(1);
+  });
+
+  test('does not spend the budget on status queries, which need no login', () => {
+    const server = withQueries(0);
+    server.assign(8);
+    server.request(8, { type: 'cluster', id: 1 });
+    server.request(7, { ...HISTORY, id: 1 });
+    expect(server.toldTo(7, 'history')).toHaveLength(1);
+  });
+
+  test('does not delay a command that needs a lookup', () => {
+    const server = withQueries(2);
+    server.submit(7, 1, 2, [{ type: 'delete', room: 'lobby', index: 1 }], 1);
+    expect(server.toldTo(7, 'failed')).toHaveLength(1);
   });
 });
 

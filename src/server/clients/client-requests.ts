@@ -135,9 +135,9 @@ export class ClientRequests {
       sendTo(client, { type: 'cluster', id, server: options.id, ballot: followed, servers });
       done(0);
     };
-    // All clients without a session share one person's rate limit.
-    const payer = payerFor(this.context.chat, client.person || 'status');
-    if (!queries.enqueue(`assignment ${client.assignment}`, start, payer)) this.sendTooMany(client, id);
+    // The query is urgent because operators need the status most when a server is overloaded.
+    const key = `assignment ${client.assignment}`;
+    if (!queries.enqueue(key, start, { key }, { isUrgent: true })) this.sendTooMany(client, id);
   }
 
   private onOpened(

@@ -84,7 +84,9 @@ export class MessageChecks {
       giveUp();
     };
     this.waiting.set(client, waiting);
-    if (!queries.enqueue(`checks of ${session}`, start, payerFor(this.context.chat, person))) giveUp();
+    // The lookup is urgent because the session's later messages wait for it.
+    if (!queries.enqueue(`checks of ${session}`, start, payerFor(this.context.chat, person), { isUrgent: true }))
+      giveUp();
   }
 
   private propose(client: AssignedClient, whole: ResolvedGroup): void {

@@ -14,12 +14,15 @@ import { type Payer, TreeRate } from './invitation-tree-rate';
 const QUERY_BYTES = 16 * 1024;
 /** The maximum number of queries of one person that run concurrently. */
 const MAX_RUNNING_PER_PERSON = 4;
+/** The maximum number of queues of one person. All file links count as one person, with a queue for each connection. */
+export const MAX_QUEUES_PER_PERSON = 4096;
 
 /** Runs a query, possibly asynchronously. It must call `done` exactly once, with the size of the response in bytes. */
 export type Start = (done: (bytes: number) => void) => void;
 
 interface Queue {
   readonly waiting: Start[];
+  readonly isUrgent: boolean;
   isBusy: boolean;
 }
 
@@ -45,16 +48,17 @@ export class QueryQueue {
     this.trees = new TreeRate(limits.answerBytesPerSec, limits.answerBytesAtOnce);
   }
 
-  /** Whether the server's budget is spent, so that no query starts before the next tick. */
+  /** Whether the server's budget is spent, so that only urgent queries start before the next tick. */
   get isSaturated(): boolean {
     return this.tickBytes >= this.limits.answerBytesPerTick;
   }
 
   /**
    * @param session names the queue: the session, or the assignment if the query needs no session
-   * @returns false if the queue is full; the query is then dropped
+   * @param options.isUrgent exempts the queue from the server's budget, but not from the payer's
+   * @returns false if the queue is full, or the payer has too many queues; the query is then dropped
    */
-  enqueue(session: string, start: Start, payer: Payer = { key: session }): boolean {
+  enqueue(session: string, start: Start, payer: Payer = { key: session }, { isUrgent = false } = {}): boolean {
     const reader = this.readers.get(payer.key) ?? {
       payer,
       queues: new Map(),
@@ -62,7 +66,8 @@ export class QueryQueue {
       credit: this.limits.answerBytesAtOnce,
     };
     reader.payer = payer;
-    const queue: Queue = reader.queues.get(session) ?? { waiting: [], isBusy: false };
+    if (!reader.queues.has(session) && reader.queues.size >= MAX_QUEUES_PER_PERSON) return false;
+    const queue: Queue = reader.queues.get(session) ?? { waiting: [], isUrgent, isBusy: false };
     if (queue.waiting.length + (queue.isBusy ? 1 : 0) >= this.limits.queriesOfClient) return false;
     this.readers.set(payer.key, reader);
     reader.queues.set(session, queue);
@@ -81,13 +86,14 @@ export class QueryQueue {
     // Iterate over copies, because serving a query moves its person and its queue to the end.
     for (const [person, reader] of [...this.readers]) {
       reader.credit = Math.min(answerBytesAtOnce, reader.credit + more);
-      if (!this.isSaturated) for (const [session, queue] of [...reader.queues]) this.next(reader, session, queue);
+      for (const [session, queue] of [...reader.queues]) this.next(reader, session, queue);
       if (reader.credit === answerBytesAtOnce && reader.queues.size === 0) this.readers.delete(person);
     }
   }
 
   private next(reader: Reader, session: string, queue: Queue): void {
-    if (this.isSaturated || queue.isBusy || reader.busy >= MAX_RUNNING_PER_PERSON || reader.credit <= 0) return;
+    if (this.isSaturated && !queue.isUrgent) return;
+    if (queue.isBusy || reader.busy >= MAX_RUNNING_PER_PERSON || reader.credit <= 0) return;
     if (this.trees.waitMs(reader.payer, this.nowMs ?? 0) > 0) return;
     const start = queue.waiting.shift();
     if (!start) return;
@@ -96,9 +102,9 @@ export class QueryQueue {
     this.readers.delete(reader.payer.key);
     this.readers.set(reader.payer.key, reader);
     // Charge the fixed cost up front, so that people who share a rate limit cannot exceed it by all starting queries at once.
-    this.chargeShared(reader.payer, QUERY_BYTES);
+    this.chargeShared(reader, queue, QUERY_BYTES);
     start((bytes) => {
-      this.chargeShared(reader.payer, bytes);
+      this.chargeShared(reader, queue, bytes);
       queue.isBusy = false;
       reader.busy -= 1;
       reader.credit -= bytes + QUERY_BYTES;
@@ -109,8 +115,8 @@ export class QueryQueue {
   }
 
   /** Charges the budgets that a person shares with others: the invitation tree's and the server's. */
-  private chargeShared(payer: Payer, bytes: number): void {
+  private chargeShared({ payer }: Reader, { isUrgent }: Queue, bytes: number): void {
     this.trees.charge(payer, bytes, this.nowMs ?? 0);
-    this.tickBytes += bytes;
+    if (!isUrgent) this.tickBytes += bytes;
   }
 }

@@ -2,7 +2,7 @@
  * One query of each session is answered at a time. The number of waiting queries and the bytes per second are
  * limited.
  */
-import { QueryQueue } from '../../../src/server/clients/query-queue';
+import { MAX_QUEUES_PER_PERSON, QueryQueue } from '../../../src/server/clients/query-queue';
 
 const LIMITS = {
   queriesOfClient: 4,
@@ -101,6 +101,13 @@ test('the sessions of a person share what they may get, and take turns', () => {
   expect(answered).toEqual(['a1', 'b1']);
   for (const nowMs of [1000, 2000, 3000]) queue.tick(nowMs);
   expect(answered.slice(2)).toEqual(['a1', 'a2', 'a1']);
+});
+
+test('connections that share a payer, as file links do, cannot pile up queues without bound', () => {
+  const queue = new QueryQueue(LIMITS);
+  const enqueue = (connection: number, key: string) => queue.enqueue(`content ${connection}`, () => {}, { key });
+  for (let connection = 0; connection < MAX_QUEUES_PER_PERSON; connection += 1) enqueue(connection, 'links');
+  expect([enqueue(-1, 'links'), enqueue(0, 'links'), enqueue(-2, 'ann')]).toEqual([false, true, true]);
 });
 
 describe('many people at once', () => {
