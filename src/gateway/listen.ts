@@ -20,9 +20,9 @@ export interface ListenAddress {
 /** Creates the handlers for a new client's socket. */
 export type OnClient = (socket: ClientSocket) => SocketHandlers;
 
-/** The maximum number of connections that have not logged in. */
+/** The maximum number of connections that have not logged in. A new one is safe until 4,096 more have arrived. */
 export const MAX_UNAUTHENTICATED = 6144;
-/** This many of the oldest unauthenticated connections are evicted only once they are idle. */
+/** This many of the oldest unauthenticated connections are not evicted before `LOGIN_GRACE_MS`. */
 const PROTECTED_OLDEST = 2048;
 /** A connection that has not logged in after this time is assumed to be idle, and is evicted first. */
 const LOGIN_GRACE_MS = 30_000;

@@ -41,7 +41,7 @@ test('a crowd above the limit gets in, although evicted clients reconnect faster
   expect(outside).toBe(0);
 });
 
-test('idle connections do not lock out new ones, or evict those that have logged in', () => {
+test('idle connections leave room for 4,096 new ones, and do not evict those that have logged in', () => {
   const connect = newPort();
   const members = connect(10);
   for (const { logIn } of members) logIn();

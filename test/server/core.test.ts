@@ -418,7 +418,7 @@ describe('many queries of one client', () => {
       [7, 8, 9, 10, 11, 12].map((id) => ({
         id,
         code: 'too-many-queries',
-        message: expect.stringMatching(/: 3 are still in progress/),
+        message: expect.stringMatching(/^too many queries at once; try again in a moment$/),
       })),
     );
     expect(server.toldTo(8, 'history').map(({ id }) => id)).toEqual([1]);

@@ -169,8 +169,7 @@ export class ClientRequests {
   }
 
   private sendTooMany(client: AssignedClient, id: number): void {
-    const message = `too many queries at once: ${this.context.options.limits.server.queriesOfClient} are still in progress; try again in a moment`;
-    this.sendError(client, id, TOO_MANY_QUERIES, message);
+    this.sendError(client, id, TOO_MANY_QUERIES, 'too many queries at once; try again in a moment');
   }
 
   /** @param done must be called exactly once, with the size of the response in bytes, even if no response is sent */

@@ -1,5 +1,5 @@
 /**
- * Queues and rate limits the expensive client queries, such as reading pages, searching and listing. Each session runs one query
+ * Queues and rate limits the expensive client queries, such as reading pages, searching and listing. Each queue runs one query
  * at a time, and a few more may wait. A person's sessions and bots share a budget of bytes per second, which includes bytes read
  * from disk, and so does their invitation tree. Exceeding a budget delays only those who share it.
  *
@@ -28,7 +28,7 @@ interface Queue {
 
 interface Reader {
   payer: Payer;
-  /** One queue per session. The most recently served session comes last. */
+  /** The queues by name; a session may have several. The most recently served one comes last. */
   readonly queues: Map<string, Queue>;
   busy: number;
   /** The person's remaining budget in bytes. Negative if the last response overdrew it. */
@@ -41,7 +41,7 @@ export class QueryQueue {
   private readonly trees: TreeRate;
   /** The time of the last tick; undefined before the first. */
   private nowMs: number | undefined;
-  /** The cost of everybody's queries since the last tick. */
+  /** The cost of everybody's queries since the last tick, except urgent ones. */
   private tickBytes = 0;
 
   constructor(private readonly limits: QueryLimits) {
@@ -54,11 +54,11 @@ export class QueryQueue {
   }
 
   /**
-   * @param session names the queue: the session, or the assignment if the query needs no session
-   * @param options.isUrgent exempts the queue from the server's budget, but not from the payer's
+   * @param name names the queue, whose queries run one at a time, in order
+   * @param options.isUrgent exempts the queue from the server's budget, but not from the payer's. It must not vary within a queue
    * @returns false if the queue is full, or the payer has too many queues; the query is then dropped
    */
-  enqueue(session: string, start: Start, payer: Payer = { key: session }, { isUrgent = false } = {}): boolean {
+  enqueue(name: string, start: Start, payer: Payer = { key: name }, { isUrgent = false } = {}): boolean {
     const reader = this.readers.get(payer.key) ?? {
       payer,
       queues: new Map(),
@@ -66,13 +66,13 @@ export class QueryQueue {
       credit: this.limits.answerBytesAtOnce,
     };
     reader.payer = payer;
-    if (!reader.queues.has(session) && reader.queues.size >= MAX_QUEUES_PER_PERSON) return false;
-    const queue: Queue = reader.queues.get(session) ?? { waiting: [], isUrgent, isBusy: false };
+    if (!reader.queues.has(name) && reader.queues.size >= MAX_QUEUES_PER_PERSON) return false;
+    const queue: Queue = reader.queues.get(name) ?? { waiting: [], isUrgent, isBusy: false };
     if (queue.waiting.length + (queue.isBusy ? 1 : 0) >= this.limits.queriesOfClient) return false;
     this.readers.set(payer.key, reader);
-    reader.queues.set(session, queue);
+    reader.queues.set(name, queue);
     queue.waiting.push(start);
-    this.next(reader, session, queue);
+    this.next(reader, name, queue);
     return true;
   }
 
@@ -86,12 +86,12 @@ export class QueryQueue {
     // Iterate over copies, because serving a query moves its person and its queue to the end.
     for (const [person, reader] of [...this.readers]) {
       reader.credit = Math.min(answerBytesAtOnce, reader.credit + more);
-      for (const [session, queue] of [...reader.queues]) this.next(reader, session, queue);
+      for (const [name, queue] of [...reader.queues]) this.next(reader, name, queue);
       if (reader.credit === answerBytesAtOnce && reader.queues.size === 0) this.readers.delete(person);
     }
   }
 
-  private next(reader: Reader, session: string, queue: Queue): void {
+  private next(reader: Reader, name: string, queue: Queue): void {
     if (this.isSaturated && !queue.isUrgent) return;
     if (queue.isBusy || reader.busy >= MAX_RUNNING_PER_PERSON || reader.credit <= 0) return;
     if (this.trees.waitMs(reader.payer, this.nowMs ?? 0) > 0) return;
@@ -99,8 +99,11 @@ export class QueryQueue {
     if (!start) return;
     queue.isBusy = true;
     reader.busy += 1;
-    this.readers.delete(reader.payer.key);
-    this.readers.set(reader.payer.key, reader);
+    // An urgent query does not use up the person's turn, or a busy bot could starve its owner's other queries.
+    if (!queue.isUrgent) {
+      this.readers.delete(reader.payer.key);
+      this.readers.set(reader.payer.key, reader);
+    }
     // Charge the fixed cost up front, so that people who share a rate limit cannot exceed it by all starting queries at once.
     this.chargeShared(reader, queue, QUERY_BYTES);
     start((bytes) => {
@@ -108,9 +111,9 @@ export class QueryQueue {
       queue.isBusy = false;
       reader.busy -= 1;
       reader.credit -= bytes + QUERY_BYTES;
-      reader.queues.delete(session);
-      if (queue.waiting.length > 0) reader.queues.set(session, queue);
-      this.next(reader, session, queue);
+      reader.queues.delete(name);
+      if (queue.waiting.length > 0) reader.queues.set(name, queue);
+      this.next(reader, name, queue);
     });
   }
 

@@ -133,6 +133,13 @@ describe('many people at once', () => {
     expect(answered).toEqual(Array.from({ length: 100 }, (_, person) => person));
   });
 
+  test('keep their turn when they run an urgent query', () => {
+    const { queue, answered } = crowd(10);
+    queue.enqueue('lookups', (done) => done(0), { key: 'person 4' }, { isUrgent: true });
+    queue.tick(10);
+    expect(answered).toContain(4);
+  });
+
   test('take turns, although the first ones keep asking', () => {
     const { queue, answered, enqueue } = crowd(10);
     for (let tick = 1; tick <= 3; tick += 1) {
