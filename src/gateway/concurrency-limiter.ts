@@ -9,7 +9,7 @@ const MAX_SLOT_MS = 1000;
 
 export class ConcurrencyLimiter {
   private running = 0;
-  /** Unlike `running`, this includes the tasks that have given up their slot, as most do under heavy load. */
+  /** The number of tasks in progress. Unlike `running`, it includes those that lost their slot after `MAX_SLOT_MS`. */
   private unfinished = 0;
   private turns = 0;
   /** Queues by priority: logouts (`out`), logged-in clients (`in`), `new` clients. Logouts go first because they free nicks. */

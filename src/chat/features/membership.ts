@@ -144,7 +144,7 @@ export function memberRow(state: ChatState, key: PersonKey, moderator: boolean, 
   return Object.assign(commonFields(state, key), { moderator, speaker });
 }
 
-/** Extend the result with `Object.assign`. A spread makes long lists slow (findings/node-spread-classes.sh). */
+/** Callers add fields with `Object.assign`, because a spread makes long member lists slow (findings/node-spread-classes.sh). */
 function commonFields(state: ChatState, key: PersonKey): ValuesOf<typeof COMMON_FIELDS> {
   const { nick, number, away, role } = state.people.get(key) as Person;
   return {

@@ -14,7 +14,7 @@ import { type Payer, TreeRate } from './invitation-tree-rate';
 const QUERY_BYTES = 16 * 1024;
 /** The maximum number of queries of one person that run concurrently. */
 const MAX_RUNNING_PER_PERSON = 4;
-/** The maximum number of queues of one person. All file links count as one person, with a queue for each connection. */
+/** The maximum number of queues of one person. Downloads without a session count as one person, with a queue per connection. */
 export const MAX_QUEUES_PER_PERSON = 4096;
 
 /** Runs a query, possibly asynchronously. It must call `done` exactly once, with the size of the response in bytes. */
@@ -58,7 +58,7 @@ export class QueryQueue {
    * @param options.isUrgent exempts the queue from the server's budget, but not from the payer's. It must not vary within a queue
    * @returns false if the queue is full, or the payer has too many queues; the query is then dropped
    */
-  enqueue(name: string, start: Start, payer: Payer = { key: name }, { isUrgent = false } = {}): boolean {
+  enqueue(name: string, start: Start, payer: Payer, { isUrgent = false } = {}): boolean {
     const reader = this.readers.get(payer.key) ?? {
       payer,
       queues: new Map(),

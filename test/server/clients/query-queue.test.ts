@@ -17,10 +17,14 @@ function setUp() {
   const started: string[] = [];
   const done = new Map<string, (bytes: number) => void>();
   const enqueue = (session: string, name: string) =>
-    queue.enqueue(session, (then) => {
-      started.push(name);
-      done.set(name, then);
-    });
+    queue.enqueue(
+      session,
+      (then) => {
+        started.push(name);
+        done.set(name, then);
+      },
+      { key: session },
+    );
   const end = (name: string, bytes = 0) => done.get(name)?.(bytes);
   return { queue, started, enqueue, end };
 }
@@ -63,10 +67,14 @@ test('over a long time no session gets more than its bytes per second', () => {
   for (let ms = 0; ms <= 10_000; ms += 10) {
     queue.tick(ms);
     for (let query = 0; query < 10; query += 1) {
-      queue.enqueue('a', (done) => {
-        answered += 1;
-        done(100_000);
-      });
+      queue.enqueue(
+        'a',
+        (done) => {
+          answered += 1;
+          done(100_000);
+        },
+        { key: 'a' },
+      );
     }
   }
   expect(answered * (100_000 + 16_384)).toBeGreaterThan(9 * LIMITS.answerBytesPerSec);
@@ -116,10 +124,14 @@ describe('many people at once', () => {
     const queue = new QueryQueue({ ...LIMITS, answerBytesPerTick: 400_000 });
     const answered: number[] = [];
     const enqueue = (person: number) =>
-      queue.enqueue(`person ${person}`, (done) => {
-        answered.push(person);
-        done(100_000);
-      });
+      queue.enqueue(
+        `person ${person}`,
+        (done) => {
+          answered.push(person);
+          done(100_000);
+        },
+        { key: `person ${person}` },
+      );
     for (let person = 0; person < people; person += 1) enqueue(person);
     return { queue, answered, enqueue };
   }
