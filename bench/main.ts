@@ -1,10 +1,10 @@
 /** `npm run bench`: measures a cluster of its own on this machine, and prints what it saw. */
 
 import { Command, Option } from 'commander';
+import { endWith } from '../test/harness/command';
 import { compareWith, showAgainst } from './against';
 import { measureCrowd, showCrowd } from './crowd';
 import { WAYS, type Way } from './crowd/chats';
-import { endWith } from './lib/command';
 import { measure, WORKLOADS } from './measure';
 import { checkPeers } from './peers';
 import { showResult } from './result';

@@ -1,11 +1,11 @@
 /** One measurement: a workload on a cluster of its own, and beside it what bare sockets do. */
 import { execFileSync } from 'node:child_process';
 import { cpus, totalmem } from 'node:os';
+import { progress } from '../test/harness/command';
 import { balancers, failover } from './failover';
 import { flood } from './flood';
 import { http } from './http';
 import { BenchCluster } from './lib/cluster';
-import { progress } from './lib/command';
 import type { Figures, Workload, WorkloadSettings } from './lib/workload';
 import { peers } from './peers';
 import { compare } from './peers/table';

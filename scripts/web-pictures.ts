@@ -6,11 +6,11 @@ import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Browser, Page } from 'playwright-core';
-import { launchBrowser } from '../bench/lib/browser';
-import { freePorts } from '../bench/lib/ports';
 import { busyDay } from '../test/e2e/busy-day';
 import { Cluster } from '../test/e2e/cluster';
 import type { JsonClient } from '../test/e2e/json-client';
+import { launchBrowser } from '../test/harness/browser';
+import { freePorts } from '../test/harness/ports';
 
 const SIZES = {
   web: { viewport: { width: 1440, height: 900 } },

@@ -7,13 +7,15 @@ import { cyclesAmong, LAYERS, packagesBehind, type SourceFile, violationsOf } fr
 
 const SRC = path.join(__dirname, '..', 'src');
 
-const SOURCES = readSources();
+const SOURCES = readSources(SRC);
 
-function readSources(): readonly SourceFile[] {
-  const names = readdirSync(SRC, { recursive: true, encoding: 'utf8' }).map((name) => name.split(path.sep).join('/'));
+function readSources(folder: string): readonly SourceFile[] {
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) =>
+    name.split(path.sep).join('/'),
+  );
   return names
     .filter((name) => /\.tsx?$/.test(name) && !name.endsWith('.d.ts'))
-    .map((name) => ({ path: name, text: readFileSync(path.join(SRC, name), 'utf8') }));
+    .map((name) => ({ path: name, text: readFileSync(path.join(folder, name), 'utf8') }));
 }
 
 test('the source keeps the rules', () => {
@@ -23,6 +25,12 @@ test('the source keeps the rules', () => {
 
 test('src has only the folders of the architecture', () => {
   expect(readdirSync(SRC).sort()).toEqual([...LAYERS, 'bin.js'].sort());
+});
+
+test('only the tests in test/bench import from bench/', () => {
+  const importers = readSources(__dirname).filter(({ text }) => /'(\.\.\/)+bench[/']/.test(text));
+  expect(importers.length).toBeGreaterThan(0);
+  expect(importers.map((file) => file.path).filter((name) => !name.startsWith('bench/'))).toEqual([]);
 });
 
 test('the chat has no import cycle, not even one of types', () => {

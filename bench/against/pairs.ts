@@ -1,5 +1,5 @@
 /** What two builds did in turns, and how many times as much the one did as the other. */
-import { quantile } from '../lib/figures';
+import { quantile } from '../../test/harness/figures';
 
 /** What one build did in one turn. */
 export interface TurnFigures {

@@ -3,8 +3,8 @@
  * Each build runs its own version of this file. So keep its path, and only add to the messages that it takes and sends.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { quantile } from '../../test/harness/figures';
 import { BenchCluster } from '../lib/cluster';
-import { quantile } from '../lib/figures';
 import { Load } from '../lib/load';
 
 export interface SideSettings {

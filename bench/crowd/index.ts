@@ -2,10 +2,10 @@
 
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { progress } from '../../test/harness/command';
+import { figure, quantile } from '../../test/harness/figures';
+import { BIN } from '../../test/harness/real-cluster';
 import { built, commitOf } from '../against/build';
-import { progress } from '../lib/command';
-import { figure, quantile } from '../lib/figures';
-import { BIN } from '../lib/real-cluster';
 import { cpuMsOf, proportionalMbOf } from '../lib/usage';
 import { measuredHere } from '../measure';
 import { type Chat, Synod, startErgo, type Way } from './chats';

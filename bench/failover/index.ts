@@ -1,8 +1,8 @@
 /** How long people wait when the leader or a balancer is lost. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClusterReport } from '../../src/cli/maintain/status';
+import { figure } from '../../test/harness/figures';
 import type { BenchCluster } from '../lib/cluster';
-import { figure } from '../lib/figures';
 import { Load } from '../lib/load';
 import { verified } from '../lib/verify';
 import type { Figures, WorkloadSettings } from '../lib/workload';

@@ -3,8 +3,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '../../src/client/session/client';
+import { figure, quantile } from '../../test/harness/figures';
 import type { BenchCluster } from '../lib/cluster';
-import { figure, quantile } from '../lib/figures';
 import type { Figures, WorkloadSettings } from '../lib/workload';
 import { FLOODS, type FloodKind } from './floods';
 

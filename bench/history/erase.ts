@@ -5,9 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Command as Options } from 'commander';
 import type { Command } from '../../src/chat/commands';
 import type { ClientEvent } from '../../src/client/session/events';
+import { endWith, progress } from '../../test/harness/command';
+import { figure } from '../../test/harness/figures';
 import { BenchCluster } from '../lib/cluster';
-import { endWith, progress } from '../lib/command';
-import { figure } from '../lib/figures';
 import { temporaryFolder } from '../lib/folders';
 import { fill, SECRET } from './fill';
 

@@ -1,10 +1,10 @@
 /** A bot that posts through a gateway, on many connections: how many posts, and how soon. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { figure } from '../../test/harness/figures';
+import { freePorts } from '../../test/harness/ports';
+import { gatewayCommandOf } from '../../test/harness/real-cluster';
 import type { BenchCluster } from '../lib/cluster';
-import { figure } from '../lib/figures';
-import { freePorts } from '../lib/ports';
-import { gatewayCommandOf } from '../lib/real-cluster';
 import { Tally } from '../lib/tally';
 import { cpuMsOf, familyOf } from '../lib/usage';
 import { messagesOf } from '../lib/verify';

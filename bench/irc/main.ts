@@ -7,10 +7,10 @@ import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientEvent } from '../../src/client/session/events';
+import { endWith, progress } from '../../test/harness/command';
+import { quantile } from '../../test/harness/figures';
+import { freePorts } from '../../test/harness/ports';
 import { BenchCluster } from '../lib/cluster';
-import { endWith, progress } from '../lib/command';
-import { quantile } from '../lib/figures';
-import { freePorts } from '../lib/ports';
 import { residentMbOf } from '../lib/usage';
 
 const TURNS = 20;

@@ -10,9 +10,9 @@ import { keyOfSeed, signerOfKey } from '../../src/lib/secret-keys';
 import { KEY_BYTES, keyText, type Signer } from '../../src/lib/signer';
 import type { Transport } from '../../src/protocol/transport/transport';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
+import { type End, initNamesOf, type Launch, RealCluster } from '../../test/harness/real-cluster';
 import { clientsOf, type NewClient } from './client';
 import { temporaryFolder } from './folders';
-import { type End, initNamesOf, type Launch, RealCluster } from './real-cluster';
 import { newSigner } from './signer';
 import { cpuMsOf, residentMbOf, writtenBytesOn } from './usage';
 

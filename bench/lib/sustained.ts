@@ -1,6 +1,6 @@
 /** Posting without pause, several times: the same for the product and for bare sockets. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Figure, figure, quantile } from './figures';
+import { type Figure, figure, quantile } from '../../test/harness/figures';
 
 export interface SustainedSettings {
   /** Bytes of a post. */

@@ -1,6 +1,7 @@
 /** Whether every post that was acknowledged is in the log once, where it was said to be, and no other post of its client. */
+
+import { type Figure, figure } from '../../test/harness/figures';
 import type { BenchCluster } from './cluster';
-import { type Figure, figure } from './figures';
 import { pagedMessages } from './paged-log';
 import { storedEvents } from './stored-log';
 import { Tally, type TallySum } from './tally';

@@ -8,12 +8,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { loadConfig } from '../../src/config/load';
 import { EXIT } from '../../src/lib/exit';
+import { endWith, progress } from '../../test/harness/command';
+import { figure } from '../../test/harness/figures';
+import { installNextVersion } from '../../test/harness/next-version';
+import { freePorts } from '../../test/harness/ports';
 import { BenchCluster } from '../lib/cluster';
-import { endWith, progress } from '../lib/command';
-import { figure } from '../lib/figures';
 import { Load } from '../lib/load';
-import { installNextVersion } from '../lib/next-version';
-import { freePorts } from '../lib/ports';
 import { tableHead, tableLine } from '../lib/table';
 
 const RUNS = 5;

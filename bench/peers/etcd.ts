@@ -1,6 +1,6 @@
 /** etcd: each post is a key of its own; whoever reads watches them all. */
 import { execFileSync } from 'node:child_process';
-import { freePorts } from '../lib/ports';
+import { freePorts } from '../../test/harness/ports';
 import { EtcdClient, EtcdConnection } from './etcd-client';
 import type { PeerNodes } from './nodes';
 import { NODES, type Peer, type PeerCluster, type PeerSettings } from './peer';

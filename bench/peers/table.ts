@@ -1,5 +1,5 @@
 /** What the peers did beside what the product did. */
-import type { Figure } from '../lib/figures';
+import type { Figure } from '../../test/harness/figures';
 
 type Figures = Readonly<Record<string, Figure>>;
 

@@ -1,6 +1,6 @@
 /** How soon what is posted is read at half of what could be posted at most: nothing queues up there. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { figure, quantile } from '../lib/figures';
+import { figure, quantile } from '../../test/harness/figures';
 import type { Load } from '../lib/load';
 import { Pacer } from '../lib/pacer';
 import type { SustainedSettings } from '../lib/sustained';

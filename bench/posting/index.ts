@@ -1,6 +1,7 @@
 /** Clients that post without pause: how many posts and deliveries, and how soon. */
+
+import { figure } from '../../test/harness/figures';
 import type { BenchCluster } from '../lib/cluster';
-import { figure } from '../lib/figures';
 import { Load } from '../lib/load';
 import { measureSustained, type Sustained } from '../lib/sustained';
 import { verified } from '../lib/verify';

@@ -7,12 +7,12 @@ import type { Browser, Page } from 'playwright-core';
 import { synod } from '../../src/cli/run/supervise';
 import { readOrMakeIdentity } from '../../src/config/keys/identity';
 import { keyText } from '../../src/lib/signer';
-import { launchBrowser } from '../lib/browser';
+import { launchBrowser } from '../../test/harness/browser';
+import { endWith } from '../../test/harness/command';
+import { quantile } from '../../test/harness/figures';
+import { firstLoadBytes, WEB_APP } from '../../test/harness/first-load';
+import { freePorts } from '../../test/harness/ports';
 import { BenchCluster } from '../lib/cluster';
-import { endWith } from '../lib/command';
-import { quantile } from '../lib/figures';
-import { freePorts } from '../lib/ports';
-import { firstLoadBytes, WEB_APP } from './first-load';
 
 const SLOWER = 6;
 const STARTS = 5;

@@ -2,8 +2,8 @@
 import { randomBytes } from 'node:crypto';
 import type { Command } from '../../src/chat/commands';
 import { randomInt, seededRandom } from '../../src/lib/prng';
+import { progress } from '../../test/harness/command';
 import { type Filling, nickOf } from '../history/filling';
-import { progress } from '../lib/command';
 
 export interface Size {
   readonly messages: number;

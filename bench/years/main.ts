@@ -3,8 +3,8 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
 import { Command, InvalidArgumentError } from 'commander';
+import { endWith, progress } from '../../test/harness/command';
 import { built, commitOf, ROOT } from '../against/build';
-import { endWith, progress } from '../lib/command';
 import { tableHead, tableLine } from '../lib/table';
 import type { Figure, Settings } from './side';
 

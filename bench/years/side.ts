@@ -7,11 +7,11 @@ import type { ChatSession } from '../../src/client/session/chat-session';
 import type { ClientEvent, ErrorEvent } from '../../src/client/session/events';
 import type { Query } from '../../src/client/session/queries';
 import { deferred } from '../../src/lib/deferred';
+import { endWith, progress } from '../../test/harness/command';
+import { quantile } from '../../test/harness/figures';
 import { modulesOf } from '../against/modules';
 import { Filling, nickOf } from '../history/filling';
 import type { BenchCluster } from '../lib/cluster';
-import { endWith, progress } from '../lib/command';
-import { quantile } from '../lib/figures';
 import { cpuMsOf, isBusy, residentMbOf, sizeMbOf, writtenBytesOf } from '../lib/usage';
 import { DEAD_ROOM, generate, LOBBY, MB, PAGE, QUIET_ROOM, RARE_WORD, type Size, say, THREAD_ROOM } from './generate';
 

@@ -3,9 +3,9 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { cp } from 'node:fs/promises';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import { freePorts } from '../../bench/lib/ports';
-import { type End, type Launch, RealCluster } from '../../bench/lib/real-cluster';
 import { EXIT } from '../../src/lib/exit';
+import { freePorts } from '../harness/ports';
+import { type End, type Launch, RealCluster } from '../harness/real-cluster';
 import type { Network } from './network';
 import { PATIENCE_S, run, untilNone } from './tools';
 

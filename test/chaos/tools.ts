@@ -3,7 +3,7 @@ import { execFile, spawnSync } from 'node:child_process';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { findProgram } from '../../bench/lib/browser';
+import { findProgram } from '../harness/browser';
 
 /** Options of `unshare`. Whatever runs below it leaves no process, device or mount behind, however it ends. */
 export const OWN_NAMESPACES = ['--net', '--mount', '--pid', '--mount-proc', '--kill-child'];

@@ -1,5 +1,5 @@
 /** How long people waited during each kind of fault. Pure. */
-import { quantile } from '../../bench/lib/figures';
+import { quantile } from '../harness/figures';
 import type { History } from './history';
 
 export interface Unavailability {

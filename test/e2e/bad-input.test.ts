@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import path from 'node:path';
-import { freePorts } from '../../bench/lib/ports';
+import { freePorts } from '../harness/ports';
 import { Cluster, synod } from './cluster';
 import { BIN } from './constants';
 

@@ -3,8 +3,6 @@ import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { freePorts } from '../../bench/lib/ports';
-import { type Launch, RealCluster } from '../../bench/lib/real-cluster';
 import { fetchReport } from '../../src/cli/maintain/status';
 import { statusKeys } from '../../src/cli/security';
 import { votes } from '../../src/client/text/cluster';
@@ -12,6 +10,8 @@ import { Keyring } from '../../src/config/keys/keyring';
 import { loadConfig } from '../../src/config/load';
 import { freshRandom } from '../../src/lib/machine';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
+import { freePorts } from '../harness/ports';
+import { type Launch, RealCluster } from '../harness/real-cluster';
 import { BIN, PATIENCE_MS } from './constants';
 import { JsonClient } from './json-client';
 

@@ -1,4 +1,4 @@
-export { BIN } from '../../bench/lib/real-cluster';
+export { BIN } from '../harness/real-cluster';
 
 /** Generous: what a test waits for comes as an event; this is only the bound at which it is given up. */
 export const PATIENCE_MS = 60_000;

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import path from 'node:path';
-import { freePorts } from '../../bench/lib/ports';
+import { freePorts } from '../harness/ports';
 import { IrcClient } from './irc-client';
 import { testWith } from './programs';
 

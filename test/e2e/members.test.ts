@@ -1,7 +1,7 @@
 /** `synod members` with real processes. */
 import { readFileSync, writeFileSync } from 'node:fs';
-import { freePorts } from '../../bench/lib/ports';
 import { EXIT } from '../../src/lib/exit';
+import { freePorts } from '../harness/ports';
 import { Cluster, synod } from './cluster';
 import { checkTranscripts, Load } from './load';
 

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { spawn as spawnInTerminal } from '@lydell/node-pty';
-import { CHROMIUM, findProgram } from '../../bench/lib/browser';
+import { CHROMIUM, findProgram } from '../harness/browser';
 import { until } from '../protocol/transport/until';
 import { Cluster } from './cluster';
 

@@ -8,7 +8,7 @@ import type { AddressInfo, Server } from 'node:net';
 import { text } from 'node:stream/consumers';
 import tls from 'node:tls';
 import { chromium } from 'playwright-core';
-import { CHROMIUM } from '../../bench/lib/browser';
+import { CHROMIUM } from '../harness/browser';
 import { until } from '../protocol/transport/until';
 import { closedLater } from './programs';
 

@@ -1,8 +1,8 @@
 /** Real, encrypted pushes: from a real cluster to Chromium with the web app closed, and to an IRC client. */
 import type { ServerResponse } from 'node:http';
 import path from 'node:path';
-import { freePorts } from '../../bench/lib/ports';
 import { certificate, HOST, Phone, type Posted, pushService } from '../gateway/push/service';
+import { freePorts } from '../harness/ports';
 import { until } from '../protocol/transport/until';
 import { Cluster, synod } from './cluster';
 import { IrcClient } from './irc-client';

@@ -7,7 +7,7 @@ import { hostname } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import type { Page } from 'playwright-core';
-import { freePorts } from '../../bench/lib/ports';
+import { freePorts } from '../harness/ports';
 import {
   cluster,
   enter,

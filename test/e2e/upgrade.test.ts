@@ -1,9 +1,9 @@
 /** This version and the next in one cluster, with real processes. */
 import { readFileSync } from 'node:fs';
-import { installNextVersion } from '../../bench/lib/next-version';
 import { EXIT } from '../../src/lib/exit';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { FORMAT } from '../../src/store/journal/folder';
+import { installNextVersion } from '../harness/next-version';
 import { Cluster, synod } from './cluster';
 import { BIN } from './constants';
 import { checkTranscripts, Load } from './load';

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { freePorts } from '../../bench/lib/ports';
+import { freePorts } from '../harness/ports';
 import { until } from '../protocol/transport/until';
 import { ChatWindow } from './chat-window';
 import { Cluster, synod } from './cluster';

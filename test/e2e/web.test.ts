@@ -4,7 +4,7 @@ import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
-import { firstLoad, firstLoadBytes } from '../../bench/web/first-load';
+import { firstLoad, firstLoadBytes } from '../harness/first-load';
 import { until } from '../protocol/transport/until';
 import {
   addDevice,

@@ -7,7 +7,6 @@ import { readFileSync } from 'node:fs';
 import { constants, setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Command, Option } from 'commander';
-import { endWith } from '../../bench/lib/command';
 import { clientSecurity } from '../../src/cli/security';
 import { loadConfig } from '../../src/config/load';
 import { EXIT } from '../../src/lib/exit';
@@ -15,6 +14,7 @@ import { thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
 import { Cluster, synod } from '../e2e/cluster';
+import { endWith } from '../harness/command';
 import { person } from '../people';
 import { CalmMember, GreedyMember, type Seat } from './members';
 

@@ -5,8 +5,8 @@ import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Command } from 'commander';
 import { transformSync } from 'esbuild';
-import { endWith } from '../../bench/lib/command';
 import { Cluster } from '../e2e/cluster';
+import { endWith } from '../harness/command';
 import { killBot, type Plan } from './kill-bot';
 
 const ROOT = path.resolve(__dirname, '../..');

@@ -2,9 +2,9 @@ import { once } from 'node:events';
 import { type RequestOptions, request, type Server } from 'node:http';
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { freePorts } from '../../bench/lib/ports';
 import { openEndpoint } from '../../src/monitor/endpoint';
 import { gatewayMetrics, STARTING, type Watched } from '../../src/monitor/metrics';
+import { freePorts } from '../harness/ports';
 
 const TOKEN = '0123456789abcdef';
 const GATEWAY: Watched = {

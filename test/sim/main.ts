@@ -1,7 +1,7 @@
 /** `npm run simulate`: whole clusters under random faults, a seed each. */
 import { Command, InvalidArgumentError, Option } from 'commander';
-import { progress } from '../../bench/lib/command';
 import { EXIT } from '../../src/lib/exit';
+import { progress } from '../harness/command';
 import { mutants } from './mutants';
 import { CONDITIONS, type Condition, FAULT_KINDS, type FaultKind, type Plan, type PlanOptions } from './plan';
 import { hunt } from './planted';

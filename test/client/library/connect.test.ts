@@ -2,10 +2,10 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { freePorts } from '../../../bench/lib/ports';
 import { type ConnectOptions, connect } from '../../../src/client/library';
 import { writeKeyFile } from '../../../src/config/keys/key-file';
 import { newKeyPair } from '../../../src/protocol/transport/security';
+import { freePorts } from '../../harness/ports';
 
 const folder = mkdtempSync(path.join(tmpdir(), 'synod-library-'));
 const key = path.join(folder, 'client.key');

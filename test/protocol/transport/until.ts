@@ -1,5 +1,5 @@
 /** Waits for a condition, never for a fixed time. */
-import { freePorts } from '../../../bench/lib/ports';
+import { freePorts } from '../../harness/ports';
 
 /** No passing test waits this long, even on a busy machine. It is below Jest's timeout, so that the error can name the condition. */
 export const PATIENCE_MS = 90_000;

@@ -6,7 +6,6 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { pack, unpack } from 'msgpackr';
 import { Dealer } from 'zeromq';
-import { freePorts } from '../../../bench/lib/ports';
 import { runBalancer } from '../../../src/balancer/process';
 import { init } from '../../../src/cli/run/init';
 import { securityOf } from '../../../src/cli/security';
@@ -17,6 +16,7 @@ import { thisMachine } from '../../../src/lib/machine';
 import { seededRandom } from '../../../src/lib/prng';
 import { runServer } from '../../../src/server/process';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
+import { freePorts } from '../../harness/ports';
 import { memoryIndex } from '../../store/search/in-memory';
 import { createTestTransport } from '../transport/limits';
 

@@ -1,4 +1,4 @@
-import { freePorts } from '../../bench/lib/ports';
+import { freePorts } from './ports';
 
 test('no port is given out twice, although nobody listens on any of them', async () => {
   const [calls, count] = [60, 10];
