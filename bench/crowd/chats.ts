@@ -58,7 +58,7 @@ export class Synod extends RealCluster implements Chat {
     synod.startAll();
     synod.port = await freePorts(2);
     const web = synod.isOpen ? ['--web-port', String(synod.port + 1)] : [];
-    synod.gateway = [gatewayCommandOf(bin), '--shared', '--port', String(synod.port), ...web];
+    synod.gateway = [gatewayCommandOf(bin), '--port', String(synod.port), ...web];
     synod.start('gateway', synod.gateway);
     await untilOpen(synod.port + web.length / 2);
     while ((await synod.leader()) === 0) await sleep(100);

@@ -21,7 +21,7 @@ export function webSeat(port: number, { nick, rooms, onText }: Visitor, signer: 
     if (event.type === 'room-event' && event.event === 'join' && event.nick === nick && ++joined === rooms.length)
       onIn();
   };
-  const begin = ({ cluster, balancerKey, limits, heartbeatMs }: GatewayGreeting<ClientLimits>) => {
+  const begin = ({ cluster, balancerKey, limits }: GatewayGreeting<ClientLimits>) => {
     const transport: ClientTransport = {
       keyAt: () => balancerKey,
       connectDealer: (_, onFrames, onConnectionChange) => {
@@ -34,9 +34,7 @@ export function webSeat(port: number, { nick, rooms, onText }: Visitor, signer: 
       },
     };
     const where = { endpoints: ['the gateway'], cluster, limits, transport, machine: thisMachine };
-    // The gateway of 0.2.0 has no heartbeat, and expects the pings of the session.
-    const transportHasHeartbeat = heartbeatMs !== undefined;
-    client = new Client({ ...where, transportHasHeartbeat, nick, signer, device: 'web', history: 0, onEvent });
+    client = new Client({ ...where, transportHasHeartbeat: true, nick, signer, device: 'web', history: 0, onEvent });
     for (const room of rooms) client.post({ type: 'join', room });
   };
   const dial = () => {

@@ -12,8 +12,6 @@ export const QUERY_FIELDS = {
   text: textTo(MAX_QUERY_UNITS),
   /** The room to search; '' for all rooms that the person may read. */
   room: text,
-  /** Whether to search only the rooms that the person has joined. Clients of 0.2.0 set it to find mentions. */
-  onlyJoined: flag,
   /** The nick of the author; '' for anybody. */
   from: text,
   /** The time range in milliseconds since the epoch: `since` inclusive, `until` exclusive; 0 for no limit. */
@@ -25,7 +23,7 @@ export const QUERY_FIELDS = {
 export type ParsedQuery = ValuesOf<typeof QUERY_FIELDS>;
 
 export const ANYTHING: ParsedQuery = {
-  ...{ text: '', room: '', onlyJoined: false, from: '' },
+  ...{ text: '', room: '', from: '' },
   ...{ since: 0, until: 0, hasFile: false, hasLink: false },
 };
 

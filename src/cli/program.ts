@@ -260,8 +260,6 @@ function partCommands(program: Command, onEnd: OnEnd): void {
     .option('--port <port>', 'the port for IRC clients', wholeNumber(0, 65_535), 6667)
     .option('--web-port <port>', 'another port, for the web app and for IRC over WebSocket', wholeNumber(0, 65_535))
     .option('--name <name>', 'the IRC server name of the gateway (default: CLUSTER.synod)')
-    // --shared is ignored. It is accepted so that a command line from 0.2.0 works after changing only the command's name.
-    .addOption(new Option('--shared').hideHelp())
     .option('--tls-cert <file>', 'the certificate for TLS, in PEM; read again when it changes')
     .option('--tls-key <file>', 'the key of the certificate')
     .option(

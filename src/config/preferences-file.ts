@@ -12,7 +12,6 @@ import { MAX_PAGE_MESSAGES } from './client-limits';
 import { parseJson } from './json';
 import {
   DEFAULT_PREFERENCES,
-  type LegacyPreferences,
   PREFERENCE_CHOICES,
   PREFERENCE_NAMES,
   type PreferenceName,
@@ -57,8 +56,6 @@ const KNOWN: Readonly<Record<PreferenceName, Preference>> = {
   },
 };
 
-const Legacy = z.object({ highlights: z.array(name).catch([]), ignored: z.array(name).catch([]) });
-
 function oneOf(values: readonly string[]): Preference {
   return { schema: z.enum(values), allowed: values.join(', '), read: asTyped };
 }
@@ -72,7 +69,6 @@ export interface ReadPreferences {
   readonly preferences: Preferences;
   /** A line for each problem in the file. The defaults are used instead of invalid values. */
   readonly problems: readonly string[];
-  readonly legacy?: LegacyPreferences;
 }
 
 /** Reads the preferences file. A missing file or an invalid value gives the defaults. */
@@ -81,8 +77,7 @@ export function readPreferences(file: string): ReadPreferences {
   if ('problem' in written) return { preferences: DEFAULT_PREFERENCES, problems: [written.problem] };
   const good: Record<string, unknown> = {};
   const problems: string[] = [];
-  const { highlights, ignored, ...current } = written.content;
-  for (const [key, value] of Object.entries(current)) {
+  for (const [key, value] of Object.entries(written.content)) {
     const problem = problemOf(key, value);
     if (problem === undefined) good[key] = value;
     else problems.push(`${file}: ${problem}`);
@@ -90,14 +85,7 @@ export function readPreferences(file: string): ReadPreferences {
   return {
     preferences: { ...DEFAULT_PREFERENCES, ...(good as Partial<Preferences>) },
     problems: problems.slice(0, MAX_PROBLEMS),
-    ...((highlights ?? ignored) !== undefined && { legacy: Legacy.parse({ highlights, ignored }) }),
   };
-}
-
-/** Removes the `LegacyPreferences` from the file. @returns an error message; '' on success */
-export function removeLegacyPreferences(file: string): string {
-  const problem = update(file, { highlights: undefined, ignored: undefined });
-  return problem && `${problem}; remove highlights and ignored from it, as they are now saved in your account`;
 }
 
 /**

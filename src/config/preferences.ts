@@ -27,12 +27,6 @@ export interface Preferences extends Choices {
   readonly history?: number;
 }
 
-/** The keywords and ignored nicks that version 0.2.0 stored with the preferences. */
-export interface LegacyPreferences {
-  readonly highlights?: readonly string[] | undefined;
-  readonly ignored?: readonly string[] | undefined;
-}
-
 export type PreferenceName = keyof Preferences;
 
 export const DEFAULT_PREFERENCES: Preferences = {

@@ -3,7 +3,6 @@
 import { render } from 'preact';
 import { deferred } from '../lib/deferred';
 import { linkParts } from '../lib/format';
-import { withLegacyLimits } from '../lib/legacy-names';
 import { keyText } from '../lib/signer';
 import { Chat } from './chat';
 import { setFileCookie } from './file-cookie';
@@ -35,9 +34,8 @@ async function start(getKey = deviceKey): Promise<void> {
     await setFileCookie(signer);
     // The gateway's greeting has the cluster's name and limits. Prefer the saved one, so that the app can start while offline.
     const greeting = load<Greeting>('greeting') ?? (await greeted.promise);
-    const limits = withLegacyLimits(greeting.limits);
     redraw = throttled(() => render(<App chat={chat} gateway={gateway} />, document.body));
-    const chat = new Chat({ greeting: { ...greeting, limits }, socket, signer, outboxes, onChange: redraw });
+    const chat = new Chat({ greeting, socket, signer, outboxes, onChange: redraw });
   } catch (error) {
     redraw = () => {};
     socket.close();

@@ -1,6 +1,5 @@
 /** Stores the offline copy of recent messages (offline-copy.ts) in the browser, and shows it until the first connection is up. */
 import type { ClientEvent } from '../client/session/events';
-import { LEGACY_LAST_SEEN } from '../lib/legacy-names';
 import type { Chat } from './chat';
 import { type OfflineCopy, offlineCopyOf, withOfflineCopy, withoutOfflineCopy } from './offline-copy';
 import { load, save } from './storage';
@@ -26,8 +25,6 @@ export class OfflineCopyStore {
   private saving: ReturnType<typeof setTimeout> | undefined;
 
   constructor(private readonly chat: Pick<Chat, 'model' | 'act'>) {
-    // Delete the copy saved by earlier versions. Nothing updates it, so deleted messages would stay in it.
-    save(LEGACY_LAST_SEEN, undefined);
     for (const type of ['visibilitychange', 'pagehide']) addEventListener(type, () => this.saving && this.save());
   }
 

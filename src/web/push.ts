@@ -5,9 +5,7 @@
 import { fold } from '../chat/names';
 import { errorNotice, findRoom, roomsOf } from '../client/model/rooms';
 import type { MessageEvent, RoomEvent } from '../client/session/events';
-import { migrateSettings } from '../client/session/legacy-settings';
 import { isSafariEndpoint, type Note, noteOf } from '../client/text/notifications';
-import type { LegacyPreferences } from '../config/preferences';
 import { keyText } from '../lib/signer';
 import type { Chat } from './chat';
 import { load, save } from './storage';
@@ -44,7 +42,7 @@ export function start(chat: Chat, setActive: (on: boolean) => void): void {
     // All tabs share one subscription, so changing it takes a cross-tab lock.
     void navigator.locks.request('push', () => update(chat, isRequested));
   };
-  void migrate(chat).then(() => sync(false));
+  sync(false);
   navigator.serviceWorker?.addEventListener('message', ({ data }) => data === 'renew' && sync(false));
   setInterval(() => {
     const [before, now] = [wanted, String(roomsOf(chat.model).map(({ readThrough }) => readThrough))];
@@ -54,16 +52,6 @@ export function start(chat: Chat, setActive: (on: boolean) => void): void {
       void closeNotifications(({ room, index }) => index <= (findRoom(chat.model, room)?.readThrough ?? 0));
     read = now;
   }, POLL_MS);
-}
-
-/** Moves the keywords and ignored people of 0.2.0 from this browser to the account. */
-async function migrate(chat: Chat): Promise<void> {
-  const { highlights, ignored } = load<LegacyPreferences>('preferences') ?? {};
-  const refused = (highlights ?? ignored) && (await migrateSettings(chat.requests, { highlights, ignored }));
-  if (!refused) return;
-  const preferences = { ...chat.model.preferences, highlights: undefined, ignored: undefined };
-  save('preferences', preferences);
-  chat.act((model) => refused.reduce(errorNotice, { ...model, preferences } as typeof model));
 }
 
 /** Subscribes to push unless the servers already have the subscription. A failure is shown only if the user asked for push. */
@@ -103,15 +91,7 @@ async function subscribe(chat: Chat): Promise<string> {
   const { endpoint = '', keys: { p256dh = '', auth = '' } = {} } = subscription.toJSON();
   const registered = [endpoint, auth];
   if (subscribed && String(load('push')) === String(registered)) return '';
-  const outcome = await chat.requests.post({
-    type: 'subscribe',
-    endpoint,
-    p256dh,
-    auth,
-    form: 'web',
-    vapid,
-    ignored: [],
-  });
+  const outcome = await chat.requests.post({ type: 'subscribe', endpoint, p256dh, auth, form: 'web', vapid });
   if (outcome.type === 'error') return outcome.message;
   save('push', registered);
   return '';

@@ -659,7 +659,6 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'notifications':
     case 'levels':
     case 'own-settings':
-    case 'unread':
     case 'conversations':
       return lists('', room);
     case 'own-rooms':

@@ -35,7 +35,6 @@ test.each([
   ['rooms', 1],
   ['people', 2],
   ['conversations', 0],
-  ['unread', 1],
   ['locks', 0],
   ['bots', 0],
   ['invitations', 0],

@@ -124,7 +124,7 @@ describe('a subscription', () => {
 test('with a greedy member and a greedy gateway, the state keeps its bounds, and a snapshot has all of it', () => {
   const world = withSender();
   const greed = new Greed('g', { random: seededRandom(1), limits: FIRST_LIMITS, maxBytes: 2000, others: () => [] });
-  const largest = { endpoint: endpointOf('').padEnd(1020, 'x'), ignored: Array(64).fill('語'.repeat(64)) };
+  const largest = { endpoint: endpointOf('').padEnd(1020, 'x') };
   for (let round = 0; round < 300; round += 1) {
     if (round % 20 === 0) world.does(BOB, subscribing('', { ...largest, endpoint: largest.endpoint + round }));
     const to = subscriptionsOf(world, BOB).map(({ number }) => number);

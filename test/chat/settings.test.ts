@@ -3,7 +3,6 @@
 import type { Command } from '../../src/chat/commands';
 import { DEFAULT_SETTINGS, MAX_KEYWORDS, ownSettings } from '../../src/chat/features/settings';
 import { isPaused } from '../../src/chat/quiet-hours';
-import { migrateSettings } from '../../src/client/session/legacy-settings';
 import { refusalOf } from '../../src/client/session/posts';
 import { keyFor } from '../people';
 import { ServerHarness } from '../server/harness';
@@ -76,14 +75,6 @@ test.each([
 ])('quiet hours from %s to %s in Paris, at %s UTC: %s', (from, to, time, expected) => {
   const settings = { pausedUntil: 0, quietHours: { from, to }, timeZone: 'Europe/Paris' };
   expect(isPaused(settings, Date.parse(`2027-03-${time}Z`))).toBe(expected);
-});
-
-test.each([
-  ['upgrading', undefined],
-  ['no-such-nick', ['bob is no longer ignored: why']],
-])('the lists of 0.2.0 are given up only after a final answer: %s', async (code, result) => {
-  const post = async () => ({ type: 'error', code, message: 'why' }) as const;
-  expect(await migrateSettings({ post }, { ignored: ['bob'] })).toEqual(result);
 });
 
 test('erasing a person erases their settings', () => {

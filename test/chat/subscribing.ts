@@ -8,7 +8,7 @@ export const endpointOf = (name: string) => `https://push.example/${name}`;
 
 export function subscribing(name: string, more: Partial<CommandOf<'subscribe'>> = {}): CommandOf<'subscribe'> {
   const keys = { p256dh: 'B'.repeat(87), auth: 'a'.repeat(22), vapid: VAPID };
-  return { type: 'subscribe', endpoint: endpointOf(name), ...keys, form: 'irc', ignored: [], ...more };
+  return { type: 'subscribe', endpoint: endpointOf(name), ...keys, form: 'irc', ...more };
 }
 
 const name = fc.constantFrom('phone', 'laptop');

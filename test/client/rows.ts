@@ -17,5 +17,15 @@ export function personRow(name: string, more: Partial<RowOf<'names'>> = {}): Row
 
 export function whoisRow(name: string, more: Partial<RowOf<'whois'>> = {}): RowOf<'whois'> {
   const { moderator: admin, ...row } = personRow(name);
-  return { ...row, admin, key: 'key', sessions: 1, rooms: [], moderatorOf: [], ...more };
+  const profile = {
+    nick: name,
+    person: 0,
+    name: '',
+    displayName: '',
+    title: '',
+    timeZone: '',
+    photo: '',
+    guest: false,
+  };
+  return { ...row, profile, admin, key: 'key', sessions: 1, rooms: [], moderatorOf: [], ...more };
 }

@@ -11,12 +11,7 @@ import {
 import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
 import { DEFAULT_PREFERENCES, PREFERENCE_NAMES } from '../../src/config/preferences';
-import {
-  changePreference,
-  preferencesFile,
-  readPreferences,
-  removeLegacyPreferences,
-} from '../../src/config/preferences-file';
+import { changePreference, preferencesFile, readPreferences } from '../../src/config/preferences-file';
 
 let folder: string;
 let file: string;
@@ -110,18 +105,6 @@ test.each([
 ])('%s %s is refused, and nothing is written', (key, text, problem) => {
   expect(changed(key, text)).toEqual({ problem: expect.stringMatching(problem) });
   expect(readdirSync(folder)).toEqual([]);
-});
-
-test('the lists of 0.2.0 are kept apart until they are removed', () => {
-  written('{"highlights":["deploy"],"ignored":["bob"]}');
-  const preferences = changed('theme', 'light');
-  expect(readPreferences(file)).toEqual({
-    preferences,
-    problems: [],
-    legacy: { highlights: ['deploy'], ignored: ['bob'] },
-  });
-  expect(removeLegacyPreferences(file)).toBe('');
-  expect(readPreferences(file)).toEqual({ preferences, problems: [] });
 });
 
 test('a link to the file stays a link', () => {

@@ -187,7 +187,7 @@ testPage(
 );
 
 testPage(
-  'one banner offers notifications, and settings follow the person to a new device, also those that a browser had',
+  'one banner offers notifications, and settings follow the person to a new device',
   async () => {
     const ann = cluster.client('ann');
     await ann.joined();
@@ -199,11 +199,9 @@ testPage(
     await sees(page, 'Favourites', 'nav');
     ann.post('1', 'spam');
     await sees(page, 'spam');
-    await page.evaluate(`localStorage.preferences = '{"notify":"off","highlights":["deploy"],"ignored":["ann"]}'`);
-    await page.reload();
-    await until('the lists have left the browser', () =>
-      page.evaluate<boolean>('!/deploy/.test(localStorage.preferences)'),
-    );
+    await say(page, '/keyword deploy');
+    await say(page, '/ignore ann');
+    await until('the message is hidden', async () => (await shown(page)) === '');
     const phone = await enter(await addDevice(page), { ...PHONE, timezoneId: 'Asia/Tokyo' });
     expect([await shown(page), await shown(page, '.offer:has-text("notifications")'), await shown(phone)]).toEqual([
       '',

@@ -101,7 +101,7 @@ test('real results and events have the fields and types that the document says',
   await call('history', { room: '@deployer' });
   await call('why', { room, index });
   await call('place', { room, time: 0 });
-  for (const name of ['me', 'cluster', 'rooms', 'people', 'locks', 'devices', 'bots', 'unread']) await call(name);
+  for (const name of ['me', 'cluster', 'rooms', 'people', 'locks', 'devices', 'bots']) await call(name);
 
   let received = '';
   for await (const chunk of stream.body?.pipeThrough(new TextDecoderStream()) ?? []) {

@@ -99,7 +99,7 @@ describe('a message is pushed', () => {
 
   test('not in a muted conversation, of somebody who is ignored, or from before the subscription', () => {
     const muted = new Story().does(ANN, direct('one')).does(BOB, level('muted', '@ann')).does(ANN, direct('bob!'));
-    const ignoring = new Story({ ignored: ['ann'] }).does(ANN, ...MESSAGES);
+    const ignoring = new Story().does(BOB, { type: 'ignore', nick: 'ann', on: true }).does(ANN, ...MESSAGES);
     const late = new Story('none').does(ANN, ...MESSAGES).does(BOB, subscribing('phone'));
     expect([muted.pushes(), ignoring.pushes(), late.pushes()]).toEqual([[], [], []]);
   });

@@ -1,7 +1,7 @@
 /** Online and away status. Changes are not room events: servers send them as presence updates (server/clients/presence-updates.ts). */
 
 import { firstOf } from '../../lib/first-of';
-import { count, listOf, text } from '../../lib/schema';
+import { count, listOf, record, text } from '../../lib/schema';
 import { command, feature, listed, query, type Result, since } from '../feature';
 import { HOST_ADMIN, PersonKey } from '../ids';
 import { DIRECTORY_ROWS, MAX_NAME_UNITS, PROTOCOL_0_3 } from '../limits';
@@ -11,7 +11,7 @@ import { refuseMuted } from '../preconditions';
 import { excerpt, refuseNote, withReason } from '../text';
 import { mayRead, maySee, visiblePerson } from '../visibility';
 import { formatPerson, PERSON_ROW, personRow } from './membership';
-import { formatProfiles, PROFILE_ROW, Profiles, profileRow } from './profiles';
+import { formatProfile, formatProfiles, PROFILE_ROW, Profiles, profileRow } from './profiles';
 
 /** Sets the away text. An empty text clears the away status. */
 const setAway = command('away', { text }, ({ application, state, person }, { text }): Result => {
@@ -42,7 +42,14 @@ const people = query('people', {
 
 /** Returns one row about the person with this nick. `sessions`: how many are online. Rooms that the sender may not read are omitted. */
 const whois = query('whois', {
-  row: { ...PERSON_ROW, key: PersonKey, sessions: count, rooms: listOf(text), moderatorOf: listOf(text) },
+  row: {
+    ...PERSON_ROW,
+    key: PersonKey,
+    sessions: count,
+    rooms: listOf(text),
+    moderatorOf: listOf(text),
+    profile: record(PROFILE_ROW),
+  },
   answer: ({ state, person: viewer, name }) => {
     const person = visiblePerson(state, viewer, name);
     if (!person) return `nobody has the username ${excerpt(name)}`;
@@ -57,6 +64,7 @@ const whois = query('whois', {
         sessions: state.sessionsOf(key).filter(({ online }) => online).length,
         rooms: rooms.map((room) => state.nameOf(room)),
         moderatorOf: runs.map((room) => state.nameOf(room)),
+        profile: profileRow(state, person),
       },
     ];
   },
@@ -68,6 +76,8 @@ const whois = query('whois', {
       `state: ${row.online ? (row.away ? `away: ${row.away}` : 'here') : 'offline'}`,
       withReason('rooms', row.rooms.join(' ')),
       ...(row.moderatorOf.length > 0 ? [`moderator of: ${row.moderatorOf.join(' ')}`] : []),
+      ...(row.profile.name || row.profile.title ? [`profile: ${formatProfile(row.profile)}`] : []),
+      ...(row.profile.guest ? ['guest: yes'] : []),
       ...(row.anonymous ? ['anonymous: yes'] : []),
       ...(row.bot ? ['bot: yes'] : []),
     ]),

@@ -1,5 +1,5 @@
-/** Notification levels per room, unread counts, and whether mentioned people will see a message. */
-import { count, flag, oneOf, text } from '../../lib/schema';
+/** Notification levels per room, and whether mentioned people will see a message. */
+import { flag, oneOf, text } from '../../lib/schema';
 import { command, feature, listed, query, type Result } from '../feature';
 import { isConversation, roomLabel } from '../names';
 import { Level, MAX_LEVELS, usualLevel } from '../notification-levels';
@@ -10,7 +10,6 @@ import { listenersOf } from '../rooms';
 import type { ChatState } from '../state';
 import { withReason } from '../text';
 import { visiblePerson } from '../visibility';
-import { listOwnRooms } from './read-markers';
 
 /** Sets the sender's notification level for a room. The level is private, so no event is emitted. */
 const setLevel = command('level', { room: text, level: Level }, (request, { room: name, level }): Result => {
@@ -52,21 +51,6 @@ const levels = query('levels', {
     ),
 });
 
-/**
- * Lists the sender's rooms, and their conversations with unread messages, except muted ones. `read`: the last index read.
- * Kept for 0.2.0: `messages - read` includes deleted and own messages, which the `sidebar` request leaves out.
- */
-const unread = query('unread', {
-  row: { name: text, messages: count, read: count },
-  answer: ({ state, person }) => {
-    const muted = new Set(levelRows(state, person).flatMap(({ room, level }) => (level === 'muted' ? [room] : [])));
-    return listOwnRooms(state, person).filter(({ name }) => !muted.has(name));
-  },
-  scans: ({ state, person }) => state.conversations(person).length,
-  format: (rows) =>
-    listed('unread messages', rows, ({ name, messages, read }) => `${roomLabel(name)}: ${messages - read}`),
-});
-
 /** Returns which of the given people are not in the room, away or offline. `name` is a room followed by nicks: `lobby bob carol`. */
 const absent = query('absent', {
   row: { name: text, room: text, why: oneOf(['outside', 'away', 'offline']), away: text, private: flag },
@@ -92,4 +76,4 @@ const absent = query('absent', {
     }),
 });
 
-export const notifications = feature({ commands: [setLevel], queries: [levels, unread, absent] });
+export const notifications = feature({ commands: [setLevel], queries: [levels, absent] });

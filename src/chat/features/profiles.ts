@@ -219,12 +219,12 @@ export function profileRow(state: ChatState, person: Person): Profile {
   return { nick, person: number, name, displayName, title, timeZone, photo, guest: role === 'guest' };
 }
 
+export function formatProfile({ name, title, timeZone }: Profile): string {
+  return [name, title, timeZone].filter(Boolean).join(' · ') || 'no profile yet';
+}
+
 export function formatProfiles(rows: readonly Profile[]): readonly string[] {
-  if (rows.length === 0) return ['nobody was found'];
-  return rows.map(
-    ({ nick, name, title, timeZone }) =>
-      `${nick}: ${[name, title, timeZone].filter(Boolean).join(' · ') || 'no profile yet'}`,
-  );
+  return rows.length === 0 ? ['nobody was found'] : rows.map((row) => `${row.nick}: ${formatProfile(row)}`);
 }
 
 /**

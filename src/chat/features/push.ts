@@ -27,10 +27,6 @@ import type { Table, TableFormat } from '../table';
 
 /** The maximum length of a push service's endpoint URL. */
 const MAX_ENDPOINT_UNITS = 1024;
-/** How many nicks a push subscription may exclude from notifications. */
-const MAX_IGNORED = 64;
-/** The maximum length of an ignored nick, in UTF-16 units. */
-const MAX_IGNORED_UNITS = 64;
 /** How many notifications a subscription keeps that are waiting to be pushed, or to be dismissed from the device's screen. */
 export const MAX_NOTIFICATIONS = 32;
 /** The maximum number of subscriptions that one command may add a notification to. This bounds the command's work. */
@@ -45,8 +41,6 @@ export const DESTINATION = {
   /** The payload format: for the web app, for an IRC client, or for an IRC client that supports message deletion (REDACT). */
   form: oneOf(['web', 'irc', 'irc-redact']),
 };
-/** Nicks whose messages are not pushed. Only the web app of 0.2.0 sets them; later versions use the person's settings. */
-const Ignored = listOf(textTo(MAX_IGNORED_UNITS), MAX_IGNORED);
 
 /** Identifies a message that notifies somebody. `room`: the room's key. */
 export const NOTIFIED_MESSAGE = { room: textTo(1024), index: count, position: count, time: count };
@@ -80,7 +74,6 @@ const Subscription = record({
   number: count,
   device: PersonKey,
   ...DESTINATION,
-  ignored: Ignored,
   /** The position of the last message queued for this subscription. Prevents duplicates when a new gateway rereads the log. */
   through: count,
   /** The number of consecutive failed pushes. */
@@ -189,7 +182,7 @@ export class Pushes implements Table<Subscriber> {
 
   /** Adds or updates a subscription. The web app has one per device; IRC clients that share a password have one each. */
   subscribe({ state, person, author }: Request, wanted: ValuesOf<typeof SUBSCRIBE_FIELDS>): Result {
-    const { endpoint, p256dh, auth, form, ignored, vapid } = wanted;
+    const { endpoint, p256dh, auth, form, vapid } = wanted;
     if (person.role === 'anonymous' || isBot(person))
       return { code: 'not-allowed', message: 'only members can get push notifications' };
     if (!ENDPOINT.test(endpoint) || !P256DH.test(p256dh) || !AUTH.test(auth))
@@ -211,7 +204,7 @@ export class Pushes implements Table<Subscriber> {
       retryAt: 0,
       notifications: [],
     };
-    const subscription = { ...kept, device, endpoint, p256dh, auth, form, ignored };
+    const subscription = { ...kept, device, endpoint, p256dh, auth, form };
     this.set({ person: person.key, active, subscriptions: [...others, subscription] });
   }
 
@@ -266,7 +259,7 @@ export class Pushes implements Table<Subscriber> {
 // ---- Commands -----------------------------------------------------------------------------------------------------
 
 /** A subscription request. `vapid`: the public key for which the push service created the endpoint. */
-const SUBSCRIBE_FIELDS = { ...DESTINATION, vapid: textTo(87), ignored: Ignored };
+const SUBSCRIBE_FIELDS = { ...DESTINATION, vapid: textTo(87) };
 const subscribe = command(
   'subscribe',
   SUBSCRIBE_FIELDS,

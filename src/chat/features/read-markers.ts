@@ -233,7 +233,7 @@ export interface OwnRoom {
 }
 
 /** The rooms that a person is in, plus the newest `max` of their conversations that have unread messages. */
-export function listOwnRooms(state: ChatState, key: PersonKey, max = Number.POSITIVE_INFINITY): readonly OwnRoom[] {
+export function listOwnRooms(state: ChatState, key: PersonKey, max: number): readonly OwnRoom[] {
   const markers = state.table(ReadMarkers).of(key);
   const read = new Map(markers.map(({ room, index }) => [room, index]));
   const stateOf = (room: string) => {

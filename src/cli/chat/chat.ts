@@ -6,9 +6,7 @@ import { DEFAULT_ROOM, fold, roomName } from '../../chat/names';
 import { parseLink } from '../../client/commands/history-location';
 import { jsonFormat, plainFormat } from '../../client/headless/formats';
 import { type HeadlessOptions, runHeadless } from '../../client/headless/headless';
-import { ChatSession } from '../../client/session/chat-session';
-import { Client, type ConnectOptions } from '../../client/session/client';
-import { migrateSettings } from '../../client/session/legacy-settings';
+import type { ConnectOptions } from '../../client/session/client';
 import type { SavedSession } from '../../client/session/saved-session';
 import {
   DRAFTS_FILE,
@@ -21,17 +19,12 @@ import {
 import { type Invitation, joinedKeyFile, parseInvitation } from '../../config/keys/invitation-link';
 import { type KeyFile, writeKeyFile } from '../../config/keys/key-file';
 import type { Limits } from '../../config/limits';
-import { DEFAULT_PREFERENCES, type LegacyPreferences, type Preferences } from '../../config/preferences';
-import {
-  changePreference,
-  preferencesFile,
-  readPreferences,
-  removeLegacyPreferences,
-} from '../../config/preferences-file';
+import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences';
+import { changePreference, preferencesFile, readPreferences } from '../../config/preferences-file';
 import { makeFolder } from '../../lib/directories';
 import { shellWord } from '../../lib/format';
 import { writeError } from '../../lib/log';
-import { freshRandom, settledWithin, thisMachine } from '../../lib/machine';
+import { freshRandom, thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
 import { fileProblem } from '../../lib/system-errors';
 import { INSECURE } from '../../protocol/transport/security';
@@ -84,12 +77,11 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
   const signers = byToken ?? signersFor(flags, flags.nick ?? '');
   const file = preferencesFile();
   // --json ignores the user's preferences, so that a script behaves the same for every user.
-  const { preferences = DEFAULT_PREFERENCES, problems = [], legacy } = flags.json ? {} : readPreferences(file);
+  const { preferences = DEFAULT_PREFERENCES, problems = [] } = flags.json ? {} : readPreferences(file);
   const ignored = problems.map((problem) => `${problem}; this setting is ignored`);
   const { mode, nick, spareNicks, ...rooms } = settingsOf(flags, limits, keyText(signers.signer.key), preferences);
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const keeping: Promise<string>[] = [];
-  let migration: ChatSession | undefined;
   const connect: Omit<ConnectOptions, 'onEvent'> = {
     endpoints,
     cluster,
@@ -103,14 +95,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
     ...(flags.join !== undefined && { code: flags.join }),
     baseLink: () => baseLink,
     hasPersonalLinks: true,
-    onFirstWelcome: () => {
-      keeping.push(keepKey(key));
-      if (!legacy || isTemporary) return;
-      migration = new ChatSession((hooks) => new Client({ ...connect, code: '', onFirstWelcome() {}, ...hooks }), {
-        onEvent() {},
-      });
-      keeping.push(migrate(migration, legacy, file));
-    },
+    onFirstWelcome: () => void keeping.push(keepKey(key)),
     history: flags.history ?? preferences.history ?? DEFAULT_HISTORY[mode],
     limits: limits.client,
     transport,
@@ -163,8 +148,6 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
       connectTimeoutMs: (flags.connectTimeout ?? DEFAULT_CONNECT_TIMEOUT_S) * 1000,
     });
   } finally {
-    if (migration) await settledWithin(MIGRATION_MS, migration.ended);
-    migration?.drop();
     await transport.close(100);
     for (const advice of await Promise.all(keeping)) if (advice !== '') tell(advice);
   }
@@ -211,17 +194,6 @@ async function keepKey(key: KeyFile | undefined): Promise<string> {
   } catch (cause) {
     return `${fileProblem(file, 'cannot be written', cause)}; next time, use the link again`;
   }
-}
-
-/** How long the exit waits for `migrate`. If that is too short, the next start tries again. */
-const MIGRATION_MS = 2000;
-
-/** Moves the keywords and ignored people of 0.2.0 from the file to the account. @returns a hint for the user, or '' */
-async function migrate(session: ChatSession, legacy: LegacyPreferences, file: string): Promise<string> {
-  const refused = await migrateSettings(session, legacy);
-  const hints = refused ? [...refused, removeLegacyPreferences(file)] : [];
-  await session.close();
-  return hints.filter(Boolean).join('; ');
 }
 
 /** The options that only --plain has. They depend on the person's preferences. */

@@ -94,7 +94,7 @@ async function* checkServers(config: ClusterConfig, flags: ReportFlags): AsyncGe
   if (!answer)
     yield warning('the servers do not answer, so the gateway key was not checked', 'try again when they serve');
   else if (answer.type !== 'error') yield ok('the servers accept the issuer and the gateway key');
-  else if (answer.code === 'not-found' || answer.code === 'upgrading') yield problem(answer.message);
+  else if (answer.code === 'not-found') yield problem(answer.message);
   else
     yield problem(
       `the servers refuse the gateway key from ${file}`,

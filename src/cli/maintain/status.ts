@@ -113,10 +113,7 @@ export async function fetchReport(
   return { cluster: config.cluster, leader: leaderOf(servers, members), members, servers, balancers, balancer };
 }
 
-/**
- * The IDs of the voting servers. The servers are asked only if the membership has ever changed, because older versions do not
- * know the request and log it as invalid.
- */
+/** The IDs of the voting servers. The servers are asked only if the membership has ever changed. */
 async function membersOf(config: ClusterConfig, servers: readonly ServerReport[], transport: Transport) {
   const answered = servers.filter((server) => 'pid' in server);
   const mayDiffer = config.generation !== undefined || answered.some(({ ballot }) => ballot.includes(':'));

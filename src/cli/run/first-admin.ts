@@ -2,7 +2,6 @@
 import { HAS_ADMIN } from '../../chat/events';
 import { linkOf, newCode } from '../../client/session/invitations';
 import type { ClusterConfig } from '../../config/schema';
-import { LEGACY_HAS_ADMIN } from '../../lib/legacy-names';
 import type { Logger } from '../../lib/log';
 import { thisMachine } from '../../lib/machine';
 import { printLink } from '../chat/invite';
@@ -18,7 +17,7 @@ export async function inviteFirstAdmin(config: ClusterConfig, nick: string, json
     printLink(nick, linkOf(targetOf({ config: config.file }).baseLink, { join: code, nick }), text, { json });
   } catch (error) {
     const { message } = error as Error;
-    if (message === HAS_ADMIN || message === LEGACY_HAS_ADMIN) return;
+    if (message === HAS_ADMIN) return;
     log.warn(`no link for the first admin: ${message}. Get one with synod people recover NICK --server-key`);
   }
 }

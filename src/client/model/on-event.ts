@@ -47,8 +47,6 @@ import { onSidebar } from './sidebar';
 import { closeThread, inThread, onReply, onThreadResponse } from './thread';
 import { onUpload } from './uploads';
 
-/** The ID of a query for profiles that supplement another answer. Its errors are not shown. */
-export const WHOIS_ID = 'profile for whois';
 const JOIN_REFUSALS = ['bad-room', 'invite-only', 'room-renamed', 'too-many-rooms'];
 
 export function onEvent(model: ChatModel, event: ClientEvent): Updated {
@@ -77,20 +75,11 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
     case 'restored':
       return noEffects(onRestored(model, event));
     case 'error':
-      if (event.id === WHOIS_ID) return noEffects(model);
       if (event.code === 'no-such-room' && model.joining && model.joining.id === event.id) {
         return { model, effects: [sendQuery({ type: 'query', what: 'similar', name: model.joining.room })] };
       }
       return noEffects(onError(isOtherLog(event.code) ? forgetLogs(model) : onSearchError(model, event), event));
     case 'answer':
-      // The row of `whois` cannot hold the profile, because clients of 0.2.0 decode it.
-      if (event.what === 'whois' && model.profiles)
-        return {
-          model: onAnswer(model, event),
-          effects: [sendQuery({ type: 'query', what: 'profiles', name: event.name }, WHOIS_ID)],
-        };
-      if (event.id === WHOIS_ID && event.what === 'profiles' && !event.rows.some(({ name, title }) => name || title))
-        return noEffects(model);
       return onLinkedRoom(model, event) ?? noEffects(onAnswer(model, event));
     case 'sidebar':
       return noEffects(onSidebar(dropExpired(model, event), event));

@@ -91,15 +91,12 @@ export class Mentions {
     );
   }
 
-  /** Queries a list. It is empty if the server is too old to have it. */
   private list<What extends QueryKind>(
     what: What,
     { origin }: QueryOptions,
     then: (rows: readonly RowOf<What>[]) => void,
   ): void {
-    const onError = (code: string, message: string) =>
-      code === 'upgrading' ? then([]) : this.out.emitError(code, message, origin);
-    this.queries.sendQuery({ type: 'query', what, name: '' }, { origin, onError }, ({ rows }) =>
+    this.queries.sendQuery({ type: 'query', what, name: '' }, { origin }, ({ rows }) =>
       then(rows as readonly RowOf<What>[]),
     );
   }

@@ -8,7 +8,7 @@
 
 import { changesTarget } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
-import { mayHaveMore, QUERIES } from '../../chat/queries';
+import { mayHaveMore } from '../../chat/queries';
 import { MAX_THREAD_MESSAGES } from '../../chat/replies';
 import { type ClientLimits, isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
@@ -30,7 +30,7 @@ import {
   type Origin,
   type Refusal,
 } from './events';
-import { type Delivery, NOT_UPGRADED } from './posts';
+import type { Delivery } from './posts';
 import { Retry } from './retry';
 import { eventOf, withLater } from './rooms';
 import type { SearchQuery } from './searches';
@@ -233,16 +233,6 @@ export class Queries {
     else if (entry || id === 0) this.out.emitError(code, message, entry?.origin);
   }
 
-  /**
-   * Handles a `bad-request` without an ID, by which a server of 0.2.0 answers a query that it cannot decode.
-   * @returns whether such a query was in flight. The oldest one then fails with the code `upgrading`
-   */
-  failTooNew(): boolean {
-    const entry = [...this.pending.values()].find(({ isSent, query }) => isSent && isNewQuery(query));
-    if (entry) this.onError({ type: 'error', id: entry.query.id, seq: 0, code: 'upgrading', message: NOT_UPGRADED });
-    return entry !== undefined;
-  }
-
   /** Sends the queries that waited for commands up to this sequence number, which have now been confirmed or refused. */
   onSettled(through: number): void {
     if (through === this.settledThrough) return;
@@ -356,13 +346,6 @@ export class Queries {
         return undefined;
     }
   }
-}
-
-/** Whether a query is unknown to servers of 0.2.0. */
-function isNewQuery(query: SingleQuery): boolean {
-  return query.type === 'query'
-    ? 'since' in (QUERIES.get(query.what) ?? {})
-    : ['sidebar', 'thread', 'download'].includes(query.type);
 }
 
 /** The name of the room or person that a query is about; '' for none. */

@@ -497,7 +497,6 @@ export class ClientSession {
     this.openRetry.disarm();
     this.out.emit({ type: 'welcome', session, server, nick, person, position, rooms: rooms.map(({ name }) => name) });
     this.isRestored = false;
-    this.sidebar.welcomed = rooms;
     this.rooms.onWelcome(rooms, this.reader.position, time);
     this.outages.onSentAgain(this.posts.flushAll(this.nowMs));
     this.queries.resendAll();
@@ -632,7 +631,6 @@ export class ClientSession {
         return this.options.onPushesDue?.();
       case 'error':
         if (message.code === 'not-open') return this.open();
-        if (message.id === 0 && message.code === 'bad-request' && this.queries.failTooNew()) return;
         if (message.id === 0 && this.posts.replaceTooNew(message.code, this.nowMs)) return;
         // A group that arrived twice is refused twice, perhaps after its replacement was acknowledged.
         if (message.code === 'upgrading' && message.seq > 0) return;

@@ -1,11 +1,8 @@
 /** Fetches the sidebar (the user's rooms and conversations with their unread counts), and keeps it up to date on request. */
 import { isConversation } from '../../chat/names';
-import { usualLevel } from '../../chat/notification-levels';
-import type { QueryKind, RowOf } from '../../chat/queries';
 import type { SidebarRow } from '../../chat/sidebar-row';
 import { isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import { TokenBucket } from '../../lib/rate';
-import type { RoomState } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';
 import type { Queries, QueryOptions } from './queries';
 
@@ -30,8 +27,6 @@ export class Sidebar {
   /** Undefined until the client watches the sidebar. */
   private rate: TokenBucket | undefined;
   private isFetching = false;
-  /** The rooms in the latest `welcome`, kept only for servers of 0.2.0. */
-  welcomed: readonly RoomState[] = [];
 
   constructor(
     private readonly queries: Queries,
@@ -47,14 +42,9 @@ export class Sidebar {
   fetch({ room, watch = false }: Omit<SidebarQuery, 'type'>, options: QueryOptions, then: OnRows): void {
     const all: SidebarRow[] = [];
     const isDirect = (row: SidebarRow) => Number(isConversation(row.room));
-    const onError = (code: string, message: string) => {
-      if (code === 'upgrading') this.estimate(room, options, then);
-      else if (options.onError) options.onError(code, message);
-      else this.out.emitError(code, message, options.origin);
-    };
     // Only the first page waits for earlier commands, because they may be renumbered meanwhile.
     const fetchFrom = (from: number, after = 0) =>
-      this.queries.sendQuery({ type: 'sidebar', room, from, watch }, { ...options, after, onError }, (page) => {
+      this.queries.sendQuery({ type: 'sidebar', room, from, watch }, { ...options, after }, (page) => {
         all.push(...page.rows);
         if (page.next > from) fetchFrom(page.next);
         else then(all.sort((a, b) => isDirect(a) - isDirect(b) || b.latest - a.latest));
@@ -92,38 +82,4 @@ export class Sidebar {
       this.fetchStale();
     });
   }
-
-  /** Builds rough rows from the queries that a server of 0.2.0 knows: every message after the marker counts. */
-  private estimate(only: string, options: QueryOptions, then: OnRows): void {
-    const query = <What extends QueryKind>(what: What, next: (rows: readonly RowOf<What>[]) => void) =>
-      this.queries.sendQuery({ type: 'query', what, name: only }, options, ({ rows }) => next(rows as never));
-    query('levels', (levels) =>
-      query('rooms', (rooms) =>
-        query('unread', (states) => {
-          const levelOf = (name: string) => levels.find(({ room }) => room === name)?.level ?? usualLevel(name);
-          const muted = this.welcomed.filter(({ name }) => levelOf(name) === 'muted');
-          const rows = [...states, ...muted].map(({ name: room, messages, read }) => {
-            const { topic = '', private: isPrivate = false } = rooms.find(({ name }) => name === room) ?? {};
-            const unread = messages - read;
-            const mentions = isConversation(room) ? unread : 0;
-            const counts = { messages, read, firstUnread: read + 1, unread, mentions };
-            return { ...UNKNOWN, ...counts, room, topic, private: isPrivate, level: levelOf(room) };
-          });
-          then(rows.filter(({ room }) => only === '' || room === only || (only === '@' && isConversation(room))));
-        }),
-      ),
-    );
-  }
 }
-
-/** The fields of a row that a server of 0.2.0 cannot supply. */
-const UNKNOWN = {
-  conversation: 0,
-  closed: false,
-  latest: 0,
-  floor: 0,
-  capped: false,
-  replies: 0,
-  replyMentions: 0,
-  otherMentions: 0,
-};

@@ -9,7 +9,7 @@ import { prefetchNames } from '../model/completion';
 import { andThen, noEffects, sendQuery } from '../model/effects';
 import { answeredBy, changeMessages } from '../model/message-changes';
 import type { ChatModel } from '../model/model';
-import { onEvent, WHOIS_ID } from '../model/on-event';
+import { onEvent } from '../model/on-event';
 import { onPreferenceSet, type PreferenceResult } from '../model/preferences';
 import { withNotice as addNotice, findRoom, notice, viewerOf } from '../model/rooms';
 import { closeThread, inThread } from '../model/thread';
@@ -30,6 +30,9 @@ import { paneOf } from './view/layout';
 import { endClusterQuery, onCluster, openInbox, queryCluster } from './view/overlay';
 import { noticeWidth } from './view/room-view';
 import { hasConnectionProblem } from './view/status';
+
+/** The ID of the query for the profiles that follow the answer to /names. Its errors are not shown. */
+const LISTED_PROFILES_ID = 'listed profiles';
 
 export type WindowEvent =
   | { readonly type: 'client'; readonly event: ClientEvent; readonly time: number }
@@ -149,7 +152,8 @@ function onClientEvent(state: WindowState, event: ClientEvent): WindowUpdated {
     const shown = onCluster(state, event);
     return shown ? noEffects(shown) : withNotice(state, clusterLines(event, noticeWidth(paneOf(state))).join('\n'));
   }
-  if (event.type === 'answer' && event.what === 'profiles' && event.id === WHOIS_ID) {
+  if (event.type === 'error' && event.id === LISTED_PROFILES_ID) return noEffects(state);
+  if (event.type === 'answer' && event.what === 'profiles' && event.id === LISTED_PROFILES_ID) {
     const rows = event.rows
       .filter(({ name, title, guest }) => name || title || guest)
       .map((row) => (row.guest ? { ...row, nick: `${row.nick} (guest)` } : row));
@@ -170,7 +174,7 @@ function queryListedProfiles(chat: ChatModel, event: ClientEvent) {
   if (event.type !== 'answer' || event.what !== 'names' || !chat.profiles) return [];
   if (findRoom(chat, event.name)?.namesRequested === false) return [];
   const name = isConversation(event.name) ? event.name.slice(1) : roomLabel(event.name);
-  return [sendQuery({ type: 'query', what: 'profiles', name }, WHOIS_ID)];
+  return [sendQuery({ type: 'query', what: 'profiles', name }, LISTED_PROFILES_ID)];
 }
 
 /** Applies a session event to the parts of the window's state that are outside the chat model. */

@@ -173,10 +173,6 @@ export class Downloads {
     const [content, withdraw] = this.queue.add(length > 0 ? id : '', request.http.address, () =>
       transfers
         .sendQuery<'content'>({ type: 'download', file: id, offset, length, isPreview, ticket })
-        // A server of 0.2.0 knows no tickets, and serves a file to anybody who has its ID.
-        .catch((error: TransferError) =>
-          error.code === 'upgrading' ? transfers.read(id, offset, length, isPreview) : Promise.reject(error),
-        )
         .catch((error: TransferError) => {
           throw new HttpError(error);
         }),

@@ -19,7 +19,7 @@ import type { Bindings } from './server';
 const CODE_CHARS = 12;
 /** Bounds the queries that strangers can queue up while the servers do not answer. */
 const MAX_UNANSWERED = 32;
-const REFUSED = 'the servers are not upgraded yet, or do not know the key of this gateway';
+const REFUSED = 'the servers do not know the key of this gateway';
 
 export function terminalRoutes(connection: ClusterConnection, requests: Requests, gateway: GatewaySession) {
   const throttle = new LoginThrottle();

@@ -5,7 +5,6 @@
 
 import { balancerKeyOf, connectBalancers } from '../../client/session/balancers';
 import type { ClientLimits } from '../../config/client-limits';
-import { withLegacyLimits } from '../../lib/legacy-names';
 import { memoizeLast } from '../../lib/memoize';
 import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
@@ -37,7 +36,6 @@ const HELLO_BURST = 8;
 /** The bytes reserved for the headers that the gateway adds when it forwards a payload to the balancer (wire/bundles.ts). */
 const BUNDLING_BYTES = 64;
 const EMPTY = new Uint8Array(0);
-const PONG = `${toBase64(encodeToClient({ type: 'pong', token: 0 }))} `;
 const UNKNOWN = `${toBase64(encodeToClient({ type: 'unknown' }))} `;
 /** Caches the last encoding, because the same payload is usually sent to many clients in a row. */
 const payloadText = memoizeLast(toBase64);
@@ -59,7 +57,6 @@ export class WebConnection implements Handler {
   private isOpening = false;
   /** The client's login request (`open`), if the login rate limit has delayed it. It is retried at the next tick. */
   private throttledLine: string | undefined;
-  private isConnected = false;
   /** Whether a request for a server (`hello`) was sent to the balancer since the last tick, and is still unanswered. */
   private hasSentHello = false;
   private silentTicks = 0;
@@ -81,10 +78,9 @@ export class WebConnection implements Handler {
         const greeting: GatewayGreeting<ClientLimits> = {
           cluster,
           balancerKey: balancerKeyOf(gateway),
-          limits: withLegacyLimits(limits),
+          limits,
           heartbeatMs: 1000 * HEARTBEAT_TICKS,
         };
-        this.isConnected = state === 'up';
         this.hasSentHello = false;
         if (state === 'up') output.send(JSON.stringify(greeting));
         else if (endpoints.length > 1) this.onBalancerLost();
@@ -114,27 +110,15 @@ export class WebConnection implements Handler {
   private toBalancer(line: string): void {
     const [route, payload] = line.split(' ', 2).map((part) => Buffer.from(part, 'base64'));
     const frame = route && decodeClient(route);
-    if (
-      !frame ||
-      frame.type === 'info-request' ||
-      frame.type === 'bye' ||
-      !payload ||
-      payload.length > this.gateway.frameBytes
-    )
+    if ((frame?.type !== 'hello' && frame?.type !== 'data') || !payload || payload.length > this.gateway.frameBytes)
       return this.onClose();
     // Rate-limit requests for a server (`hello`) per client, because the balancer applies one limit to the whole gateway.
     if (frame.type === 'hello' && !this.hellos.take(1, this.gateway.machine.clock.monotonicMs())) return this.onClose();
     if (frame.type === 'hello' && this.hasSentHello) return;
     this.hasSentHello ||= frame.type === 'hello';
-    if (frame.type === 'ping') return this.onPing(frame.assignment);
     const passed =
       frame.type === 'data' ? frame.assignment === (this.assignment || -1) && this.filterRequest(payload, line) : EMPTY;
     if (passed) this.dealer.send([encodeClient(frame), passed]);
-  }
-
-  /** Answers a ping on behalf of the balancer, which the gateway already monitors. Only web app 0.2.0 still sends pings. */
-  private onPing(assignment: number): void {
-    if (this.isConnected) this.sendUnlessFull(assignment === (this.assignment ?? 0) ? PONG : UNKNOWN);
   }
 
   /** Filters a request from the web app. @returns the payload to forward to the server; undefined: drop it */

@@ -194,10 +194,7 @@ export class SingleSignOn {
     if (answer.code === 'not-found') throw new HttpError({ code: 'not-allowed', message: answer.message });
     throw new HttpError({
       code: 'unavailable',
-      message:
-        answer.code === 'upgrading'
-          ? answer.message
-          : 'the servers refuse this gateway, so an admin must check people.gatewayKey',
+      message: 'the servers refuse this gateway, so an admin must check people.gatewayKey',
     });
   }
 

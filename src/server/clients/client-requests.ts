@@ -367,7 +367,7 @@ export class ClientRequests {
   }
 
   private onSearch(client: AssignedClient, request: RequestOf<'search'>, done: Done): void {
-    const { id, room: name, onlyJoined, ...query } = request;
+    const { id, room: name, ...query } = request;
     const { person, session } = client;
     const named = authorsNamed(this.context.chat, person, query.from);
     const problem = named.length > MAX_NAMED ? 'from: matches too many people; give a username' : refuseQuery(request);
@@ -381,7 +381,7 @@ export class ClientRequests {
     const task = (): Find => {
       const { chat } = this.context;
       requestedAtMs = this.context.nowMs();
-      const rooms = room === '' ? searchedRooms(chat, person, onlyJoined) : [room];
+      const rooms = room === '' ? searchedRooms(chat, person) : [room];
       const author = chat.people.get(chat.nicks.holderOf(query.from) ?? '')?.number ?? 0;
       const limit = Math.min(Math.max(query.limit, 1), MAX_FOUND);
       return { ...query, type: 'find', rooms, author, named, before: query.before || position + 1, limit };

@@ -5,7 +5,7 @@ import type { ChatEvent } from '../../chat/events';
 import { MAX_NOTIFICATIONS, MAX_NOTIFIED, Pushes, type Subscription } from '../../chat/features/push';
 import { Settings } from '../../chat/features/settings';
 import { findMentions } from '../../chat/mentions';
-import { fold, isConversation } from '../../chat/names';
+import { isConversation } from '../../chat/names';
 import { type Level, levelOf } from '../../chat/notification-levels';
 import { reasonsOf, storedDetails } from '../../chat/notified';
 import { type Person, wasMember } from '../../chat/people';
@@ -116,12 +116,11 @@ function newNotifications(
   listeners: readonly Listener[],
 ): readonly NewNotification[] {
   const { position, author } = message;
-  const nick = fold(message.nick);
   const to = listeners
     .filter(({ person }) => !chat.table(Settings).ignores(person.key, author))
     .filter(({ person }) => person.number !== author && mayBePushed(chat, person, message))
     .flatMap(({ subscriptions }) => subscriptions)
-    .filter(({ through, ignored }) => through < position && !ignored.includes(nick));
+    .filter(({ through }) => through < position);
   return inParts(message.kind === 'edit' ? { ...message, index: message.target ?? 0 } : message, false, to);
 }
 

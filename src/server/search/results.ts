@@ -14,8 +14,7 @@ import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { SearchHit } from '../../store/search/tasks';
 
 /** The keys of the rooms and conversations that a person may read. The audit room is left out: it is searched only when named. */
-export function searchedRooms(chat: ChatState, person: PersonKey, onlyJoined: boolean): readonly string[] {
-  if (onlyJoined) return [...(chat.people.get(person)?.rooms.keys() ?? [])];
+export function searchedRooms(chat: ChatState, person: PersonKey): readonly string[] {
   return [...chat.namedRooms, ...chat.conversations(person)].filter(
     (key) => key !== AUDIT_ROOM && mayRead(chat, person, key),
   );

@@ -17,7 +17,7 @@ export interface Progress {
 export const NO_PROGRESS: Progress = { logId: '', position: 0, epoch: '', erased: 0 };
 
 /** A search for the latest matching messages below the position `before`. */
-export interface Find extends Omit<ParsedQuery, 'room' | 'onlyJoined'> {
+export interface Find extends Omit<ParsedQuery, 'room'> {
   readonly type: 'find';
   /** The keys of the rooms to search. */
   readonly rooms: readonly string[];

@@ -5,7 +5,6 @@ import { Client, type ConnectOptions } from '../../client/session/client';
 import type { ErrorEvent } from '../../client/session/events';
 import type { DeviceKey } from '../../client/session/identity';
 import { deferred } from '../../lib/deferred';
-import { withLegacyLimits } from '../../lib/legacy-names';
 import { isAccessRevoked } from '../offline-copy-store';
 import { clientOptions, GatewaySocket, type Greeting } from '../socket';
 import { deviceKey } from '../storage';
@@ -47,11 +46,8 @@ async function openOnce(signer: DeviceKey, credential: Credential, onOpen?: OnOp
   const greeted = deferred<Greeting>();
   const socket = new GatewaySocket(undefined, greeted.resolve);
   const greeting = await greeted.promise;
-  const options = { ...clientOptions(greeting, socket, signer), limits: withLegacyLimits(greeting.limits), history: 0 };
-  const session: ChatSession = new ChatSession((hooks) => new Client({ ...options, ...credential, ...hooks }), {
-    // A server of 0.2.0 cannot decode a passkey, and the client would retry for ever.
-    onEvent: (event) => void (event.type === 'error' && event.code === 'bad-request' && session.drop()),
-  });
+  const options = { ...clientOptions(greeting, socket, signer), history: 0 };
+  const session = new ChatSession((hooks) => new Client({ ...options, ...credential, ...hooks }), { onEvent() {} });
   const opened = await session.opened;
   if (opened.type === 'error') return opened;
   await onOpen?.(session);

@@ -14,7 +14,6 @@ const SIGNED_OUT = 'You are not signed in.';
 const REFUSALS: Readonly<Record<string, string>> = {
   'bad-nick': SIGNED_OUT,
   'not-invited': SIGNED_OUT,
-  'bad-request': 'That does not work until all servers are upgraded. Use a link instead.',
   'bad-code': 'This link or code is wrong, has expired, was revoked, or has already been used.',
   'other-person': 'This browser is signed in to a different account. Sign out first, or use another browser.',
 };

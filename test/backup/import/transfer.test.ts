@@ -8,6 +8,7 @@ import { importFiles } from '../../../src/backup/import/import';
 import { NewChat } from '../../../src/backup/import/new-chat';
 import { Passkeys } from '../../../src/chat/features/passkeys';
 import { Pins } from '../../../src/chat/features/pins';
+import { listOwnRooms } from '../../../src/chat/features/read-markers';
 import { FIRST_LIMITS } from '../../../src/chat/limits';
 import { nickName, roomName, skeletonOf } from '../../../src/chat/names';
 import { refuseText } from '../../../src/chat/text';
@@ -457,5 +458,5 @@ test('imported messages count as read, however many conversations somebody has',
   const messages = Array.from({ length: 260 }, (_, at) => ({ ...message, room: ['ann', `p${at}`] }));
   const { chat } = await imported({ all: jsonl({ type: 'synod', version: 1 }, ...messages, { type: 'end' }) }, 'ann');
   const ann = chat.personNamed('ann')?.key ?? '';
-  expect([chat.conversations(ann).length, runQuery(restored(chat), ann, 'unread')]).toEqual([260, []]);
+  expect([chat.conversations(ann).length, listOwnRooms(restored(chat), ann, 260)]).toEqual([260, []]);
 });

@@ -306,7 +306,7 @@ export class ModelCluster {
     const { logId, time } = chat;
     entry.person = person;
     const nick = chat.nickOf(person);
-    const rooms = listOwnRooms(chat, person);
+    const rooms = listOwnRooms(chat, person, Number.POSITIVE_INFINITY);
     this.answer(entry, {
       type: 'welcome',
       session: id,

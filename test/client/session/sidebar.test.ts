@@ -1,6 +1,5 @@
 /** How a session fetches the sidebar and keeps it up to date. */
 import type { SidebarEvent } from '../../../src/client/session/events';
-import type { ServerMessage } from '../../../src/protocol/wire/client';
 import { sidebar } from '../terminal/window-model';
 import { eventsIn, requestsIn, Script } from './script';
 
@@ -26,13 +25,4 @@ test('"Mark unread" is not undone by a marker that was still waiting to be sent'
   script.session.markRead('lobby', 9);
   script.command({ type: 'mark-unread', room: 'lobby', index: 3 }, '');
   expect(script.pass(200).session.unconfirmed).toBe(1);
-});
-
-test('a server of 0.2.0 gives rough counts', () => {
-  const script = watching().says({ type: 'error', id: 0, seq: 0, code: 'bad-request', message: '' });
-  for (const rows of [[], [], [{ name: 'lobby', messages: 5, read: 2 }]]) {
-    const { id, what } = requestsIn(script.look(), 'query')[0] ?? {};
-    script.says({ type: 'answer', id, what, rows } as ServerMessage);
-  }
-  expect(eventsIn(script.look(), 'sidebar')).toEqual([sidebar({ read: 2, messages: 5 })]);
 });

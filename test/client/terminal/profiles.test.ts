@@ -63,12 +63,17 @@ test('the switcher finds him by his name', () => {
   expect(screen()).toContain('@bob Bob Okafor');
 });
 
-test.each([
-  ['/names', { what: 'names', name: 'lobby', rows: [personRow('bob')] }, '#lobby'],
-  ['/whois bob', { what: 'whois', name: 'bob', rows: [whoisRow('bob')] }, 'bob'],
-])('%s shows the name, the title and the guest mark', (line, answer, name) => {
+test('/whois shows the name, the title and the guest mark', () => {
   const { story, screen } = inLargeRoom();
-  story.enter(line).hear({ type: 'answer', ...answer } as never);
+  const rows = [whoisRow('bob', { profile: { ...BOB, title: 'Auditor', guest: true } })];
+  story.enter('/whois bob').hear({ type: 'answer', what: 'whois', name: 'bob', rows });
+  expect(screen()).toMatch(/profile: Bob Okafor · Auditor.*guest: yes/s);
+});
+
+test('/names shows the name, the title and the guest mark', () => {
+  const { story, screen } = inLargeRoom();
+  const name = '#lobby';
+  story.enter('/names').hear({ type: 'answer', what: 'names', name: 'lobby', rows: [personRow('bob')] });
   const queries = story
     .effects()
     .flatMap((effect) => (effect.type === 'query' && Object(effect.query).what === 'profiles' ? effect : []));

@@ -8,7 +8,7 @@ import { thisMachine } from '../../../src/lib/machine';
 import { keyText } from '../../../src/lib/signer';
 import type { Frames, OnConnectionChange, OnFrames } from '../../../src/protocol/transport/transport';
 import { type ClientRequest, createClientCodec, type ServerMessage } from '../../../src/protocol/wire/client';
-import { type ClientFrame, decodeToClient, encodeClient, encodeToClient } from '../../../src/protocol/wire/frames';
+import { type ClientFrame, encodeClient, encodeToClient } from '../../../src/protocol/wire/frames';
 
 const codec = createClientCodec('test');
 const OPEN: ClientRequest = {
@@ -157,18 +157,6 @@ test('a browser that says hello again and again is closed', () => {
   expect(gone.indexOf(true)).toBe(8);
 });
 
-test('the gateway answers pings itself, while it has a balancer', () => {
-  const { connection, requests, onConnectionChange } = assigned();
-  const answerTo = (assignment: number) => {
-    connection.output.take();
-    connection.onLine(lineOf({ type: 'ping', assignment, token: 0 }));
-    return connection.output.take().lines.map((line) => decodeToClient(Buffer.from(line, 'base64'))?.type);
-  };
-  expect(answerTo(7)).toEqual([]);
-  onConnectionChange('up');
-  expect([answerTo(7), answerTo(6), requests()]).toEqual([['pong'], ['unknown'], []]);
-});
-
 test('a silent browser is pinged after 15 s, and closed if it does not answer within 20 s', () => {
   const { connection } = assigned();
   connection.isAdmitted = true;
@@ -199,12 +187,4 @@ test('an opening that had to wait is passed on without being sent again', () => 
   time.ms = 1000;
   for (let count = 0; count < 2; count += 1) connection.tick();
   expect(requests()).toHaveLength(201);
-});
-
-test('the greeting also has the names of limits that the web app of 0.2.0 reads', () => {
-  const { connection, onConnectionChange } = assigned();
-  onConnectionChange('up');
-  const { queriesAtOnce, resendMaxMs } = defaultLimits().client;
-  const { limits } = JSON.parse(String(connection.output.take().lines[0]));
-  expect(limits).toMatchObject({ questionsAtOnce: queriesAtOnce, resendMostMs: resendMaxMs });
 });

@@ -121,7 +121,7 @@ async function webPush(connection: Connection, { params, reply }: Call): Promise
   const form = capabilities.has('draft/message-redaction') ? 'irc-redact' : 'irc';
   const outcome = await session.post(
     verb === 'REGISTER'
-      ? { type: 'subscribe', endpoint, p256dh, auth, form, vapid: gateway.pushes.vapid, ignored: [] }
+      ? { type: 'subscribe', endpoint, p256dh, auth, form, vapid: gateway.pushes.vapid }
       : { type: 'unsubscribe', endpoint },
   );
   if (outcome.type === 'error') return fail(WEBPUSH_FAILURES[outcome.code] ?? 'INVALID_PARAMS', outcome.message);

@@ -95,19 +95,13 @@ function whoFields(connection: Connection, row: PersonRow | MemberRow, room: str
 async function whois(connection: Connection, { params, reply }: Call): Promise<void> {
   for (const nick of targetsIn(reply, params.at(-1) ?? '', MAX_NICKS)) {
     const [found] = (await connection.session.query('whois', nick)) ?? [];
-    const [profile] = (found && (await connection.session.query('profiles', found.name))) || [];
-    if (found) sendWhois(connection, found, profile, reply);
+    if (found) sendWhois(connection, found, reply);
     else reply.numeric(ERR.NOSUCHNICK, nick, 'Nobody has this nick');
     reply.numeric(RPL.ENDOFWHOIS, nick, 'End of WHOIS');
   }
 }
 
-function sendWhois(
-  connection: Connection,
-  row: RowOf<'whois'>,
-  profile: RowOf<'profiles'> | undefined,
-  reply: Reply,
-): void {
+function sendWhois(connection: Connection, row: RowOf<'whois'>, reply: Reply): void {
   const who = whoOf(row);
   const { nick } = who;
   connection.cache.setAnonymous(who, row.anonymous);
@@ -115,11 +109,11 @@ function sendWhois(
   const rooms = row.rooms
     .filter((room) => !isInvisible || connection.rooms.has(fold(room)))
     .map((room) => `${row.moderatorOf.includes(room) ? '@' : ''}#${room}`);
-  reply.numeric(RPL.WHOISUSER, nick, user, hostOf(who), '*', profile?.name || realName);
+  reply.numeric(RPL.WHOISUSER, nick, user, hostOf(who), '*', row.profile.name || realName);
   reply.list(RPL.WHOISCHANNELS, [nick], rooms);
   reply.numeric(RPL.WHOISSERVER, nick, connection.server, 'Synod');
   if (row.admin) reply.numeric(RPL.WHOISOPERATOR, nick, 'is an admin');
-  if (profile?.guest) reply.numeric(RPL.WHOISSPECIAL, nick, 'is a guest');
+  if (row.profile.guest) reply.numeric(RPL.WHOISSPECIAL, nick, 'is a guest');
   if (row.bot || isBot) reply.numeric(RPL.WHOISBOT, nick, 'is a bot');
   if (!row.online) reply.numeric(RPL.AWAY, nick, 'offline: reads what you write later');
   else if (row.away !== '') reply.numeric(RPL.AWAY, nick, row.away);
