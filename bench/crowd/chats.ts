@@ -1,13 +1,14 @@
 /** The chats that a crowd can come to: a build of Synod with a gateway, and Ergo. */
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { statusKeys } from '../../src/cli/security';
 import { ChatSession } from '../../src/client/session/chat-session';
+import { readGatewaySecret } from '../../src/config/keys/gateway-secret';
 import { loadConfig } from '../../src/config/load';
 import { keyOfPassword } from '../../src/gateway/accounts';
 import { connectOver } from '../../src/gateway/cluster-connection';
@@ -16,7 +17,7 @@ import { freshRandom, thisMachine } from '../../src/lib/machine';
 import { newKey, signerOfKey } from '../../src/lib/secret-keys';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
 import { freePorts } from '../../test/harness/ports';
-import { gatewayCommandOf, initNamesOf, type Launch, RealCluster } from '../../test/harness/real-cluster';
+import { type Launch, RealCluster } from '../../test/harness/real-cluster';
 import { temporaryFolder } from '../lib/folders';
 import { familyOf } from '../lib/usage';
 import { ircSeat } from './irc-seat';
@@ -49,18 +50,15 @@ export class Synod extends RealCluster implements Chat {
   static async start(bin: string, isSupervised = false): Promise<Synod> {
     const synod = new Synod(isSupervised);
     synod.bin = bin;
-    // Earlier builds are always open.
-    synod.isOpen = (await synod.command('init', '--help')).includes('--open');
     await synod.init(3, isSupervised ? 2 : 1);
     synod.configure((config) => {
-      config.people = { [initNamesOf(bin).anonymousSetting]: true };
+      config.people = { anonymousUsers: true };
     });
     synod.startAll();
     synod.port = await freePorts(2);
-    const web = synod.isOpen ? ['--web-port', String(synod.port + 1)] : [];
-    synod.gateway = [gatewayCommandOf(bin), '--port', String(synod.port), ...web];
+    synod.gateway = ['gateway', '--port', String(synod.port), '--web-port', String(synod.port + 1)];
     synod.start('gateway', synod.gateway);
-    await untilOpen(synod.port + web.length / 2);
+    await untilOpen(synod.port + 1);
     while ((await synod.leader()) === 0) await sleep(100);
     return synod;
   }
@@ -76,7 +74,9 @@ export class Synod extends RealCluster implements Chat {
     const endpoints = balancers.map(({ clients }) => clients);
     const where = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
     const sharedConnection = new GatewayConnection(where);
-    const secret = Buffer.from(readFileSync(path.join(config.keys, 'irc.secret'), 'utf8').trim(), 'hex');
+    // In 0.3.0, the file has another name.
+    const secretFile = readdirSync(config.keys).find((name) => name.endsWith('.secret')) as string;
+    const secret = readGatewaySecret(path.join(config.keys, secretFile));
     const register = async (nick: string) => {
       const key = way === 'web' ? newKey() : await keyOfPassword(secret, nick, PASSWORD);
       const connect = connectOver({ ...where, sharedConnection });

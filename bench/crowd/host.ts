@@ -3,9 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { translateConfig } from '../../src/lib/legacy-names';
 import { freePorts } from '../../test/harness/ports';
-import { initNamesOf } from '../../test/harness/real-cluster';
 import { temporaryFolder } from '../lib/folders';
 import { familyOf } from '../lib/usage';
 import { type Chat, untilOpen } from './chats';
@@ -17,13 +15,10 @@ export async function startHost(bin: string): Promise<Chat> {
   execFileSync(process.execPath, [bin, ...init]);
   const file = path.join(out, 'cluster.json');
   const config = JSON.parse(readFileSync(file, 'utf8'));
-  writeFileSync(
-    file,
-    JSON.stringify({ ...config, people: { ...config.people, [initNamesOf(bin).anonymousSetting]: true } }),
-  );
+  writeFileSync(file, JSON.stringify({ ...config, people: { ...config.people, anonymousUsers: true } }));
   const child = spawn(process.execPath, [bin, 'run', '--config', file], { stdio: 'ignore' });
   process.once('exit', () => child.kill());
-  const { port } = (translateConfig(config) as typeof config).gateway;
+  const { port } = config.gateway;
   await untilOpen(port);
   return {
     enter: (visitor) => ircSeat(port, visitor),

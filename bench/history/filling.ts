@@ -104,8 +104,7 @@ export class Filling {
     const head = { round, position: this.chat.position, size: 0, segments: this.history.segments };
     const { finish, snapshotChunks, writeParts } = this.build;
     const [walk, partBytes] = [this.chat.beginSnapshot(), this.config.limits.server.snapshotPartBytes];
-    const write = (copy: number) =>
-      writeParts && finish(writeParts(walk.image, { partBytes, copy, earlier: [] }), this.storage);
+    const write = (copy: number) => finish(writeParts(walk.image, { partBytes, copy, earlier: [] }), this.storage);
     // A server that has run for a while has both copies of the parts.
     await write(1);
     await this.storage.keep('snapshots', round, snapshotChunks(head, walk, await write(0)));

@@ -3,7 +3,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { figure } from '../../test/harness/figures';
 import { freePorts } from '../../test/harness/ports';
-import { gatewayCommandOf } from '../../test/harness/real-cluster';
 import type { BenchCluster } from '../lib/cluster';
 import { Tally } from '../lib/tally';
 import { cpuMsOf, familyOf } from '../lib/usage';
@@ -40,7 +39,7 @@ export async function http(cluster: BenchCluster, settings: WorkloadSettings): P
 async function openGateway(cluster: BenchCluster): Promise<string> {
   const port = await freePorts(1);
   const url = `http://127.0.0.1:${port}`;
-  cluster.start('gateway', [gatewayCommandOf(cluster.bin), '--port', '0', '--web-port', String(port)]);
+  cluster.start('gateway', ['gateway', '--port', '0', '--web-port', String(port)]);
   while (!(await fetch(url, { method: 'HEAD' }).catch(() => false))) await sleep(LOOK_MS);
   return url;
 }

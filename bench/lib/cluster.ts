@@ -10,7 +10,7 @@ import { keyOfSeed, signerOfKey } from '../../src/lib/secret-keys';
 import { KEY_BYTES, keyText, type Signer } from '../../src/lib/signer';
 import type { Transport } from '../../src/protocol/transport/transport';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
-import { type End, initNamesOf, type Launch, RealCluster } from '../../test/harness/real-cluster';
+import { type End, type Launch, RealCluster } from '../../test/harness/real-cluster';
 import { clientsOf, type NewClient } from './client';
 import { temporaryFolder } from './folders';
 import { newSigner } from './signer';
@@ -73,10 +73,9 @@ export class BenchCluster extends RealCluster {
     // The first client's key is the same in every run, so that generated data can be used again.
     people[1] = signerOfKey(keyOfSeed(new Uint8Array(KEY_BYTES)));
     const unlimited = people.map(({ key }) => keyText(key));
-    const { adminFlag, anonymousSetting } = initNamesOf(cluster.bin);
-    await cluster.init(servers, balancers, `--storage=${storage}`, `${adminFlag}=${unlimited[0]}`);
+    await cluster.init(servers, balancers, `--storage=${storage}`, `--admin=${unlimited[0]}`);
     cluster.configure((written) => {
-      written.people = { unlimited, [anonymousSetting]: true };
+      written.people = { unlimited, anonymousUsers: true };
       written.limits.textBytes = Math.max(DEFAULT_LIMITS.textBytes, textBytes);
       if (isUnlimited) Object.assign(written.limits, { postsPerSecond: 1_000_000, postBurst: 1_000_000 });
     });

@@ -47,9 +47,7 @@ export async function generate(filling: Filling, size: Size, firstKey: string): 
   await talk(filling, size, roomsOf);
   for (const [person, own] of [...roomsOf.entries()].reverse()) {
     const markers = [LOBBY, ...own].flatMap((room): Command[] => {
-      // 0.2.0 calls the count `lines`.
-      const stored: { messages?: number; lines?: number } = filling.chat.roomsByKey.get(room) ?? {};
-      const index = stored.messages ?? stored.lines;
+      const index = filling.chat.roomsByKey.get(room)?.messages;
       return index ? [{ type: 'read', room, index }] : [];
     });
     filling.post(person, ...markers, { type: 'close' });

@@ -18,7 +18,6 @@ import type { ChatMachine } from '../chat/machine';
 import { parseJson } from '../config/json';
 import { syncDirectory } from '../lib/directories';
 import { EXIT, ExitError } from '../lib/exit';
-import { translateBackupLabel } from '../lib/legacy-names';
 import { checkSegments } from '../store/data-folder/examine';
 import { openStored } from '../store/data-folder/load';
 import { type Snapshot, snapshotChunks } from '../store/data-folder/snapshot-file';
@@ -93,7 +92,7 @@ export class Backup {
       file,
       inFolder(file, 'cannot be read', () => readFileSync(file, 'utf8')),
     );
-    const { data } = Label.safeParse('value' in json ? translateBackupLabel(json.value) : undefined);
+    const { data } = Label.safeParse('value' in json ? json.value : undefined);
     if (!data) throw new ExitError(EXIT.data, `${file}: damaged, or of a later version of Synod; use another backup`);
     if (data.format >= OLDEST_FORMAT) return data;
     throw new ExitError(

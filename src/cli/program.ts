@@ -270,7 +270,7 @@ function partCommands(program: Command, onEnd: OnEnd): void {
     .option('--proxy <addresses>', 'trust X-Forwarded-For and the PROXY protocol from these: 127.0.0.1,10.0.0.0/8')
     .option(
       '--secret <file>',
-      'the secret that all gateways of a cluster share (default: irc.secret among the keys of the cluster)',
+      'the secret that all gateways of a cluster share (default: gateway.secret among the keys of the cluster)',
     )
     .action(async (flags) => onEnd(await (await import('./run/gateway')).gateway(flags)));
   program

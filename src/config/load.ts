@@ -3,12 +3,12 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import type * as z from 'zod';
-import { translateConfig } from '../lib/legacy-names';
 import { fileProblem } from '../lib/system-errors';
 import { brokenRelations } from './conflicts';
 import { parseJson } from './json';
 import { limitsOf } from './limits';
 import { ConfigError, type KeyPath, showPath, showProblem, showUnknownKey } from './problems';
+import { REMOVED_SETTINGS } from './removed-settings';
 import { BALANCERS, type ClusterConfig, type ClusterFile, clusterSchema, type OidcConfig } from './schema';
 
 /** The size limit for a configuration file, far above any real one. */
@@ -20,8 +20,7 @@ export function loadConfig(file: string): ClusterConfig {
 }
 
 /** Validates and resolves parsed content like `loadConfig`, without reading `file`. @throws ConfigError */
-export function checkConfig(file: string, content: unknown): ClusterConfig {
-  const written = translateConfig(content);
+export function checkConfig(file: string, written: unknown): ClusterConfig {
   const checked = clusterSchema.safeParse(written);
   if (!checked.success) throw new ConfigError(checked.error.issues.flatMap((one) => showIssue(file, written, one)));
   return resolve(file, checked.data);
@@ -116,7 +115,12 @@ function showIssue(file: string, written: unknown, issue: z.core.$ZodIssue): rea
   if (issue.code !== 'unrecognized_keys') {
     return [showProblem(placeOf(file, issue.path), valueAt(written, issue.path), issue.message)];
   }
-  return issue.keys.map((key) => showUnknownKey(placeOf(file, [...issue.path, key]), key, issue.message.split(',')));
+  return issue.keys.map((key) => {
+    const path = [...issue.path, key];
+    const remedy = REMOVED_SETTINGS.get(showPath(path));
+    if (remedy) return `${placeOf(file, path)}: this setting no longer exists; ${remedy}`;
+    return showUnknownKey(placeOf(file, path), key, issue.message.split(','));
+  });
 }
 
 function placeOf(file: string, path: KeyPath): string {

@@ -6,8 +6,6 @@
 export const ANONYMOUS_KEY_KIND = 'guest';
 /** The name in snapshots of the quota that all anonymous users share. */
 export const ANONYMOUS_SHARE = 'guests';
-/** The gateway's key is derived from its secret and this label. */
-export const GATEWAY_KEY_LABEL = 'synod door';
 
 /** Maps the name of an event detail in the code to its old name, which is still used on disk and on the wire. */
 export const STORED_DETAIL_KEYS: ReadonlyMap<string, string> = new Map([
@@ -83,42 +81,3 @@ export function auditTerm({ isLegacy }: { readonly isLegacy: boolean }, term: ke
 
 /** The storage key of the web app's offline copy in 0.2.0. The web app deletes that copy. */
 export const LEGACY_LAST_SEEN = 'last seen 1';
-
-/** Renames a configuration's 0.2.0 keys, in memory only. The file keeps them, because version 0.2.0 may still read it. */
-export function translateConfig(content: unknown): unknown {
-  if (!isObject(content)) return content;
-  const config = renameKeys(content, { door: 'gateway' });
-  if (isObject(config.gateway)) {
-    const { shared: _removedSetting, ...gateway } = config.gateway;
-    config.gateway = gateway;
-  }
-  const names = { firstOperator: 'firstAdmin', doorKey: 'gatewayKey', guests: 'anonymousUsers' };
-  if (isObject(config.people)) config.people = renameKeys(config.people, names);
-  return config;
-}
-
-/** Converts a record that `synod export` wrote in version 0.2.0 to the current names. */
-export function translateRecord(record: unknown): unknown {
-  if (!isObject(record)) return record;
-  if (record.type === 'line') return { ...record, type: 'message' };
-  if (record.type === 'piece') return { ...renameKeys(record, { pieceBytes: 'chunkBytes' }), type: 'chunk' };
-  if (record.type === 'room') return renameKeys(record, { rules: 'options', operators: 'moderators' });
-  if (record.type === 'person' && record.role === 'operator') return { ...record, role: 'admin' };
-  if (record.type === 'person' && record.role === 'hook') return { ...record, role: 'webhook' };
-  return record;
-}
-
-/** Converts a `backup.json` written by version 0.2.0 to the current names. */
-export function translateBackupLabel(label: unknown): unknown {
-  return isObject(label) ? renameKeys(label, { birth: 'logId' }) : label;
-}
-
-/** Renames an object's keys. A key whose new name exists too is left as it is, so that validation reports the conflict. */
-function renameKeys(value: object, names: Readonly<Record<string, string>>): Record<string, unknown> {
-  const renamed = new Map(Object.entries(names).filter(([, name]) => !(name in value)));
-  return Object.fromEntries(Object.entries(value).map(([key, one]) => [renamed.get(key) ?? key, one]));
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}

@@ -4,6 +4,7 @@ import path from 'node:path';
 import { configOf } from '../../src/cli/context';
 import { loadConfig } from '../../src/config/load';
 import { ConfigError } from '../../src/config/problems';
+import { REMOVED_SETTINGS } from '../../src/config/removed-settings';
 import { listeningAddresses } from '../../src/config/schema';
 
 const CONFIGS = path.resolve(__dirname, '../../config');
@@ -418,4 +419,11 @@ describe('a list of balancers', () => {
   ])('is refused: %s', (problem, text) => {
     expect(problems(text)).toEqual([problem]);
   });
+});
+
+test.each([...REMOVED_SETTINGS])('the removed setting %s is refused in one line: %s', (setting, remedy) => {
+  const section = setting.split('.').reduceRight<unknown>((value, key) => ({ [key]: value }), 1);
+  expect(problems(written((config) => Object.assign(config, section)))).toEqual([
+    `${setting}: this setting no longer exists; ${remedy}`,
+  ]);
 });

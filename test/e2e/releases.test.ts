@@ -4,7 +4,6 @@
  */
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { translateRecord } from '../../src/lib/legacy-names';
 import { ROOT, VERSION } from '../../src/lib/version';
 import { LOCK } from '../../src/store/journal/folder';
 import { until } from '../protocol/transport/until';
@@ -39,7 +38,6 @@ const recordsOf = (text: string) =>
     .trimEnd()
     .split('\n')
     .map((line) => JSON.parse(line))
-    .map((record): typeof record => translateRecord(record))
     .filter(({ room }) => room !== '!audit');
 
 async function exported(): Promise<string> {

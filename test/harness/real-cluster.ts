@@ -2,7 +2,7 @@
  * A cluster of real processes, in a folder of its own and on free ports. The benchmarks, the end-to-end tests and chaos all start
  * theirs with this class. Each extends it with its own clients and faults.
  */
-import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
@@ -184,18 +184,4 @@ export class RealCluster {
     if (!found) throw new Error(`${name} was never started`);
     return found;
   }
-}
-
-/** What a build calls `synod gateway`. Benchmarks also run earlier builds, which had other names for it. */
-export function gatewayCommandOf(bin: string): string {
-  const help = execFileSync(process.execPath, [bin, '--help'], { encoding: 'utf8' });
-  return ['gateway', 'door'].find((name) => new RegExp(`^ +${name} `, 'm').test(help)) ?? 'irc';
-}
-
-/** What a build calls the flag `--admin` of `synod init`, and the setting `people.anonymousUsers`. */
-export function initNamesOf(bin: string): { readonly adminFlag: string; readonly anonymousSetting: string } {
-  const help = execFileSync(process.execPath, [bin, 'init', '--help'], { encoding: 'utf8' });
-  return help.includes('--admin')
-    ? { adminFlag: '--admin', anonymousSetting: 'anonymousUsers' }
-    : { adminFlag: '--operator', anonymousSetting: 'guests' };
 }

@@ -20,7 +20,7 @@ BIN = ["node", str(SYNOD / "src" / "bin.js")]
 # Makes a person whose only device is a password that the test has chosen. Synod itself only makes random ones.
 REGISTER = """
 const [synod, keys, nick, password] = process.argv.slice(1);
-const secret = require(synod + '/dist/config/keys/gateway-secret').readGatewaySecret(keys + '/irc.secret');
+const secret = require(synod + '/dist/config/keys/gateway-secret').readGatewaySecret(keys + '/gateway.secret');
 require(synod + '/dist/gateway/accounts').keyOfPassword(secret, nick, password).then(async (pair) => {
   const [d, x] = pair.split('.');
   const key = require('crypto').createPrivateKey({ key: { kty: 'OKP', crv: 'Ed25519', d, x }, format: 'jwk' });

@@ -1,48 +1,11 @@
 /** What release 0.2.0 stored under other names is still read, and what both versions write is the same. */
 
-import { readFileSync } from 'node:fs';
-import path from 'node:path';
-import { readRecords } from '../../src/backup/export/records';
 import { decodeDetails, encodeDetails } from '../../src/chat/event-kinds';
 import { QueryKind } from '../../src/chat/queries';
 import { retentionText } from '../../src/chat/retention';
-import { checkConfig } from '../../src/config/load';
-import { auditTerm, translateBackupLabel, withLegacyLimits } from '../../src/lib/legacy-names';
+import { auditTerm, withLegacyLimits } from '../../src/lib/legacy-names';
 import { fromRow, toRow } from '../../src/lib/schema';
-import { ROOT } from '../../src/lib/version';
 import { createClientCodec } from '../../src/protocol/wire/client';
-
-describe('a configuration of 0.2.0', () => {
-  const key = 'xprZJKagSVvmQUaB26XQp6IkR8GBUzYkeTvwdZexYFM';
-  const file = path.join(ROOT, 'config/cluster-1.json');
-  const configWith = (more: object) => checkConfig(file, { ...JSON.parse(readFileSync(file, 'utf8')), ...more });
-
-  test('loads with its old names', () => {
-    const people = { firstOperator: key, doorKey: key, guests: true };
-    expect(configWith({ door: { shared: true, port: 6700 }, people })).toMatchObject({
-      gateway: { port: 6700 },
-      access: { firstAdmin: key, gatewayKey: key, anonymousUsers: true },
-    });
-  });
-
-  test('is refused if it has both names of a setting', () => {
-    expect(() => configWith({ people: { guests: true, anonymousUsers: false } })).toThrow('people.guests: unknown key');
-  });
-});
-
-test('an export of 0.2.0 is read with the new roles and fields of rooms', () => {
-  const file = path.join(ROOT, 'test/releases/0.2.0/export.jsonl');
-  const records = [...readRecords(file, readFileSync(file, 'utf8').split('\n'))];
-  expect(records.flatMap((one) => (one.type === 'person' ? (one.role ?? []) : [])).slice(0, 3)).toEqual([
-    'admin',
-    'bot',
-    'webhook',
-  ]);
-  expect(records.find((one) => one.type === 'room' && one.name === 'plans')).toMatchObject({
-    options: ['invite-only'],
-    moderators: ['ann'],
-  });
-});
 
 test('details of events are stored under the keys of 0.2.0', () => {
   expect(encodeDetails({ kind: 'join', anonymous: true, bot: undefined })).toBe('{"guest":true}');
@@ -53,17 +16,6 @@ test('details of events are stored under the keys of 0.2.0', () => {
 
 test('the audit log has the terms of 0.2.0 until the cluster is upgraded', () => {
   expect([true, false].map((isLegacy) => auditTerm({ isLegacy }, 'admin'))).toEqual(['operator', 'admin']);
-});
-
-test('the log ID in a backup.json of 0.2.0 is read', () => {
-  expect(translateBackupLabel({ birth: 'abc', round: 3 })).toEqual({ logId: 'abc', round: 3 });
-  for (const other of [{ logId: 'abc' }, null, 7]) expect(translateBackupLabel(other)).toEqual(other);
-});
-
-test('the chunks of files in an export of 0.2.0 are read', () => {
-  const lines = readFileSync(path.join(__dirname, '../releases/0.2.0/export.jsonl'), 'utf8').split('\n');
-  const chunks = [...readRecords('export.jsonl', lines)].filter(({ type }) => type === 'chunk');
-  expect(chunks).toMatchObject([{ chunkBytes: 61_440 }, { chunkBytes: 61_440 }]);
 });
 
 test.each([
@@ -81,11 +33,6 @@ test.each([
 test('the details of a reply keep their stored key', () => {
   expect(encodeDetails({ kind: 'reply', replyIndex: 7 })).toBe('{"line":7}');
   expect(decodeDetails('reply', '{"line":7}')).toEqual({ replyIndex: 7 });
-});
-
-test('a `line` record of an export is read as a message', () => {
-  const json = '{"type":"line","room":"lobby","time":"2024-05-17T09:30:00Z","nick":"ann","text":"hi"}';
-  expect([...readRecords('old.jsonl', [json])]).toMatchObject([{ type: 'message', text: 'hi' }]);
 });
 
 test.each([

@@ -13,7 +13,6 @@ import { excerpt } from '../../chat/text';
 import { showPath } from '../../config/problems';
 import { plain } from '../../gateway/irc/text';
 import { EXIT, ExitError } from '../../lib/exit';
-import { translateRecord } from '../../lib/legacy-names';
 import { PERSON_KEY } from '../../lib/signer';
 
 export const VERSION = 1;
@@ -49,14 +48,12 @@ const eventFields = {
 };
 
 // Unknown fields are refused: with a misspelt `options`, a private room would be open to all.
-// The fields `access` and `closed`, and `ruling` records (bans and mutes), occur only in exports from before version 0.2.0.
 export const ChatRecord = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('synod'),
     version: z.literal(VERSION),
     // The bound leaves room for the fencing tokens of future locks, which must stay below 2^53.
     fenceAbove: count.max(2 ** 52).optional(),
-    access: z.enum(['open', 'listed']).optional(),
   }),
   z.strictObject({
     type: z.literal('person'),
@@ -108,19 +105,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
     invited: people,
     speakers: people,
     muted: people,
-    closed: z.boolean().optional(),
-    // The slow mode interval, which exports of 0.2.0 contain. It is ignored.
-    pauseMs: count.optional(),
     retention: z.strictObject({ ageMs: count, count, bytes: count }).optional(),
-  }),
-  z.strictObject({
-    type: z.literal('ruling'),
-    kind: z.enum(['ban', 'mute', 'admit', 'expel']),
-    key,
-    nicks: z.array(name),
-    text: z.string(),
-    by: name,
-    time,
   }),
   z.strictObject({
     type: z.literal('message'),
@@ -164,8 +149,6 @@ export type ChatRecord = z.output<typeof ChatRecord>;
 export type WrittenRecord = z.input<typeof ChatRecord>;
 export type RecordOf<Type extends ChatRecord['type']> = Extract<ChatRecord, { type: Type }>;
 
-const RecordOfAnyRelease = z.preprocess(translateRecord, ChatRecord);
-
 /** Sanitizes imported text: normalizes line breaks, and removes the characters that the chat does not allow. */
 export function clean(text: string): string {
   // Fast path: most texts have no control characters.
@@ -183,8 +166,8 @@ export function badInput(where: string, what: string): ExitError {
   return new ExitError(EXIT.data, `${where}: ${what}`);
 }
 
-/** @throws ExitError */
-export function parse<Value>(schema: z.ZodType<Value>, json: string, where: string): Value {
+/** @param advice is appended to the error for a value that does not fit the schema @throws ExitError */
+export function parse<Value>(schema: z.ZodType<Value>, json: string, where: string, advice = ''): Value {
   let value: unknown;
   try {
     value = JSON.parse(json);
@@ -194,16 +177,20 @@ export function parse<Value>(schema: z.ZodType<Value>, json: string, where: stri
   const result = schema.safeParse(value);
   if (result.success) return result.data;
   const { path, message } = result.error.issues[0] as z.core.$ZodIssue;
-  throw badInput(path.length > 0 ? `${where}: ${showPath(path)}` : where, message);
+  throw badInput(path.length > 0 ? `${where}: ${showPath(path)}` : where, message + advice);
 }
+
+const IF_TOO_OLD = '; if a version before 0.3.0 wrote this file, first import and export it with 0.3.0';
 
 /** Reads JSON Lines. @throws ExitError */
 export function* readRecords(file: string, lines: Iterable<string>): Iterable<ChatRecord> {
-  let [number, lacksEnd] = [0, false];
+  let [number, lacksEnd, advice] = [0, false, ''];
   for (const line of lines) {
     number += 1;
     if (line.trim() === '') continue;
-    const record = parse(RecordOfAnyRelease, line, `${file}:${number}`);
+    const record = parse(ChatRecord, line, `${file}:${number}`, advice);
+    // Since 0.3.0, `synod export` always writes `fenceAbove`. Handwritten files need not have it.
+    if (record.type === 'synod' && record.fenceAbove === undefined) advice = IF_TOO_OLD;
     if (record.type === 'synod' && lacksEnd) break;
     if (record.type === 'synod' || record.type === 'end') lacksEnd = record.type === 'synod';
     yield record;

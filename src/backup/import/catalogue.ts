@@ -34,11 +34,10 @@ export interface PersonEntry extends Entry<RecordOf<'person'>> {
 }
 export type RoomEntry = Entry<RecordOf<'room'>>;
 
-/** Collects an import's people, rooms and moderation records: everything except the history. */
+/** Collects an import's people and rooms: everything except the history. */
 export class Catalogue {
   readonly people: Entries<PersonEntry>;
   readonly rooms: Entries<RoomEntry>;
-  readonly rulings: RecordOf<'ruling'>[] = [];
   /** Whether `synod export` wrote the records. */
   isExport = false;
   /** An upper bound on the fencing numbers that the exported chat has issued. */
@@ -61,8 +60,7 @@ export class Catalogue {
     if (record.type === 'synod') {
       this.isExport = true;
       this.fenceAbove = Math.max(this.fenceAbove, record.fenceAbove ?? 0);
-    } else if (record.type === 'ruling') this.rulings.push(record);
-    else if (record.type === 'person') describe(this.addPerson(record.nick), record, where);
+    } else if (record.type === 'person') describe(this.addPerson(record.nick), record, where);
     else if (record.type === 'room' && !isAudit(record.name)) {
       describe(this.rooms.add(record.name), record, where);
       for (const list of [record.members, record.moderators, record.invited, record.speakers, record.muted])
@@ -73,7 +71,7 @@ export class Catalogue {
       else if (!isAudit(record.room)) this.rooms.add(record.room);
     }
     const { people, rooms } = this.limits;
-    if (this.people.size > people || this.rooms.size > rooms || this.rulings.length > people) {
+    if (this.people.size > people || this.rooms.size > rooms) {
       throw badInput(
         where,
         `the cluster allows ${people} people and ${rooms} rooms; import fewer, or raise its limits`,

@@ -25,13 +25,12 @@ import { ChatMachine } from '../../chat/machine';
 import { findMentions } from '../../chat/mentions';
 import { AUDIT_ROOM, fold, nickName } from '../../chat/names';
 import { Nicks } from '../../chat/nick-index';
-import { findPerson } from '../../chat/nicks';
 import { storedDetails } from '../../chat/notified';
 import { type EditablePerson, freeDeviceName, hasDevice, isBot, MAX_FORMER_NICKS, newPerson } from '../../chat/people';
 import { KEEP_ALL } from '../../chat/retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type RoomOption } from '../../chat/rooms';
 import type { ImportedMessage } from '../../chat/table';
-import { isLongerThan, shorten, withReason } from '../../chat/text';
+import { isLongerThan, shorten } from '../../chat/text';
 import { splitLine } from '../../gateway/irc/text';
 import { formatBytes, hexOf } from '../../lib/format';
 import type { Machine } from '../../lib/machine';
@@ -88,7 +87,6 @@ export class NewChat {
       if (entry.isPerson) this.addPerson(entry);
       else this.nickOf(entry.id);
     }
-    for (const ruling of catalogue.rulings) this.applyRuling(ruling);
     if (importer) this.addImporter(this.people.get(importer) as PersonKey);
     const privateNames = new Set(rooms.filter(isPrivate).map(({ name }) => fold(name)));
     for (const entry of this.naming.inOrder('room', rooms)) {
@@ -307,15 +305,6 @@ export class NewChat {
     this.state.setRights(person, person.role === 'admin' ? 'member' : person.role, 'removed');
   }
 
-  /** Applies a moderation record of an old export: a ban or expulsion removes the person, and a mute mutes them. */
-  private applyRuling({ kind, key, by, text }: RecordOf<'ruling'>): void {
-    const found = findPerson(this.state, key);
-    if (!found || kind === 'admit') return;
-    const person = this.state.editPerson(found.key);
-    if (kind === 'mute') person.muted = this.fitText(withReason(by, text), `why ${found.nick} is muted`);
-    else this.remove(person);
-  }
-
   private giveNick(entry: PersonEntry, mayHave: (nick: string) => boolean = () => true): string {
     const ownerOf = (nick: string) =>
       this.catalogue.isExport && nick === entry.name ? 'export' : `${this.assignedNicks.size}`;
@@ -353,7 +342,7 @@ export class NewChat {
       this.options.tell(`#${name} is invite-only, as a private room has the same name`);
     }
     this.setTopic(entry.id, record.topic ?? '');
-    const has = (option: RoomOption) => record.options?.includes(option) || (option === 'archived' && record.closed);
+    const has = (option: RoomOption) => record.options?.includes(option);
     const mayStart = !has('invite-only') && !has('archived') && this.state.autoJoinRooms.length < MAX_AUTO_JOINED;
     this.state.setRoomOptions(
       room,

@@ -2,7 +2,6 @@
 import { createECDH, hkdfSync, randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { GATEWAY_KEY_LABEL } from '../../lib/legacy-names';
 import { keyOfSeed, signerOfKey } from '../../lib/secret-keys';
 import { keyText, type Signer } from '../../lib/signer';
 import { fileProblem } from '../../lib/system-errors';
@@ -11,9 +10,25 @@ import type { ClusterConfig, OidcConfig } from '../schema';
 import { createSecretFile, requireOwnerOnly, textOf } from './text-file';
 
 const SECRET_BYTES = 32;
+const FILE = 'gateway.secret';
+/** The name of the file up to version 0.3.0. */
+const OLD_FILE = 'irc.secret';
 
+/** @throws ConfigError if the file still has its old name */
 export function gatewaySecretFile({ keys }: Pick<ClusterConfig, 'keys'>): string {
-  return path.join(keys, 'irc.secret');
+  const file = path.join(keys, FILE);
+  refuseOldName(file);
+  return file;
+}
+
+/** Keeps a secret that exists under its other name from counting as missing, and being replaced by a new one. */
+function refuseOldName(file: string): void {
+  if (existsSync(file)) return;
+  const beside = (name: string) => path.join(path.dirname(file), name);
+  if (path.basename(file) === FILE && existsSync(beside(OLD_FILE)))
+    throw new ConfigError([`${beside(OLD_FILE)}: this file has a new name; rename it to ${FILE}`]);
+  if (path.basename(file) === OLD_FILE && existsSync(beside(FILE)))
+    throw new ConfigError([`${file}: was renamed; use --secret ${beside(FILE)}`]);
 }
 
 export function newGatewaySecret(): Uint8Array {
@@ -23,6 +38,7 @@ export function newGatewaySecret(): Uint8Array {
 /** Creates the secret file atomically, so concurrent calls are safe. @returns false if it exists already @throws ConfigError */
 export function makeGatewaySecret(file: string, secret = newGatewaySecret()): boolean {
   if (existsSync(file)) return false;
+  refuseOldName(file);
   try {
     return createSecretFile(file, `${Buffer.from(secret).toString('hex')}\n`);
   } catch (cause) {
@@ -42,7 +58,8 @@ export function readGatewaySecret(file: string): Uint8Array {
 
 /** The signing key with which a gateway proves to the servers that it may send push notifications. */
 export function gatewaySigner(secret: Uint8Array): Signer {
-  return signerOfKey(keyOfSeed(derived(secret, GATEWAY_KEY_LABEL)));
+  // The label has an old word for the gateway. Changing it would change `people.gatewayKey`.
+  return signerOfKey(keyOfSeed(derived(secret, 'synod door')));
 }
 
 /** The gateways' public key, as it appears in the configuration under `people.gatewayKey`. */

@@ -121,7 +121,7 @@ export class PushSender {
       this.cancelRetry = machine.timers.after(REFUSED_MS * 2 ** this.refusals, () => this.open());
       return;
     }
-    const remedy = `give it the cluster's irc.secret file, or set people.gatewayKey to ${gatewayKey}, and start it again`;
+    const remedy = `give it the cluster's gateway.secret file, or set people.gatewayKey to ${gatewayKey}, and start it again`;
     log.warn(`this gateway cannot send push notifications: the servers refuse its key; ${remedy}`);
   }
 

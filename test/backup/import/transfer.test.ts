@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import fc from 'fast-check';
 import { withBackup } from '../../../src/backup/folder';
@@ -13,7 +13,6 @@ import { FIRST_LIMITS } from '../../../src/chat/limits';
 import { nickName, roomName, skeletonOf } from '../../../src/chat/names';
 import { refuseText } from '../../../src/chat/text';
 import { mayRead } from '../../../src/chat/visibility';
-import { translateRecord } from '../../../src/lib/legacy-names';
 import { listInvited, runQuery } from '../../chat/queries';
 import { checking, RULES, vouching } from '../../chat/vouching';
 import { ALICE, BOB, code, id, restored, say, verdicts, World } from '../../chat/world';
@@ -228,27 +227,13 @@ describe('JSON Lines', () => {
     expect([chat.autoJoinRooms, chat.roomNamed('lobby')?.options]).toEqual([['hall'], ['archived']]);
   });
 
-  test('an export of a build with data format 14 imports with all people, devices, rooms and messages', async () => {
-    // Commit 89da364 wrote this file. Never write it again: it is the only way from those data folders to this version.
-    const all = readFileSync(path.join(__dirname, 'export-of-format-14.jsonl'), 'utf8');
-    const records = all
-      .trimEnd()
-      .split('\n')
-      .map((one) => JSON.parse(one));
-    const { folder, told, chat } = await imported({ all });
-    // Whoever was banned is removed now, and no room was closed.
-    const { key } = records.find(({ type }) => type === 'ruling');
-    const removed = { removed: true, devices: [], removedDevices: [key] };
-    const expected = records
-      .filter(({ type }) => type !== 'ruling')
-      .map((one) => (one.type === 'line' ? { ...one, type: 'message' } : one))
-      .map(({ closed: _, pauseMs: __, ...one }) => (one.key === key ? { ...one, ...removed } : one))
-      .map(translateRecord);
-    expect(await exported(folder)).toMatchObject(expected);
-    expect(told).toEqual([]);
-    const [laptop, phone] = records.find(({ nick }) => nick === 'bob').devices;
-    expect(chat.nickOf(chat.personOf(phone.key))).toBe('bob');
-    expect([mayRead(chat, chat.personOf(laptop.key), 'staff'), mayRead(chat, me.key, 'staff')]).toEqual([true, false]);
+  test('an export from before 0.3.0 is refused in one line that names the way forward', async () => {
+    const all = jsonl(
+      { type: 'synod', version: 1 },
+      { type: 'person', nick: 'ann', role: 'operator' },
+      { type: 'end' },
+    );
+    await expect(imported({ all })).rejects.toThrow(/^.*:2: role: .*first import and export it with 0\.3\.0$/);
   });
 
   test('an event finds its message, though a long text becomes several messages', async () => {

@@ -194,9 +194,9 @@ describe('on several hosts', () => {
       ['tcp://[2001:db8::3]:7406', 'tcp://[2001:db8::3]:7407'],
     ]);
     const needed = {
-      node1: ['balancer.key', 'client.key', 'irc.secret', 'public.json', 'server-1.key'],
-      node2: ['balancer.key', 'client.key', 'irc.secret', 'public.json', 'server-2.key'],
-      '2001-db8--3': ['client.key', 'irc.secret', 'public.json', 'server-3.key'],
+      node1: ['balancer.key', 'client.key', 'gateway.secret', 'public.json', 'server-1.key'],
+      node2: ['balancer.key', 'client.key', 'gateway.secret', 'public.json', 'server-2.key'],
+      '2001-db8--3': ['client.key', 'gateway.secret', 'public.json', 'server-3.key'],
     };
     for (const [host, keys] of Object.entries(needed)) {
       const folder = path.join(out, host);
@@ -254,7 +254,7 @@ describe('on several hosts', () => {
       await init({ hosts: 'a,b,c', basePort: 7400, out });
       expect(await keygen({ config: out, ...flags })).toContain('Copy public.json to the other hosts');
       const names = readdirSync(path.join(out, 'a/keys')).sort();
-      expect(names).toEqual(['balancer.key', 'client.key', 'irc.secret', 'public.json', 'server-1.key']);
+      expect(names).toEqual(['balancer.key', 'client.key', 'gateway.secret', 'public.json', 'server-1.key']);
       const read = (folder: string) => names.map((name) => readFileSync(path.join(out, folder, name), 'utf8'));
       expect(read('a/keys')).toEqual(read('keys'));
     },

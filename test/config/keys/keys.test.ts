@@ -76,7 +76,7 @@ describe('synod init', () => {
     expect(new Set(known.values()).size).toBe(HOLDERS.length);
     expect(statSync(config.keys).mode & 0o777).toBe(0o700);
     expect(readdirSync(config.keys).sort()).toEqual(
-      [...HOLDERS.map((holder) => `${holder}.key`), 'irc.secret', 'public.json'].sort(),
+      [...HOLDERS.map((holder) => `${holder}.key`), 'gateway.secret', 'public.json'].sort(),
     );
     for (const holder of HOLDERS) {
       const file = keyFileOf(config, holder);
