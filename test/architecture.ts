@@ -258,7 +258,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'store/data-folder': 'types',
     'gateway/irc': ['text'],
     client: ['text/emoji', 'session/photo-location', 'session/invitations'],
-    'protocol/wire': ['proof'],
+    'protocol/wire': ['frames', 'proof'],
   },
   cli: {
     backup: 'all',

@@ -1,8 +1,6 @@
 /** What src/lib/schema.ts describes, in words: for docs/reference/protocol.md. */
 
 import { KINDS, numberOfKind } from '../src/chat/event-kinds';
-import { STORED_DETAIL_KEYS } from '../src/lib/legacy-names';
-import type { Fields } from '../src/lib/schema';
 import { record, type Schema } from '../src/lib/schema';
 import { Ballot } from '../src/paxos/ballot';
 import { AcceptedValue, CrashVector } from '../src/paxos/messages';
@@ -27,14 +25,10 @@ export function tableOf({ holds }: Schema<unknown>): string {
   return ['| | message | values |', '| ---: | --- | --- |', ...rows].join('\n');
 }
 
-function withStoredKeys(details: Fields): Fields {
-  return Object.fromEntries(Object.entries(details).map(([name, one]) => [STORED_DETAIL_KEYS.get(name) ?? name, one]));
-}
-
 /** The kinds of events as a table: number, kind, and the fields of its details. */
 export function tableOfKinds(): string {
   const rows = [...KINDS.values()].map(
-    ({ kind, details }) => `| ${numberOfKind(kind)} | \`${kind}\` | ${fieldsOf(record(withStoredKeys(details)))} |`,
+    ({ kind, details }) => `| ${numberOfKind(kind)} | \`${kind}\` | ${fieldsOf(record(details))} |`,
   );
   return ['| | kind | details |', '| ---: | --- | --- |', ...rows].join('\n');
 }

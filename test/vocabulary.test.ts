@@ -7,7 +7,7 @@ const ROOT = path.join(__dirname, '..');
 /** Not part of the repository: see .gitignore. */
 const UNTRACKED = /(^|\/)node_modules$|^(\.git|dist(-.*)?|data|coverage)$/;
 /** These record the names that earlier releases used. */
-const EXEMPT = /^(src\/lib\/legacy-names\.ts|test\/releases|CHANGELOG\.md)$/;
+const EXEMPT = /^(test\/releases|CHANGELOG\.md)$/;
 
 type Kind = 'identifier' | 'file name' | 'heading';
 

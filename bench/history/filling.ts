@@ -26,7 +26,7 @@ export class Filling {
   ) {
     this.chat = new build.ChatMachine();
     this.history = new build.History([], 0);
-    this.apply({ type: 'log-id', id: '00000000000000ff' });
+    this.apply({ type: 'log-id', id: '00000000000000ff', version: build.PROTOCOL_VERSION });
     this.apply({ type: 'version', version: build.PROTOCOL_VERSION });
     this.apply({ type: 'limits', limits: config.limits.chat });
   }

@@ -130,16 +130,16 @@ export class Backup {
     throw refusal('has messages that the cluster lost when it was rolled back to older copies');
   }
 
-  /** Writes the events that are still in memory as a new segment. @param isLegacy see `Events.isLegacy` */
-  async flush(history: History, isLegacy = false): Promise<void> {
-    const events = history.takeSegment(isLegacy);
+  /** Writes the events that are still in memory as a new segment. */
+  async flush(history: History): Promise<void> {
+    const events = history.takeSegment();
     if (events) history.onKept(await finish(writeSegment(events), this.files));
   }
 
   /** Erases deleted data and makes this state the current backup. @param round `chat` includes all rounds below this one */
   async commit(chat: ChatMachine, history: History, round: number): Promise<Snapshot> {
     const { folder, files } = this;
-    await this.flush(history, chat.isLegacy);
+    await this.flush(history);
     await eraseAll(files, chat, history);
     const snapshot = await this.check(await keepSnapshot(files, chat, history.segments, round));
     const label: Label = { format: FORMAT, logId: chat.logId, round, snapshot: snapshot.file };

@@ -134,8 +134,7 @@ class Copy {
       // Skip undecodable values, as servers do. Most are rounds with an empty value.
       if (!('bad' in batch)) history.onApplied(chat.apply(first + at, batch));
     }
-    // Servers being upgraded from 0.2.0 have state digests that depend on when each was upgraded, so those cannot be compared.
-    if (!chat.isLegacy && chat.digest() !== digest) {
+    if (chat.digest() !== digest) {
       throw new SourceError('has a state that differs from what this version computes from its log');
     }
     await this.backup.protect(chat, applied);

@@ -6,7 +6,7 @@
  * the second half when they start (server/peers/founding.ts), so no two restores have the same log ID.
  */
 
-import { NEW_CLUSTER } from '../chat/cluster';
+import { newCluster } from '../chat/cluster';
 import { Digest } from '../chat/digest';
 import { Locks } from '../chat/features/locks';
 import { IdentityProvider, signInRules } from '../chat/identity-state';
@@ -131,7 +131,7 @@ async function writeInto(
 /** Resets all state that refers to the old cluster's servers, and ends all sessions, sign-in codes and locks. */
 function leaveOldCluster({ chat, round, file }: Snapshot, { cluster, members }: StorageIdentity): void {
   chat.logId = restoredFrom(new Digest().row([file.name, cluster, members, chat.lastNumber]).hex());
-  chat.cluster = NEW_CLUSTER;
+  chat.cluster = newCluster(chat.cluster.version);
   const application = chat.newApplication(round, chat.time, chat.monotonicTime);
   for (const id of [...chat.sessions.keys()]) application.end(chat.edit(id));
   // Invalidate all sign-in codes, because they may have been used or revoked since the backup.

@@ -7,14 +7,7 @@ import { Alarm, type Machine } from '../lib/machine';
 import { pushTo } from '../lib/multimap';
 import type { Frames, PeerKey, Router, RouterHandlers, Transport } from '../protocol/transport/transport';
 import { bundled, decodeBundle, encodeBundle, type Message, unbundled } from '../protocol/wire/bundles';
-import {
-  decodeClient,
-  decodeServer,
-  encodeToClient,
-  encodeToServer,
-  PROTOCOL_VERSION,
-  type Token,
-} from '../protocol/wire/frames';
+import { decodeClient, decodeServer, encodeToClient, encodeToServer, type Token } from '../protocol/wire/frames';
 import { Balancer, type BalancerFigures } from './core';
 import { type BalancerEffect, NO_PAYLOAD } from './effects';
 
@@ -142,10 +135,7 @@ function performOne(effect: Performed, clients: Router, toServers: Map<PeerKey, 
       clients.send(effect.peer, encodeBundle(effect.bundle));
       break;
     case 'toServer':
-      pushTo(toServers, effect.peer, [
-        encodeToServer(effect.frame),
-        effect.frame.type === 'beat' ? Uint8Array.of(PROTOCOL_VERSION) : NO_PAYLOAD,
-      ]);
+      pushTo(toServers, effect.peer, [encodeToServer(effect.frame), NO_PAYLOAD]);
       break;
     case 'payloadToServer': {
       const route = encodeToServer({ type: 'data', assignment: effect.assignment });

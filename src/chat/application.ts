@@ -56,10 +56,7 @@ export interface Request {
 
 /** A feature's table whose entries, such as locks or uploads, count against the quota of an account. */
 export interface Releasing extends Table {
-  /**
-   * Frees what these accounts hold in the table when they, or a bot's owner, are removed. Skipped in 0.2.0 compatibility
-   * mode.
-   */
+  /** Frees what these accounts hold in the table when they, or a bot's owner, are removed. */
   release?(request: Request, accounts: ReadonlySet<PersonKey>): void;
 }
 
@@ -93,7 +90,7 @@ export class Application implements Applied {
     /** The time on the log's monotonic clock, which measures durations. */
     readonly monotonicTime: number,
   ) {
-    this.work = new WorkBudget(state.limits.roundWork, (key) => (state.isLegacy ? key : payerOf(state, key)));
+    this.work = new WorkBudget(state.limits.roundWork, (key) => payerOf(state, key));
   }
 
   /** Adds an event to a room. It gets the next position and, if it is a message, the room's next index. */

@@ -32,11 +32,9 @@ import { applyChunk } from './features/uploads';
 import { GUEST_COMMANDS, NOT_FOR_GUESTS } from './guest-rights';
 import { HOST_ADMIN_COMMANDS, NOT_A_MEMBER } from './host-admin';
 import { HOST_ADMIN } from './ids';
-import { endSlowMode } from './legacy-slow-mode';
-import { PROTOCOL_0_3 } from './limits';
 import { hasLogId } from './log-id';
 import { isConversation } from './names';
-import { applyLegacyMentions, beginLegacyScan, notify, withParent } from './notify';
+import { notify, withParent } from './notify';
 import { applyAccess, applyOpen, NO_ACCOUNT } from './open-session';
 import { pushOutcome } from './outcomes';
 import { isBot, type Person } from './people';
@@ -75,6 +73,7 @@ function applyEntry(application: Application, entry: Entry): void {
     // Only the first log ID counts. A leader that had not learned it yet may have proposed another.
     if (hasLogId(state.logId)) return;
     state.logId = entry.id;
+    state.cluster = withVersion(state.cluster, entry.version);
     if (entry.access) state.setAccess(entry.access);
     return;
   }
@@ -83,13 +82,9 @@ function applyEntry(application: Application, entry: Entry): void {
   switch (entry.type) {
     case 'group':
       return applyGroup(application, entry, NO_FACTS);
-    case 'checked':
     case 'resolved':
       if (!isStale(state, entry))
-        return applyGroup(application, entry.group, {
-          checked: entry.messages,
-          resolved: 'resolved' in entry ? entry.resolved : [],
-        });
+        return applyGroup(application, entry.group, { checked: entry.messages, resolved: entry.resolved });
       application.stale.add(entry.group.session);
       state.unerased.hasCopies = true;
       return;
@@ -104,12 +99,8 @@ function applyEntry(application: Application, entry: Entry): void {
     case 'limits':
       state.limits = entry.limits;
       return;
-    case 'legacy-mentions':
-      return applyLegacyMentions(application, entry);
     case 'version':
-      if (state.isLegacy && entry.version >= PROTOCOL_0_3) beginLegacyScan(state);
       state.cluster = withVersion(state.cluster, entry.version);
-      endSlowMode(state);
       return;
     case 'members':
       state.cluster = withChange(state.cluster, entry.change);
@@ -206,7 +197,7 @@ function applyGroup(application: Application, group: Group, facts: Facts): void 
  */
 function isStale(
   { lastErasure, sessions }: ChatState,
-  { group, erasedAt }: Extract<Entry, { type: 'checked' | 'resolved' }>,
+  { group, erasedAt }: Extract<Entry, { type: 'resolved' }>,
 ): boolean {
   const isNew =
     group.firstSeq + countOfAll(group.commands) - 1 >
@@ -311,7 +302,7 @@ function applyCommand(
   const dispatch = (one: PlainCommand): Result => {
     if (one.type === 'say')
       return applyMessages(application, session, { ...one, type: 'messages', texts: Texts.of([one.text]) })[0]?.refusal;
-    if (person.role === 'webhook' && !isForWebhooks(state, one)) return ONLY_POSTS;
+    if (person.role === 'webhook' && !isForWebhooks(one)) return ONLY_POSTS;
     if (person.role === 'guest' && !GUEST_COMMANDS.has(one.type)) return NOT_FOR_GUESTS;
     return (FEATURE_COMMANDS.get(one.type) as CommandDescription<string, Fields, boolean>).apply(request, one);
   };
@@ -327,9 +318,9 @@ function applyCommand(
 }
 
 /** Besides posting text, a webhook may end its session, and post files in its room. */
-function isForWebhooks(state: ChatState, command: PlainCommand): boolean {
-  if (command.type === 'upload' || command.type === 'share') return !state.isLegacy && !isConversation(command.room);
-  return command.type === 'close' || (command.type === 'cancel-upload' && !state.isLegacy);
+function isForWebhooks(command: PlainCommand): boolean {
+  if (command.type === 'upload' || command.type === 'share') return !isConversation(command.room);
+  return command.type === 'close' || command.type === 'cancel-upload';
 }
 
 function applyTouch(application: Application, { server, sessions }: Touch): void {

@@ -80,7 +80,6 @@ export function announceStopped(
   roomsOf = allRoomsOf,
 ): void {
   const { state } = application;
-  if (state.isLegacy) return;
   const byRoom = new Map<string, Person[]>();
   // Webhooks come first, because a missing alert matters most, and the number of notices is limited.
   for (const bot of bots.toSorted((a, b) => Number(b.role === 'webhook') - Number(a.role === 'webhook')))
@@ -151,7 +150,7 @@ export function removeMembers(
     // End the memberships only after the last leave event, because each departing member is sent the others' leave events too.
     for (const member of leaving) {
       endMembership(state.editPerson(member.key), key, state.position);
-      if (!state.isLegacy) for (const table of state.tables) table.onRoomLeft?.(member.key, key);
+      for (const table of state.tables) table.onRoomLeft?.(member.key, key);
     }
     if (leaving.length > 0) room.members = room.members.filter((one) => state.people.get(one)?.rooms.has(key));
   }

@@ -12,7 +12,6 @@
 
 import { type Of, record, SchemaError } from '../lib/schema';
 import { PersonKey } from './ids';
-import { PROTOCOL_0_3 } from './limits';
 import { isBot, type Person } from './people';
 import type { Refusal } from './refusals';
 import type { Session } from './sessions';
@@ -42,7 +41,6 @@ export class OwnBudgets implements Table<OwnBudget> {
   static readonly format: TableFormat<OwnBudget> = {
     name: 'ownBudgets',
     row: OwnBudget,
-    since: PROTOCOL_0_3,
     check({ key }, snapshot) {
       snapshot.once('budget', key);
       if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has a quota for an account that does not exist');
@@ -84,12 +82,11 @@ export function payerOf(state: ChatState, key: PersonKey): PersonKey {
 
 /** Whether the configuration exempts an account, or the account whose budget it uses, from per-person limits. */
 export function isExempt(state: ChatState, key: PersonKey): boolean {
-  return state.isUnlimited(key) || (!state.isLegacy && state.isUnlimited(payerOf(state, key)));
+  return state.isUnlimited(key) || state.isUnlimited(payerOf(state, key));
 }
 
 /** All accounts that share a quota with this one, the bots' owner first. Includes removed bots, whose files and rooms remain. */
 export function accountsOf(state: ChatState, key: PersonKey): readonly PersonKey[] {
-  if (state.isLegacy) return [key];
   const payer = payerOf(state, key);
   return [payer, ...[...state.botsOf(payer)].filter((bot) => !state.table(OwnBudgets).has(bot))];
 }
@@ -104,7 +101,7 @@ export function botsInBudget(state: ChatState, key: PersonKey): readonly PersonK
  * counted separately, so that their bots cannot lock them out.
  */
 export function sessionsInPool(state: ChatState, key: PersonKey): readonly Session[] {
-  if (state.isLegacy || payerOf(state, key) === key) return state.sessionsOf(key);
+  if (payerOf(state, key) === key) return state.sessionsOf(key);
   // Sorted, so that the order is the same on every server.
   return botsInBudget(state, key)
     .toSorted()
@@ -193,7 +190,7 @@ export function refuseTreeShare(
   needed = 1,
 ): Refusal | undefined {
   const free = capacity - used;
-  if (state.isLegacy || used + needed <= free || isExempt(state, key)) return undefined;
+  if (used + needed <= free || isExempt(state, key)) return undefined;
   const payer = payerOf(state, key);
   const ofPayer = totalOf(accountsOf(state, payer), usedBy);
   if (ofPayer + needed <= GUARANTEED_SHARE * free || state.isAdmin(payer)) return undefined;

@@ -16,7 +16,7 @@ export const MemberChange = checked(
 export type MemberChange = Of<typeof MemberChange>;
 
 export const ClusterRecord = record({
-  /** The highest protocol version that was enabled. 0 if none was, in which case servers use the oldest that they support. */
+  /** The protocol version whose rules apply; 0 only in an empty log. */
   version: count,
   /** The last membership change; undefined while the founding servers still vote. */
   change: optional(MemberChange),
@@ -25,7 +25,10 @@ export const ClusterRecord = record({
 });
 export type ClusterRecord = Of<typeof ClusterRecord>;
 
-export const NEW_CLUSTER: ClusterRecord = { version: 0, change: undefined, used: [] };
+/** The record of a cluster whose founding servers still vote. */
+export function newCluster(version: number): ClusterRecord {
+  return { version, change: undefined, used: [] };
+}
 
 /** Enables a protocol version. The version never decreases. */
 export function withVersion(cluster: ClusterRecord, version: number): ClusterRecord {

@@ -33,11 +33,9 @@ import { Rescue } from './features/people';
 import { Active } from './features/push';
 import { UploadedChunk } from './features/uploads';
 import { ID, Name, PersonKey, SessionId } from './ids';
-import { LegacyMentions } from './legacy-mentions';
-import { ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS, PROTOCOL_0_3 } from './limits';
+import { ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS } from './limits';
 import { hasLogId, LogId } from './log-id';
 import { Resolution } from './notified';
-import { staysInThread } from './replies';
 import { Texts } from './text';
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
@@ -186,8 +184,7 @@ const SINCE = new Map<string, number | undefined>(
 
 /** The minimum protocol version that the log must have enabled to accept these commands; 0 for any. */
 export function versionNeededBy({ commands }: { readonly commands: readonly (Command | GroupCommand)[] }): number {
-  const versionOf = (one: { readonly type: string }) => SINCE.get(one.type) ?? (staysInThread(one) ? PROTOCOL_0_3 : 0);
-  return commands.flatMap(carriedBy).reduce((needed, one) => Math.max(needed, versionOf(one)), 0);
+  return commands.flatMap(carriedBy).reduce((needed, { type }) => Math.max(needed, SINCE.get(type) ?? 0), 0);
 }
 
 /**
@@ -196,18 +193,11 @@ export function versionNeededBy({ commands }: { readonly commands: readonly (Com
  */
 export const PLACEHOLDER: Command = { type: 'pushed', subscription: 0, result: 'done', shown: 0, ended: [] };
 
-/** What a client sends instead of a command that is too new for the log. A reply is still posted, but is shown in the room. */
-export function fallbackFor(command: Command): Command {
-  if (command.type === 'add-to-room') return { ...command, type: 'invite-to-room' };
-  if (carriedBy(command).some(({ type }) => SINCE.get(type))) return PLACEHOLDER;
-  const inRoom = <One extends Command>(one: One): One => (staysInThread(one) ? { ...one, inRoom: true } : one);
-  if (command.type === 'once') return { ...command, command: inRoom(command.command) };
-  return command.type === 'advance' ? { ...command, answers: command.answers.map(inRoom) } : inRoom(command);
-}
-
 /** The first value of a new cluster. Its random id distinguishes this log from all others. */
 const LogIdEntry = typed('log-id', {
   id: checked(LogId, hasLogId, 'the log ID is empty or incomplete'),
+  /** The protocol version whose rules apply from the first round. */
+  version: count,
   /** After a restore from a backup: the IDs of the data folders of the servers that start the new log. */
   disks: optional(listOf(textLike(ID, 'the name of a folder'), MAX_MEMBERS)),
   /** The initial access rules, so that they apply from the very first session. */
@@ -260,8 +250,6 @@ export type Touch = Of<typeof Touch>;
 const Unassign = typed('unassign', { session: SessionId, assignment: text });
 export type Unassign = Of<typeof Unassign>;
 
-const CHECKED_GROUP = { group: Group, messages: listOf(CheckedMessage, MAX_GROUP_COMMANDS), erasedAt: count };
-
 /** One entry of a batch. Add new ones at the end. */
 export const Entry = union(
   Group,
@@ -287,19 +275,21 @@ export const Entry = union(
    */
   typed('rescue', { rescue: Rescue, audited: count }),
   /**
-   * Commands together with facts about their target messages, which the server read from the history. `erasedAt` is the round of
-   * the last erasure of deleted data before that read. Clients cannot send this entry.
+   * Commands together with what their server looked up: their target messages, and the mentions and threads of their texts (ADR
+   * 51). `erasedAt` is the round of the last erasure of deleted data before that lookup. Clients cannot send this entry.
    */
-  typed('checked', CHECKED_GROUP),
+  typed('resolved', {
+    group: Group,
+    messages: listOf(CheckedMessage, MAX_GROUP_COMMANDS),
+    erasedAt: count,
+    resolved: listOf(Resolution, MAX_GROUP_COMMANDS),
+  }),
   /** After this round, every server erases from disk everything that was deleted so far (erasure.ts). */
   typed('erase', {}),
   UploadedChunk,
   Expire,
   Active,
-  /** Like `checked`, and with the mentions and threads of the group's texts (ADR 51). Servers of 0.2.0 cannot decode it. */
-  typed('resolved', { ...CHECKED_GROUP, resolved: listOf(Resolution, MAX_GROUP_COMMANDS) }),
-  LegacyMentions,
-  /** Sets the rules of single sign-on. The leader proposes those of its configuration. Servers of 0.2.0 cannot decode it. */
+  /** Sets the rules of single sign-on. The leader proposes those of its configuration. */
   typed('sign-in-rules', { rules: SignInRules }),
 );
 export type Entry = Of<typeof Entry>;

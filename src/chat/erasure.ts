@@ -67,7 +67,7 @@ export const StoredErasure = record({
   files: listOf(DeletedFile, ANY_NUMBER),
   hasCopies: flag,
 });
-/** Snapshots store `replaced` separately, because 0.2.0 cannot read a wider row. */
+/** Snapshots store `replaced` in a list of its own, because it can be too large for their head. */
 export type StoredErasure = Of<typeof StoredErasure> & { readonly replaced?: readonly ReplacedText[] };
 
 /** When deleted data was last erased from disk. */

@@ -1,6 +1,5 @@
 /** The event kinds of all features: their wire numbers, their details, and their effect on the message that they refer to. */
 
-import { STORED_DETAIL_KEYS } from '../lib/legacy-names';
 import { count, type Fields, fromJson, type Schema, SchemaError, type ValuesOf } from '../lib/schema';
 import { type Badge, type BadgeReader, type EventDescription, type Happened, numbered } from './feature';
 import { FEATURES } from './features';
@@ -82,7 +81,7 @@ export function encodeDetails(happening: Detailed): string | undefined {
   const stored: Record<string, unknown> = {};
   for (const name in KINDS.get(happening.kind)?.details) {
     const value = happening[name as keyof Detailed];
-    if (value !== undefined) stored[STORED_DETAIL_KEYS.get(name) ?? name] = value;
+    if (value !== undefined) stored[name] = value;
   }
   const json = JSON.stringify(stored);
   return json === '{}' ? undefined : json;
@@ -93,7 +92,6 @@ export function decodeDetails(kind: EventKind, json = '{}'): object | undefined 
   try {
     const described = KINDS.get(kind);
     const details = Object(JSON.parse(json));
-    for (const [name, key] of STORED_DETAIL_KEYS) if (key in details) details[name] = details[key];
     return described && fromJson(described.details, details);
   } catch (error) {
     if (error instanceof SchemaError || error instanceof SyntaxError) return undefined;
@@ -101,15 +99,9 @@ export function decodeDetails(kind: EventKind, json = '{}'): object | undefined 
   }
 }
 
-/**
- * The details of a `reply` event from the history's indexes. `isListed`: the reply is in the list of its thread. Replies of 0.2.0
- * are not, because both versions must write the same files for them.
- */
-export function replyIn({ details }: { readonly details?: string | undefined }): {
-  replyIndex: number;
-  isListed?: boolean;
-} {
-  return { replyIndex: 0, ...decodeDetails('reply', details) };
+/** The index of the reply that a `reply` event in the history's indexes stands for. */
+export function replyIndexOf({ details }: { readonly details?: string | undefined }): number {
+  return { replyIndex: 0, ...decodeDetails('reply', details) }.replyIndex;
 }
 
 // ---- For those who show events ------------------------------------------------------------------------------------

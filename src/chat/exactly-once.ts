@@ -3,18 +3,7 @@
  * commands. These deduplicate across sessions: `once` by an idempotency key, and `advance` by the position of a consumer.
  */
 import { addCount } from '../lib/multimap';
-import {
-  count,
-  countFrom,
-  listOf,
-  type Of,
-  optional,
-  record,
-  type Schema,
-  textLike,
-  typed,
-  type ValuesOf,
-} from '../lib/schema';
+import { count, countFrom, listOf, type Of, record, type Schema, textLike, typed, type ValuesOf } from '../lib/schema';
 import type { Application, Releasing, Request } from './application';
 import { accountsOf, payerOf, refuseTreeShare, totalOf } from './budgets';
 import type { Result } from './feature';
@@ -27,13 +16,12 @@ import type { Table, TableFormat } from './table';
 
 /** A hash of user input, keyed with the sender's secret so that nobody can recover a deleted message by hashing guesses. */
 const Hash = textLike(/^[0-9a-f]{32}$/, '32 hexadecimal digits');
-const ONCE = { key: Hash, alias: optional(Hash), request: Hash, keepMs: countFrom(1, MAX_KEEP_MS) };
+const ONCE = { key: Hash, request: Hash, keepMs: countFrom(1, MAX_KEEP_MS) };
 const ADVANCE = { consumer: ConsumerName, from: count, to: count };
 
 /**
  * Applies `command` unless the person has used the idempotency key `key` before, in which case the first outcome is returned.
- * `request` is a hash of the request and must match. The key is kept for `keepMs`, unless the command is refused. `alias` is a
- * second key that is checked but not stored; only gateways of 0.2.0 send one.
+ * `request` is a hash of the request and must match. The key is kept for `keepMs`, unless the command is refused.
  */
 export function describeOnce<Inner>(command: Schema<Inner>) {
   return { ...typed('once', { ...ONCE, command }), type: 'once', isPublic: false } as const;
@@ -51,27 +39,25 @@ export function describeAdvance<Inner>(answer: Schema<Inner>) {
 /** @returns the refusal; or, for a duplicate, the position of the first execution; undefined if the command was applied now */
 export function applyOnce<Inner>(
   { application, state, person }: Request,
-  { key, alias = key, request, keepMs, command }: ValuesOf<typeof ONCE> & { readonly command: Inner },
+  { key, request, keepMs, command }: ValuesOf<typeof ONCE> & { readonly command: Inner },
   run: (command: Inner) => Result,
 ): Result | number {
   if (person.role === 'anonymous') return NO_KEYS;
   const usedKeys = state.table(UsedKeys);
-  const used =
-    usedKeys.get(person.key, key, application.monotonicTime) ??
-    usedKeys.get(person.key, alias, application.monotonicTime);
+  const used = usedKeys.get(person.key, key, application.monotonicTime);
   if (used) {
     // This retry wrote the text to the log again. The message may have been erased from disk since, so schedule another erasure.
     if (used.position <= state.lastErasure.position) state.unerased.hasCopies = true;
     return used.request === request ? used.position : KEY_REUSED;
   }
-  const evicted = state.isLegacy ? undefined : accountToEvictFrom(state, person.key);
+  const evicted = accountToEvictFrom(state, person.key);
   const before = state.position;
-  const refusal = (state.isLegacy || evicted ? undefined : refuseKey(application, person.key)) ?? run(command);
+  const refusal = (evicted ? undefined : refuseKey(application, person.key)) ?? run(command);
   if (refusal) return refusal;
   const position = Math.min(state.position, before + 1);
   const until = application.monotonicTime + keepMs;
   const entry = { person: person.key, owner: payerOf(state, person.key), key, request, position, until };
-  usedKeys.add(entry, state.isLegacy ? usedKeys.legacyEviction(entry) : evicted);
+  usedKeys.add(entry, evicted);
 }
 
 /** If a person and their bots have reached their shared limit of idempotency keys, returns the account with the most keys. */
@@ -149,8 +135,6 @@ export type UsedKey = Of<typeof UsedKey>;
 export const MAX_KEYS_OF_PERSON = 10_000;
 /** The maximum number of idempotency keys in the cluster. */
 export const MAX_USED_KEYS = 100_000;
-/** Limits in 0.2.0: once a person and their bots hold `ofOwner` idempotency keys, each account is capped at `share`. */
-const LEGACY = { ofOwner: 30_000, share: 100 };
 /** How long an idempotency key must be expired before it triggers a clean-up, to keep those rare. Ignored near the key limits. */
 const SWEEP_AFTER_MS = 3_600_000;
 
@@ -190,12 +174,6 @@ export class UsedKeys implements Table<UsedKey>, Releasing {
     if (replaced) this.drop(replaced);
     this.keep(used);
     this.state.note(`key ${used.key} ${this.size}`);
-  }
-
-  /** The eviction rule of release 0.2.0: returns the person if they are at their limit, and so must lose their oldest key. */
-  legacyEviction({ person, owner }: UsedKey): PersonKey | undefined {
-    const isCrowded = this.size >= MAX_USED_KEYS || this.countOfOwner(owner) >= LEGACY.ofOwner;
-    return this.countOf(person) >= (isCrowded ? LEGACY.share : MAX_KEYS_OF_PERSON) ? person : undefined;
   }
 
   release(_: Request, accounts: ReadonlySet<PersonKey>): void {

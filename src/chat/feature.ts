@@ -46,7 +46,7 @@ export interface CommandDescription<Type extends string, Described extends Field
   readonly isPublic: IsPublic;
   /** Whether the server looks up the message named by the command's `room` and `index` before proposing the command. */
   readonly isAboutMessage?: true;
-  /** The protocol version that introduced the command. */
+  /** Set if older servers cannot decode the command. It is not proposed until the log has enabled this version (ADR 26). */
   readonly since?: number;
   apply(request: Request, command: ValuesOf<Described>): Result;
   /** Runs instead of `apply` if a gateway has sent the command with its own key. */
@@ -90,11 +90,6 @@ export function internal<Type extends string, Described extends Fields>(
  */
 export function aboutMessage<Described extends object>(described: Described): Described {
   return { ...described, isAboutMessage: true };
-}
-
-/** Marks a command that older servers cannot decode. It is not proposed until the log has enabled this version (ADR 26). */
-export function since<Described extends object>(version: number, described: Described): Described {
-  return { ...described, since: version };
 }
 
 // ---- Events -------------------------------------------------------------------------------------------------------

@@ -2,7 +2,6 @@
 
 import { count, type Of, record, SchemaError } from '../lib/schema';
 import { PersonKey } from './ids';
-import { PROTOCOL_0_3 } from './limits';
 import type { ChatState } from './state';
 import type { Table, TableFormat } from './table';
 
@@ -13,7 +12,6 @@ export class GuestEndDates implements Table<EndDate> {
   static readonly format: TableFormat<EndDate> = {
     name: 'guestEndDates',
     row: EndDate,
-    since: PROTOCOL_0_3,
     check({ key }, snapshot) {
       snapshot.once('end date', key);
       if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has an end date for an unknown guest');

@@ -3,7 +3,7 @@ import { count, flag, listOf, type Of, oneOf, record, SchemaError, textLike, tex
 import { ISSUER, NO_SIGN_IN, SignInRules } from './access';
 import { confirmedAt, PROVIDER_HEALTH, Standing } from './identity-policy';
 import { PersonKey } from './ids';
-import { MAX_SEALED_TOKEN_UNITS, PROTOCOL_0_3 } from './limits';
+import { MAX_SEALED_TOKEN_UNITS } from './limits';
 import type { Person, Role } from './people';
 import type { Refusal } from './refusals';
 import type { ChatState } from './state';
@@ -54,7 +54,6 @@ export class IdentityProvider implements Table<ProviderRow> {
   static readonly format: TableFormat<ProviderRow> = {
     name: 'identityProvider',
     row: ProviderRow,
-    since: PROTOCOL_0_3,
     check: (_, snapshot) => snapshot.once('identity provider', ''),
   };
 
@@ -135,7 +134,6 @@ export class Identities extends UniqueTable<LinkedIdentity> {
   static readonly format: TableFormat<LinkedIdentity> = {
     name: 'identities',
     row: LinkedIdentity,
-    since: PROTOCOL_0_3,
     check: (row, snapshot) => checkUnique('identity', row, snapshot),
   };
 
@@ -177,7 +175,6 @@ export class EmailAddresses extends UniqueTable<UniqueRow> {
   static readonly format: TableFormat<UniqueRow> = {
     name: 'emailAddresses',
     row: record({ person: PersonKey, id: EmailAddress }),
-    since: PROTOCOL_0_3,
     check: (row, snapshot) => checkUnique('e-mail address', row, snapshot),
   };
 

@@ -1,6 +1,5 @@
 /** The identifiers of sessions, people and rooms. */
 
-import { ANONYMOUS_KEY_KIND } from '../lib/legacy-names';
 import { textLike, textTo } from '../lib/schema';
 import { PERSON_KEY } from '../lib/signer';
 import { MAX_NAME_UNITS } from './limits';
@@ -26,7 +25,7 @@ export type PersonKey = string;
 
 /** Generates an account ID shaped like a public key, with no private key. @param step tells apart a session's IDs in one round */
 export function syntheticKey(
-  kind: typeof ANONYMOUS_KEY_KIND | 'link' | 'read' | 'bot' | 'host',
+  kind: 'anon' | 'link' | 'read' | 'bot' | 'host',
   session: SessionId,
   round: number,
   step: number,
@@ -38,7 +37,7 @@ export function syntheticKey(
 
 /** Whether a key has the form that `syntheticKey` gives, and so must not be registered as a browser's key. */
 export function isSynthetic(key: PersonKey): boolean {
-  return /-(link|read|-bot|host)0$/.test(key) || key.endsWith(`${ANONYMOUS_KEY_KIND}0`);
+  return /-(anon|link|read|-bot|host)0$/.test(key);
 }
 
 /** The key of the host admin, the account that an operator uses by presenting a server's key (host-admin.ts). */

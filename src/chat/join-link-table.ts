@@ -1,7 +1,7 @@
 /** The state of join links. The commands are in features/join-links.ts, and newcomers use a link in open-session.ts. */
 import { count, flag, listOf, type Of, record, text, textLike } from '../lib/schema';
 import { CODE_HASH, PersonKey } from './ids';
-import { JOIN_LINKS, PROTOCOL_0_3 } from './limits';
+import { JOIN_LINKS } from './limits';
 import { maxRoomKeyUnits } from './rooms';
 import type { ChatState } from './state';
 import type { Table, TableFormat } from './table';
@@ -27,7 +27,6 @@ export class JoinLinks implements Table<JoinLink> {
   static readonly format: TableFormat<JoinLink> = {
     name: 'joinLinks',
     row: JoinLink,
-    since: PROTOCOL_0_3,
     check: ({ code }, snapshot) => snapshot.once('join link', code),
     bounds: (limits) => ({ 'joinLinks.rooms.room': maxRoomKeyUnits(limits), 'joinLinks.joined': JOIN_LINKS.maxUses }),
   };

@@ -45,9 +45,6 @@ export const STRETCH_EVENTS = 16_384;
 /** The maximum number of sessions that a server reports as connected in one log entry. */
 export const MAX_TOUCH_SESSIONS = 4096;
 
-/** The protocol version of release 0.3.0, with shared budgets (ADR 48), pins, threads and more. Earlier rounds follow the old rules. */
-export const PROTOCOL_0_3 = 18;
-
 export const DAY_MS = 24 * 3600 * 1000;
 
 /** The defaults and limits of join links. */

@@ -1,10 +1,10 @@
 /** The base class of `ChatState`: log position, clocks, limits, cluster membership, and the changes made by the current batch. */
 
 import { invariant } from '../lib/assert';
-import { NEW_CLUSTER } from './cluster';
+import { newCluster } from './cluster';
 import { Epochs } from './epochs';
 import { Erasure, NEVER_ERASED } from './erasure';
-import { type ChatLimits, FIRST_LIMITS, PROTOCOL_0_3 } from './limits';
+import { type ChatLimits, FIRST_LIMITS } from './limits';
 import type { Person } from './people';
 import type { Room } from './rooms';
 import type { Session } from './sessions';
@@ -31,7 +31,7 @@ export abstract class LogState {
   /** The last ID that `newNumber` gave out, for example to a person or file. */
   lastNumber = 0;
   limits: ChatLimits = FIRST_LIMITS;
-  cluster = NEW_CLUSTER;
+  cluster = newCluster(0);
   /** The deleted data that has not been erased from disk yet. */
   unerased = new Erasure();
   lastErasure = NEVER_ERASED;
@@ -46,14 +46,6 @@ export abstract class LogState {
   private frozen = -1;
   /** What the present batch has changed. */
   protected edited: Edited = { people: [], sessions: [], rooms: [], notes: [] };
-
-  /**
-   * Whether the cluster is in 0.2.0 compatibility mode: until an upgrade completes, entries must be applied exactly as 0.2.0
-   * does (ADR 26).
-   */
-  get isLegacy(): boolean {
-    return this.cluster.version < PROTOCOL_0_3;
-  }
 
   /** Makes the present people, sessions and rooms immutable, so that a snapshot can share them. */
   protected freeze(): void {

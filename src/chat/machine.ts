@@ -16,7 +16,6 @@ import { ALL_MESSAGE_KINDS, encodeDetails } from './event-kinds';
 import { type Applied, type ChatEvent, type EventRun, Outcome } from './events';
 import { PresentLimits } from './limits';
 import type { Edited } from './log-state';
-import { withoutWording } from './outcomes';
 import { type EditablePerson, type Person, PersonFacts } from './people';
 import { countMarks, dueFloor, isLimited, packMarks } from './retention';
 import { type EditableRoom, isAbandoned, RoomFacts } from './rooms';
@@ -97,10 +96,8 @@ export class ChatMachine extends ChatState {
     this.time = batch.time < this.time - LEADERS_DIFFER_MS ? batch.time : Math.max(this.time, batch.time);
     this.monotonicTime = Math.max(this.monotonicTime, batch.monotonicTime);
     const application = this.newApplication(round, this.time, this.monotonicTime);
-    const wasLegacy = this.isLegacy;
     applyBatch(application, batch);
-    if (wasLegacy && !this.isLegacy) this.restartChain();
-    else this.chain = nextChain(this, application, this.edited);
+    this.chain = nextChain(this, application, this.edited);
     this.packIdleRooms();
     return application;
   }
@@ -114,16 +111,6 @@ export class ChatMachine extends ChatState {
       const room = this.roomsByKey.get(key) as EditableRoom | undefined;
       if (room && !isLimited(room.retention)) room.marks = packMarks(room.marks);
     }
-  }
-
-  /**
-   * Resets the running hash by which servers compare states, after an upgrade from 0.2.0. That release words errors differently,
-   * so hashes may differ harmlessly. The new hash covers the full state except error texts, so real divergence is still found.
-   */
-  private restartChain(): void {
-    for (const { id, outcomes } of this.sessions.values()) this.edit(id).outcomes = withoutWording(outcomes);
-    this.chain = EMPTY_CHAIN;
-    this.chain = this.fullDigest();
   }
 
   /** Creates the context in which changes are applied. Also used outside of batches, by imports and by restoring a backup. */
@@ -190,7 +177,7 @@ function restoreMembers(people: readonly Person[], rooms: ReadonlyMap<string, Ed
  * of their lists, because new list items are already covered by the events and outcomes.
  */
 function nextChain(
-  { chain, logId, time, monotonicTime, position, limits, cluster, isLegacy }: ChatMachine,
+  { chain, logId, time, monotonicTime, position, limits, cluster }: ChatMachine,
   { round, runs, outcomes, closed }: Applied,
   { people, sessions, rooms, notes }: Edited,
 ): string {
@@ -211,16 +198,11 @@ function nextChain(
     digest.row(toRow(SessionFacts, session)).row([known.size, known.droppedThrough]);
   }
   for (const room of rooms) {
-    const { members, marks, recentPosts, moderators, quiet, speakers, invited } = room;
+    const { members, marks, moderators, quiet, speakers, invited } = room;
     // The topic is left out like the texts of events, because it can be erased.
-    const facts = isLegacy || room.topic === '' ? room : { ...room, topic: '' };
-    digest
-      .row(toRow(RoomFacts, facts))
-      .row([members.length, countMarks(marks), recentPosts.length, room.formerNames.length]);
+    const facts = room.topic === '' ? room : { ...room, topic: '' };
+    digest.row(toRow(RoomFacts, facts)).row([members.length, countMarks(marks), room.formerNames.length]);
     digest.row([moderators, quiet, speakers, invited]);
-    // Hash only the last entry of the room's slow-mode list of recent posts. Earlier batches have hashed the older entries.
-    const last = recentPosts.at(-1);
-    if (last) digest.row([last.key, last.time]);
   }
   for (const { session } of closed) digest.text(session);
   return digest.row(notes).hex();

@@ -4,10 +4,8 @@ import type { Application } from './application';
 import { ALL_MESSAGE_KINDS, isPostedMessage } from './event-kinds';
 import type { EventRun } from './events';
 import { Inbox, WHOLE_ROOM } from './features/inbox';
-import { ReadMarkers } from './features/read-markers';
 import { Threads } from './features/threads';
 import type { PersonKey } from './ids';
-import { type LegacyMentions, UnscannedRooms } from './legacy-mentions';
 import { isConversation } from './names';
 import { type Reason, type Resolution, reasonsOf, type StoredDetails, storedDetails } from './notified';
 import { isBot, type Person, wasMember } from './people';
@@ -126,40 +124,6 @@ function replaceDetails({ state, runs }: Application, recorded: StoredDetails): 
   // The copy of an edit that will replace the stored message needs these details too.
   const replaced = run.kind === 'edit' && state.unerased.replacedAt(run.room, run.target as number);
   if (replaced) state.unerased.addReplaced({ ...replaced, details });
-}
-
-/** Call when the rules of 0.2.0 end: lists the rooms whose unread messages have to be scanned for mentions. */
-export function beginLegacyScan(state: ChatState): void {
-  for (const { key, members, messages } of state.roomsByKey.values())
-    if (members.some((one) => (state.table(ReadMarkers).indexOf(one, key) ?? 0) < messages))
-      state.table(UnscannedRooms).byRoom.set(key, { room: key, before: messages + 1 });
-}
-
-export function applyLegacyMentions(
-  application: Application,
-  { room, before, next, erasedAt, found }: LegacyMentions,
-): void {
-  const { state } = application;
-  const [unscanned, inbox] = [state.table(UnscannedRooms).byRoom, state.table(Inbox)];
-  if (unscanned.get(room)?.before !== before || erasedAt !== state.lastErasure.round) return;
-  unscanned.delete(room);
-  if (next > 0) unscanned.set(room, { room, before: next });
-  state.note(`scanned ${room} ${next}`);
-  for (const message of found) {
-    if (inbox.get(room, message.index) || state.unerased.hasMessage(room, message.index)) continue;
-    const people = message.to.map((one) => state.personNumbered(one)).filter((one) => isReachable(state, one, room));
-    inbox.set({
-      ...message,
-      room,
-      hasMentions: true,
-      root: 0,
-      threadOnly: false,
-      to: people.map(({ number }) => number),
-      late: [],
-      addressed: [],
-    });
-    for (const { key } of people) application.onAttentionChanged(key, room);
-  }
 }
 
 type Recorded = Pick<EventRun, 'room' | 'position' | 'author' | 'details'>;

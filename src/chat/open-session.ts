@@ -1,6 +1,5 @@
 /** Opens and resumes sessions in two steps: credentials.ts identifies the person, and this file admits them if the limits allow. */
 
-import { ANONYMOUS_KEY_KIND, auditTerm } from '../lib/legacy-names';
 import type { AccessRules } from './access';
 import type { Application } from './application';
 import { isExempt, payerOf, refuseTreeShare, sessionsInPool } from './budgets';
@@ -145,8 +144,7 @@ function refuseSession(application: Application, open: Open, identity: Identity)
     return refuseTreeShare(application, key, 'sessions', { capacity: limits.sessions, used: sessions.size, usedBy });
   }
   if (longestOffline(state, key)) return undefined;
-  const who =
-    state.isLegacy || payerOf(state, key) === key ? 'you' : `the bots of ${state.nickOf(payerOf(state, key))}`;
+  const who = payerOf(state, key) === key ? 'you' : `the bots of ${state.nickOf(payerOf(state, key))}`;
   const message = `${who} have ${limits.sessionsPerPerson} sessions, the most allowed; close one first`;
   return { code: 'too-many-sessions', message };
 }
@@ -191,7 +189,7 @@ function makeFirstAdmin(application: Application): void {
   const person = state.isFirstAdmin(device) ? state.people.get(state.personOf(device)) : undefined;
   if (person?.role !== 'member' || !hasDevice(person, device)) return;
   state.setRights(state.editPerson(person.key), 'admin');
-  application.audit(withoutCommand(person.nick, person.number), `is the first ${auditTerm(state, 'admin')}`);
+  application.audit(withoutCommand(person.nick, person.number), `is the first admin`);
   // End this device's read-only sessions: they belong to no person, so removing the device later would not end them.
   for (const { id, person: key, device: used } of [...state.sessions.values()]) {
     if (used === device && isReader(key)) application.end(state.edit(id));
@@ -199,7 +197,7 @@ function makeFirstAdmin(application: Application): void {
 }
 
 function addPerson({ state, round }: Application, open: Open, role: Role): EditablePerson {
-  const key = role === 'anonymous' ? syntheticKey(ANONYMOUS_KEY_KIND, open.session, round, state.position) : open.key;
+  const key = role === 'anonymous' ? syntheticKey('anon', open.session, round, state.position) : open.key;
   const person = newPerson(key, nickName(open.nick, state.limits) as string);
   return state.addPerson({ ...person, role, cameAs: cameAs(open) });
 }
@@ -237,7 +235,7 @@ export function applyAccess(application: Application, rules: AccessRules): void 
   const { state } = application;
   const { mode, anonymousUsers, unlimited } = rules;
   state.setAccess(rules);
-  const text = `access is ${mode}, ${anonymousUsers ? 'with' : 'without'} ${auditTerm(state, 'anonymous users')}; ${unlimited.length} unlimited`;
+  const text = `access is ${mode}, ${anonymousUsers ? 'with' : 'without'} anonymous users; ${unlimited.length} unlimited`;
   application.audit(withoutCommand('configuration'), text);
   makeFirstAdmin(application);
   for (const { id, person: key } of [...state.sessions.values()]) {

@@ -86,14 +86,6 @@ export const Outcomes = converted(
   (outcomes) => ({ runs: [...outcomes], droppedThrough: outcomes.droppedThrough }),
 );
 
-/** A copy in which the message of each refusal is just its code. */
-export function withoutWording(outcomes: Outcomes): OutcomeList {
-  const runs = Array.from(outcomes, (run) => {
-    return run.refusal ? { ...run, refusal: { code: run.refusal.code, message: run.refusal.code } } : run;
-  });
-  return new OutcomeList(runs, outcomes.droppedThrough);
-}
-
 /** Adds an outcome to a list, merged with the last one if it continues it. */
 export function pushOutcome(outcomes: Outcome[], next: Outcome): void {
   const last = outcomes[outcomes.length - 1];

@@ -6,7 +6,6 @@ import type { CheckedMessage } from './events';
 import type { QueryContext } from './feature';
 import { CODE_HASH, type PersonKey } from './ids';
 import { JoinLinks } from './join-link-table';
-import { refuseInSlowMode } from './legacy-slow-mode';
 import { fold, isConversation } from './names';
 import { isBot, type Person } from './people';
 import type { Refusal } from './refusals';
@@ -190,7 +189,7 @@ export function requireModerator(state: ChatState, room: Room, key: PersonKey, w
 
 /** Returns why a person cannot post in this room now, or undefined if they can. */
 export function refuseInRoom(application: Application, key: PersonKey, room: EditableRoom): Refusal | undefined {
-  return requireVoice(application.state, room, key) ?? refusePosting(application, key, [room.key]);
+  return requireVoice(application.state, room, key) ?? refuseMuted(application.state, key);
 }
 
 /** Refuses a post because of this room's settings: the room is archived or moderated, or the person is muted in it. */
@@ -211,11 +210,6 @@ export function requireVoice(state: ChatState, room: Room, key: PersonKey): Refu
     code: 'muted',
     message: `#${name} is moderated: only its moderators and those whom they let speak may post`,
   };
-}
-
-/** Refuses a post if the person is muted in the whole chat, or if slow mode makes them wait in one of these rooms. */
-export function refusePosting(application: Application, key: PersonKey, rooms: Iterable<string>): Refusal | undefined {
-  return refuseMuted(application.state, key) ?? refuseInSlowMode(application, key, rooms);
 }
 
 /**

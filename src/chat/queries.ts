@@ -1,6 +1,5 @@
 /** The queries of all features, and their answers. */
 
-import { fromWireAccount, fromWireName, toWireAccount, toWireName } from '../lib/legacy-names';
 import {
   converted,
   type Fields,
@@ -30,10 +29,9 @@ const BY_NUMBER = numbered(
 );
 export const QUERIES = new Map([...BY_NUMBER.values()].map((one) => [one.what, one]));
 
-export const QueryKind = converted(
-  textLike(new RegExp(`^(${Array.from(QUERIES.keys(), toWireName).join('|')})$`), 'a known query'),
-  fromWireName,
-  toWireName,
+export const QueryKind = textLike(
+  new RegExp(`^(${[...QUERIES.keys()].join('|')})$`),
+  'a known query',
 ) as Schema<QueryKind>;
 
 export function isQueryKind(what: unknown): what is QueryKind {
@@ -46,9 +44,7 @@ export function messageListOf(what: QueryKind): MessageList | undefined {
 }
 
 const tables = Array.from(BY_NUMBER, ([number, { what, row }]) => {
-  const isAccount = what === 'accounts' || what === 'account';
-  const sent = isAccount ? converted(record(row), fromWireAccount, toWireAccount) : record(row);
-  return [number, typed(what, { rows: listOf(sent) })] as const;
+  return [number, typed(what, { rows: listOf(record(row)) })] as const;
 });
 
 export const QueryResult = converted(

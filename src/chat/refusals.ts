@@ -22,7 +22,6 @@ export const RefusalCode = oneOf([
   'removed',
   'muted',
   'archived',
-  'slow-mode',
   'list-full',
   'is-admin',
   'deletes-messages',

@@ -251,11 +251,11 @@ const SIZES = [
 ] as const;
 
 /** Formats retention limits for display, such as "30 days", "30 days, 10 MB" or "for ever". */
-export function retentionText({ ageMs, count, bytes }: Retention, noun = 'message'): string {
+export function retentionText({ ageMs, count, bytes }: Retention): string {
   const limits: string[] = [];
   const age = AGES.find(([ms]) => ageMs % ms === 0);
   if (ageMs > 0 && age) limits.push(counted(ageMs / age[0], age[1]));
-  if (count > 0) limits.push(counted(count, noun));
+  if (count > 0) limits.push(counted(count, 'message'));
   const size = SIZES.find(([unit]) => bytes % unit === 0);
   if (bytes > 0) limits.push(size ? `${bytes / size[0]} ${size[1]}` : counted(bytes, 'byte'));
   return limits.join(', ') || 'for ever';

@@ -1,6 +1,5 @@
 /** Rooms. A conversation (a direct message among up to eight people) is stored as a room that only its participants can see. */
 
-import { ANONYMOUS_SHARE } from '../lib/legacy-names';
 import { converted, count, flag, listOf, type Of, oneOf, record, text } from '../lib/schema';
 import { Digest } from './digest';
 import type { Editable } from './editable';
@@ -21,12 +20,8 @@ export type RoomOption = Of<typeof RoomOption>;
 /** How many rooms may have the option `auto-join`. */
 export const MAX_AUTO_JOINED = 16;
 
-/** When a person last posted in a room (legacy-slow-mode.ts). */
-const RecentPost = record({
-  key: PersonKey,
-  /** On the log's monotonic clock. */
-  time: count,
-});
+/** Stands for the account in the quotas that all anonymous users share. */
+export const ANONYMOUS_SHARE = 'anonymous';
 
 const FormerName = record({
   name: text,
@@ -56,8 +51,6 @@ const facts = {
   /** The point in the room's history up to which all events have been deleted. */
   floor: Mark,
   isDeleted: flag,
-  /** Slow mode's minimum time between a person's posts. Only release 0.2.0 has slow mode, so this is 0 after an upgrade. */
-  pauseMs: count,
   /** The room options that are turned on, in the order in which they are declared above. */
   options: listOf(RoomOption, ROOM_OPTIONS.length),
   /** The account whose quota of created rooms this room counts against (`shareOf`); '' for none. */
@@ -74,8 +67,6 @@ const RoomFields = record({
   // These lists are replaced, never mutated, so it is safe to keep a reference to one.
   /** The retention marks: checkpoints up to which the history can be deleted, in ascending order. */
   marks: Marks,
-  /** Who posted recently, for slow mode. Only release 0.2.0 has slow mode, so this is empty after an upgrade. */
-  recentPosts: listOf(RecentPost),
   moderators: listOf(PersonKey),
   /** The people who are muted in this room. */
   quiet: listOf(PersonKey),
@@ -133,8 +124,6 @@ export function newRoom(key: string, name: string, log: { readonly position: num
     marks: [],
     isDeleted: false,
     formerNames: [],
-    pauseMs: 0,
-    recentPosts: [],
     moderators: founder && !isConversation(key) ? [founder.key] : [],
     quiet: [],
     options: [],
@@ -151,7 +140,7 @@ export function shareOf({ key, role }: Person, room: string): string {
 /** A copy that can be changed. Copied field by field, which is much faster (see `editableSession`). */
 export function editableRoom(room: Of<typeof RoomFields> & Partial<Room>, edition: number): EditableRoom {
   const { key, name, topic, messages, lastPosition, lastTime, bytes, members = NO_MEMBERS, retention, floor } = room;
-  const { marks, pauseMs, recentPosts, moderators, quiet, options, speakers, invited, founder, since } = room;
+  const { marks, moderators, quiet, options, speakers, invited, founder, since } = room;
   return {
     key,
     name,
@@ -170,8 +159,6 @@ export function editableRoom(room: Of<typeof RoomFields> & Partial<Room>, editio
     marks: isLimited(retention) ? unpackMarks(marks) : marks,
     isDeleted: room.isDeleted,
     formerNames: room.formerNames,
-    pauseMs,
-    recentPosts,
     moderators,
     quiet,
     options,

@@ -1,7 +1,7 @@
 /** Strips erased content from events (ADR 37). */
 
 import { type Erasure, type ReplacedText, TOPIC } from './erasure';
-import { ALL_MESSAGE_KINDS, isPostedMessage, outlivesTarget, replyIn, WITH_ERASED_TEXT } from './event-kinds';
+import { ALL_MESSAGE_KINDS, isPostedMessage, outlivesTarget, replyIndexOf, WITH_ERASED_TEXT } from './event-kinds';
 import { changeMessages, type EventRun, sliceRun } from './events';
 import { storedDetails } from './notified';
 import { replyDetailsIn } from './replies';
@@ -27,8 +27,8 @@ export function scrub(erasure: Erasure, run: EventRun, room = run.room, mayGrow 
     const losesTarget = target > 0 && (isOfErased || target <= floor.index || erasure.hasMessage(room, target));
     if (isBelow || isSuperseded(erasure, run, room) || (losesTarget && !outlivesTarget(run.kind))) return [];
     if (run.kind === 'reply') {
-      const { replyIndex, isListed } = replyIn(run);
-      if (isListed && (isOfErased || replyIndex <= floor.index || erasure.hasMessage(room, replyIndex))) return [];
+      const replyIndex = replyIndexOf(run);
+      if (isOfErased || replyIndex <= floor.index || erasure.hasMessage(room, replyIndex)) return [];
     }
     const losesText = isOfErased && WITH_ERASED_TEXT.has(run.kind) && texts.bytes.length > 0;
     return [losesText ? { ...run, texts: BLANK.texts } : run];

@@ -19,7 +19,7 @@ import { namesOf, StoredRoom } from './rooms';
 import { Session } from './sessions';
 import type { SnapshotCheck, TableFormat } from './table';
 
-const VERSION = 15;
+const VERSION = 16;
 
 /** A chunk is full once it has about this many bytes. This keeps each step short; the reader takes chunks of any size. */
 const CHUNK_BYTES = 64 * 1024;
@@ -78,7 +78,7 @@ export const LISTS: readonly ListFormat[] = [
   { name: 'rooms', row: StoredRoom, check: (row: Of<typeof StoredRoom>, snapshot) => snapshot.addRoom(row) },
   ...FORMATS,
 ];
-/** How many lists a 0.2.0 snapshot has. Empty lists at the end beyond this count are omitted, so 0.2.0 can read the snapshot. */
+/** How many lists every supported version knows. Later ones are omitted while empty, so that older servers can read the snapshot. */
 const FIRST_LISTS = LISTS.filter(({ since }) => since === undefined).length;
 
 /**

@@ -75,9 +75,9 @@ export interface ImportedMessage {
 export interface TableFormat<Row = unknown> {
   readonly name: string;
   readonly row: Schema<Row>;
-  /** The protocol version that introduced the table. Only the tables of 0.2.0 have none. */
+  /** The protocol version that introduced the table, if older servers are still supported (ADR 26). */
   readonly since?: number;
-  /** The schema of an extra value in the snapshot header. Only for tables of 0.2.0: older servers cannot read a longer header. */
+  /** The schema of an extra value in the snapshot header. Not for a table with `since`: older servers cannot read a longer header. */
   readonly head?: Schema<unknown>;
   /** Validates a row read from a snapshot. People and rooms have been read by then. @throws SchemaError */
   check(row: Row, snapshot: SnapshotCheck): void;

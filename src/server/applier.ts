@@ -66,7 +66,7 @@ export class Applier {
   private stopIfTooOld(entries: readonly Entry[]): void {
     const { chat, options, send } = this.context;
     const { maxVersion = PROTOCOL_VERSION } = options;
-    let { version } = chat.cluster;
+    let version = chat.cluster.version || (entries.find((entry) => entry.type === 'log-id')?.version ?? 0);
     for (const entry of entries) if (entry.type === 'version') version = Math.max(version, entry.version);
     if (version <= maxVersion) return;
     this.isTooOld = true;

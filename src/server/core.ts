@@ -22,7 +22,7 @@ import type { Change } from '../paxos/members';
 import { Replica } from '../paxos/replica';
 import { changeIn, encodeBatch, encodeEntry } from '../protocol/wire/batch';
 import type { ClientRequest } from '../protocol/wire/client';
-import { type Assignment, OLDEST_VERSION, type ToServerFrame } from '../protocol/wire/frames';
+import type { Assignment, ToServerFrame } from '../protocol/wire/frames';
 import type { MemberReport, MessageOfServer, ServerStatus } from '../protocol/wire/peer';
 import type { StoredServer } from '../store/data-folder/load';
 import { historyOf, type Snapshot } from '../store/data-folder/snapshot-file';
@@ -333,11 +333,10 @@ export class ServerCore {
     return this.take();
   }
 
-  /** A routing frame from a balancer, other than `data`. @param version with a `beat`, the balancer's newest protocol version */
-  onBalancer(frame: ToServerFrame, balancer = 0, version = OLDEST_VERSION): readonly ServerEffect[] {
+  /** A routing frame from a balancer, other than `data`. */
+  onBalancer(frame: ToServerFrame, balancer = 0): readonly ServerEffect[] {
     switch (frame.type) {
       case 'beat':
-        this.uploads.refunding[balancer] = version > OLDEST_VERSION;
         this.balancers.onBeat(balancer, frame.instance, this.nowMs());
         break;
       case 'assign':
@@ -656,7 +655,7 @@ export class ServerCore {
     this.context.log('info', `${what}: ${reason}`);
     if (leader.server === 0) return;
     this.counters.leaderChanges += 1;
-    this.housekeeping.onLeader(leader);
+    this.housekeeping.onLeader(leader, this.members.foundingVersion);
     this.openings.proposeOlderThan(0);
     this.context.pending.requeueAll();
     this.uploads.propose();

@@ -13,7 +13,6 @@ import { encodeEntry } from '../protocol/wire/batch';
 import type { Assignment } from '../protocol/wire/frames';
 import type { ServerContext } from './context';
 import { Preload } from './disk/preload';
-import { LegacyMentionScan } from './legacy-mentions';
 
 /** The maximum number of sessions whose online status is corrected in one pass. */
 const MAX_SESSIONS = 4000;
@@ -23,7 +22,6 @@ const NO_LEADER = 'this server cannot reach the leader; your messages will be se
 
 export class Housekeeping {
   private touchDueMs: number;
-  private signInDueMs = 0;
   /** When the current leader was elected. */
   private leaderSinceMs = Number.NEGATIVE_INFINITY;
   /** The problem that the clients were told about; '' if there is none. */
@@ -35,11 +33,9 @@ export class Housekeeping {
   /** When each client was first noticed to be disconnected although the log shows its session as online, by assignment. */
   private missed = new Map<string, number>();
 
-  private readonly legacyMentions: LegacyMentionScan;
   private readonly preload: Preload;
 
   constructor(private readonly context: ServerContext) {
-    this.legacyMentions = new LegacyMentionScan(context);
     this.preload = new Preload(context);
     this.touchDueMs = this.context.nowMs() + context.options.limits.server.touchMs;
   }
@@ -50,19 +46,20 @@ export class Housekeeping {
     this.watchMajority(now);
     if (now >= this.touchDueMs) this.touch(now);
     this.unassignDisconnected(now);
-    this.proposeSignInRules(now);
-    this.legacyMentions.tick(now);
     this.preload.tick();
   }
 
-  /** Call on a leader change. The first leader of a new cluster proposes the log ID; any later log ID entry is ignored. */
-  onLeader(ballot: Ballot): void {
+  /**
+   * Call on a leader change. The first leader of a new cluster proposes the log ID; any later log ID entry is ignored.
+   * @param version the protocol version with which a new log starts
+   */
+  onLeader(ballot: Ballot, version: number): void {
     const { options, chat, propose } = this.context;
     this.leaderSinceMs = this.context.nowMs();
     if (ballot.server !== options.id) return;
     if (!hasLogId(chat.logId)) {
       const digits = Array.from({ length: 16 }, () => randomInt(options.random, 0, 16).toString(16));
-      propose([encodeEntry({ type: 'log-id', id: chat.logId + digits.join(''), access: options.access })]);
+      propose([encodeEntry({ type: 'log-id', id: chat.logId + digits.join(''), version, access: options.access })]);
     }
     this.proposeConfigured();
   }
@@ -81,22 +78,11 @@ export class Housekeeping {
       log('info', 'applying the configured access rules');
       propose([encodeEntry({ type: 'access', rules: options.access })]);
     }
-  }
-
-  /** Proposes the configured sign-in rules if the replicated ones differ. Checked at each tick, because an upgrade may have to finish first. */
-  private proposeSignInRules(now: number): void {
-    const { options, chat, propose, log, view } = this.context;
     const rules = options.signIn ?? NO_SIGN_IN;
-    if (
-      chat.isLegacy ||
-      sameSignInRules(signInRules(chat), rules) ||
-      now < this.signInDueMs ||
-      view().role !== 'leader'
-    )
-      return;
-    this.signInDueMs = now + options.limits.server.touchMs;
-    log('info', 'applying the configured rules of single sign-on');
-    propose([encodeEntry({ type: 'sign-in-rules', rules })]);
+    if (!sameSignInRules(signInRules(chat), rules)) {
+      log('info', 'applying the configured rules of single sign-on');
+      propose([encodeEntry({ type: 'sign-in-rules', rules })]);
+    }
   }
 
   /** Tells a newly assigned client about an ongoing outage, because it cannot open a session without a majority. */

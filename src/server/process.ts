@@ -417,7 +417,7 @@ class ServerProcess implements RunningServer {
     const frame = route && frames.length === 2 ? decodeToServer(route) : undefined;
     if (!frame || !payload) this.onBadInput(name, 'it cannot be decoded');
     if (!frame || !payload) return [];
-    if (frame.type !== 'data') return this.core.onBalancer(frame, at, payload[0]);
+    if (frame.type !== 'data') return this.core.onBalancer(frame, at);
     const request = this.clientCodec.decodeRequest(payload);
     if ('bad' in request) this.onBadInput('a client', request.bad);
     return this.core.onClient(assignmentOf(at, frame.assignment), request);

@@ -32,7 +32,7 @@ function talked(): World {
   for (let index = 0; index < 6; index += 1) for (const room of ['lobby', 'short']) world.say(ALICE, room, `${index}`);
   world.does(BOB, { type: 'direct', nick: 'alice', text: 'psst', kind: 'message' });
   const tickets = [{ id: 9, disk: id(1), process: id(2) }];
-  world.apply({ type: 'version', version: 14 }, { type: 'members', change: { generation: 1, tickets } });
+  world.apply({ type: 'members', change: { generation: 1, tickets } });
   world.sweep(1);
   return world;
 }
@@ -57,6 +57,13 @@ test('a restored folder is intact, has the people and rooms, and nothing of the 
       [...all].map((one) => ({ ...one, edition: 0, marks: unpackMarks(one.marks ?? []) }));
     expect(facts(snapshot?.chat[list].values())).toEqual(facts(world.state[list].values()));
   }
+});
+
+test('a restored chat starts at the protocol version of its backup', async () => {
+  const world = World.withTwo();
+  const version = world.state.cluster.version + 1;
+  world.apply({ type: 'version', version });
+  expect((await restore(await backupOf(world))).chat.cluster.version).toBe(version);
 });
 
 test('after a restore, the refusal of a refresh token from the backup only begins a grace period', async () => {

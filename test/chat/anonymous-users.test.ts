@@ -54,7 +54,7 @@ test.each([true, false])(
     expect(ChatMachine.restore(chunksOf(state)).personOf(keyFor(ANONYMOUS))).toBe(before);
     world.does(ANONYMOUS, DEPART);
     expect(state.roomsByKey.get(room)).toMatchObject({ moderators: [keyFor(ALICE)], speakers: [], quiet: [] });
-    expect(state.table(ReadMarkers).size).toBe(0);
+    expect(state.table(ReadMarkers).rows()).toEqual([]);
     expect(JSON.stringify(chunksOf(state))).not.toContain(keyFor(ANONYMOUS));
 
     world.open(ANONYMOUS, 'gus', { anonymous });
@@ -116,7 +116,7 @@ test('anonymous users who come, talk and go do not make the state grow', () => {
   expect(state.conversations(keyFor(BOB))).toHaveLength(MAX_ORPHANED);
   // Besides them there are the lobby and the audit room.
   expect([state.roomsByKey.size, state.people.size, state.nicks.size]).toEqual([MAX_ORPHANED + 2, 2, 2]);
-  expect(state.table(ReadMarkers).size).toBe(0);
+  expect(state.table(ReadMarkers).rows()).toEqual([]);
   expect(ChatMachine.restore(chunksOf(state)).fullDigest()).toBe(state.fullDigest());
 });
 

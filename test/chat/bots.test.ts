@@ -2,7 +2,6 @@
 
 import { MAX_BOT_LEAVE_EVENTS } from '../../src/chat/bot-owners';
 import type { Command } from '../../src/chat/commands';
-import { PROTOCOL_0_3 } from '../../src/chat/limits';
 import { AUDIT_ROOM } from '../../src/chat/names';
 import type { Person } from '../../src/chat/people';
 import { mayRead, missedRanges } from '../../src/chat/visibility';
@@ -236,7 +235,7 @@ describe('a webhook', () => {
     expect(verdicts(others)).toEqual(new Array(4).fill('not-allowed'));
   });
 
-  test('posts files into its room, but to no person, and not by the rules of 0.2.0', () => {
+  test('posts files into its room, but to no person', () => {
     const secret = 'a'.repeat(32);
     const upload = (room: string): Command => ({ type: 'upload', secret, room, bytes: 1, previewBytes: 0 });
     const share = (room: string): Command => ({
@@ -255,11 +254,6 @@ describe('a webhook', () => {
       { type: 'cancel-upload', file: secret } as const,
     ];
     expect(verdicts(scene().does(WEBHOOK, ...commands))).toEqual(['not-allowed', 'not-allowed', 'ok', 'ok', 'ok']);
-    const legacy = new World({}, PROTOCOL_0_3 - 1);
-    legacy.open(BOB, 'bob');
-    legacy.does(BOB, { type: 'join', room: 'lobby' }, add('webhook', 'alerts'));
-    legacy.open(WEBHOOK, '', { code: code('alerts') });
-    expect(verdicts(legacy.does(WEBHOOK, ...commands))).toEqual(Array(5).fill('not-allowed'));
   });
 
   test('has the voice of its owner in a moderated room, unless it is muted itself', () => {

@@ -5,9 +5,9 @@ import { BOTS_FACTOR, invitationsLeft, OwnBudgets } from '../../src/chat/budgets
 import type { Command } from '../../src/chat/commands';
 import { MAX_KEYS_OF_PERSON, MAX_USED_KEYS, UsedKeys } from '../../src/chat/exactly-once';
 import { Locks, MAX_CLAIMS, MAX_LOCKS } from '../../src/chat/features/locks';
-import { LEGACY_MAX_MARKERS, MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
+import { MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
 import { Files, MIN_BYTES } from '../../src/chat/features/uploads';
-import { type ChatLimits, FIRST_LIMITS, PROTOCOL_0_3 } from '../../src/chat/limits';
+import { type ChatLimits, FIRST_LIMITS } from '../../src/chat/limits';
 import type { Person } from '../../src/chat/people';
 import { brokenPromises } from './promises';
 import { ALICE, audited, code, id, restored, say, told, verdicts, World } from './world';
@@ -18,8 +18,8 @@ class Team {
   private readonly sessions = new Map([['alice', ALICE]]);
   private made = 0;
 
-  constructor(limits: Partial<ChatLimits> = {}, version?: number) {
-    this.world = new World({ ...FIRST_LIMITS, ...limits }, version).governedBy(ALICE);
+  constructor(limits: Partial<ChatLimits> = {}) {
+    this.world = new World({ ...FIRST_LIMITS, ...limits }).governedBy(ALICE);
     this.world.open(ALICE, 'alice');
     this.world.join(ALICE, 'lobby');
     for (const nick of ['calm', 'mal']) this.invite('alice', nick);
@@ -143,12 +143,6 @@ describe('a bot', () => {
     expect(restored(team.world.state).table(OwnBudgets).rows()).toEqual([{ key: team.person('robot').key }]);
   });
 
-  test('keeps a quota of its own while servers of 0.2.0 may still apply the log', () => {
-    const team = new Team(FILES, PROTOCOL_0_3 - 1);
-    team.addBot('mal', 'robot');
-    expect(['robot', 'mal'].map((nick) => team.takesAll(nick, upload))).toEqual([100, 100]);
-  });
-
   test("begins conversations from its owner's share", () => {
     const team = new Team({ foundedPerPerson: 2 });
     team.addBot('mal', 'robot');
@@ -182,8 +176,7 @@ describe('a bot', () => {
     has('calm', 1);
     has('robot', 1);
     has('other', BOTS_FACTOR * MARKERS_PER_ROW);
-    for (let at = 0; at < LEGACY_MAX_MARKERS; at += 1)
-      state.table(ReadMarkers).advance(`${at}`, { room: 'lobby', index: 1 });
+    for (let at = 0; at < 200_000; at += 1) state.table(ReadMarkers).advance(`${at}`, { room: 'lobby', index: 1 });
     for (const nick of ['robot', 'mal']) team.does(nick, { type: 'read', room: 'lobby', index: 1 });
     expect(
       ['calm', 'robot'].map((nick) =>

@@ -6,6 +6,7 @@ import { ALL_MESSAGE_KINDS, decodeDetails } from '../../src/chat/event-kinds';
 import type { SessionId } from '../../src/chat/ids';
 import type { ChatMachine } from '../../src/chat/machine';
 import { ANONYMOUS_MS } from '../../src/chat/people';
+import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { keyFor } from '../people';
 import {
   CODES,
@@ -81,7 +82,11 @@ const other: fc.Arbitrary<Entry> = fc.oneof(
   fc.record({ type: fc.constant('touch' as const), server: fc.constantFrom(1, 2), sessions: fc.subarray(SESSIONS) }),
   fc.record({ type: fc.constant('unassign' as const), session, assignment }),
   fc.record({ type: fc.constant('sweep' as const) }),
-  fc.record({ type: fc.constant('log-id' as const), id: fc.constant(id(0xddd)) }),
+  fc.record({
+    type: fc.constant('log-id' as const),
+    version: fc.constant(PROTOCOL_VERSION),
+    id: fc.constant(id(0xddd)),
+  }),
   serverEntries(nick, key),
 );
 

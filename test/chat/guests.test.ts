@@ -1,10 +1,9 @@
 import fc from 'fast-check';
-import { type Command, fallbackFor, GroupCommand } from '../../src/chat/commands';
+import { type Command, GroupCommand } from '../../src/chat/commands';
 import { GUEST_COMMANDS, GUEST_QUERIES } from '../../src/chat/guest-rights';
 import { type ChatLimits, FIRST_LIMITS } from '../../src/chat/limits';
-import { answerQuery, isQueryKind, QUERIES, QueryResult } from '../../src/chat/queries';
+import { answerQuery, isQueryKind, QUERIES } from '../../src/chat/queries';
 import { mayRead, maySee } from '../../src/chat/visibility';
-import { toRow } from '../../src/lib/schema';
 import { resolveText } from '../../src/server/clients/resolve';
 import { valuesOf } from '../lib/values';
 import { keyFor } from '../people';
@@ -188,13 +187,6 @@ describe('a guest', () => {
     expect(world.knock(DAN, '', { code: code('twin') })).toBe('bad-code');
     expect([state.roomNamed('board')?.moderators, mayRead(state, keyFor(CAROL), 'project')]).toEqual([[], false]);
   });
-
-  test('is listed with a role that clients of 0.2.0 can decode', () => {
-    const rows = runQuery(withGuest().state, keyFor(ALICE), 'accounts', 'carol') ?? [];
-    const sent = toRow(QueryResult, { what: 'accounts', rows });
-    expect(JSON.stringify(sent)).toContain('"gus",4,2,');
-    expect(QueryResult.read(sent, 0, '').rows).toMatchObject([{ role: 'guest', inviter: 'bob' }]);
-  });
 });
 
 describe('adding somebody to a room', () => {
@@ -233,9 +225,5 @@ describe('adding somebody to a room', () => {
     for (const room of Array.from({ length: 40 }, (_, at) => `room-${at}`))
       world.does(BOB, { type: 'join', room }, add(nick, room), { type: 'leave', room, text: '' });
     expect(roomsOf(world, nick)).toHaveLength(max);
-  });
-
-  test('is an invitation until all servers are upgraded', () => {
-    expect(fallbackFor(add('bob'))).toEqual({ ...add('bob'), type: 'invite-to-room' });
   });
 });

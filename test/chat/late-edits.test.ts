@@ -11,7 +11,7 @@ function afterErasure() {
   const author = world.state.people.get(keyFor(ALICE))?.number ?? 0;
   const checked = (command: Command, isDeleted: boolean, erasedAt: number) => {
     const messages = [{ room: 'lobby', index: 1, position, author, isText: true, isDeleted }];
-    return { type: 'checked', group: world.group(ALICE, command), messages, erasedAt } as const;
+    return { type: 'resolved', resolved: [], group: world.group(ALICE, command), messages, erasedAt } as const;
   };
   world.apply(checked({ type: 'delete', room: 'lobby', index: 1 }, false, 0), { type: 'erase' });
   return { world, checked };

@@ -3,7 +3,6 @@
 import fc from 'fast-check';
 import { toGroupCommands } from '../../src/chat/commands';
 import type { Messages } from '../../src/chat/features/messages';
-import { PROTOCOL_0_3 } from '../../src/chat/limits';
 import type { ChatMachine } from '../../src/chat/machine';
 import { Texts } from '../../src/chat/text';
 import { ALICE, BOB, type Done, say, verdicts, World } from './world';
@@ -20,7 +19,7 @@ const text = fc.oneof(
 interface Case {
   readonly texts: readonly string[];
   readonly room: string;
-  readonly before: 'nothing' | 'slow' | 'muted' | 'short' | 'shorter';
+  readonly before: 'nothing' | 'muted' | 'short' | 'shorter';
   /** How many of them were applied before. */
   readonly repeated: number;
 }
@@ -28,14 +27,13 @@ interface Case {
 const cases: fc.Arbitrary<Case> = fc.record({
   texts: fc.array(text, { minLength: 1, maxLength: 90, size: 'max' }),
   room: fc.constantFrom('lobby', 'lobby', 'Lobby', 'nowhere', ''),
-  before: fc.constantFrom('nothing', 'nothing', 'slow', 'muted', 'short', 'shorter'),
+  before: fc.constantFrom('nothing', 'nothing', 'muted', 'short', 'shorter'),
   repeated: fc.nat(5),
 });
 
 /** A world in which Bob, who is not an admin, is about to post. */
 function worldOf({ before }: Case): World {
-  const world = World.withTwo({}, before === 'slow' ? PROTOCOL_0_3 - 1 : undefined).governedBy(ALICE);
-  if (before === 'slow') world.does(ALICE, { type: 'slow', room: 'lobby', pauseMs: 1000 });
+  const world = World.withTwo().governedBy(ALICE);
   if (before === 'muted') world.does(ALICE, { type: 'mute', who: 'bob', on: true, text: '' });
   const retain = { type: 'retain', room: 'lobby', ageMs: 0, confirmed: true } as const;
   if (before === 'short') world.does(ALICE, { ...retain, count: 10, bytes: 0 });

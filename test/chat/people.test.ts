@@ -114,7 +114,7 @@ describe('a closed cluster', () => {
     const visits = [undefined, 'reading', 'command', 'passer-by'] as const;
     const knocks = visits.map((visit) => world.opening(BOB, 'bob', { visit }));
     const { opened } = world.apply(
-      { type: 'log-id', id: id(1), access: CLOSED },
+      { type: 'log-id', id: id(1), version: PROTOCOL_VERSION, access: CLOSED },
       { type: 'version', version: PROTOCOL_VERSION },
       ...knocks,
       world.opening(ALICE, 'alice'),
@@ -125,7 +125,7 @@ describe('a closed cluster', () => {
 
   test('is not opened by a late log ID, and is closed to those who only have no limits', () => {
     const world = new World().governedBy(ALICE, { mode: 'closed', unlimited: [keyFor(BOB)] });
-    world.apply({ type: 'log-id', id: id(1), access: OPEN_TO_ALL });
+    world.apply({ type: 'log-id', id: id(1), version: PROTOCOL_VERSION, access: OPEN_TO_ALL });
     expect(refused(world, BOB, 'bob')).toBe('not-invited');
   });
 

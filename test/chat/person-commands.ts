@@ -159,7 +159,6 @@ export function personCommands(
       fc.constant({ type: 'remove-chat-icon' }),
     ),
     fc.record({ type: fc.constant('share' as const), room, file, name: text, text, isLink: fc.boolean() }),
-    fc.record({ type: fc.constant('slow' as const), room, pauseMs: fc.constantFrom(0, 500, 5000) }),
   );
 }
 

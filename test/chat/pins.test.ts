@@ -1,7 +1,6 @@
 import { type Command, messagesNeededBy, PLACEHOLDER, versionNeededBy } from '../../src/chat/commands';
 import { MAX_PINS_IN_ROOM, MAX_PINS_OF_ONE, Pins } from '../../src/chat/features/pins';
 import type { SessionId } from '../../src/chat/ids';
-import { PROTOCOL_0_3 } from '../../src/chat/limits';
 import type { MessageEvent } from '../../src/client/session/events';
 import { eventOf, withLater } from '../../src/client/session/rooms';
 import { keyFor } from '../people';
@@ -24,7 +23,7 @@ function checked(world: World, session: SessionId, ...commands: readonly Command
       ? [{ room, index, position: found.position, author: found.author, isText: true, isDeleted: false }]
       : [];
   });
-  return { type: 'checked', group, messages, erasedAt: state.lastErasure.round } as const;
+  return { type: 'resolved', resolved: [], group, messages, erasedAt: state.lastErasure.round } as const;
 }
 
 const does = (world: World, session: SessionId, ...commands: readonly Command[]) =>
@@ -52,11 +51,6 @@ test('the list has the latest pin first, a second pin changes nothing, and anybo
     .map((one) => withLater(eventOf(one) as MessageEvent, world.history));
   expect(messages.map(({ pinnedBy }) => pinnedBy)).toEqual([undefined, 'bob', undefined]);
   expect(restored(world.state).table(Pins).rows()).toEqual([{ room: 'lobby', index: 2, author: 2, by: 2 }]);
-});
-
-test('both commands wait until all servers know them', () => {
-  for (const command of [pin(1), unpin(1)])
-    expect(versionNeededBy(withMessages().group(BOB, command))).toBe(PROTOCOL_0_3);
 });
 
 test('nobody changes pins where they may not post', () => {
@@ -140,12 +134,9 @@ test('a room has a limit, and so has a person together with their bots', () => {
   expect(verdicts(does(world, ALICE, pin(2)))).toEqual(['ok']);
 });
 
-test.each([PROTOCOL_0_3 - 1, PROTOCOL_0_3])(
-  'version %d refuses the placeholder of a pin, and applies later commands',
-  (version) => {
-    const world = World.withTwo({}, version);
-    const group = world.group(BOB, PLACEHOLDER, { type: 'join', room: 'garden' });
-    expect(versionNeededBy(group)).toBe(0);
-    expect(verdicts(world.apply(group))).toEqual(['not-allowed', 'ok']);
-  },
-);
+test('the placeholder of a command that is too new is refused, and later commands are applied', () => {
+  const world = World.withTwo();
+  const group = world.group(BOB, PLACEHOLDER, { type: 'join', room: 'garden' });
+  expect(versionNeededBy(group)).toBe(0);
+  expect(verdicts(world.apply(group))).toEqual(['not-allowed', 'ok']);
+});

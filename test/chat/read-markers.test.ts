@@ -1,12 +1,11 @@
 /** Read markers: shared by all clients of a person, and invisible to others. */
 
 import { type Command, toGroupCommands } from '../../src/chat/commands';
-import { LEGACY_MAX_MARKERS, MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
+import { MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import { ChatMachine } from '../../src/chat/machine';
 import { conversationKey } from '../../src/chat/rooms';
 import { SchemaError } from '../../src/lib/schema';
-import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { keyFor } from '../people';
 import { runQuery } from './queries';
 import { ALICE, BOB, id, say, verdicts, World } from './world';
@@ -98,7 +97,7 @@ test('markers are in the digests and in a snapshot', () => {
   const restored = ChatMachine.restore(chunksOf(one.state));
   expect(restored.table(ReadMarkers).rows()).toEqual(one.state.table(ReadMarkers).rows());
   const markers = restored.table(ReadMarkers);
-  expect([markers.size, markers.rows().map(({ key }) => key)]).toEqual([3, [BOB, ALICE].map(keyFor)]);
+  expect([ALICE, BOB].flatMap((one) => markers.of(keyFor(one)))).toHaveLength(3);
   expect(restored.fullDigest()).toBe(one.state.fullDigest());
   const changed = chunksOf(one.state) as unknown as [number, string, [string, [string, number]]][];
   (changed.find(([, kind]) => kind === 'markers')?.[2][1] ?? [])[1] = 0;
@@ -137,7 +136,6 @@ test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
 describe('bounds', () => {
   test('a marker lives as long as its membership, however many one has', () => {
     const world = talked();
-    world.apply({ type: 'version', version: PROTOCOL_VERSION });
     world.apply({ type: 'limits', limits: FIRST_LIMITS });
     const rooms = Array.from({ length: MARKERS_PER_ROW - 1 }, (_, at) => `r${at}`);
     world.does(ALICE, read('lobby', 1), read('@bob', 1));
@@ -147,26 +145,5 @@ describe('bounds', () => {
     );
     world.does(ALICE, { type: 'leave', room: 'lobby', text: '' });
     expect(known(world.state)?.[0]).toEqual(['@bob', 1]);
-  });
-
-  test('by the rules of 0.2.0, one person keeps the markers that were changed most recently', () => {
-    const markers = new ChatMachine().table(ReadMarkers);
-    for (let room = 0; room < MARKERS_PER_ROW; room += 1) markers.advance('a', { room: `${room}`, index: 1 });
-    markers.advance('a', { room: '0', index: 2 });
-    markers.advance('a', { room: 'new', index: 1 });
-    const rooms = markers.of('a').map(({ room }) => room);
-    expect([rooms.length, rooms.includes('1'), rooms.slice(-2)]).toEqual([MARKERS_PER_ROW, false, ['0', 'new']]);
-    expect(markers.size).toBe(MARKERS_PER_ROW);
-  });
-
-  test('by the rules of 0.2.0, beyond the limit for all, the person who read least recently loses a marker', () => {
-    const markers = new ChatMachine().table(ReadMarkers);
-    for (const room of ['a', 'b']) markers.advance('first', { room, index: 1 });
-    for (let at = 2; at < LEGACY_MAX_MARKERS; at += 1) markers.advance(`${at}`, { room: 'r', index: 1 });
-    expect(markers.size).toBe(LEGACY_MAX_MARKERS);
-    markers.advance('new', { room: 'r', index: 1 });
-    expect(markers.of('first')).toEqual([{ room: 'b', index: 1 }]);
-    markers.advance('new', { room: 's', index: 1 });
-    expect([markers.of('first'), markers.size]).toEqual([[], LEGACY_MAX_MARKERS]);
   });
 });

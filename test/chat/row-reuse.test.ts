@@ -94,6 +94,6 @@ test('no list changes a row in place, keeps a stale one, or restores other rows 
     }
     for (const name of watcher.changedLists) unchanged.delete(name);
   }
-  // A new table needs commands above that change its rows. This one has rows only during an upgrade from 0.2.0.
-  expect([...unchanged]).toEqual(['unscannedRooms']);
+  // A new table needs commands above that change its rows.
+  expect([...unchanged]).toEqual([]);
 });

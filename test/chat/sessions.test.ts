@@ -1,4 +1,5 @@
 import { toGroupCommands } from '../../src/chat/commands';
+import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { keyFor } from '../people';
 import { listMembers } from './queries';
 import { ALICE, BOB, type Done, groupOf, id, LIMITS, say, told, verdicts, World } from './world';
@@ -40,7 +41,7 @@ describe('opening a session', () => {
 
   test('only the first log ID counts', () => {
     const world = new World();
-    world.apply({ type: 'log-id', id: id(0x123) });
+    world.apply({ type: 'log-id', id: id(0x123), version: PROTOCOL_VERSION });
     expect(world.state.logId).toBe(id(0xfff));
   });
 

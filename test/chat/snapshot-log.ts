@@ -241,7 +241,7 @@ export function beginning(): readonly Batch[] {
   const consume: Command = { type: 'add-consumer', name: 'main' };
   const bot: Command = { type: 'add-bot', nick: 'robot', room: 'lobby', renew: false, code: code('token') };
   const entries: readonly Entry[] = [
-    { type: 'log-id', id: id(0xfff) },
+    { type: 'log-id', id: id(0xfff), version: PROTOCOL_VERSION },
     { type: 'version', version: PROTOCOL_VERSION },
     { type: 'limits', limits: LIMITS },
     { type: 'access', rules: { ...OPEN_TO_ALL, firstAdmin: keyFor(id(1)), gatewayKey: keyFor(GATEWAY) } },
@@ -313,7 +313,9 @@ function nextOf(
     one.post.isEdit ? { ...one, edited } : one,
   );
   if (resolved.length > 0) return { type: 'resolved', group, messages, erasedAt: state.lastErasure.round, resolved };
-  return messages.length > 0 ? { type: 'checked', group, messages, erasedAt: state.lastErasure.round } : group;
+  return messages.length > 0
+    ? { type: 'resolved', resolved: [], group, messages, erasedAt: state.lastErasure.round }
+    : group;
 }
 
 /** The results of a round as plain data. */

@@ -2,7 +2,7 @@ import { type Command, type Entry, toGroupCommands } from '../../src/chat/comman
 import { ChatMachine } from '../../src/chat/machine';
 import { conversationKey } from '../../src/chat/rooms';
 import { Session } from '../../src/chat/sessions';
-import { type Chunk, LISTS, type SnapshotWalk } from '../../src/chat/snapshot';
+import type { Chunk, SnapshotWalk } from '../../src/chat/snapshot';
 import { SchemaError } from '../../src/lib/schema';
 import { keyFor, NOTHING_SEEN } from '../people';
 import { listMembers } from './queries';
@@ -33,7 +33,7 @@ describe('the chunks of a snapshot', () => {
     const walk = world.state.beginSnapshot();
     const chunks = chunksOf(walk, 2) as unknown as [number, string, readonly unknown[]][];
     expect(chunks.map(([number, kind]) => [number, kind])).toEqual([
-      [0, 15],
+      [0, 16],
       [1, 'people'],
       [2, 'people'],
       [3, 'people'],
@@ -150,7 +150,7 @@ describe('a snapshot is refused, with the reason, if it has', () => {
       'chunk 1 of the snapshot is of an unknown kind',
     ],
     ['more after the end', (chunks) => chunks.push([9, 'end']), `chunk 9 ${OUT}`],
-    ['another version', field([0, 1], 3), 'the snapshot has version 3, not 15'],
+    ['another version', field([0, 1], 3), 'the snapshot has version 3, not 16'],
     ['fewer than it says', field([0, 3, 1], 3), 'the snapshot has 2 sessions, not 3'],
     ['a kind that is none', field([1, 1], 'nicks'), 'chunk 1 of the snapshot is of an unknown kind'],
     ['no chunk', field([3], 'text'), `chunk 3 ${OUT}`],
@@ -207,8 +207,6 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     ],
     ['a room of the future', field([5, 2, 4], 99_999), 'room lobby refers to a log position after the snapshot'],
     ['no floor', field([5, 2, 10], []), `position: ${NO_COUNT}`],
-    ['a pause that is none', field([5, 2, 17], -1), `pauseMs: ${NO_COUNT}`],
-    ['half a speaker', field([5, 2, 22], ['x']), 'recentPosts: not a list of at most 262144'],
   ])('%s', (_, spoil, reason) => {
     const chunks: unknown[] = [...whole];
     expect(chunks).toHaveLength(9);
@@ -306,10 +304,4 @@ test('a snapshot keeps a member who leaves while it is taken', () => {
   world.does(BOB, { type: 'leave', room: 'lobby', text: '' });
   const restored = ChatMachine.restore(chunksOf(walk, 9));
   expect(listMembers(restored, 'lobby').map(({ name }) => name)).toEqual(['alice', 'bob']);
-});
-
-test('the lists of 0.2.0 keep their order, which is also that of their notes in the digest', () => {
-  const names = LISTS.filter(({ since }) => since === undefined).map(({ name }) => name);
-  expect(names).toEqual(['people', 'sessions', 'rooms', 'markers', 'files', 'usedKeys', 'locks', 'subscribers']);
-  expect(LISTS.slice(0, names.length).map(({ name }) => name)).toEqual(names);
 });

@@ -100,7 +100,8 @@ test.each<[string, (world: World) => unknown]>([
         },
       ];
       world.apply({
-        type: 'checked',
+        type: 'resolved',
+        resolved: [],
         group: world.group(BOB, { type: 'delete', room: 'lobby', index: 1 }),
         messages,
         erasedAt: 0,

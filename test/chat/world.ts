@@ -93,19 +93,17 @@ export class World {
   /** A client whose session has ended opens another one. Tests go on calling it by the id of the first. */
   private readonly successors = new Map<SessionId, SessionId>();
 
-  /** @param version of the protocol whose rules apply */
-  constructor(limits: Partial<ChatLimits> = {}, version = PROTOCOL_VERSION) {
+  constructor(limits: Partial<ChatLimits> = {}) {
     this.state = new ChatMachine();
     this.apply(
-      { type: 'log-id', id: id(0xfff) },
-      { type: 'version', version },
+      { type: 'log-id', id: id(0xfff), version: PROTOCOL_VERSION },
       { type: 'limits', limits: { ...LIMITS, ...limits } },
     );
   }
 
   /** Alice and Bob, both in the lobby. */
-  static withTwo(limits: Partial<ChatLimits> = {}, version = PROTOCOL_VERSION): World {
-    const world = new World(limits, version);
+  static withTwo(limits: Partial<ChatLimits> = {}): World {
+    const world = new World(limits);
     world.open(ALICE, 'alice');
     world.open(BOB, 'bob');
     world.join(ALICE, 'lobby');

@@ -61,7 +61,6 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'rooms.topic': limits.topicBytes,
     'rooms.founder': KEY,
     'rooms.marks': 64,
-    'rooms.recentPosts': 10_000,
     'rooms.moderators': 64,
     'rooms.quiet': 64,
     'rooms.speakers': 64,

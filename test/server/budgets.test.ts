@@ -1,7 +1,6 @@
 /** The rates of a server count a bot with its owner, and limit an invitation tree as a whole. */
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
-import { PROTOCOL_0_3 } from '../../src/chat/limits';
 import { encodeEntry } from '../../src/protocol/wire/batch';
 import { type Payer, TREE_RATE_FACTOR, TreeRate } from '../../src/server/clients/invitation-tree-rate';
 import { SESSIONS_AT_FULL_RATE } from '../../src/server/clients/rate-limiter';
@@ -127,14 +126,4 @@ test('what somebody sends to another server counts against their rate here', () 
   server.pass(20);
   server.submit(MAL, MAL, 2, [say('here')]);
   expect(server.toldTo(MAL, 'slowed')).toHaveLength(1);
-});
-
-test('a new command is not proposed while the log is at the version before', () => {
-  const server = new ServerHarness({}, undefined, undefined, undefined, PROTOCOL_0_3 - 1);
-  server.enter(ADMIN, ADMIN, 'admin');
-  server.submit(ADMIN, ADMIN, 2, [{ type: 'take-over-bot', nick: 'robot' }]);
-  expect([server.toldTo(ADMIN, 'error').map(({ code }) => code), server.toldTo(ADMIN, 'failed')]).toEqual([
-    ['upgrading'],
-    [],
-  ]);
 });

@@ -2,7 +2,6 @@
 import type { Command } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
 import { KeywordIndex } from '../../src/chat/mentions';
-import { encodeEntry } from '../../src/protocol/wire/batch';
 import { hashOfCode } from '../../src/protocol/wire/proof';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
@@ -114,23 +113,6 @@ test('a group with very many mentions is applied whole', () => {
   const story = new Story().does(ANN, ...Array(128).fill(say('@bob '.repeat(100))));
   story.server.pass(5000, 50);
   expect(story.unread(BOB)).toHaveLength(128);
-});
-
-test('what was unread under 0.2.0 stays unread, and its threads notify their writers', () => {
-  const server = new ServerHarness(UNLIMITED_QUERIES, undefined, undefined, undefined, 17);
-  const story = new Story(server).does(ANN, say('@bob'), say('ask Bob')).does(BOB, read(1));
-  story.does(EVE, { ...reply(1), inRoom: true } as Command).does(ANN, { ...reply(3), inRoom: true } as Command);
-  for (let page = 0; page < 3; page += 1) story.does(ANN, ...Array(100).fill(say('filler')));
-  story.does(ANN, say('@bob'));
-  server.options.maxVersion = 18;
-  server.propose(encodeEntry({ type: 'version', version: 18 }));
-  server.pass(100);
-  expect([story.unread(BOB), story.does(BOB, reply(1)).unread(EVE)]).toEqual([[2, 305], [306]]);
-  // Message 3 is a reply with replies of its own, so it opens as a thread. What is written there must appear there.
-  story.does(BOB, reply(3), reply(4));
-  server.request(BOB, { type: 'thread', id: 1, room, index: 4, before: 0, after: 0, limit: 10 });
-  const shown = server.toldTo(BOB, 'thread')[0]?.runs.filter(({ kind }) => kind === 'message');
-  expect(shown?.map(({ index }) => index)).toEqual([3, 4, 307, 308]);
 });
 
 const withKeyword = () => new Story().does(BOB, { type: 'keyword', text: 'outage', on: true });

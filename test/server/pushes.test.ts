@@ -3,7 +3,6 @@
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command, CommandOf } from '../../src/chat/commands';
 import { ACTIVE_MS } from '../../src/chat/features/push';
-import { PROTOCOL_0_3 } from '../../src/chat/limits';
 import type { PushesAnswer } from '../../src/protocol/wire/pushes';
 import { PushRequests } from '../../src/server/push/push-requests';
 import { endpointOf, subscribing, VAPID } from '../chat/subscribing';
@@ -17,17 +16,11 @@ class Story {
   readonly server: ServerHarness;
   private readonly sent = new Map([ANN, BOB].map((who) => [who, 1]));
 
-  constructor(subscription: Partial<CommandOf<'subscribe'>> | 'none' = {}, version?: number) {
-    this.server = new ServerHarness(
-      UNLIMITED_QUERIES,
-      undefined,
-      {
-        ...OPEN_TO_ALL,
-        gatewayKey: personKey(GATEWAY),
-      },
-      undefined,
-      version,
-    );
+  constructor(subscription: Partial<CommandOf<'subscribe'>> | 'none' = {}) {
+    this.server = new ServerHarness(UNLIMITED_QUERIES, undefined, {
+      ...OPEN_TO_ALL,
+      gatewayKey: personKey(GATEWAY),
+    });
     const { server } = this;
     server.enter(ANN, ANN, 'ann');
     server.enter(BOB, BOB, 'bob');
@@ -114,8 +107,8 @@ describe('a message is pushed', () => {
     expect(story.does(ANN, reply).pushes()).toEqual(['lobby: yes']);
   });
 
-  test.each([PROTOCOL_0_3 - 1, PROTOCOL_0_3])('for @here only while online (protocol %i)', (version) => {
-    const story = new Story({}, version).does(ANN, say('@here one'));
+  test('for @here only while online', () => {
+    const story = new Story().does(ANN, say('@here one'));
     expect(story.pushes()).toEqual(['lobby: @here one']);
     expect(story.does(BOB, { type: 'close' }).does(ANN, say('@here two')).pushes()).toEqual([]);
   });

@@ -1,8 +1,10 @@
 /** Rounds of a log in which somebody posts, and what they lead to. */
+
 import { toGroupCommands } from '../../src/chat/commands';
 import type { EventRun } from '../../src/chat/events';
 import { ChatMachine } from '../../src/chat/machine';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../src/protocol/wire/batch';
+import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { NOTHING_SEEN, personKey, sessionId } from '../people';
 import { say } from './harness';
 
@@ -23,7 +25,10 @@ export function roundsOf(messages: number, text = (seq: number) => `line ${seq}`
   const session = sessionId(1);
   const who = { session, key: personKey(1), device: 'laptop', code: '', nick: 'alice', named: false, anonymous: false };
   const open = { type: 'open', ...who, server: 2, assignment: 'x', resume: false, ...NOTHING_SEEN } as const;
-  const entries = [encodeEntry({ type: 'log-id', id: '0123456789abcdef' }), encodeEntry(open)];
+  const entries = [
+    encodeEntry({ type: 'log-id', id: '0123456789abcdef', version: PROTOCOL_VERSION }),
+    encodeEntry(open),
+  ];
   for (let seq = 1; seq <= messages + 1; seq += 1) {
     const commands = toGroupCommands([seq === 1 ? { type: 'join', room: 'lobby' } : say(text(seq))]);
     entries.push(encodeEntry({ type: 'group', session, firstSeq: seq, settled: 0, commands }));

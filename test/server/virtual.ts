@@ -11,7 +11,7 @@ import type { ServerLimits } from '../../src/config/server-limits';
 import { seededRandom } from '../../src/lib/prng';
 import { encodeEntry } from '../../src/protocol/wire/batch';
 import type { ServerMessage } from '../../src/protocol/wire/client';
-import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
+import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { createPeerCodec, type PeerEnvelope } from '../../src/protocol/wire/peer';
 import { NONCE_BYTES } from '../../src/protocol/wire/proof';
 import type { ServerCoreOptions, ServerEffect } from '../../src/server/context';
@@ -44,8 +44,6 @@ export interface VirtualOptions {
   readonly limits: Partial<ServerLimits>;
   /** By default three. */
   readonly servers?: number;
-  /** Whether each server takes the others for 0.2.0. It can be changed while they run. */
-  isUpgrading?: boolean;
   /** The chat limits in the configuration of a server. */
   readonly chat?: (server: number) => Partial<ChatLimits>;
   /** Decides whether a message between servers gets lost. */
@@ -364,7 +362,7 @@ export class VirtualCluster {
       const { message: arrived, logId } = envelope;
       if (!node || isToolMessage(arrived)) return;
       node.core.logClock.onHeard(from, envelope.wallMs);
-      node.core.members.onPeerVersion(from, this.options.isUpgrading ? OLDEST_VERSION : PROTOCOL_VERSION);
+      node.core.members.onPeerVersion(from, PROTOCOL_VERSION);
       this.perform(to, node.core.onPeer(from, logId, arrived, requestId, envelope.tip));
     });
   }

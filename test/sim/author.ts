@@ -52,7 +52,7 @@ class Seat {
   lastDeletion = 0;
 
   constructor(
-    private readonly cluster: VirtualCluster,
+    cluster: VirtualCluster,
     private readonly nick: string,
     number: number,
   ) {
@@ -92,8 +92,7 @@ class Seat {
       this.deleted.add(this.marks.get(event.target ?? 0) ?? '');
       this.lastDeletion = event.position;
     }
-    if (event.type === 'room-event' && event.event === 'edit' && event.position > this.cluster.checks.legacyThrough)
-      this.edits.add(event.text);
+    if (event.type === 'room-event' && event.event === 'edit') this.edits.add(event.text);
     if (event.type === 'found') this.found = event;
     if (event.type === 'erased') this.report = { position: event.position, isOnAll: event.erased === event.servers };
     if (event.type === 'error' && !EXPECTED_ERRORS.includes(event.code))

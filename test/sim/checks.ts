@@ -96,8 +96,6 @@ export class Checks {
   /** The value of each round: the first that any server took for committed; and in which ballot that server held it. */
   readonly chosen: Uint8Array[] = [];
   private readonly chosenIn: Ballot[] = [];
-  /** Events up to this position may have been applied by the rules of 0.2.0, under which an edit erases nothing. */
-  legacyThrough = 0;
   private readonly reference = new ChatMachine();
   /** Digests of the state after so many rounds. */
   private readonly digests: string[] = [];
@@ -538,10 +536,9 @@ export class Checks {
       );
     }
     if (batch) {
-      const { time, isLegacy } = this.reference;
+      const { time } = this.reference;
       for (const entry of batch.entries) if (entry.type === 'version') this.onVersion(entry.version);
-      const { runs, outcomes, deferred, work, erasure } = this.reference.apply(round, batch);
-      if (isLegacy) this.legacyThrough = this.reference.position;
+      const { runs, outcomes, deferred, work } = this.reference.apply(round, batch);
       if (deferred.size > 0) this.paths.take('commands deferred to a later round');
       const advances = advancesIn(batch);
       const maxOfOne = Math.max(ONE_COMMAND_WORK, ONE_ANSWER_WORK * Math.max(0, ...advances.values()));
@@ -565,10 +562,7 @@ export class Checks {
         // Greedy accounts rename and delete their rooms.
         if (!this.greedy.has(author)) this.pages.onEvent({ kind, room, position });
         if (kind === 'delete') this.paths.take('a message deleted');
-        // In the round that ends an upgrade, only the state knows which rules applied.
-        const isReplaced =
-          kind === 'edit' && (!isLegacy || (erasure ?? this.reference.unerased).replacedAt(room, target ?? 0));
-        if (kind === 'delete' || isReplaced) {
+        if (kind === 'delete' || kind === 'edit') {
           this.rooms.set(
             room,
             this.messagesIn(room).map((message) => (message.index === target ? { ...message, text } : message)),

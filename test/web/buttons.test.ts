@@ -86,7 +86,6 @@ const NOT_SENT: Readonly<Record<string, string>> = {
   ...{ 'mark-unread': TALKING, 'close-conversation': TALKING },
   'add-passkey': 'the Devices dialog sends it through sign-in/passkey.ts',
   ...Object.fromEntries(['vouch', 'claim-checks', 'report-check'].map((type) => [type, 'only gateways send it'])),
-  slow: 'only clients of 0.2.0 send it',
   'announce-terminal': 'only gateways send it',
   'set-picture': 'it ends the upload of a picture',
   tags: 'only IRC clients have them',

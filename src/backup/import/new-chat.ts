@@ -9,6 +9,7 @@ import type { AccessRules } from '../../chat/access';
 import { type Application, roomOfKey } from '../../chat/application';
 import { typeOf } from '../../chat/attachments';
 import { OwnBudgets } from '../../chat/budgets';
+import { newCluster } from '../../chat/cluster';
 import type { EventRun, Happening } from '../../chat/events';
 import { Passkeys } from '../../chat/features/passkeys';
 import { Branding, pictureOf, refusePicture, replacePicture } from '../../chat/features/pictures';
@@ -35,6 +36,7 @@ import { splitLine } from '../../gateway/irc/text';
 import { formatBytes, hexOf } from '../../lib/format';
 import type { Machine } from '../../lib/machine';
 import { isKeyText, KEY_BYTES, keyText } from '../../lib/signer';
+import { PROTOCOL_VERSION } from '../../protocol/wire/frames';
 import { badInput, clean, type RecordOf, shown } from '../export/records';
 import { type Catalogue, isPrivate, type PersonEntry, type RoomEntry } from './catalogue';
 import { Naming } from './naming';
@@ -76,6 +78,7 @@ export class NewChat {
     state.time = state.monotonicTime = machine.clock.wallMs();
     state.lastNumber = catalogue.fenceAbove;
     state.limits = limits;
+    state.cluster = newCluster(PROTOCOL_VERSION);
     this.naming = new Naming(limits, catalogue.origin, options.tell);
     const [people, rooms] = [catalogue.people.all(), catalogue.rooms.all()];
     const importer = options.me.nick === undefined ? undefined : catalogue.claim(options.me.nick);
@@ -224,7 +227,6 @@ export class NewChat {
     for (const person of state.people.keys()) {
       for (const { room } of state.memberships(person)) {
         const index = state.editRoom(room).messages;
-        // A new state still follows the rules of 0.2.0, under which `advance` would drop all but 256 markers of a person.
         if (index > 0) state.table(ReadMarkers).set(person, { room, index });
       }
     }

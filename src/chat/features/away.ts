@@ -2,9 +2,9 @@
 
 import { firstOf } from '../../lib/first-of';
 import { count, listOf, record, text } from '../../lib/schema';
-import { command, feature, listed, query, type Result, since } from '../feature';
+import { command, feature, listed, query, type Result } from '../feature';
 import { HOST_ADMIN, PersonKey } from '../ids';
-import { DIRECTORY_ROWS, MAX_NAME_UNITS, PROTOCOL_0_3 } from '../limits';
+import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
 import { fold, matches } from '../names';
 import { type Person, PersonState } from '../people';
 import { refuseMuted } from '../preconditions';
@@ -129,5 +129,5 @@ const findProfiles = query('find-profiles', {
 
 export const away = feature({
   commands: [setAway],
-  queries: [people, whois, directory, since(PROTOCOL_0_3, findProfiles)],
+  queries: [people, whois, directory, findProfiles],
 });

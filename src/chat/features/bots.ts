@@ -3,24 +3,12 @@
  * reads only the rooms that it was added to. A webhook only posts into its one room, and reads nothing.
  */
 
-import { auditTerm } from '../../lib/legacy-names';
 import { count, flag, listOf, oneOf, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
 import { announceStopped, forgetHiddenPast, ownedBy, removeStrayBots } from '../bot-owners';
 import { OwnBudgets } from '../budgets';
-import {
-  command,
-  type DateOf,
-  feature,
-  internal,
-  listed,
-  type QueryContext,
-  query,
-  type Result,
-  since,
-} from '../feature';
+import { command, type DateOf, feature, internal, listed, type QueryContext, query, type Result } from '../feature';
 import { HOST_ADMIN, syntheticKey } from '../ids';
-import { PROTOCOL_0_3 } from '../limits';
 import { formatRooms, kindOfBot, nickName } from '../names';
 import { findPerson, noSuchPerson, refuseNick } from '../nicks';
 import { type EditablePerson, isBot, newPerson, type Person, unusedPasswordKey } from '../people';
@@ -68,12 +56,12 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
       // If an imported account already has the key generated for the new bot, force a refusal by passing an invalid code ('').
       refuseCode(state, !existing && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
-    if (existing?.state === 'removed' && !state.isLegacy) state.table(OwnBudgets).set(key, false);
+    if (existing?.state === 'removed') state.table(OwnBudgets).set(key, false);
     const bot = existing
       ? state.editPerson(key)
       : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), role });
     giveToken(request, bot, code);
-    application.audit(author, `${renew ? 'gave a new token to' : 'added'} the ${auditTerm(state, role)} ${bot.nick}`);
+    application.audit(author, `${renew ? 'gave a new token to' : 'added'} the ${role} ${bot.nick}`);
     if (room && isRoomWanted) application.enter(bot, room);
   });
 }
@@ -94,7 +82,7 @@ function giveToken({ application, state, person: owner, author }: Request, bot: 
   state.addDevice(bot, { key: unusedPasswordKey(code), name: 'token', since: application.time, lastUse: 0 });
   // Remove the bot from private rooms that its owner is no longer in, or the new token would let the owner read them.
   removeStrayBots(application, bot.rooms.keys());
-  if (!hadToken && !state.isLegacy) forgetHiddenPast(state, bot);
+  if (!hadToken) forgetHiddenPast(state, bot);
 }
 
 function secretOf({ role }: Person): string {
@@ -165,7 +153,7 @@ function refuseOwner(state: ChatState, owner: Person): Refusal | undefined {
 
 function refuseNew(request: Request, existing: Person | undefined, nick: string): Refusal | undefined {
   const { state, person } = request;
-  if (existing?.state === 'removed') return state.isLegacy ? undefined : refuseOneMore(request);
+  if (existing?.state === 'removed') return refuseOneMore(request);
   return refuseNick(state, nick, '') ?? refuseOneMore(request) ?? refuseBotName(state, person);
 }
 
@@ -278,13 +266,7 @@ const owned = query('owned-bots', {
 });
 
 export const bots = feature({
-  commands: [
-    internal(add('add-bot', 'bot')),
-    internal(add('add-webhook', 'webhook')),
-    removeBot,
-    since(PROTOCOL_0_3, takeOver),
-    since(PROTOCOL_0_3, setBudget),
-  ],
+  commands: [internal(add('add-bot', 'bot')), internal(add('add-webhook', 'webhook')), removeBot, takeOver, setBudget],
   queries: [list('bots', 'bot'), list('webhooks', 'webhook'), owned],
   tables: [OwnBudgets],
 });

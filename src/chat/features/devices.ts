@@ -46,7 +46,7 @@ const remove = command(
     }
     state.revokeDevices(person, [matching]);
     // Another device may have been stolen, and the thief may have created links. Signing out keeps the invitations of other people.
-    const isSignOut = !state.isLegacy && state.sessions.get(author.session)?.device === matching.key;
+    const isSignOut = state.sessions.get(author.session)?.device === matching.key;
     if (!isSignOut) cancelLinksOf(application, person.key);
     else if (person.codeBy === person.key) state.endCode(person);
     const message = `${person.nick} has removed this device; to sign in again, use /devices add on another device`;

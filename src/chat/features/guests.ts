@@ -7,11 +7,10 @@ import { toDate } from '../../lib/format';
 import { count, listOf, text, withDefault } from '../../lib/schema';
 import type { Application } from '../application';
 import { ownedBy } from '../bot-owners';
-import { command, feature, internal, listed, query, type Result, since } from '../feature';
+import { command, feature, internal, listed, query, type Result } from '../feature';
 import { GuestEndDates } from '../guest-end-dates';
 import { signInRules } from '../identity-state';
 import { HOST_ADMIN, withoutCommand } from '../ids';
-import { PROTOCOL_0_3 } from '../limits';
 import { nickName } from '../names';
 import { findPerson, noSuchPerson } from '../nicks';
 import type { Person } from '../people';
@@ -123,7 +122,7 @@ const list = query('guests', {
 });
 
 export const guests = feature({
-  commands: [since(PROTOCOL_0_3, internal(inviteGuest)), since(PROTOCOL_0_3, makeGuest)],
+  commands: [internal(inviteGuest), makeGuest],
   queries: [list],
   tables: [GuestEndDates],
 });

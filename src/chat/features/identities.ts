@@ -4,7 +4,7 @@ import { count, flag, type Of, oneOf, optional, text, textTo } from '../../lib/s
 import { ISSUER, type SignInRules } from '../access';
 import { type Application, roomOfKey } from '../application';
 import { announceStopped, workingBotsOf } from '../bot-owners';
-import { feature, gatewayCommand, listed, query, type Result, since } from '../feature';
+import { feature, gatewayCommand, listed, query, type Result } from '../feature';
 import { CheckResult, confirmedAt, GRACE_DAYS, judge } from '../identity-policy';
 import {
   EMAIL_ADDRESS,
@@ -21,7 +21,7 @@ import {
   UNCHECKED,
 } from '../identity-state';
 import { isSynthetic, Name, PersonKey, withoutCommand } from '../ids';
-import { CHECK_BATCH, CHECK_LEASE_MS, DAY_MS, PROTOCOL_0_3 } from '../limits';
+import { CHECK_BATCH, CHECK_LEASE_MS, DAY_MS } from '../limits';
 import { findPerson, noSuchPerson } from '../nicks';
 import { hasDevice, isBot, newPerson, type Person } from '../people';
 import { refuseNewPerson } from '../preconditions';
@@ -357,7 +357,7 @@ function signOnRow(state: ChatState, { key, nick: name }: Person) {
 }
 
 export const identities = feature({
-  commands: [vouch, claimChecks, reportCheck, setEmail, unlink].map((one) => since(PROTOCOL_0_3, one)),
+  commands: [vouch, claimChecks, reportCheck, setEmail, unlink],
   queries: [signOn, mayVouch, claimedChecks],
   tables: [IdentityProvider, Identities, EmailAddresses],
 });

@@ -3,10 +3,8 @@
 import { addTo, removeFrom } from '../../lib/multimap';
 import { count, flag, listOf, type Of, record, text } from '../../lib/schema';
 import { evictFairly } from '../fair-share';
-import { feature, listed, query, since } from '../feature';
+import { feature, listed, query } from '../feature';
 import type { PersonKey } from '../ids';
-import { UnscannedRooms } from '../legacy-mentions';
-import { PROTOCOL_0_3 } from '../limits';
 import { roomLabel } from '../names';
 import { levelOf } from '../notification-levels';
 import { ONGOING, type Person } from '../people';
@@ -61,7 +59,6 @@ export class Inbox implements Table<StoredItem> {
   static readonly format: TableFormat<StoredItem> = {
     name: 'inbox',
     row: StoredItem,
-    since: PROTOCOL_0_3,
     check: ({ room, index }, snapshot) => snapshot.once('message in the inboxes', `${room} ${index}`),
     bounds: (limits) => ({
       'inbox.room': maxRoomKeyUnits(limits),
@@ -275,4 +272,4 @@ const notifications = query('notifications', {
     ),
 });
 
-export const inbox = feature({ queries: [since(PROTOCOL_0_3, notifications)], tables: [Inbox, UnscannedRooms] });
+export const inbox = feature({ queries: [notifications], tables: [Inbox] });

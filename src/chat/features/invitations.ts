@@ -136,7 +136,7 @@ export function refuseOneMore({ application, state, person: { key } }: Request):
   const { people, limits } = state;
   const max = limits.invitedPerPerson;
   const counted = [...state.inviteesOf(key), ...state.botsOf(key)].filter(
-    (one) => state.isLegacy || (people.get(one)?.state !== 'removed' && !state.table(OwnBudgets).has(one)),
+    (one) => people.get(one)?.state !== 'removed' && !state.table(OwnBudgets).has(one),
   );
   if (counted.length >= max) {
     const why =
@@ -158,8 +158,7 @@ export function refuseBotName(state: ChatState, { key }: Person): Refusal | unde
 
 /** Refuses an invitation if the person has none left. A member and all their direct and indirect invitees share one quota. */
 function refuseByTree(state: ChatState, { key }: Person): Refusal | undefined {
-  if (state.isLegacy || state.isAdmin(key) || state.isUnlimited(key) || invitationsLeft(state, key) > 0)
-    return undefined;
+  if (state.isAdmin(key) || state.isUnlimited(key) || invitationsLeft(state, key) > 0) return undefined;
   const root = pathToRoot(state, key).at(-1) ?? key;
   const others = root === key ? 'the people whom you invited' : `${state.nickOf(root)} and their invitees`;
   return tooManyPeople(

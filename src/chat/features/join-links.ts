@@ -1,10 +1,10 @@
 /** Join links: one link for a whole team. Unlike an invitation it names nobody, and each newcomer chooses a username. */
 import { counted } from '../../lib/format';
 import { count, listOf, oneOf, text } from '../../lib/schema';
-import { feature, internal, listed, query, since } from '../feature';
+import { feature, internal, listed, query } from '../feature';
 import { refuseOtherSignIn } from '../identity-state';
 import { JoinLinks } from '../join-link-table';
-import { DAY_MS, JOIN_LINK_FIELDS, JOIN_LINKS, PROTOCOL_0_3 } from '../limits';
+import { DAY_MS, JOIN_LINK_FIELDS, JOIN_LINKS } from '../limits';
 import { noSuchRoom, refuseCode } from '../preconditions';
 import { type AdminResult, adminCommand } from './moderation';
 
@@ -80,7 +80,7 @@ const list = query('join-links', {
 });
 
 export const joinLinks = feature({
-  commands: [since(PROTOCOL_0_3, internal(add)), since(PROTOCOL_0_3, revoke)],
-  queries: [since(PROTOCOL_0_3, list)],
+  commands: [internal(add), revoke],
+  queries: [list],
   tables: [JoinLinks],
 });

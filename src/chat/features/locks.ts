@@ -278,9 +278,8 @@ function end(request: Request, found: Lock, claim: Claim): Result {
 
 function endAll(request: Request, { key, nick }: Person): Result {
   const { application, state, person } = request;
-  const bots = state.isLegacy ? [] : [...state.botsOf(key)].sort();
-  const isTheirs = (claim: Claim) =>
-    claim.person === key || (state.isLegacy ? claim.owner === key : state.botsOf(key).has(claim.person));
+  const bots = [...state.botsOf(key)].sort();
+  const isTheirs = (claim: Claim) => claim.person === key || state.botsOf(key).has(claim.person);
   if (revokeAll(application, [key, ...bots], (claim) => isTheirs(claim) && mayEnd(request, claim), person.nick) > 0)
     return undefined;
   return { code: 'no-claim', message: `${nick} has no lock that you are allowed to release` };
@@ -391,8 +390,7 @@ function announce(application: Application, { claims }: Lock, about: Claim, happ
 }
 
 function postsFreely(state: ChatState, { key, rooms }: Person, room: Room): boolean {
-  const isSlowed = state.isLegacy && room.pauseMs > 0 && !state.isAdmin(key);
-  return rooms.has(room.key) && !isSlowed && !requireVoice(state, room, key) && !refuseMuted(state, key);
+  return rooms.has(room.key) && !requireVoice(state, room, key) && !refuseMuted(state, key);
 }
 
 /** The refusal for renewing a lease with a different duration: the sender would be wrong about when the lease expires. */

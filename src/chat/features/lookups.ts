@@ -1,9 +1,9 @@
 /** Queries that find rooms and people by IDs which survive a rename. Programs written for Slack address both that way (ADR 59). */
 
 import { count, flag, listOf, text } from '../../lib/schema';
-import { feature, listed, type QueryContext, query, since } from '../feature';
+import { feature, listed, type QueryContext, query } from '../feature';
 import { HOST_ADMIN } from '../ids';
-import { MAX_IN_CONVERSATION, PROTOCOL_0_3 } from '../limits';
+import { MAX_IN_CONVERSATION } from '../limits';
 import { isConversation, numberedName } from '../names';
 import { isBot, type Person, wasMember } from '../people';
 import { noSuchRoom } from '../preconditions';
@@ -137,4 +137,4 @@ const users = query('users', {
   format: formatProfiles,
 });
 
-export const lookups = feature({ queries: [since(PROTOCOL_0_3, ownRooms), since(PROTOCOL_0_3, users)] });
+export const lookups = feature({ queries: [ownRooms, users] });

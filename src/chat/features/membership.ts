@@ -82,7 +82,7 @@ const join = command('join', { room: text, create: optional(flag) }, (request, {
 /** The room of this person that a former name leads to. Joining by that name succeeds, so that scripts survive a rename. */
 export function ownRoomFormerlyNamed(state: ChatState, person: PersonKey, name: string): Room | undefined {
   const room = state.roomNamed(name);
-  if (!room || state.isLegacy || !state.people.get(person)?.rooms.has(room.key)) return undefined;
+  if (!room || !state.people.get(person)?.rooms.has(room.key)) return undefined;
   return fold(room.name) === fold(roomName(name, state.limits) ?? name) ? undefined : room;
 }
 

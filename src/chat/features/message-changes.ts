@@ -1,6 +1,6 @@
 /** Replies to, edits of and deletions of a posted message (ADR 37). */
 
-import { count, flag, optional, text } from '../../lib/schema';
+import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
 import { bytesOfEdit, ReplacedText, stretchOf } from '../erasure';
@@ -13,7 +13,6 @@ import {
   MAX_EDITED_STRETCHES,
   MAX_UNERASED,
   MAX_UNERASED_OF_ONE,
-  PROTOCOL_0_3,
 } from '../limits';
 import { AUDIT_ROOM, isConversation } from '../names';
 import { MENTION_DETAILS } from '../notified';
@@ -34,7 +33,6 @@ class ReplacedTexts implements Table<ReplacedText> {
   static readonly format: TableFormat<ReplacedText> = {
     name: 'replaced',
     row: ReplacedText,
-    since: PROTOCOL_0_3,
     check: ({ room, index }, snapshot) => snapshot.once('replaced text', `${index} ${room}`),
     bounds: (limits) => ({
       'replaced.room': maxRoomKeyUnits(limits),
@@ -72,7 +70,6 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
     refuseCostlyEdit(request, found, text);
   if (refusal) return refusal;
   request.emit(room, { kind: 'edit', target: found.index, text });
-  if (state.isLegacy) return undefined;
   const { position: latest, details = '' } = application.runs.at(-1) as EventRun;
   state.unerased.addReplaced({
     room: room.key,
@@ -181,7 +178,7 @@ export const messageChanges = feature({
     messageKind('deleted', 'posted', REPLY_DETAILS),
     // The entry that links a reply to the root of its thread in the history's index. Never in the log.
     event('reply', {
-      details: { replyIndex: count, isListed: optional(flag) },
+      details: { replyIndex: count },
       format: ({ nick, target }) => `${nick} replied to message ${target}`,
       onTarget: (
         { replies = [], thread }: Replied & Summarized,

@@ -1,6 +1,6 @@
 /** Messages in rooms, and direct messages. */
 
-import { checked, count, flag, type Of, oneOf, optional, text, textTo } from '../../lib/schema';
+import { checked, count, flag, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
 import { type Application, roomOfKey } from '../application';
 import { Attachment } from '../attachments';
 import { command, event, feature, internal, listed, messageKind, query, type Result } from '../feature';
@@ -10,7 +10,7 @@ import { MENTION_DETAILS } from '../notified';
 import { isBot, type Person } from '../people';
 import { noSuchMessage, notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf } from '../preconditions';
 import type { Refusal } from '../refusals';
-import { postCommand, REPLY_DETAILS, threadOnlyOf, typedPost, WireTarget } from '../replies';
+import { REPLY_DETAILS, REPLY_FIELDS } from '../replies';
 import { conversationOf, type EditableRoom, type Room } from '../rooms';
 import type { EditableSession } from '../sessions';
 import type { ChatState } from '../state';
@@ -23,8 +23,6 @@ export type MessageKind = Of<typeof MessageKind>;
 
 /** The message tags that an IRC client sent, in their IRC encoding. */
 const tags = optional(textTo(MAX_TAGS_BYTES));
-/** The index of the message replied to, even a deleted one. An invalid index is refused, or ignored if IRC `tags` are set. */
-const target = WireTarget;
 /** Extra fields of a message. `edited` marks a stored message returned with its latest text, and `bot` a bot or webhook post. */
 const DETAILS = {
   tags,
@@ -36,31 +34,36 @@ const DETAILS = {
 };
 
 /** The client-side form of a message to a room. On the wire, consecutive ones are batched into one command. */
-export const Say = typedPost('say', { room: text, text, kind: MessageKind, tags, target });
+export const Say = typed('say', { room: text, text, kind: MessageKind, tags, ...REPLY_FIELDS });
 
-const MESSAGES_FIELDS = { room: text, texts: textsTo(MAX_GROUP_COMMANDS), kind: MessageKind, tags, target };
+const MESSAGES_FIELDS = { room: text, texts: textsTo(MAX_GROUP_COMMANDS), kind: MessageKind, tags, ...REPLY_FIELDS };
 /** A batch of messages. Each text has its own sequence number and result, so apply.ts handles this command specially. */
 const Messages = checked(
-  { ...typedPost('messages', MESSAGES_FIELDS), type: 'messages', isPublic: false } as const,
+  { ...typed('messages', MESSAGES_FIELDS), type: 'messages', isPublic: false } as const,
   (sent) => (sent.tags ?? sent.target) === undefined || sent.texts.count === 1,
   'a reply or a message with IRC tags cannot be batched with other messages',
 );
 export type Messages = Of<typeof Messages>;
 
 /** A direct message to one person, or to several (`bob,carol`). The recipients need not be online. */
-const direct = postCommand('direct', { nick: text, text, kind: MessageKind, tags, target }, (request, sent): Result => {
-  const { application, state, person } = request;
-  const refusal =
-    refuseText(sent.text, state.limits) ?? refuseTags(sent.tags, state.limits) ?? refuseMuted(state, person.key);
-  if (refusal) return refusal;
-  const key = conversationFor(state, person, sent.nick);
-  if (typeof key !== 'string') return key;
-  const other = refuseRoom(application, key, person) ?? refuseTarget(state.roomsByKey.get(key), `@${sent.nick}`, sent);
-  if (other) return other;
-  state.edit(request.author.session).messages += 1;
-  const room = roomOfKey(state, key, key, person);
-  return request.emit(room, { ...sent, ...replyIn(state, room, sent) });
-});
+const direct = command(
+  'direct',
+  { nick: text, text, kind: MessageKind, tags, ...REPLY_FIELDS },
+  (request, sent): Result => {
+    const { application, state, person } = request;
+    const refusal =
+      refuseText(sent.text, state.limits) ?? refuseTags(sent.tags, state.limits) ?? refuseMuted(state, person.key);
+    if (refusal) return refusal;
+    const key = conversationFor(state, person, sent.nick);
+    if (typeof key !== 'string') return key;
+    const other =
+      refuseRoom(application, key, person) ?? refuseTarget(state.roomsByKey.get(key), `@${sent.nick}`, sent);
+    if (other) return other;
+    state.edit(request.author.session).messages += 1;
+    const room = roomOfKey(state, key, key, person);
+    return request.emit(room, { ...sent, ...replyIn(room, sent) });
+  },
+);
 
 /** Sends IRC tags without a message (TAGMSG) to a room or to `@nick`. Only IRC clients receive them. */
 const sendTags = command('tags', { room: text, text }, (request, { room: name, text }): Result => {
@@ -115,9 +118,9 @@ export function refuseTarget(room: Room | undefined, name: string, { tags, targe
 }
 
 /** The fields that make a message a reply; none if its target does not exist. */
-function replyIn(state: ChatState, room: Room | undefined, sent: ReplyFields) {
+function replyIn(room: Room | undefined, sent: ReplyFields) {
   const target = room && sent.target !== undefined && sent.target <= room.messages ? sent.target : undefined;
-  return { target, threadOnly: target === undefined ? undefined : threadOnlyOf(state, sent) };
+  return { target, threadOnly: target === undefined ? undefined : !sent.inRoom };
 }
 
 /**
@@ -183,7 +186,7 @@ export function applyMessages(
   const person = state.people.get(session.person) as Person;
   const room = roomOf(state, person, messages.room);
   const bot = isBot(person) || undefined;
-  const { target, threadOnly } = replyIn(state, room, messages);
+  const { target, threadOnly } = replyIn(room, messages);
   const hasDetails = messages.tags || bot || threadOnly !== undefined;
   const details = hasDetails ? JSON.stringify({ tags: messages.tags, bot, threadOnly }) : undefined;
   const post = (from: number, to: number): MessagesResult => {
@@ -197,8 +200,8 @@ export function applyMessages(
     (room
       ? (refuseTarget(room, messages.room, messages) ?? refuseInRoom(application, person.key, room))
       : notInRoom(messages.room));
-  // Fast path: most batches are valid as a whole. Slow mode must count each message separately (legacy-slow-mode.ts).
-  if (room?.pauseMs === 0 && texts.arePlain(state.limits.textBytes) && !refuse()) return [post(0, texts.count)];
+  // Fast path: most batches are valid as a whole.
+  if (room && texts.arePlain(state.limits.textBytes) && !refuse()) return [post(0, texts.count)];
   const refusals = texts.toStrings().map((text) => refuseText(text, state.limits) ?? refuse());
   const results: MessagesResult[] = [];
   let from = 0;

@@ -2,8 +2,7 @@
 import { type Fields, flag, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
 import { announceStopped, removeBotsOf, workingBotsOf } from '../bot-owners';
-import { command, feature, internal, messageKind, type Result } from '../feature';
-import { PAUSE, setSlowMode, slowModeEvent } from '../legacy-slow-mode';
+import { command, feature, messageKind, type Result } from '../feature';
 import { findPerson, findPresent } from '../nicks';
 import { invitedTo, noSuchRoom, requireAdmin } from '../preconditions';
 import type { Refusal } from '../refusals';
@@ -97,22 +96,13 @@ const mute = adminCommand(
   },
 );
 
-/** Sets slow mode. Only 0.2.0 clients send this command, but it must stay so that logs that contain it can be decoded. */
-const legacySlow = internal(
-  adminCommand('slow', { room: text, ...PAUSE }, (request, { room: name, pauseMs }): AdminResult => {
-    const room = anyRoom(request.state, name);
-    return room ? setSlowMode(request, room, pauseMs) : badRoom(name);
-  }),
-);
-
 export const moderation = feature({
-  commands: [kick, mute, legacySlow],
+  commands: [kick, mute],
   events: [
     actorEvent('kick', (nick, by) => `${nick} was removed from the room by ${by}`),
     actorEvent('uninvited', (nick, by) => `the invitation of ${nick} was withdrawn by ${by}`),
     actorEvent('mute', (nick, by) => `${nick} was muted by ${by}`),
     actorEvent('unmute', (nick, by) => `${nick} was unmuted by ${by}`),
-    slowModeEvent,
     messageKind('audit', 'written', {}),
   ],
 });

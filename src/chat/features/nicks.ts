@@ -3,12 +3,12 @@ import { text } from '../../lib/schema';
 import { command, event, feature, type Result } from '../feature';
 import { nickName } from '../names';
 import { refuseNick } from '../nicks';
-import { refusePosting } from '../preconditions';
+import { refuseMuted } from '../preconditions';
 
 const takeNick = command('nick', { nick: text }, ({ application, state, person, author }, { nick }): Result => {
   const shown = nickName(nick, state.limits);
   if (shown === person.nick) return undefined;
-  const refusal = refuseNick(state, nick, person.key) ?? refusePosting(application, person.key, person.rooms.keys());
+  const refusal = refuseNick(state, nick, person.key) ?? refuseMuted(state, person.key);
   if (!refusal) application.rename(person, shown as string, author);
   return refusal;
 });

@@ -1,9 +1,8 @@
 /** Passkeys and recovery codes, with which a person signs in on a new device (sign-in.ts). `remove-device` revokes them. */
 import { flag, type Of, record, text, textLike, textTo } from '../../lib/schema';
-import { command, feature, internal, query, type Result, since } from '../feature';
+import { command, feature, internal, query, type Result } from '../feature';
 import { refuseOtherSignIn } from '../identity-state';
 import { CODE_HASH, isPasskey, isRecoveryCode, Name, PersonKey, passkeyKey, recoveryCodeKey } from '../ids';
-import { PROTOCOL_0_3 } from '../limits';
 import { freeDeviceName, isBot, MAX_DEVICES_EVER, refuseDevice } from '../people';
 import { refuseCode } from '../preconditions';
 import { hasProvider, revokeRecoveryCode } from '../sign-in';
@@ -25,7 +24,6 @@ export class Passkeys implements Table<Passkey> {
   static readonly format: TableFormat<Passkey> = {
     name: 'passkeys',
     row: Passkey,
-    since: PROTOCOL_0_3,
     check: ({ key }, snapshot) => snapshot.once('passkey', key),
   };
 
@@ -98,7 +96,7 @@ const signInMethods = query('sign-in-methods', {
   row: { passkey: flag, recoveryCode: flag, provider: flag },
   answer: ({ state, person: key }) => {
     const person = state.people.get(key);
-    if (!person || state.isLegacy || isBot(person) || person.role === 'anonymous') return [];
+    if (!person || isBot(person) || person.role === 'anonymous') return [];
     if (refuseOtherSignIn(state, person.role)) return [];
     const keys = person.devices.map((one) => one.key);
     return [
@@ -112,7 +110,7 @@ const signInMethods = query('sign-in-methods', {
 });
 
 export const passkeys = feature({
-  commands: [since(PROTOCOL_0_3, internal(addPasskey)), since(PROTOCOL_0_3, internal(addRecoveryCode))],
-  queries: [since(PROTOCOL_0_3, signInMethods)],
+  commands: [internal(addPasskey), internal(addRecoveryCode)],
+  queries: [signInMethods],
   tables: [Passkeys],
 });

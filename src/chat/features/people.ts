@@ -2,7 +2,6 @@
 
 import { firstOf } from '../../lib/first-of';
 import { counted } from '../../lib/format';
-import { auditTerm } from '../../lib/legacy-names';
 import {
   count,
   flag,
@@ -29,12 +28,12 @@ import {
 import { OwnBudgets, treeOf } from '../budgets';
 import { HAS_ADMIN } from '../events';
 import { setConsumers } from '../exactly-once';
-import { event, feature, internal, listed, type QueryContext, query, since } from '../feature';
+import { event, feature, internal, listed, type QueryContext, query } from '../feature';
 import { GuestEndDates } from '../guest-end-dates';
 import { addHostToken } from '../host-admin';
 import { Identities } from '../identity-state';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, type PersonKey, syntheticKey, withoutCommand } from '../ids';
-import { PEOPLE_ROWS, PROTOCOL_0_3 } from '../limits';
+import { PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
 import { findPerson, findPresent, noSuchPerson, refuseNick } from '../nicks';
 import {
@@ -56,7 +55,6 @@ import { formatNames, withReason } from '../text';
 import { hasAccess } from '../visibility';
 import { DEVICE_ROW, deviceRows, formatDeviceUse } from './devices';
 import { LINK_MS } from './invitations';
-import { endClaimsOf } from './locks';
 import { type AdminResult, adminCommand, reason } from './moderation';
 
 /** When a person is erased, at most this many rooms and conversations get an event about it. */
@@ -65,12 +63,6 @@ const MAX_NOTIFIED_ROOMS = 768;
 const MAX_QUIT_EVENTS = 4096;
 /** The maximum number of nicks listed in a confirmation prompt. */
 const MAX_NAMED = 8;
-
-const NOT_UPGRADED: Refusal = {
-  code: 'not-allowed',
-  message:
-    'a server key can manage accounts only when all servers run this version; synod members shows their versions',
-};
 
 const setRole = adminCommand(
   'role',
@@ -100,13 +92,12 @@ export function changeRole(application: Application, author: Author, found: Pers
   announceMuted(author, `its owner, ${found.nick}, is no longer an admin`);
   if (role === 'admin') state.editPerson(found.key).muted = '';
   else removeStrayBots(application, roomsOfAll(bots));
-  return `made ${found.nick} ${role === 'admin' ? `an ${auditTerm(state, 'admin')}` : 'a member'}`;
+  return `made ${found.nick} ${role === 'admin' ? 'an admin' : 'a member'}`;
 }
 
 /** Gives each invitee of a demoted or removed admin their own quota, because the invitees of a non-admin share a single one. */
 function disownInvitees(state: ChatState, admin: Person): void {
-  if (!state.isLegacy)
-    for (const key of [...state.inviteesOf(admin.key)].sort()) state.table(OwnBudgets).set(key, true);
+  for (const key of [...state.inviteesOf(admin.key)].sort()) state.table(OwnBudgets).set(key, true);
 }
 
 /** Revokes all of a person's devices and lets a new one join with a one-time code, whose hash is `code`. Also undoes a removal. */
@@ -203,7 +194,7 @@ export function remove(request: Request, person: EditablePerson, text: string): 
     announceStopped(application, author, [person], () => `${author.nick} removed it`);
   announceOwnerGone(application, author, person, 'was removed');
   const bots = ownedBy(state, person.key).map(({ key }) => key);
-  if (!state.isLegacy) release(request, new Set([person.key, ...bots]));
+  release(request, new Set([person.key, ...bots]));
   expel(application, person, ...removalTexts(author, text));
   return `removed ${person.nick}`;
 }
@@ -227,12 +218,11 @@ export function expel(
   person.formerRooms = formerRooms;
   person.away = '';
   setConsumers(state, person, []);
-  if (state.isLegacy) endClaimsOf(application, new Set([person.key]));
   application.removeEverywhere(person, why, 'quit');
   if (person.role === 'admin') disownInvitees(state, person);
   state.setRights(person, person.role === 'admin' ? 'member' : person.role, 'removed');
   for (const table of state.tables) table.onPersonRemoved?.(person);
-  if (state.isLegacy || !isBot(person)) return;
+  if (!isBot(person)) return;
   // Give the bot its own budget, so that its leftover files and rooms do not count against the admin who owns it now.
   if (state.isAdmin(person.inviter)) state.table(OwnBudgets).set(person.key, true);
 }
@@ -268,13 +258,13 @@ const erasePerson = adminCommand(
     const { key, nick, number } = found;
     const written = counted(
       state.sessionsOf(key).reduce((sum, session) => sum + session.messages, found.messages),
-      auditTerm(state, 'message'),
+      'message',
     );
     if (key === request.person.key)
       return { code: 'last-device', message: 'you cannot erase yourself; ask another admin' };
     if (!confirmed) {
       const message = `${nick} has written ${written}; this would remove ${nick}, and erase all of them for everybody`;
-      const bots = state.isLegacy ? [] : workingBotsOf(state, key).map((bot) => bot.nick);
+      const bots = workingBotsOf(state, key).map((bot) => bot.nick);
       return {
         code: 'deletes-messages',
         message:
@@ -290,7 +280,7 @@ const erasePerson = adminCommand(
     if (state.people.has(key)) state.editPerson(key).messages = 0;
     state.unerased.addAuthor(number, state.position);
     for (const table of state.tables) table.onPersonErased?.(number);
-    const unnotified = state.isLegacy ? 0 : rooms.size - MAX_NOTIFIED_ROOMS;
+    const unnotified = rooms.size - MAX_NOTIFIED_ROOMS;
     const warning = `; in ${unnotified} of their conversations, an open window may show them until it is reloaded`;
     return `erased ${nick} with ${written}${unnotified > 0 ? warning : ''}`;
   },
@@ -312,7 +302,7 @@ export type Rescue = Of<typeof Rescue>;
 
 /** Returns why a request made with a server's key is refused, or undefined if it is allowed. */
 export function refuseRescue(state: ChatState, { nick, code, isFirst }: Rescue): Refusal | undefined {
-  if (nick === HOST_ADMIN_NICK) return state.isLegacy ? NOT_UPGRADED : refuseCode(state, code);
+  if (nick === HOST_ADMIN_NICK) return refuseCode(state, code);
   const found = findPerson(state, nick);
   if (isFirst && state.admins.size > 0) return { code: 'not-allowed', message: HAS_ADMIN };
   if (isFirst && found && found.state !== 'invited')
@@ -344,7 +334,7 @@ export function applyRescue(application: Application, rescue: Rescue, audited: n
   state.setRights(person, 'admin');
   state.table(GuestEndDates).set(key, 0);
   person.muted = '';
-  application.audit(author, `${done} as an ${auditTerm(state, 'admin')}`);
+  application.audit(author, `${done} as an admin`);
 }
 
 /** @param by the admin who does it; undefined if a server's key was used @returns the text for the audit room */
@@ -520,7 +510,7 @@ const account = query('account', {
 });
 
 export const people = feature({
-  commands: [setRole, internal(recover), removePerson, erasePerson, since(PROTOCOL_0_3, removeWithInvitees)],
+  commands: [setRole, internal(recover), removePerson, erasePerson, removeWithInvitees],
   events: [erased],
   queries: [accounts, account],
 });

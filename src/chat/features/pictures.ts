@@ -7,9 +7,8 @@ import { formatBytes } from '../../lib/format';
 import { type Of, oneOf, record, text, textTo, withDefault } from '../../lib/schema';
 import { FileId } from '../attachments';
 import { cleanProfileText, MAX_PROFILE_UNITS } from '../display-names';
-import { command, feature, internal, query, type Result, since } from '../feature';
+import { command, feature, internal, query, type Result } from '../feature';
 import type { PersonKey } from '../ids';
-import { PROTOCOL_0_3 } from '../limits';
 import { findPerson } from '../nicks';
 import { refuseMuted, requireAdmin } from '../preconditions';
 import type { ChatState } from '../state';
@@ -37,7 +36,6 @@ export class Branding implements Table<BrandingRow> {
   static readonly format: TableFormat<BrandingRow> = {
     name: 'branding',
     row: BrandingRow,
-    since: PROTOCOL_0_3,
     check: (_, snapshot) => snapshot.once('row', 'branding'),
   };
 
@@ -140,7 +138,7 @@ const branding = query('branding', {
 });
 
 export const pictures = feature({
-  commands: [internal(setPicture), removePhoto, setChatName, removeChatIcon].map((one) => since(PROTOCOL_0_3, one)),
-  queries: [since(PROTOCOL_0_3, branding)],
+  commands: [internal(setPicture), removePhoto, setChatName, removeChatIcon],
+  queries: [branding],
   tables: [Branding],
 });

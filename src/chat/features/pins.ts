@@ -10,9 +10,8 @@ import { addCount } from '../../lib/multimap';
 import { count, type Of, record, SchemaError, text } from '../../lib/schema';
 import type { Request } from '../application';
 import { accountsOf, isExempt, refuseTreeShare, totalOf } from '../budgets';
-import { aboutMessage, command, event, feature, query, type Result, since } from '../feature';
+import { aboutMessage, command, event, feature, query, type Result } from '../feature';
 import type { PersonKey } from '../ids';
-import { PROTOCOL_0_3 } from '../limits';
 import { isConversation, roomLabel } from '../names';
 import {
   budgetName,
@@ -45,7 +44,6 @@ export class Pins implements Table<Pin> {
   static readonly format: TableFormat<Pin> = {
     name: 'pins',
     row: Pin,
-    since: PROTOCOL_0_3,
     check({ room, index }, snapshot) {
       snapshot.once('pin', `${index} ${room}`);
       if (index === 0 || index > snapshot.messagesOf(room))
@@ -228,7 +226,7 @@ const list = query('pins', {
 });
 
 export const pins = feature({
-  commands: [since(PROTOCOL_0_3, aboutMessage(pin)), since(PROTOCOL_0_3, unpin)],
+  commands: [aboutMessage(pin), unpin],
   events: [pinned, unpinned],
   queries: [list],
   tables: [Pins],

@@ -17,9 +17,9 @@ import {
   withDefault,
 } from '../../lib/schema';
 import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS, simplify, skeletonsOfName } from '../display-names';
-import { command, feature, query, type Result, since } from '../feature';
+import { command, feature, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
-import { MAX_NAME_UNITS, PROTOCOL_0_3 } from '../limits';
+import { MAX_NAME_UNITS } from '../limits';
 import { skeletonsOf } from '../names';
 import { findPresent } from '../nicks';
 import type { Person } from '../people';
@@ -54,7 +54,6 @@ export class Profiles implements Table<StoredProfile> {
   static readonly format: TableFormat<StoredProfile> = {
     name: 'profiles',
     row: StoredProfile,
-    since: PROTOCOL_0_3,
     check({ key }, snapshot) {
       snapshot.once('person with a profile', key);
       if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has a profile of a person who does not exist');
@@ -248,7 +247,7 @@ const list = query('profiles', {
 });
 
 export const profiles = feature({
-  commands: [since(PROTOCOL_0_3, setProfile)],
-  queries: [since(PROTOCOL_0_3, list)],
+  commands: [setProfile],
+  queries: [list],
   tables: [Profiles],
 });

@@ -3,9 +3,8 @@
 import { mapOfPairs, pairsOf } from '../../lib/compact';
 import { count, countFrom, flatListOf, type Of, record, SchemaError, text } from '../../lib/schema';
 import type { Request } from '../application';
-import { command, feature, listed, query, type Result, since } from '../feature';
+import { command, feature, listed, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
-import { PROTOCOL_0_3 } from '../limits';
 import { isConversation } from '../names';
 import { isBot, type Person } from '../people';
 import { noSuchMessage, notInRoom, roomOrConversation } from '../preconditions';
@@ -23,10 +22,8 @@ export interface ReadMarker {
   readonly index: number;
 }
 
-/** How many markers one row of a snapshot holds. In 0.2.0 compatibility mode, a person has no more than that. */
+/** How many markers one row of a snapshot holds. */
 export const MARKERS_PER_ROW = 256;
-/** The maximum number of read markers in the cluster, in 0.2.0 compatibility mode. */
-export const LEGACY_MAX_MARKERS = 200_000;
 
 /** How far one person has read in each room. In `markers`, room keys and indexes alternate. */
 const MarkersOf = record({ key: PersonKey, markers: flatListOf({ room: text, index: count }) });
@@ -60,17 +57,14 @@ interface OwnMarkers {
 
 /** One message index per person and room. It lives as long as the membership, so the limits on memberships bound the table. */
 class Markers implements Table<MarkersOf> {
-  /** The markers of each person. People and markers are both ordered by last change. */
-  protected readonly byKey = new Map<PersonKey, OwnMarkers>();
-  /** How many markers all people have together. */
-  size = 0;
+  /** The markers of each person. */
+  private readonly byKey = new Map<PersonKey, OwnMarkers>();
 
   constructor(protected readonly state: ChatState) {}
 
   restore(rows: readonly MarkersOf[]): void {
     for (const row of rows) {
       this.byKey.set(row.key, { rows: this.byKey.get(row.key)?.rows.concat(row) ?? [row], byRoom: undefined });
-      this.size += row.markers.length / 2;
     }
   }
 
@@ -97,19 +91,16 @@ class Markers implements Table<MarkersOf> {
 
   set(key: PersonKey, { room, index }: ReadMarker): void {
     const byRoom = this.byRoom(key) ?? new Map<string, number>();
-    // Deleting an entry first moves it to the end of its map.
-    if (!byRoom.delete(room)) this.size += 1;
-    this.byKey.delete(key);
     this.byKey.set(key, { rows: [], byRoom: byRoom.set(room, index) });
     this.state.note(`${key} read ${room} ${index}`);
   }
 
   onRoomLeft(key: PersonKey, room: string): void {
-    if (!this.state.isLegacy) this.remove(key, room);
+    this.remove(key, room);
   }
 
   onPersonRemoved(person: Person): void {
-    if (isBot(person) && !this.state.isLegacy) this.onPersonForgotten(person.key);
+    if (isBot(person)) this.onPersonForgotten(person.key);
   }
 
   onPersonForgotten(key: PersonKey): void {
@@ -121,10 +112,9 @@ class Markers implements Table<MarkersOf> {
     if (isConversation(room)) for (const key of conversationOf(room)) this.remove(key, room);
   }
 
-  protected remove(key: PersonKey, room: string): void {
+  private remove(key: PersonKey, room: string): void {
     const byRoom = this.byRoom(key);
     if (!byRoom?.delete(room)) return;
-    this.size -= 1;
     if (byRoom.size === 0) this.byKey.delete(key);
     else this.byKey.set(key, { rows: [], byRoom });
   }
@@ -144,21 +134,13 @@ export class ReadMarkers extends Markers {
   advance(key: PersonKey, { room, index }: ReadMarker): void {
     if (index <= (this.indexOf(key, room) ?? 0)) return;
     this.set(key, { room, index });
-    if (this.state.isLegacy) this.evictOldest(key);
     this.state.table(Pushes).touch(key);
-  }
-
-  /** Enforces the limits of 0.2.0. If the whole table is full, the person who read least recently loses a marker. */
-  private evictOldest(reader: PersonKey): void {
-    const evict = (key = '') => this.remove(key, this.of(key)[0]?.room ?? '');
-    if (this.of(reader).length > MARKERS_PER_ROW) evict(reader);
-    if (this.size > LEGACY_MAX_MARKERS) evict(this.byKey.keys().next().value);
   }
 }
 
 /** The last message of each conversation that a person has closed. A later message brings the conversation back. */
 export class ClosedConversations extends Markers {
-  static readonly format = { ...formatOf('closedConversations', 'closed conversation'), since: PROTOCOL_0_3 };
+  static readonly format = formatOf('closedConversations', 'closed conversation');
 }
 
 /** Checks that a command names a message in one of the sender's rooms, applies `change`, and tells the sender's devices. */
@@ -219,7 +201,7 @@ const markers = query('markers', {
 });
 
 export const readMarkers = feature({
-  commands: [read, since(PROTOCOL_0_3, markUnread), since(PROTOCOL_0_3, closeConversation)],
+  commands: [read, markUnread, closeConversation],
   queries: [markers],
   tables: [ReadMarkers, ClosedConversations],
 });

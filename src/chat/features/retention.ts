@@ -1,5 +1,3 @@
-/** The command that sets a room's retention limits. ../retention.ts decides when messages are deleted. */
-import { auditTerm } from '../../lib/legacy-names';
 import { count, flag, text } from '../../lib/schema';
 import { command, event, feature, internal, type Result } from '../feature';
 import {
@@ -33,8 +31,7 @@ const retain = command(
       (isLess && !requested.confirmed ? refuseDeletion(room, limits, application.monotonicTime) : undefined) ??
       refuseInRoom(application, person.key, room);
     if (refusal) return refusal;
-    const noun = auditTerm(state, 'message');
-    const [before, now] = [retentionText(room.retention, noun), retentionText(limits, noun)];
+    const [before, now] = [retentionText(room.retention), retentionText(limits)];
     room.retention = limits;
     request.emit(room, { kind: 'retain', ...limits });
     if (isLess) application.audit(author, `set retention of #${room.name}: ${now} (before: ${before})`);

@@ -1,7 +1,6 @@
 /** Renaming and deleting rooms, and suggestions for a mistyped room name. Archiving is a room option (room-options.ts). */
 
 import { counted } from '../../lib/format';
-import { auditTerm } from '../../lib/legacy-names';
 import { flag, text, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
 import { command, event, feature, query, type Result } from '../feature';
@@ -50,7 +49,7 @@ const deleteRoom = command(
     const room = ownRoom(request, requested.room, 'delete it');
     if ('code' in room) return room;
     const kept = room.messages - room.floor.index;
-    const what = `#${room.name} with ${counted(kept, auditTerm(state, 'message'))}`;
+    const what = `#${room.name} with ${counted(kept, 'message')}`;
     if (kept > 0 && !requested.confirmed)
       return { code: 'deletes-messages', message: `this would delete ${what} for everybody` };
     // Delete the whole history first, so that only the `room-deleted` event remains readable.
@@ -60,7 +59,7 @@ const deleteRoom = command(
       endMembership(state.editPerson(key), room.key, state.position);
       for (const table of state.tables) table.onRoomLeft?.(key, room.key);
     }
-    const nobody = { members: [], moderators: [], invited: [], speakers: [], quiet: [], recentPosts: [] };
+    const nobody = { members: [], moderators: [], invited: [], speakers: [], quiet: [] };
     state.markDeleted(room);
     Object.assign(room, { ...nobody, topic: '', options: [] });
     application.audit(author, `deleted ${what}`);

@@ -8,9 +8,8 @@
 import { count, flag, listOf, text, withDefault } from '../../lib/schema';
 import { type Request, roomOfKey } from '../application';
 import { isStray, removeStrayBots, watchForMuting } from '../bot-owners';
-import { command, event, feature, listed, messageKind, query, type Result, since } from '../feature';
+import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
 import type { PersonKey } from '../ids';
-import { PROTOCOL_0_3 } from '../limits';
 import { isConversation, roomLabel } from '../names';
 import { findPresent } from '../nicks';
 import { isBot, type Person } from '../people';
@@ -118,7 +117,6 @@ function watchRoom(
   room: Room,
   accounts: readonly PersonKey[],
 ): () => void {
-  if (state.isLegacy) return () => {};
   application.work.chargeScan(person.key, VOICE_CHECK_ENTRIES * (accounts.length - 1));
   const people = accounts.map((key) => state.people.get(key) as Person);
   const announce = watchForMuting(application, people, ({ rooms }) => (rooms.has(room.key) ? [room.key] : []));
@@ -258,8 +256,6 @@ const settings = query('settings', {
   row: {
     name: text,
     options: listOf(RoomOption),
-    /** Clients of 0.2.0 require this field (legacy-slow-mode.ts). */
-    pauseMs: count,
     retention: Retention,
     messages: count,
     muted: listOf(text),
@@ -270,12 +266,12 @@ const settings = query('settings', {
   answer: (context) => {
     const [{ state, person }, room] = [context, readableRoom(context)];
     if (!room || isConversation(room.key)) return noSuchRoom(context.name);
-    const { name, options, pauseMs, retention } = room;
+    const { name, options, retention } = room;
     const may = (check: typeof requireModerator) =>
       state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, person, '');
     return [
       {
-        ...{ name, options, pauseMs, retention, messages: room.messages - room.floor.index },
+        ...{ name, options, retention, messages: room.messages - room.floor.index },
         muted: room.quiet
           .filter((key) => maySee(state, person, key))
           .flatMap((key) => state.people.get(key)?.nick ?? []),
@@ -320,7 +316,7 @@ export const roomOptions = feature({
     changeList('let-speak'),
     setRoomOption,
     inviteToRoom,
-    since(PROTOCOL_0_3, addToRoom),
+    addToRoom,
   ],
   events: [
     actorEvent('moderator', (nick, by) => `${nick} was made a moderator here by ${by}`),

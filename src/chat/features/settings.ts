@@ -18,9 +18,8 @@ import {
   withDefault,
 } from '../../lib/schema';
 import type { Request } from '../application';
-import { command, type DateOf, feature, query, type Result, since } from '../feature';
+import { command, type DateOf, feature, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
-import { PROTOCOL_0_3 } from '../limits';
 import { KeywordIndex } from '../mentions';
 import { fold, isConversation, roomLabel } from '../names';
 import { isBot } from '../people';
@@ -77,7 +76,6 @@ export class Settings implements Table<PersonalSettings> {
   static readonly format: TableFormat<PersonalSettings> = {
     name: 'settings',
     row: PersonalSettings,
-    since: PROTOCOL_0_3,
     check({ key }, snapshot) {
       snapshot.once('person with settings', key);
       if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has settings of a person who does not exist');
@@ -281,7 +279,7 @@ const list = query('own-settings', {
 });
 
 export const settings = feature({
-  commands: [favourite, keyword, ignore, pause, quietHours].map((one) => since(PROTOCOL_0_3, one)),
-  queries: [since(PROTOCOL_0_3, list)],
+  commands: [favourite, keyword, ignore, pause, quietHours],
+  queries: [list],
   tables: [Settings],
 });

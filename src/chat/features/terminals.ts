@@ -13,9 +13,9 @@
  * Only the last has the form of a hash, so only it can open a session.
  */
 import { oneOf, text, textLike, textTo } from '../../lib/schema';
-import { command, feature, gatewayCommand, internal, query, type Result, since } from '../feature';
+import { command, feature, gatewayCommand, internal, query, type Result } from '../feature';
 import { CODE_HASH } from '../ids';
-import { MAX_TERMINAL_NAME, PROTOCOL_0_3 } from '../limits';
+import { MAX_TERMINAL_NAME } from '../limits';
 import { refuseDevice } from '../people';
 import { CODE_MS } from './devices';
 
@@ -71,6 +71,6 @@ const progress = query('terminal-stage', {
 });
 
 export const terminals = feature({
-  commands: [since(PROTOCOL_0_3, internal(expect)), since(PROTOCOL_0_3, announce)],
-  queries: [since(PROTOCOL_0_3, waiting), since(PROTOCOL_0_3, progress)],
+  commands: [internal(expect), announce],
+  queries: [waiting, progress],
 });

@@ -4,9 +4,8 @@ import { lowest } from '../../lib/binary-search';
 import { addTo, removeFrom } from '../../lib/multimap';
 import { count, flag, listOf, type Of, record, text, withDefault } from '../../lib/schema';
 import { evictFairly } from '../fair-share';
-import { command, feature, listed, query, type Result, since } from '../feature';
+import { command, feature, listed, query, type Result } from '../feature';
 import type { PersonKey } from '../ids';
-import { PROTOCOL_0_3 } from '../limits';
 import { roomLabel } from '../names';
 import { levelOf } from '../notification-levels';
 import { isBot, type Person } from '../people';
@@ -54,7 +53,6 @@ export class Threads implements Table<StoredThread> {
   static readonly format: TableFormat<StoredThread> = {
     name: 'threads',
     row: StoredThread,
-    since: PROTOCOL_0_3,
     check: ({ room, root }, snapshot) => snapshot.once('thread', `${room} ${root}`),
     bounds: (limits) => ({ 'threads.room': maxRoomKeyUnits(limits), 'threads.readers': limits.people }),
   };
@@ -279,7 +277,7 @@ const followed = query('threads', {
 });
 
 export const threads = feature({
-  commands: [since(PROTOCOL_0_3, follow), since(PROTOCOL_0_3, readThread)],
-  queries: [since(PROTOCOL_0_3, followed)],
+  commands: [follow, readThread],
+  queries: [followed],
   tables: [Threads],
 });

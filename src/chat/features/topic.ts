@@ -16,7 +16,7 @@ const setTopic = command('topic', { room: text, text }, (request, { room: name, 
     (room.options.includes('free-topic') ? undefined : requireModerator(state, room, person.key, 'set the topic')) ??
     refuseInRoom(application, person.key, room);
   if (blocked) return blocked;
-  if (room.topic !== '' && !state.isLegacy) {
+  if (room.topic !== '') {
     const position = state.position + 1;
     state.unerased.addReplaced({
       room: room.key,

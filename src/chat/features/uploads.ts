@@ -5,7 +5,6 @@
  */
 
 import { formatBytes } from '../../lib/format';
-import { ANONYMOUS_SHARE } from '../../lib/legacy-names';
 import { addCount } from '../../lib/multimap';
 import {
   bytes,
@@ -30,9 +29,9 @@ import { isConversation } from '../names';
 import type { Person } from '../people';
 import { budgetName, notInRoom, refuseInRoom, refuseMuted, refuseRoom, requireVoice, roomOf } from '../preconditions';
 import type { Refusal } from '../refusals';
-import { postCommand, threadOnlyOf, WireTarget } from '../replies';
+import { REPLY_FIELDS } from '../replies';
 import type { Mark } from '../retention';
-import { maxRoomKeyUnits } from '../rooms';
+import { ANONYMOUS_SHARE, maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
 import { refuseText } from '../text';
@@ -252,7 +251,7 @@ const cancelUpload = command('cancel-upload', { file: FileId }, ({ state, person
  * Posts an uploaded file. An empty `text` defaults to the file name. `isLink`: the text contains the file's URL, and is posted
  * without an attachment if the file is not a finished upload of the sender.
  */
-const share = postCommand(
+const share = command(
   'share',
   {
     room: text,
@@ -261,7 +260,7 @@ const share = postCommand(
     text,
     width: optional(Pixels),
     height: optional(Pixels),
-    target: WireTarget,
+    ...REPLY_FIELDS,
     isLink: optional(flag),
   },
   (request, sent): Result => {
@@ -283,7 +282,7 @@ const share = postCommand(
       kind: 'message',
       text,
       target: sent.target,
-      threadOnly: threadOnlyOf(state, sent),
+      threadOnly: sent.target === undefined ? undefined : !sent.inRoom,
       file: file && attachmentOf(file, sent),
     });
     if (file) state.table(Files).set({ ...file, room: key, messageIndex: room.messages });

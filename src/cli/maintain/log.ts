@@ -61,7 +61,6 @@ function entryOf(entry: Entry): string {
   switch (entry.type) {
     case 'group':
       return `group ${entry.session} ${entry.firstSeq}+${entry.commands.length} ${entry.commands[0]?.type ?? ''}`;
-    case 'checked':
     case 'resolved':
       return entryOf(entry.group);
     case 'open':
@@ -82,7 +81,6 @@ function entryOf(entry: Entry): string {
       return `${entry.on ? 'active' : 'idle'} ${entry.session}`;
     case 'expire':
       return `expire ${entry.lock}`;
-    case 'legacy-mentions':
     case 'sign-in-rules':
     case 'sweep':
     case 'erase':

@@ -6,7 +6,7 @@
  * before it sends them, to find out which of them were already committed.
  */
 
-import { Command, type CommandOf, carriedBy, fallbackFor, PLACEHOLDER, versionNeededBy } from '../../chat/commands';
+import { Command, type CommandOf, carriedBy, PLACEHOLDER, versionNeededBy } from '../../chat/commands';
 import { isPostedMessage } from '../../chat/event-kinds';
 import type { SessionId } from '../../chat/ids';
 import { MAX_STRING_BYTES } from '../../chat/limits';
@@ -278,7 +278,7 @@ export class Posts {
   onFailed(seq: number, code: string, message: string, nowMs: number): void {
     for (const refused of this.outstanding.settle(seq, 1)) {
       if (isPostCommand(refused.command)) this.unconfirmed -= 1;
-      const wasPlaceholder = refused.isTooNew && fallbackFor(refused.command) === PLACEHOLDER && code === 'not-allowed';
+      const wasPlaceholder = refused.isTooNew && code === 'not-allowed';
       if (!isSilent(refused)) this.out.emitError(code, wasPlaceholder ? NOT_UPGRADED : message, refused);
       this.retry.arm(nowMs);
     }
@@ -362,7 +362,7 @@ export class Posts {
       if (!first) return;
       const bytes = group.reduce((sum, open) => sum + open.bytes, GROUP_OVERHEAD_BYTES);
       this.owedFrames = countedFrames(bytes, this.limits.frameBytes);
-      const commands = group.map(({ command, isTooNew }) => (isTooNew ? fallbackFor(command) : command));
+      const commands = group.map(({ command, isTooNew }) => (isTooNew ? PLACEHOLDER : command));
       this.submit(first.seq, this.outstanding.settledThrough, commands);
       const posts = group.filter((open) => isPost(open) && open.id !== '').map(({ id }) => ({ id }));
       if (posts.length > 0) this.out.emit({ type: 'sent', posts });

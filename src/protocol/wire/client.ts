@@ -21,7 +21,6 @@ import { Name, SessionId } from '../../chat/ids';
 import { LogId } from '../../chat/log-id';
 import { QueryKind, QueryResult } from '../../chat/queries';
 import { QUERY_FIELDS } from '../../chat/search-query';
-import { fromWireName, toWireName } from '../../lib/legacy-names';
 import {
   bytes,
   bytesOf,
@@ -213,8 +212,6 @@ const QueryAnswer = {
   ),
 };
 
-const ErrorCode = converted(text, fromWireName, toWireName);
-
 /** An error code: the session has too many outstanding queries, so this one was ignored. Retry later. */
 export const TOO_MANY_QUERIES = 'too-many-queries';
 
@@ -243,11 +240,11 @@ export const ServerMessage = union(
     session: text,
     /** The nick in the refused login request, so the client can tell which attempt failed. '' if an open session has ended. */
     nick: text,
-    code: ErrorCode,
+    code: text,
     message: text,
   }),
   typed('acks', { runs: listOf(AckRun) }),
-  typed('failed', { seq: count, code: ErrorCode, message: text, round: count }),
+  typed('failed', { seq: count, code: text, message: text, round: count }),
   /**
    * Committed events, in order of position. The session's own messages come back here with the sequence number of their command,
    * which is their only acknowledgement. `epoch` is the epoch of the last event.
@@ -285,7 +282,7 @@ export const ServerMessage = union(
    * A request was refused: `message` says why. `seq` is the sequence of its first command; 0 if it has none or cannot be
    * decoded.
    */
-  typed('error', { id: count, seq: count, code: ErrorCode, message: text }),
+  typed('error', { id: count, seq: count, code: text, message: text }),
   /** Whether there is a majority, so that commands can be committed, as far as this server knows. */
   typed('state', { majority: flag, reason: text }),
   /** The session posts too fast. Its commands wait, and at most `perSecond` of them are proposed each second. */

@@ -31,9 +31,9 @@ import { readU32, writeU32 } from './bytes';
 import { MAX_FAN_OUT } from './limits';
 
 /** The newest protocol version that this program supports. Servers switch to it once all of them have been upgraded. */
-export const PROTOCOL_VERSION = 18;
+export const PROTOCOL_VERSION = 19;
 /** The oldest supported protocol version. Routing frames and client messages carry this number, so old releases accept them. */
-export const OLDEST_VERSION = 17;
+export const OLDEST_VERSION = 19;
 export const SUPPORTED_VERSIONS = versionsUpTo(PROTOCOL_VERSION);
 
 export function versionsUpTo(newest: number): string {
@@ -195,8 +195,7 @@ export const REFUSAL_TEXTS: Readonly<Record<RefuseReason, string>> = {
 export const ToServer = union(
   /**
    * The balancer's heartbeat. `instance` changes when the balancer restarts or the server registers again. A change tells the
-   * server that its earlier client assignments are no longer valid. Since version 18, the payload is one byte: the balancer's
-   * newest protocol version.
+   * server that its earlier client assignments are no longer valid.
    */
   typed('beat', { instance: Instance, connected: count, needed: count }),
   typed('assign', { assignment: Assignment }),

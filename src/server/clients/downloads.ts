@@ -37,8 +37,7 @@ export function personOnDevice(state: ChatState, device: PersonKey): PersonKey {
 /** @param reader '' for a client without a session */
 export function mayDownload(state: ChatState, reader: PersonKey, { room, author }: StoredFile): boolean {
   if (room === CHAT_ICON) return true;
-  // A gateway of 0.2.0 knows no tickets, and has to work until all servers are upgraded.
-  if (reader === '') return state.isLegacy;
+  if (reader === '') return false;
   const owner = state.personNumbered(author);
   if (room === PHOTOS) return owner !== undefined && !state.isWebhook(reader) && maySee(state, reader, owner.key);
   return room === '' ? owner?.key === reader : mayRead(state, reader, room);

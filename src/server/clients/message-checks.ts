@@ -55,7 +55,7 @@ export class MessageChecks {
       const [logged, count] = [chat.sessions.get(session)?.lastSeq ?? 0, countOfAll(group.commands)];
       // The rate limit does not count a group that will be dropped, so its texts must not be parsed either.
       const isNew = firstSeq + count - 1 > logged && pending.accepts(session, logged, firstSeq, count, bytes.length);
-      if (isNew && (messagesNeededBy(group).length > 0 || refersToMessages(chat, group)))
+      if (isNew && (messagesNeededBy(group).length > 0 || refersToMessages(group)))
         return this.check(client, group, waiting);
       waiting.shift();
       const resolved = isNew ? resolveTexts(chat, client.person, group) : [];

@@ -31,8 +31,6 @@ type Store = Pick<ServerContext, 'chat' | 'history'>;
 
 /** The maximum number of lookups for one group. The client has to resend further replies. */
 const MAX_LOOKUPS = 128;
-/** How much of an edited message's earlier text is parsed again. A tiny command causes that work, so it must be small. */
-const REPARSED_UNITS = 512;
 
 /** A command that has a text or names a thread. `index`: the message that it answers, edits or follows. */
 interface Post {
@@ -64,12 +62,9 @@ function postsOf(command: GroupCommand | PlainCommand, needsTexts: (room: string
 }
 
 /** Whether the group has replies or follows a thread, so that it needs `resolveWithHistory`. */
-export function refersToMessages(chat: ChatState, { commands }: Group): boolean {
-  return (
-    !chat.isLegacy &&
-    commands.some((command) =>
-      carriedBy(command).some((one) => one.type === 'follow' || ('target' in one && one.target)),
-    )
+export function refersToMessages({ commands }: Group): boolean {
+  return commands.some((command) =>
+    carriedBy(command).some((one) => one.type === 'follow' || ('target' in one && one.target)),
   );
 }
 
@@ -96,7 +91,6 @@ export function resolveTexts(
   sender: PersonKey,
   group: Group,
 ): readonly (Resolution & { post: Post; max: number })[] {
-  if (chat.isLegacy) return [];
   const { owners } = chat.table(Settings).keywords;
   // A webhook posts in its own room, whatever room the command names.
   const [ownRoom] = (chat.isWebhook(sender) && chat.people.get(sender)?.rooms.keys()) || [];
@@ -145,7 +139,7 @@ export function* resolveWithHistory(store: Store, sender: PersonKey, group: Grou
       // Edits of further messages are refused (message-checks.ts).
       const key = `${index} ${room?.key}`;
       if (room && !edited.has(key) && edited.size < MAX_LOOKUPS)
-        edited.set(key, yield* unlessDamaged(beforeEdit(store, sender, room.key, index)));
+        edited.set(key, yield* unlessDamaged(beforeEdit(store, room.key, index)));
       const before = edited.get(key);
       found.push({
         ...resolution,
@@ -159,29 +153,11 @@ export function* resolveWithHistory(store: Store, sender: PersonKey, group: Grou
   return found;
 }
 
-function* beforeEdit(
-  { chat, history }: Store,
-  sender: PersonKey,
-  room: string,
-  index: number,
-): Work<Resolution['edited']> {
+function* beforeEdit({ history }: Store, room: string, index: number): Work<Resolution['edited']> {
   const message = yield* editedMessage(history, room, index);
   if (!message) return undefined;
-  const { root = message.target ?? 0, threadOnly = false, notified = {}, ...stored } = storedDetails(message);
-  // The text is parsed again because a message of 0.2.0 has recorded nothing.
-  const { mentions, keyword, ...parsed } = resolveText(
-    chat,
-    sender,
-    room,
-    message.texts.at(0).slice(0, REPARSED_UNITS),
-  );
-  const everyone = stored.everyone ?? parsed.everyone;
-  const named = [
-    notified.mention ?? [],
-    notified.keyword ?? [],
-    mentions.flatMap(({ person }) => person || []),
-    keyword,
-  ].flat();
+  const { root = message.target ?? 0, threadOnly = false, notified = {}, everyone } = storedDetails(message);
+  const named = [...(notified.mention ?? []), ...(notified.keyword ?? [])];
   return { position: message.position, root, threadOnly, everyone, named, reply: notified.reply ?? [] };
 }
 
@@ -191,7 +167,7 @@ function* threadOf({ chat, history }: Store, room: string, index: number, max: n
     return later.filter(({ kind }) => kind === 'reply').map(({ author }) => author);
   }
   const parent = yield* messageAt(history, room, index);
-  // A reply of 0.2.0 may have replies of its own, and is then the root of those, as in `readThread`.
+  // A reply that was answered while its segment was damaged is the root of those answers, as in `readThread`.
   const isRoot = !parent?.target || (yield* repliersTo(index)).length > 0;
   const root = isRoot ? index : (storedDetails(parent).root ?? parent.target);
   const answered = parent?.author ?? 0;
@@ -203,7 +179,6 @@ function* threadOf({ chat, history }: Store, room: string, index: number, max: n
 /** The log entries for a group. It is split between commands if its resolutions would make one entry too large. */
 export function entriesOf(whole: ResolvedGroup): readonly Extract<Entry, { readonly group: Group }>[] {
   const { group, resolved } = whole;
-  if (resolved.length === 0) return [{ ...whole, type: 'checked' }];
   const values = resolved.reduce((sum, one) => sum + toRow(Resolution, one).flat(2).length, 0);
   const count = countOfAll(group.commands);
   if (values <= MAX_RESOLVED || count < 2) return [{ ...whole, type: 'resolved' }];

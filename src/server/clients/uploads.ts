@@ -10,7 +10,7 @@ import { encodeEntry } from '../../protocol/wire/batch';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
 import type { ServerContext } from '../context';
 import type { Checkpoints } from '../disk/checkpoints';
-import { type AssignedClient, balancerOf } from './assigned';
+import type { AssignedClient } from './assigned';
 import { type Payer, payerFor, TREE_RATE_FACTOR, TreeRate } from './invitation-tree-rate';
 
 type ChunkRequest = Extract<ClientRequest, { readonly type: 'chunk' }>;
@@ -63,8 +63,6 @@ export class Uploads {
   private flight: Flight | undefined;
   private waiting: readonly Waiting[] = [];
   private readonly rate = new TreeRate(UPLOAD_MS_PER_SEC / TREE_RATE_FACTOR, UPLOAD_BURST_MS / TREE_RATE_FACTOR);
-  /** By the index of a balancer, whether it understands `refund`. That of 0.2.0 does not. */
-  readonly refunding: boolean[] = [];
   /** The post counter's last seen value, and when it last changed. */
   private lastPost = { posts: 0, atMs: Number.NEGATIVE_INFINITY };
   private readonly disks = new Map<number, { readonly freeBytes: number; readonly atMs: number }>();
@@ -102,7 +100,7 @@ export class Uploads {
     const { chat } = this.context;
     const { key, root = key } = payerFor(chat, client.person);
     const payer = { key, root: isExempt(chat, client.person) ? undefined : root };
-    const release = () => done(this.isRefunded(client) ? 0 : BYTE_COST * bytes.length);
+    const release = () => done(0);
     const isFull = queued.filter((one) => one.payer.key === key).length >= QUEUED_CHUNKS;
     this.waiting = [...this.waiting, { client, request, entry, payer, untilMs, release: isFull ? release : undefined }];
     if (!isFull) release();
@@ -153,12 +151,8 @@ export class Uploads {
     const rank = ({ payer: { root, key } }: Waiting) => Number(root === payer.root) + Number(key === payer.key);
     this.waiting = this.waiting.toSorted((a, b) => rank(a) - rank(b));
     const frame = { type: 'refund', assignment: client.assignment, bytes } as const;
-    if (this.isRefunded(client)) this.context.send({ type: 'toBalancer', frame });
+    this.context.send({ type: 'toBalancer', frame });
     for (const chunk of chunks) this.finish(chunk);
-  }
-
-  private isRefunded({ assignment }: AssignedClient): boolean {
-    return this.refunding[balancerOf(assignment)] ?? false;
   }
 
   private isOver(chunk: Waiting): boolean {

@@ -46,8 +46,6 @@ interface Checkpoint {
   readonly size: number;
   /** Iterates over the state for the snapshot; undefined if this checkpoint's snapshot is skipped. */
   walk: SnapshotWalk | undefined;
-  /** Whether 0.2.0 must be able to read the snapshot, which then has no parts. */
-  readonly isLegacy: boolean;
   /** The events since the previous checkpoint; undefined if there are none, or once they are written. */
   events: Events | undefined;
   /** Whether the checkpoint is due because of the log's size, rather than only for an erasure. */
@@ -148,7 +146,7 @@ export class Checkpoints {
     const isFull = Math.floor(before / snapshotBytes) < Math.floor(this.size / snapshotBytes);
     if (!isFull && !erasure) return;
     const { chat, history } = this.context;
-    const { position, isLegacy } = chat;
+    const { position } = chat;
     const walk = chat.beginSnapshot();
     this.round = round + 1;
     const checkpoint = {
@@ -156,9 +154,8 @@ export class Checkpoints {
       position,
       size: this.size,
       walk,
-      events: history.takeSegment(isLegacy),
+      events: history.takeSegment(),
       isFull,
-      isLegacy,
       since: this.since,
       erasure,
       lastErasure: chat.lastErasure,
@@ -255,8 +252,7 @@ export class Checkpoints {
     if (this.due[0] !== checkpoint) return;
     const later = this.due.slice(1).map(({ erasure }) => erasure);
     const owed = history.owed.filter((erasure) => !later.includes(erasure));
-    // During a rolling upgrade, the files must equal those of a 0.2.0 server, which merges all partly filled segments every time.
-    const start = checkpoint.isFull || checkpoint.isLegacy ? since : startOfMerge(history, since, position);
+    const start = checkpoint.isFull ? since : startOfMerge(history, since, position);
     const rewritten = yield* rewrite(history, owed, start, position);
     if (this.due[0] !== checkpoint) return;
     history.onRewritten(rewritten);
@@ -287,7 +283,7 @@ export class Checkpoints {
     // Snapshots alternate between the copies of their parts, so that one damaged file cannot ruin both that are kept.
     const copy = Math.floor(size / snapshotBytes) % PART_COPIES;
     const earlier = this.latest?.parts ?? [];
-    const parts = checkpoint.isLegacy ? [] : yield* writeParts(walk.image, { partBytes, copy, earlier });
+    const parts = yield* writeParts(walk.image, { partBytes, copy, earlier });
     if (this.due[0] !== checkpoint) return;
     const file = yield* call('keep', 'snapshots', round, snapshotChunks(head, walk, parts));
     if (this.due[0] !== checkpoint) return;

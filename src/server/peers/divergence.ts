@@ -12,8 +12,6 @@
  *
  * The state digest is permanent, so it excludes message texts, which can be erased. A second digest, over the rounds' values,
  * covers those. It is kept only in memory and resets at each checkpoint, after which segment hashes protect the texts (ADR 13).
- *
- * Comparison pauses during an upgrade from 0.2.0, whose error texts differ. The first digest afterwards covers the whole state.
  */
 
 import { Digest } from '../../chat/digest';
@@ -49,8 +47,8 @@ export class Divergence {
     if (applied === since) this.values = new Digest();
     const values = this.values.bytes(value).hex();
     const round = applied + 1;
-    const { chain, isLegacy } = this.context.chat;
-    if (!isLegacy) this.digests[round % KEPT_ROUNDS] = { round, digest: chain, values, since };
+    const { chain } = this.context.chat;
+    this.digests[round % KEPT_ROUNDS] = { round, digest: chain, values, since };
   }
 
   onDigest(from: ServerId, remote: StateDigest): void {
@@ -68,10 +66,9 @@ export class Divergence {
     if (nowMs < this.sendDueMs || restoring || !hasLogId(this.context.chat.logId)) return;
     this.sendDueMs = nowMs + DIGEST_INTERVAL_MS;
     const equal = [...this.equalAt].map(([server, round]) => ({ server, round }));
-    const { chain, isLegacy } = this.context.chat;
-    // No digests are recorded just after loading a snapshot, so send only the state's digest. During an upgrade from 0.2.0,
-    // digests are not comparable: send round 0, which peers ignore.
-    const local = this.at(applied) ?? { round: isLegacy ? 0 : applied, digest: chain, values: '', since: applied };
+    const { chain } = this.context.chat;
+    // No digests are recorded just after loading a snapshot, so send only the state's digest.
+    const local = this.at(applied) ?? { round: applied, digest: chain, values: '', since: applied };
     const erased = this.context.erasedOn(this.context.options.id);
     const freeBytes = this.context.freeBytes();
     this.context.send({ type: 'broadcast', message: { type: 'StateDigest', ...local, equal, erased, freeBytes } });

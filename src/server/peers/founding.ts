@@ -97,7 +97,8 @@ export class Founding {
     if (founders[0] !== options.id || 2 * founders.length <= servers.length || !isSettled) return;
     const id = chat.logId + new Digest().row(disks).hex();
     log('info', `starting the restored log with servers ${founders.join(', ')}: log ID ${id}`);
-    this.commit(encodeBatch(chat, [encodeEntry({ type: 'log-id', id, disks, access: options.access })]));
+    const { version } = chat.cluster;
+    this.commit(encodeBatch(chat, [encodeEntry({ type: 'log-id', id, version, disks, access: options.access })]));
   }
 
   private maybeWarn(): void {

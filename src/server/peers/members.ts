@@ -41,6 +41,11 @@ export class Members {
     return Math.max(this.context.chat.cluster.version, OLDEST_VERSION);
   }
 
+  /** The version for a new log: the newest that the connected servers support. An absent server must not hold the chat back. */
+  get foundingVersion(): number {
+    return Math.min(this.maxVersion, ...this.versionOfPeer.values());
+  }
+
   onPeerVersion(peer: number, version: number): void {
     this.versionOfPeer.set(peer, version);
   }

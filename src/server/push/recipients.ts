@@ -4,7 +4,6 @@ import { isPostedMessage } from '../../chat/event-kinds';
 import type { ChatEvent } from '../../chat/events';
 import { MAX_NOTIFICATIONS, MAX_NOTIFIED, Pushes, type Subscription } from '../../chat/features/push';
 import { Settings } from '../../chat/features/settings';
-import { findMentions } from '../../chat/mentions';
 import { isConversation } from '../../chat/names';
 import { type Level, levelOf } from '../../chat/notification-levels';
 import { reasonsOf, storedDetails } from '../../chat/notified';
@@ -72,7 +71,7 @@ export function findNotifications(chat: ChatState, { events, through }: Missed) 
     if (!room || !(isDeletion || isNewMessage)) continue;
     const audience = audiences.get(room.key) ?? audienceOf(chat, room);
     audiences.set(room.key, audience);
-    const listeners = isDeletion ? audience.everybody : notifiedBy(chat, event, room, audience);
+    const listeners = isDeletion ? audience.everybody : notifiedBy(event, room, audience);
     notifications.push(
       ...(isDeletion ? endedNotifications(event, listeners) : newNotifications(chat, event, listeners)),
     );
@@ -93,18 +92,11 @@ function audienceOf(chat: ChatState, room: Room): Audience {
   return { everybody, ofAllMessages: everybody.filter(({ level }) => level === 'all'), byNumber };
 }
 
-/** Finds the numbers of the people whom a text mentions. While servers of 0.2.0 take part, messages do not record them. */
-function legacyRecipients(chat: ChatState, text: string, { everybody }: Audience): readonly number[] {
-  const { mentions, everyone } = findMentions(text, (nick) => chat.personNamed(nick)?.number);
-  const reached = everyone ? everybody.filter(({ person }) => everyone === 'channel' || chat.isOnline(person.key)) : [];
-  return [...mentions.map(({ person }) => person), ...reached.map(({ person }) => person.number)];
-}
-
-function notifiedBy(chat: ChatState, event: ChatEvent, room: Room, audience: Audience): readonly Listener[] {
+function notifiedBy(event: ChatEvent, room: Room, audience: Audience): readonly Listener[] {
   const { notified, everyone, threadOnly } = storedDetails(event);
   const listenersIn = (people: readonly number[]) => people.flatMap((one) => audience.byNumber.get(one) ?? []);
   if (event.kind === 'edit') return listenersIn(notified?.added ?? []);
-  const people = chat.isLegacy ? legacyRecipients(chat, event.text, audience) : [...reasonsOf(notified).keys()];
+  const people = [...reasonsOf(notified).keys()];
   // A subscription keeps only `MAX_NOTIFICATIONS` notifications, so skip a message that later ones in the room would evict at once.
   const ofAll = !threadOnly && room.messages - event.index < MAX_NOTIFICATIONS ? audience.ofAllMessages : [];
   return [...new Set([...ofAll, ...(everyone === 'channel' ? audience.byNumber.values() : listenersIn(people))])];

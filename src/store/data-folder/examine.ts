@@ -79,8 +79,7 @@ export async function examine(storage: Storage): Promise<Examined> {
     else if ('bad' in opened) problems.push(`${file.name} cannot be used: ${opened.bad}`);
     else {
       latest = opened;
-      // Until an upgrade from 0.2.0 is complete, snapshots depend on when each server was upgraded.
-      if (!opened.chat.isLegacy) snapshots.set(opened.round, file.name);
+      snapshots.set(opened.round, file.name);
     }
   }
   const round = latest?.round ?? 0;

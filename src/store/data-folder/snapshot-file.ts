@@ -17,7 +17,7 @@ import { call, unlessDamaged, type Work } from '../journal/file-tasks';
 import { CHUNK_EXTRA_BYTES, type KeptFile } from '../journal/storage';
 import { intactCopyOf, type SnapshotPart } from './snapshot-parts';
 
-const VERSION = 1;
+const VERSION = 2;
 /** The maximum number of sessions and rooms in one chunk. A chunk holds fewer if they are large. */
 const CHUNK_ITEMS = 1000;
 /** Decoding needs no size limits: only servers write snapshots, and the hash in the file name protects them in transit. */
@@ -42,16 +42,13 @@ const Head = record({
   owed: listOf(StoredErasure, ANY_SIZE),
   /** The size in bytes of each chunk of the chat state, or `IN_PART`. */
   chunks: listOf(count, ANY_SIZE),
-});
-/** Follows the head only if it is not empty, so that 0.2.0 can read the snapshots that are taken during an upgrade. */
-const Extension = record({
   /** The replaced texts of each erasure in `owed`. */
   replaced: listOf(listOf(ReplacedText, ANY_SIZE), ANY_SIZE),
   /** The file of each chunk that is `IN_PART`, in order. */
   parts: listOf(record({ name: text, bytes: count }), ANY_SIZE),
 });
 
-interface Head extends Omit<Of<typeof Head>, 'owed'> {
+interface Head extends Omit<Of<typeof Head>, 'owed' | 'replaced'> {
   readonly owed: readonly StoredErasure[];
   readonly parts: readonly KeptFile[];
 }
@@ -101,8 +98,7 @@ export function* snapshotChunks(
     }
   }
   const replaced = head.owed?.map((erasure) => erasure.replaced ?? []) ?? [];
-  const extension = replaced.flat().length + parts.length > 0 ? toRow(Extension, { replaced, parts }) : [];
-  yield pack([VERSION, ...toRow(Head, { since: head.position, owed: [], ...head, chunks }), ...extension]);
+  yield pack([VERSION, ...toRow(Head, { since: head.position, owed: [], ...head, chunks, replaced, parts })]);
 }
 
 /** The parts that must be on disk before a snapshot can be opened. Empty if its head is invalid, which `openSnapshot` reports. */
@@ -204,8 +200,6 @@ function* headOf({ name }: KeptFile): Work<Head | Bad> {
 
 function readHead([version, ...row]: readonly unknown[]): Head {
   if (version !== VERSION) throw new SchemaError('the snapshot has an unknown format version');
-  const what = 'the head of a snapshot';
-  const head = fromRow(Head, row.slice(0, Head.width), what);
-  const { replaced = [], parts = [] } = row.length > Head.width ? fromRow(Extension, row.slice(Head.width), what) : {};
-  return { ...head, parts, owed: head.owed.map((erasure, at) => ({ ...erasure, replaced: replaced[at] ?? [] })) };
+  const { replaced, ...head } = fromRow(Head, row, 'the head of a snapshot');
+  return { ...head, owed: head.owed.map((erasure, at) => ({ ...erasure, replaced: replaced[at] ?? [] })) };
 }

@@ -99,14 +99,12 @@ export class History {
 
   /**
    * Seals the events since the previous boundary, to be written as a segment. Several sealed batches may be waiting.
-   * @param isLegacy see `Events.isLegacy`
    * @returns undefined if there are no such events
    */
-  takeSegment(isLegacy = false): Events | undefined {
+  takeSegment(): Events | undefined {
     const { current } = this;
     if (current.through === current.after) return undefined;
     this.unwritten = [...this.unwritten, new Events(current.through)];
-    current.isLegacy = isLegacy;
     return current;
   }
 

@@ -253,8 +253,6 @@ export class Events {
   private readonly buckets: readonly RoomEvents[][] = Array.from({ length: BUCKETS }, () => []);
   /** The position of the last event. */
   through: number;
-  /** Whether the file must be the one that 0.2.0 writes, which has no `incomplete` events. */
-  isLegacy = false;
 
   /** @param after the position of the last event before these */
   constructor(readonly after: number) {
@@ -313,13 +311,13 @@ export class Events {
   *blocks(): Iterable<Block> {
     for (const bucket of this.buckets) {
       bucket.sort((a, b) => a.hash - b.hash || (a.room < b.room ? -1 : 1));
-      for (const events of bucket) yield* blocksOf(events, this.isLegacy);
+      for (const events of bucket) yield* blocksOf(events);
     }
   }
 }
 
-function blocksOf({ index, blocks, writer }: RoomEvents, isLegacy = false): readonly Block[] {
-  if (index) return blocksOfRuns(index.runs.filter(({ kind }) => !isLegacy || kind !== 'incomplete'));
+function blocksOf({ index, blocks, writer }: RoomEvents): readonly Block[] {
+  if (index) return blocksOfRuns(index.runs);
   const { block } = writer;
   return block ? [...blocks, block] : blocks;
 }

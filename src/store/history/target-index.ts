@@ -8,7 +8,7 @@
  * list of all its `reply` events, which is stored in the same way.
  */
 
-import { ALL_MESSAGE_KINDS, encodeDetails, replyIn } from '../../chat/event-kinds';
+import { ALL_MESSAGE_KINDS, encodeDetails } from '../../chat/event-kinds';
 import { changeMessages, type EventRun } from '../../chat/events';
 import { replyDetailsIn } from '../../chat/replies';
 import { afterEdit } from '../../chat/scrub';
@@ -88,10 +88,10 @@ export function gapAt(place: EventPlace): EventRun {
 
 /** Whether an event is also in the list of a thread, so that leaving it out of an index loses nothing. */
 export function isInThreadList(run: EventRun): boolean {
-  return run.kind === 'reply' && replyIn(run).isListed === true;
+  return run.kind === 'reply';
 }
 
-/** Marks each message whose reactions or replies are in `dropped` with one `incomplete` event, so that readers are told. */
+/** Marks each message whose reactions are in `dropped` with one `incomplete` event, so that readers are told. */
 export function gapsFor(dropped: readonly EventRun[]): readonly EventRun[] {
   return [...new Map(dropped.filter((run) => !isInThreadList(run)).map((run) => [run.target, run])).values()].map(
     gapAt,
@@ -132,12 +132,8 @@ export class TargetIndex {
 
 /** The `reply` event that stands for a reply in the indexes. Its target is the root of the thread. */
 export function asReply(run: EventRun): EventRun {
-  const { root = run.target, threadOnly } = replyDetailsIn(run.details);
-  const details = encodeDetails({
-    kind: 'reply',
-    replyIndex: run.index,
-    isListed: threadOnly !== undefined || undefined,
-  });
+  const { root = run.target } = replyDetailsIn(run.details);
+  const details = encodeDetails({ kind: 'reply', replyIndex: run.index });
   return { ...run, kind: 'reply', index: 0, target: root, texts: Texts.of(['']), details };
 }
 

@@ -1,6 +1,6 @@
 /** Reads threads: their summaries, and pages of their replies (ADR 52). */
 
-import { encodeDetails, replyIn } from '../../chat/event-kinds';
+import { encodeDetails, replyIndexOf } from '../../chat/event-kinds';
 import { type EventRun, sliceRun } from '../../chat/events';
 import { MAX_COUNTED_REPLIES, replyDetailsIn, type ThreadSummary, withReply } from '../../chat/replies';
 import { unlessDamaged, type Work } from '../journal/file-tasks';
@@ -46,15 +46,11 @@ function* sourcesOf({ history, room }: RoomView, index: number, after: number): 
   return found;
 }
 
-/**
- * Lists the `reply` events of a thread, the nearest first.
- * @param later events from the root's target index, which is the only one that has the replies of 0.2.0
- */
+/** Lists the `reply` events of a thread, the nearest first. */
 function* listReplies(
   { history, room, shown }: RoomView,
   sources: History['sources'],
   root: number,
-  later: readonly EventRun[],
   { position, isForward, limit }: Span,
 ): Work<readonly EventRun[]> {
   const key = threadKey(room, root);
@@ -71,8 +67,7 @@ function* listReplies(
       }
     }
   }
-  const old = later.filter((run) => run.target === root && run.kind === 'reply' && !replyIn(run).isListed);
-  return [...found, ...old.filter(isWanted)].sort((a, b) => step * (a.position - b.position)).slice(0, limit);
+  return found.sort((a, b) => step * (a.position - b.position)).slice(0, limit);
 }
 
 /** Reads a page of a room, with a `thread` event for each message that has replies. Very long threads make the page shorter. */
@@ -91,9 +86,9 @@ export function* readPageWithThreads(view: RoomView, before: number, limit: numb
   for (; root >= first.index && counted <= MAX_COUNTED_REPLIES; root -= 1) {
     if (root === to || (root + 1) % INDEXED_MESSAGES === 0) sources = yield* sourcesOf(view, root, first.position);
     if (sources.length === 0) continue;
-    const replies = (yield* unlessDamaged(listReplies(view, sources, root, page.later, COUNTED))) ?? [];
+    const replies = (yield* unlessDamaged(listReplies(view, sources, root, COUNTED))) ?? [];
     const summary = replies.reduceRight<ThreadSummary | undefined>((sum, run) => {
-      return withReply(sum, { index: replyIn(run).replyIndex, nick: view.nickNow(run) ?? run.nick, time: run.time });
+      return withReply(sum, { index: replyIndexOf(run), nick: view.nickNow(run) ?? run.nick, time: run.time });
     }, undefined);
     if (summary)
       later.push({
@@ -141,7 +136,7 @@ export function* readThread(
   const { history, room, floorIndex = 0 } = view;
   let root = index;
   let first = annotated(yield* readPageWithThreads(view, root + 1, 1), root);
-  // A reply of 0.2.0 may have replies of its own, and is then the root of those.
+  // A reply that was answered while its segment was damaged is the root of those answers.
   if (first[0]?.target && !first.some(({ kind }) => kind === 'thread')) {
     root = replyDetailsIn(first[0].details).root ?? first[0].target;
     first = annotated(yield* readPageWithThreads(view, root + 1, 1), root);
@@ -152,10 +147,10 @@ export function* readThread(
   const start = from > history.position ? undefined : yield* messageAt(history, room, from);
   const position = start?.position ?? (from > floorIndex ? Number.POSITIVE_INFINITY : 0);
   const sources = yield* sourcesOf(view, root, first[0]?.position ?? view.floor);
-  const listed = yield* listReplies(view, sources, root, first, { position, isForward, limit: limit + 1 });
+  const listed = yield* listReplies(view, sources, root, { position, isForward, limit: limit + 1 });
   const opposite = { position: position + (isForward ? 1 : -1), isForward: !isForward, limit: 1 };
-  const hasPrevious = (yield* listReplies(view, sources, root, first, opposite)).length > 0;
-  const indexes = listed.slice(0, limit).map((run) => replyIn(run).replyIndex);
+  const hasPrevious = (yield* listReplies(view, sources, root, opposite)).length > 0;
+  const indexes = listed.slice(0, limit).map((run) => replyIndexOf(run));
   const replies = yield* readMessages(view, indexes);
   const recent = yield* readSince(view, [root, ...indexes], since);
   const updated = (one: Annotated) => [...one, ...recent.filter(({ target }) => target === one[0]?.index)];

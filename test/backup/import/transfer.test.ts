@@ -143,7 +143,8 @@ describe('JSON Lines', () => {
       const { position = 0 } = world.say(BOB, 'lobby', 'text').events[0] ?? {};
       const messages = [{ room: 'lobby', index, position, author: 2, isText: true, isDeleted: false }];
       world.apply({
-        type: 'checked',
+        type: 'resolved',
+        resolved: [],
         group: world.group(ALICE, { type: 'pin', room: 'lobby', index }),
         messages,
         erasedAt: 0,

@@ -24,7 +24,7 @@ const SESSION = sessionId(1);
 /** After all that is said. */
 const TIME = 1_800_000_000_000;
 const FIRST = [
-  encodeEntry({ type: 'log-id', id: '0123456789abcdef' }),
+  encodeEntry({ type: 'log-id', id: '0123456789abcdef', version: PROTOCOL_VERSION }),
   encodeEntry({ type: 'version', version: PROTOCOL_VERSION }),
 ];
 const rounds = roundsOf(MESSAGES).with(0, encodeBatch({ time: 0, monotonicTime: 0 }, FIRST));

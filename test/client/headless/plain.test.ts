@@ -73,7 +73,6 @@ test.each([
   ['unmute', { by: 'alice' }, 'bob was unmuted by alice'],
   ['renamed', 'hall', 'bob renamed this room to #hall'],
   ['room-deleted', '', 'bob deleted this room'],
-  ['slow', { pauseMs: 10_000 }, 'bob limited how often people may post here: once in 10 s'],
 ] as const)('%s %j', (event, more, expected) => {
   expect(eventText(roomEvent({ event, ...(typeof more === 'string' ? { text: more } : more) } as RoomEvent))).toBe(
     expected,

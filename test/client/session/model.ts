@@ -18,6 +18,7 @@ import { keyText } from '../../../src/lib/signer';
 import { decodeGroup } from '../../../src/protocol/wire/batch';
 import type { ClientRequest, ServerMessage } from '../../../src/protocol/wire/client';
 import type { ClientFrame, ToClientFrame } from '../../../src/protocol/wire/frames';
+import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { hashOfCode, NONCE_BYTES, sessionOf } from '../../../src/protocol/wire/proof';
 import { viewOf } from '../../../src/server/clients/delivery';
 import { resolveTexts } from '../../../src/server/clients/resolve';
@@ -99,7 +100,7 @@ export class ModelCluster {
       time: 0,
       monotonicTime: 0,
       entries: [
-        { type: 'log-id', id: 'f'.repeat(16) },
+        { type: 'log-id', id: 'f'.repeat(16), version: PROTOCOL_VERSION },
         { type: 'version', version: 18 },
       ],
     });

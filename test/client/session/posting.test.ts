@@ -6,9 +6,15 @@ import { Posts } from '../../../src/client/session/posts';
 import { MAX_REMEMBERED_POSTS } from '../../../src/config/client-limits';
 import { defaultLimits } from '../../../src/config/limits';
 import { seededRandom } from '../../../src/lib/prng';
-import { decodeGroup } from '../../../src/protocol/wire/batch';
 import { createClientCodec } from '../../../src/protocol/wire/client';
 import { eventsIn, groupsIn, LIMITS, message, requestsIn, Script, SESSION, settledIn } from './script';
+
+// No command is too new for this version, so `pin` plays one.
+jest.mock('../../../src/chat/features/pins', () => {
+  const actual = jest.requireActual('../../../src/chat/features/pins');
+  actual.pins.commands[0].since = 255;
+  return actual;
+});
 
 describe('posting', () => {
   test('posts of one turn are sent in one group and acknowledged one by one', () => {
@@ -158,14 +164,6 @@ describe('posting', () => {
     expect(eventsIn(script.acks(2, 1, 8).look(), 'ack')).toMatchObject([{ id: 'b', seq: 2 }]);
   });
 
-  test('a late `upgrading` for a reply that was posted in its older form is no error', () => {
-    const error = { type: 'error', id: 0, seq: 1, code: 'upgrading', message: 'no' } as const;
-    const script = new Script().online();
-    script.command({ type: 'say', room: 'lobby', kind: 'message', text: 'a', target: 1 }, 'a').flush();
-    const effects = script.says(error).acks(1, 1, 8).says(error).look();
-    expect([eventsIn(effects, 'ack').length, eventsIn(effects, 'error')]).toEqual([1, []]);
-  });
-
   describe.each(['upgrading', 'bad-request'])('a new command that a server rejects with %s', (code) => {
     const error = { type: 'error', id: 0, seq: 0, code, message: 'no' } as const;
     const rejected = () => {
@@ -184,14 +182,6 @@ describe('posting', () => {
         { id: 'pin', message: expect.stringContaining('upgraded') },
       ]);
       expect(eventsIn(script.says(error).look(), 'error')).toMatchObject([{ code }]);
-    });
-
-    test('is posted in the room instead, if it is a reply', () => {
-      const reply = { type: 'say', room: 'lobby', text: 'a', kind: 'message', target: 1 } as const;
-      const script = new Script().online().command(reply).flush();
-      script.look();
-      const groups = requestsIn(script.says(error).look(), 'submit').map(({ group }) => decodeGroup(group));
-      expect(groups).toMatchObject([{ firstSeq: 1, commands: [{ type: 'messages', target: 1, inRoom: true }] }]);
     });
 
     test('is acknowledged if another server had proposed it already', () => {

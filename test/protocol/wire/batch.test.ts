@@ -9,6 +9,7 @@ import {
   MAX_TOUCH_SESSIONS,
 } from '../../../src/chat/limits';
 import { decodeBatch, decodeGroup, encodeBatch, encodeEntry } from '../../../src/protocol/wire/batch';
+import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { groups, ownEntries } from './arbitraries';
 import { describeCodec } from './codec-suite';
 import { mutated, packed, prefixes, samples, unpacked } from './hostile';
@@ -160,7 +161,10 @@ describe('batches', () => {
   });
 
   test('whose lengths do not add up, or whose time is none, are refused', () => {
-    const bytes = encodeBatch(AT, [encodeEntry({ type: 'sweep' }), encodeEntry({ type: 'log-id', id: SESSION })]);
+    const bytes = encodeBatch(AT, [
+      encodeEntry({ type: 'sweep' }),
+      encodeEntry({ type: 'log-id', id: SESSION, version: PROTOCOL_VERSION }),
+    ]);
     const ends = [16, 16 + 4 + 2];
     const taken = [...prefixes(bytes)].filter((part) => !('bad' in decodeBatch(part))).map((part) => part.length);
     expect(taken).toEqual(ends);

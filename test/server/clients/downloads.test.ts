@@ -2,7 +2,6 @@
 import { OPEN_TO_ALL } from '../../../src/chat/access';
 import { idOfSecret } from '../../../src/chat/attachments';
 import type { Command } from '../../../src/chat/commands';
-import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { ticketBytes, ticketForAllFiles, ticketForFile } from '../../../src/protocol/wire/ticket';
 import { code } from '../../chat/world';
 import { person, personKey } from '../../people';
@@ -13,9 +12,9 @@ const PNG = '\x89PNG\r\n';
 const room = 'staff';
 
 /** Ann, the admin, has posted a file in a private room that she shares with Bob. */
-function scene(version = PROTOCOL_VERSION) {
+function scene() {
   const access = { ...OPEN_TO_ALL, firstAdmin: personKey(ANN) };
-  const server = new ServerHarness({}, undefined, access, undefined, version);
+  const server = new ServerHarness({}, undefined, access);
   const sent = new Map<number, number>();
   /** @returns the code of the refusal, if any */
   const does = (who: number, command: Command) => {
@@ -82,11 +81,6 @@ test('a ticket is of no use for another file, person or cluster', () => {
     link(BOB, file, 'another balancer'),
   ];
   expect(new Set(forged.map((ticket) => get(file, ticket)))).toEqual(new Set(['bad-token']));
-});
-
-test('the ID alone is enough only until all servers are upgraded from 0.2.0', () => {
-  const results = [scene(PROTOCOL_VERSION - 1), scene()].map(({ get, file }) => get(file));
-  expect(results).toEqual(['salaries', 'no-such-file']);
 });
 
 test('only its sender gets a file that has no message yet', () => {

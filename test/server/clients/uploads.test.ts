@@ -1,6 +1,5 @@
 /** Chunks of files at a server. */
 import { idOfSecret } from '../../../src/chat/attachments';
-import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { UPLOAD_BURST_MS, UPLOAD_MS_PER_SEC } from '../../../src/server/clients/uploads';
 import { LIMITS, ServerHarness, say } from '../harness';
 
@@ -78,9 +77,9 @@ test('a disk that is nearly full refuses a file before its first byte, and takes
 });
 
 /** Person 1 has begun a long file, and person 2 another. The disk syncs only in `step`. */
-function longUploads({ chunkBytes = 64, version = PROTOCOL_VERSION, limits = {} } = {}) {
+function longUploads({ chunkBytes = 64, limits = {} } = {}) {
   const server = uploading([1, 2], { ...LIMITS.chat, fileChunkBytes: chunkBytes, fileBytes: 1000 * CHUNK }, limits);
-  server.core.onBalancer({ type: 'beat', instance: 'b', connected: 1, needed: 1 }, 0, version);
+  server.core.onBalancer({ type: 'beat', instance: 'b', connected: 1, needed: 1 });
   for (const who of [1, 2])
     server.submit(who, who, 3, [
       {
@@ -130,17 +129,14 @@ test('waiting chunks share a round, people take turns, and only proposed chunks 
   expect([1, 2].map((who) => server.toldTo(who, 'stored').length)).toEqual([12, 4]);
 });
 
-test.each([
-  [PROTOCOL_VERSION, true],
-  [17, false],
-])('behind a balancer of version %d, an upload may exceed the rate limit of frames: %s', (version, isFaster) => {
-  const { stored, fill, step, refunded } = longUploads({ chunkBytes: CHUNK, version });
+test('an upload may exceed the rate limit of frames', () => {
+  const { stored, fill, step, refunded } = longUploads({ chunkBytes: CHUNK });
   for (let ms = 0; ms < 300; ms += 10) {
     fill(8);
     step(10);
   }
   const allowed = 0.3 * LIMITS.balancer.framesPerSec * LIMITS.balancer.frameBytes;
-  expect([stored(1) * CHUNK > allowed, refunded().length > 0]).toEqual([isFaster, isFaster]);
+  expect([stored(1) * CHUNK > allowed, refunded().length > 0]).toEqual([true, true]);
 });
 
 test('when the history is written too slowly, uploads wait and posts do not', async () => {

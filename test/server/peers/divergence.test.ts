@@ -49,19 +49,6 @@ test('so does one that had another text in a round, though the states are equal'
   expect([...cluster.damaged.keys()]).toEqual([odd]);
 });
 
-test('digests that differ during an upgrade from 0.2.0 stop nobody, and are equal after it', async () => {
-  const options = { limits: {}, isUpgrading: true };
-  const cluster = await VirtualCluster.start(options);
-  await cluster.enter(cluster.leader(), 1);
-  spoil(cluster, { 1: 'a' });
-  await cluster.say(cluster.leader(), 1, 2, 10);
-  await cluster.pass(5000);
-  expect(cluster.equal()).toBe(false);
-  options.isUpgrading = false;
-  await cluster.pass(5000);
-  expect([cluster.equal(), cluster.damaged.size]).toEqual([true, 0]);
-});
-
 test('if there is no majority with the same state, nobody stops, and all report who differs', async () => {
   const cluster = await talking();
   spoil(cluster, { 1: 'a', 2: 'b' });

@@ -5,6 +5,13 @@ import type { ServerContext } from '../../../src/server/context';
 import { Members } from '../../../src/server/peers/members';
 import { ServerHarness } from '../harness';
 
+// No command is too new for this version, so `pin` plays one.
+jest.mock('../../../src/chat/features/pins', () => {
+  const actual = jest.requireActual('../../../src/chat/features/pins');
+  actual.pins.commands[0].since = 255;
+  return actual;
+});
+
 const NEXT_VERSION = OLDEST_VERSION + 1;
 
 /** Server 1 leads 1, 2 and 3. */
@@ -31,6 +38,22 @@ test('a version is proposed once all members speak it on their present connectio
   for (const nowMs of [0, 99, 100]) members.tick(nowMs);
   const entry = encodeEntry({ type: 'version', version: NEXT_VERSION });
   expect(propose.mock.calls.flat()).toEqual([[entry], [entry]]);
+});
+
+test('a new log starts at the newest version although a server is absent, but not above that of a connected one', () => {
+  const { members } = leader(0);
+  members.onPeerVersion(2, NEXT_VERSION);
+  expect(members.foundingVersion).toBe(NEXT_VERSION);
+  members.onPeerVersion(3, OLDEST_VERSION);
+  expect(members.foundingVersion).toBe(OLDEST_VERSION);
+});
+
+test('a new command is not proposed while the log is at an older version', () => {
+  const server = new ServerHarness();
+  server.enter(1, 1, 'ann');
+  server.submit(1, 1, 2, [{ type: 'pin', room: 'lobby', index: 1 }]);
+  expect(server.toldTo(1, 'error')).toMatchObject([{ code: 'upgrading' }]);
+  expect(server.toldTo(1, 'failed')).toEqual([]);
 });
 
 test('a server issues one ticket, and proposes only a change to the next generation', () => {

@@ -87,12 +87,6 @@ test('a replaced topic is erased from both copies of its part', async () => {
   expect(await hasText(cluster, server, 'hunter2')).toBe(false);
 });
 
-test('snapshots have no parts until an upgrade from 0.2.0 is complete', async () => {
-  const { cluster, server } = await started({ isUpgrading: true });
-  expect(await cluster.disk(server).list('snapshots')).not.toEqual([]);
-  expect(await cluster.disk(server).list('parts')).toEqual([]);
-});
-
 test('a restarted server continues from its snapshot', async () => {
   const { cluster, server } = await started();
   await cluster.until('equal servers', () => cluster.equal());

@@ -23,7 +23,8 @@ function withMessage() {
   const [first, author] = [world.state.position, world.state.people.get(keyFor(ALICE))?.number ?? 0];
   const edit = (text: string, index = 1, position = first) =>
     ({
-      type: 'checked',
+      type: 'resolved',
+      resolved: [],
       group: world.group(ALICE, { type: 'edit', room: 'lobby', index, text }),
       messages: [{ room: 'lobby', index, position, author, isText: true, isDeleted: false }],
       erasedAt: world.state.lastErasure.round,

@@ -100,15 +100,12 @@ test('one author cannot crowd out the events of others', () => {
   expect(incompleteIn(later)).toEqual([5]);
 });
 
-test('only the messages that lost events are marked, and not in files that 0.2.0 must read', () => {
+test('only the messages that lost events are marked', () => {
   const room = new Room().say(3).mark(1).mark(3, 2);
   for (let left = MAX_OF_AUTHOR; left > 0; left -= 1) room.mark(2);
-  const marked = [false, true].map((isLegacy) => {
-    const { history, store } = filled(room.events, { every: 1000, late: 0 });
-    history.onKept(store.run(writeSegment(history.takeSegment(isLegacy) as Events)));
-    return incompleteIn(store.run(readPageWithLater(history, pageOf(4, 3))).later);
-  });
-  expect(marked).toEqual([[1], []]);
+  const { history, store } = filled(room.events, { every: 1000, late: 0 });
+  history.onKept(store.run(writeSegment(history.takeSegment() as Events)));
+  expect(incompleteIn(store.run(readPageWithLater(history, pageOf(4, 3))).later)).toEqual([1]);
 });
 
 test('too many reactions mark a message, but a long thread neither does that nor hides a reaction', () => {
@@ -271,7 +268,7 @@ test('a message comes with the indexes of its replies', () => {
   room.add({ kind: 'message', text: 'an answer', target: 2 }).say(100);
   const { history, store } = filled(room.events, { every: 100, late: 0 });
   const { later } = store.run(readPageWithLater(history, pageOf(3, 1)));
-  expect(eventsOf(later)).toMatchObject([{ kind: 'reply', target: 2, text: '', details: '{"line":301}' }]);
+  expect(eventsOf(later)).toMatchObject([{ kind: 'reply', target: 2, text: '', details: '{"replyIndex":301}' }]);
 });
 
 test('erasing leaves no byte of a message or its edits, and changes nothing else, however the segments lie', () => {
