@@ -19,12 +19,12 @@ import { AUDIT_ROOM, isConversation } from './names';
 import type { Resolution } from './notified';
 import { ANONYMOUS_MS, type EditablePerson, endMembership, isBot, type Person } from './people';
 import type { Refusal } from './refusals';
-import { EVENT_BYTES, markBefore } from './retention';
+import { markBefore } from './retention';
 import { type EditableRoom, listenersOf, newRoom, type Room } from './rooms';
 import { type EditableSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
 import type { Table } from './table';
-import { Texts, utf8Length } from './text';
+import { Texts } from './text';
 import { WorkBudget } from './work-budget';
 
 /** A nick change is announced in at most this many of the person's conversations, the newest ones. */
@@ -113,17 +113,11 @@ export class Application implements Applied {
     const position = state.position + 1;
     const index = isMessage ? room.messages + 1 : room.messages;
     // Direct messages are kept forever, so they need no marks (the checkpoints up to which retention deletes old history).
-    const hasMarks = !isConversation(room.key);
-    const eventBytes = EVENT_BYTES + (details === undefined ? 0 : utf8Length(details));
-    for (let offset = 0; offset < texts.count; offset += 1) {
-      const size = eventBytes + texts.lengthOf(offset);
-      if (hasMarks) markBefore(room, monotonicTime, size, kind === 'retain');
-      state.position += 1;
-      room.lastPosition = state.position;
-      room.lastTime = monotonicTime;
-      room.bytes += size;
-      if (isMessage) room.messages += 1;
-    }
+    if (!isConversation(room.key)) markBefore(room, monotonicTime, kind === 'retain');
+    state.position += texts.count;
+    room.lastPosition = state.position;
+    room.lastTime = monotonicTime;
+    if (isMessage) room.messages += texts.count;
     const { session, seq, nick, number } = author;
     const { key } = room;
     const run = {

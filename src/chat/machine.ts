@@ -17,7 +17,7 @@ import { type Applied, type ChatEvent, type EventRun, Outcome } from './events';
 import { PresentLimits } from './limits';
 import type { Edited } from './log-state';
 import { type EditablePerson, type Person, PersonFacts } from './people';
-import { countMarks, dueFloor, isLimited, packMarks } from './retention';
+import { countMarks, dueFloor, packMarks } from './retention';
 import { type EditableRoom, isAbandoned, RoomFacts } from './rooms';
 import { type EditableSession, SessionFacts } from './sessions';
 import { type ChatImage, SnapshotReader, SnapshotWalk, TABLES } from './snapshot';
@@ -109,7 +109,7 @@ export class ChatMachine extends ChatState {
       if (this.unpackedRooms.size <= MAX_UNPACKED_ROOMS) return;
       this.unpackedRooms.delete(key);
       const room = this.roomsByKey.get(key) as EditableRoom | undefined;
-      if (room && !isLimited(room.retention)) room.marks = packMarks(room.marks);
+      if (room?.retentionMs === 0) room.marks = packMarks(room.marks);
     }
   }
 
@@ -118,12 +118,9 @@ export class ChatMachine extends ChatState {
     return new Application(this, EVENT_RULES, round, time, monotonicTime);
   }
 
-  /** Whether the event still exists, that is, the room's retention limits have not deleted it. */
-  keeps({ room, kind, position, index }: Pick<ChatEvent, 'room' | 'kind' | 'position' | 'index'>): boolean {
-    const floor = this.roomsByKey.get(room)?.floor;
-    if (!floor || position <= this.floorOf(room)) return false;
-    // An event that is not a message has the index of the preceding message.
-    return ALL_MESSAGE_KINDS.has(kind) ? index > floor.index : index >= floor.index;
+  /** Whether the event still exists, that is, the room's retention limit has not deleted it. */
+  keeps({ room, position }: Pick<ChatEvent, 'room' | 'position'>): boolean {
+    return this.roomsByKey.has(room) && position > this.floorOf(room);
   }
 
   /**
@@ -198,11 +195,11 @@ function nextChain(
     digest.row(toRow(SessionFacts, session)).row([known.size, known.droppedThrough]);
   }
   for (const room of rooms) {
-    const { members, marks, moderators, quiet, speakers, invited } = room;
+    const { members, marks, moderators, quiet, invited } = room;
     // The topic is left out like the texts of events, because it can be erased.
     const facts = room.topic === '' ? room : { ...room, topic: '' };
     digest.row(toRow(RoomFacts, facts)).row([members.length, countMarks(marks), room.formerNames.length]);
-    digest.row([moderators, quiet, speakers, invited]);
+    digest.row([moderators, quiet, invited]);
   }
   for (const { session } of closed) digest.text(session);
   return digest.row(notes).hex();

@@ -9,6 +9,7 @@ import type { PersonKey } from './ids';
 import { isConversation } from './names';
 import { type Reason, type Resolution, reasonsOf, type StoredDetails, storedDetails } from './notified';
 import { isBot, type Person, wasMember } from './people';
+import { mayStartMessages } from './preconditions';
 import { listenersOf, type Room } from './rooms';
 import type { ChatState } from './state';
 import { mayRead } from './visibility';
@@ -39,8 +40,11 @@ export function notify(application: Application, sender: Person, resolution: Res
   const { state, runs, work } = application;
   const run = runs.at(-1) as EventRun;
   const { room, author, target = 0 } = run;
-  const { edited, thread, everyone } = resolution;
+  const { edited, thread } = resolution;
   if (edited ? run.kind !== 'edit' : !isPostedMessage(run)) return;
+  // `@channel` or `@here` would turn a member's reply into an announcement.
+  const mayNotifyAll = mayStartMessages(state, state.roomsByKey.get(room) as Room, sender.key);
+  const everyone = mayNotifyAll ? resolution.everyone : undefined;
   const sent = storedDetails(run);
   // A reply that notifies the whole room is shown there, or reading the room would dismiss it unseen.
   const details = everyone && sent.threadOnly ? { ...sent, threadOnly: false } : sent;
@@ -55,7 +59,9 @@ export function notify(application: Application, sender: Person, resolution: Res
   const earlier = state.table(Inbox).get(room, index);
   const inInboxOf = new Set(earlier?.to ?? earlier?.row.to);
 
-  const mentions = resolution.mentions.filter(({ person }) => person === WHOLE_ROOM || canReach(person));
+  const mentions = resolution.mentions.filter(({ person }) =>
+    person === WHOLE_ROOM ? mayNotifyAll : canReach(person),
+  );
   const mention = others(mentions.map(({ person }) => person));
   const keyword = others(resolution.keyword);
   // Correcting a message with `@here` must not notify those who have come online since.

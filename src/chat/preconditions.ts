@@ -181,20 +181,43 @@ export function requireLifecycleRight(state: ChatState, room: Room, key: PersonK
 export function requireModerator(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
   if (state.isGuest(key)) return { code: 'missing-role', message: `guests may not ${what}` };
   const present = moderatorsOf(state, room);
+  // Otherwise any member could turn the option off.
+  if (present.length === 0 && room.options.includes('announcements')) return requireAdmin(state, key, what);
   if (present.length === 0 || present.includes(key) || state.isAdmin(key)) return undefined;
   const nicks = present.map((one) => state.nickOf(one));
   const who = formatNames(nicks, MAX_NAMED);
   return { code: 'missing-role', message: `only moderators of #${room.name} (${who}) may ${what}` };
 }
 
-/** Returns why a person cannot post in this room now, or undefined if they can. */
+/** Returns why a person cannot add a message or another event to this room's timeline, or undefined if they can. */
 export function refuseInRoom(application: Application, key: PersonKey, room: EditableRoom): Refusal | undefined {
-  return requireVoice(application.state, room, key) ?? refuseMuted(application.state, key);
+  const refusal = refuseResponse(application, key, room);
+  if (refusal || mayStartMessages(application.state, room, key)) return refusal;
+  return {
+    code: 'announcements',
+    message: `only moderators start messages in #${room.name}; react, or reply in a thread`,
+  };
 }
 
-/** Refuses a post because of this room's settings: the room is archived or moderated, or the person is muted in it. */
-export function requireVoice(state: ChatState, room: Room, key: PersonKey): Refusal | undefined {
-  const { name, quiet, options, moderators, speakers } = room;
+/** Like `refuseInRoom`, for what everybody may do in an announcements room: react, reply in a thread, and edit. */
+export function refuseResponse(application: Application, key: PersonKey, room: EditableRoom): Refusal | undefined {
+  return refuseSilenced(application.state, room, key) ?? refuseMuted(application.state, key);
+}
+
+/**
+ * In an announcements room, only moderators, admins and their webhooks start messages. A bot does not get that right from its
+ * owner, because any member can make it answer.
+ */
+export function mayStartMessages(state: ChatState, { options, moderators }: Room, key: PersonKey): boolean {
+  const moderates = (one: PersonKey) => (moderators.includes(one) && !state.isGuest(one)) || state.isAdmin(one);
+  if (!options.includes('announcements') || moderates(key)) return true;
+  const owner = ownerOf(state, key);
+  return owner !== undefined && state.isWebhook(key) && moderates(owner.key);
+}
+
+/** Refuses a post if the room is archived, or the person is muted in it. */
+export function refuseSilenced(state: ChatState, room: Room, key: PersonKey): Refusal | undefined {
+  const { name, quiet, options } = room;
   if (quiet.length === 0 && options.length === 0) return undefined;
   if (options.includes('archived'))
     return { code: 'archived', message: `#${name} is archived; its moderators can /unarchive it` };
@@ -203,13 +226,7 @@ export function requireVoice(state: ChatState, room: Room, key: PersonKey): Refu
   const owner = ownerOf(state, key);
   if (owner && quiet.includes(owner.key) && !state.isAdmin(owner.key))
     return { code: 'muted', message: `a moderator of #${name} has muted your owner, ${owner.nick}, there` };
-  const hasVoice = (one: PersonKey) => moderators.includes(one) || speakers.includes(one) || state.isAdmin(one);
-  if (!options.includes('moderated') || hasVoice(key)) return undefined;
-  if (owner && state.isWebhook(key) && hasVoice(owner.key)) return undefined;
-  return {
-    code: 'muted',
-    message: `#${name} is moderated: only its moderators and those whom they let speak may post`,
-  };
+  return undefined;
 }
 
 /**

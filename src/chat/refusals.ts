@@ -21,6 +21,7 @@ export const RefusalCode = oneOf([
   'not-invited',
   'removed',
   'muted',
+  'announcements',
   'archived',
   'list-full',
   'is-admin',

@@ -7,14 +7,14 @@ import { PersonKey } from './ids';
 import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
 import { AUDIT_ROOM, fold, isConversation } from './names';
 import type { Person } from './people';
-import { isLimited, KEEP_ALL, Mark, Marks, NO_MARK, Retention, unpackMarks } from './retention';
+import { Mark, Marks, NO_MARK, unpackMarks } from './retention';
 
 /**
  * The options that can be turned on in a room. `invite-only`: only invited people can join, and others see neither the room nor
- * its messages. `free-topic`: every member may set the topic, not only moderators. `moderated`: only moderators and speakers may
- * post. `archived`: nobody may post, and the room is not listed. `auto-join`: new members start in the room.
+ * its messages. `announcements`: only moderators start messages, and everybody reacts and replies in threads.
+ * `archived`: nobody may post, and the room is not listed. `auto-join`: new members start in the room.
  */
-export const ROOM_OPTIONS = ['invite-only', 'free-topic', 'moderated', 'archived', 'auto-join'] as const;
+export const ROOM_OPTIONS = ['invite-only', 'announcements', 'archived', 'auto-join'] as const;
 export const RoomOption = oneOf(ROOM_OPTIONS);
 export type RoomOption = Of<typeof RoomOption>;
 /** How many rooms may have the option `auto-join`. */
@@ -45,9 +45,8 @@ const facts = {
   lastPosition: count,
   /** The time of the last event, on the log's monotonic clock. */
   lastTime: count,
-  /** The bytes of all events so far, as retention counts them. */
-  bytes: count,
-  retention: Retention,
+  /** Events older than this are deleted; 0 means no limit. */
+  retentionMs: count,
   /** The point in the room's history up to which all events have been deleted. */
   floor: Mark,
   isDeleted: flag,
@@ -70,8 +69,6 @@ const RoomFields = record({
   moderators: listOf(PersonKey),
   /** The people who are muted in this room. */
   quiet: listOf(PersonKey),
-  /** The people who may post while the room is moderated, in addition to its moderators. */
-  speakers: listOf(PersonKey),
   /** Who was invited while the room is invite-only, and has not joined since. */
   invited: listOf(PersonKey),
   /** The room's former names, oldest first. */
@@ -117,9 +114,8 @@ export function newRoom(key: string, name: string, log: { readonly position: num
     messages: 0,
     lastPosition: 0,
     lastTime: 0,
-    bytes: 0,
     members: [],
-    retention: KEEP_ALL,
+    retentionMs: 0,
     floor: NO_MARK,
     marks: [],
     isDeleted: false,
@@ -127,7 +123,6 @@ export function newRoom(key: string, name: string, log: { readonly position: num
     moderators: founder && !isConversation(key) ? [founder.key] : [],
     quiet: [],
     options: [],
-    speakers: [],
     invited: [],
   };
 }
@@ -139,8 +134,8 @@ export function shareOf({ key, role }: Person, room: string): string {
 
 /** A copy that can be changed. Copied field by field, which is much faster (see `editableSession`). */
 export function editableRoom(room: Of<typeof RoomFields> & Partial<Room>, edition: number): EditableRoom {
-  const { key, name, topic, messages, lastPosition, lastTime, bytes, members = NO_MEMBERS, retention, floor } = room;
-  const { marks, moderators, quiet, options, speakers, invited, founder, since } = room;
+  const { key, name, topic, messages, lastPosition, lastTime, members = NO_MEMBERS, retentionMs, floor } = room;
+  const { marks, moderators, quiet, options, invited, founder, since } = room;
   return {
     key,
     name,
@@ -150,19 +145,17 @@ export function editableRoom(room: Of<typeof RoomFields> & Partial<Room>, editio
     messages,
     lastPosition,
     lastTime,
-    bytes,
     members,
-    // Rooms with the default values share one object, to save memory.
-    retention: isLimited(retention) ? retention : KEEP_ALL,
-    floor: floor.position === 0 && floor.nextBytes === 0 ? NO_MARK : floor,
+    retentionMs,
+    // Rooms with the default floor share one object, to save memory.
+    floor: floor.position === 0 && floor.nextTime === 0 ? NO_MARK : floor,
     // Each periodic clean-up reads the marks of a room that has a retention limit.
-    marks: isLimited(retention) ? unpackMarks(marks) : marks,
+    marks: retentionMs > 0 ? unpackMarks(marks) : marks,
     isDeleted: room.isDeleted,
     formerNames: room.formerNames,
     moderators,
     quiet,
     options,
-    speakers,
     invited,
     edition,
   };

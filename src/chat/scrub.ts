@@ -22,8 +22,7 @@ export function scrub(erasure: Erasure, run: EventRun, room = run.room, mayGrow 
   const floor = erasure.floorOf(room) ?? { position: 0, index: 0 };
   const isOfErased = position <= erasure.erasedThrough(author);
   if (!ALL_MESSAGE_KINDS.has(run.kind)) {
-    // Has retention deleted this event? Edits and reactions fetched via their target message have a dummy `index` of 0.
-    const isBelow = position <= floor.position || (index < floor.index && (index > 0 || target === 0));
+    const isBelow = position <= floor.position;
     const losesTarget = target > 0 && (isOfErased || target <= floor.index || erasure.hasMessage(room, target));
     if (isBelow || isSuperseded(erasure, run, room) || (losesTarget && !outlivesTarget(run.kind))) return [];
     if (run.kind === 'reply') {

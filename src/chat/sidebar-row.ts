@@ -9,6 +9,8 @@ export const SidebarRow = record({
   conversation: count,
   topic: text,
   private: flag,
+  /** Whether this is an announcements room in which the person may only react and reply in threads. */
+  repliesOnly: flag,
   level: Level,
   /** Whether the person has closed this conversation since its last message. */
   closed: flag,

@@ -73,11 +73,11 @@ export function forget(application: Application, person: EditablePerson, text: s
   }
 }
 
-/** Removes deleted accounts from a room's lists of moderators, muted people, speakers and invitees. */
+/** Removes deleted accounts from a room's lists of moderators, muted people and invitees. */
 export function dropForgotten(state: ChatState, key: string): void {
   const room = state.roomsByKey.get(key);
   const isKnown = (one: PersonKey) => state.people.has(one);
-  for (const list of ['moderators', 'quiet', 'speakers', 'invited'] as const) {
+  for (const list of ['moderators', 'quiet', 'invited'] as const) {
     if (room && !room[list].every(isKnown)) state.editRoom(key)[list] = room[list].filter(isKnown);
   }
 }

@@ -46,8 +46,6 @@ export const MAX_SAVED_BYTES = 8 * 1024 * 1024;
  * commands stay in the list while an older one is pending, and a new session adds commands to rejoin its rooms.
  */
 export const MAX_LISTED_COMMANDS = 2 * MAX_SAVED_COMMANDS;
-/** How many recent posts the client keeps statistics for (resends, latency). The list is trimmed at twice this length. */
-export const MAX_REMEMBERED_POSTS = 4096;
 /** Interval between batches of read markers, in milliseconds. */
 export const READ_MARKER_MS = 15_000;
 /** Max read markers per batch. Markers count against the rate limit for posts, so a large batch would delay messages. */

@@ -6,7 +6,7 @@ import type { ChatMachine } from '../chat/machine';
 import type { ServerLimits } from '../config/server-limits';
 import type { Clock } from '../lib/machine';
 import type { Random } from '../lib/prng';
-import type { Ballot, Round } from '../paxos/ballot';
+import type { Round } from '../paxos/ballot';
 import type { DurableWrite, Effect, RequestId } from '../paxos/effects';
 import type { BroadcastMessage, PaxosReply, PaxosRequest } from '../paxos/messages';
 import type { PaxosLimits } from '../paxos/options';
@@ -93,8 +93,6 @@ export interface ServerContext {
   readonly differing: () => readonly number[];
   /** The position up to which a server is known to have erased all deleted content. */
   readonly erasedOn: (server: number) => number;
-  /** The ballot of a committed round; undefined if the log has been truncated past it. */
-  readonly ballotOf: (round: Round) => Ballot | undefined;
 }
 
 export type ServerEffect =

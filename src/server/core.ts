@@ -170,7 +170,6 @@ export class ServerCore {
       state: () => ownState(this.replica.view(), this.restoring.permille, this.housekeeping.serving()),
       differing: () => [...new Set([...this.divergence.differing, ...this.logs.forked])].sort((a, b) => a - b),
       erasedOn: (server) => this.eraser.positionOn(server),
-      ballotOf: (round) => this.replica.committedValues(round, 1).find((held) => held.round === round)?.ballot,
     };
     this.checkpoints = new Checkpoints(this.context, stored.snapshot);
     this.indexer = new Indexer(this.context, () => this.housekeeping.serving());

@@ -36,7 +36,7 @@ import { linkParts } from '../lib/format';
 import { systemClock } from '../lib/machine';
 import { Attachments } from './attachments';
 import type { Dialog } from './dialogs/catalog';
-import { Drafts, type Pane } from './drafts';
+import { Drafts, type Pane, REPLIES_ONLY } from './drafts';
 import { MessageLists } from './message-lists';
 import { Navigation } from './navigation';
 import { sentence } from './notice-text';
@@ -239,6 +239,7 @@ export class Chat {
   /** Puts files into an input, where they wait until the user sends them. */
   attach(pane: Pane, files: readonly File[]): void {
     if (this.model.current.name === NO_ROOM) return this.act((model) => errorNotice(model, JOIN_FIRST));
+    if (this.drafts.isBlocked(pane)) return this.act((model) => errorNotice(model, REPLIES_ONLY));
     if (pane === 'room') this.navigation.uncover();
     this.attachments.add(this.drafts.keyOf(pane), files);
     if (!isTouch()) focusInput(pane);

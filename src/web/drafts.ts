@@ -14,6 +14,8 @@ import type { ClientEvent, MessageEvent } from '../client/session/events';
 import { withEmoji } from '../client/text/emoji';
 import type { Chat } from './chat';
 
+export const REPLIES_ONLY = 'Only moderators start messages here. You can react to a message, or reply in its thread.';
+
 /** One of the two places with a message list and an input. */
 export type Pane = 'room' | 'thread';
 
@@ -82,6 +84,11 @@ export class Drafts {
   beginReply({ index }: MessageEvent): void {
     this.edit = undefined;
     this.write('thread', { about: index === this.chat.model.thread?.root ? undefined : index });
+  }
+
+  /** Whether the input would start a message in a room where the user may only reply. */
+  isBlocked(pane: Pane): boolean {
+    return pane === 'room' && this.chat.model.current.counted?.repliesOnly === true && !this.read(pane).about;
   }
 
   /** Starts editing a message. The input's draft is kept, and reappears after the edit. */

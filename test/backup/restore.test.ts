@@ -28,8 +28,11 @@ const lock = (name: string, claim = '') =>
 function talked(): World {
   const world = World.withTwo();
   world.join(ALICE, 'short');
-  world.does(ALICE, { type: 'retain', room: 'short', ageMs: 0, count: 2, bytes: 0, confirmed: true });
-  for (let index = 0; index < 6; index += 1) for (const room of ['lobby', 'short']) world.say(ALICE, room, `${index}`);
+  world.does(ALICE, { type: 'retain', room: 'short', ageMs: 2, confirmed: true });
+  for (let index = 0; index < 6; index += 1) {
+    world.timeMs += 1;
+    for (const room of ['lobby', 'short']) world.say(ALICE, room, `${index}`);
+  }
   world.does(BOB, { type: 'direct', nick: 'alice', text: 'psst', kind: 'message' });
   const tickets = [{ id: 9, disk: id(1), process: id(2) }];
   world.apply({ type: 'members', change: { generation: 1, tickets } });
@@ -191,7 +194,7 @@ test('a host that does not know its name restores the server whose key it has, a
   await init({ hosts: 'a.example,b.example,c.example', basePort: 7400, out });
   const told = await restoreCommand(from, { config: path.join(out, 'b.example') });
   expect(told.match(/^server \d/gm)).toEqual(['server 2']);
-  expect(told).toContain('all that happened after 1970-01-01T00:00:00.001Z is undone');
+  expect(told).toContain('all that happened after 1970-01-01T00:00:00.007Z is undone');
   for (const expected of [
     'removed since',
     'used an invitation',

@@ -76,7 +76,6 @@ const COMMANDS = `
   retain             R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   set-moderator      R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   silence            R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
-  let-speak          R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   set-room-option    R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   set-room-option:archive R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   set-room-option:start R..     ...    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
@@ -145,7 +144,6 @@ const QUERIES = `
   content:guessed     .       .      .        .        .     .    .     .      .        .      .       .
   chunk              yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
   chunk:other         .       .      .        .        .     .    .     .      .        .      .       .
-  why                R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   place              R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   pins               R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   names              R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
@@ -380,7 +378,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
   const message = { type: 'say', room, text, kind: 'message' } as const;
   const all: readonly Command[] = [
     ...(['tags', 'leave', 'topic'] as const).map((type) => ({ type, room, text })),
-    ...(['set-moderator', 'silence', 'let-speak'] as const).map((type) => ({ type, room, who, on })),
+    ...(['set-moderator', 'silence'] as const).map((type) => ({ type, room, who, on })),
     ...(['depart', 'away'] as const).map((type) => ({ type, text })),
     { type: 'upload', secret: secretOf('new'), room, bytes: 1, previewBytes: 0 },
     { type: 'share', room, file: idOfSecret(secretOf('whole')), name: 'a', text },
@@ -409,8 +407,8 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'add-to-room', room, nick: 'erin' },
     { type: 'invite-guest', room, nick: 'other', until: 0, ...hash },
     { type: 'make-guest', who, until: 0 },
-    { type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true },
-    { type: 'set-room-option', room, option: 'moderated', on },
+    { type: 'retain', room, ageMs: 86_400_000, confirmed: true },
+    { type: 'set-room-option', room, option: 'announcements', on },
     { type: 'rename-room', room, name: 'other' },
     { type: 'delete-room', room, confirmed: true },
     { type: 'kick', room, who, text },
@@ -629,10 +627,9 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
       for (const name of ['dora', 'owner']) server.request(1, { type: 'query', id: 1, what: 'whois', name });
       return runQuery({ type: 'history', ...page, room: conversationKey(keyOf('dora'), keyOf('owner')) }).length > 0;
     }
-    case 'why':
     case 'place':
     case 'cluster':
-      return runQuery({ type: kind, id: 1, room, index: 1, position: 0, time: 0 }).length > 0;
+      return runQuery({ type: kind, id: 1, room, position: 0, time: 0 }).length > 0;
     case 'names':
     case 'options':
     case 'invited':

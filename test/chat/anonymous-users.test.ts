@@ -44,7 +44,7 @@ test.each([true, false])(
     const { state } = world;
     const before = enter(world, ANONYMOUS, 'gus');
     world.does(ANONYMOUS, { type: 'join', room }, say(room, 'x'), { type: 'read', room, index: 1 }, direct('bob'));
-    const lists = (['set-moderator', 'let-speak', 'silence'] as const).map((type) => ({
+    const lists = (['set-moderator', 'silence'] as const).map((type) => ({
       type,
       room,
       who: 'gus',
@@ -53,7 +53,7 @@ test.each([true, false])(
     world.does(ALICE, ...lists, { type: 'set-room-option', room, option: 'invite-only', on: true });
     expect(ChatMachine.restore(chunksOf(state)).personOf(keyFor(ANONYMOUS))).toBe(before);
     world.does(ANONYMOUS, DEPART);
-    expect(state.roomsByKey.get(room)).toMatchObject({ moderators: [keyFor(ALICE)], speakers: [], quiet: [] });
+    expect(state.roomsByKey.get(room)).toMatchObject({ moderators: [keyFor(ALICE)], quiet: [] });
     expect(state.table(ReadMarkers).rows()).toEqual([]);
     expect(JSON.stringify(chunksOf(state))).not.toContain(keyFor(ANONYMOUS));
 

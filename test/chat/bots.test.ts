@@ -256,18 +256,18 @@ describe('a webhook', () => {
     expect(verdicts(scene().does(WEBHOOK, ...commands))).toEqual(['not-allowed', 'not-allowed', 'ok', 'ok', 'ok']);
   });
 
-  test('has the voice of its owner in a moderated room, unless it is muted itself', () => {
+  test('has the rights of its owner in an announcements room, unless it is muted itself', () => {
     const world = scene();
     const postsAfter = (command: Command) => {
       world.does(ALICE, command);
       return [WEBHOOK, BOT].flatMap((who) => verdicts(world.say(who, 'lobby', 'x'))).join();
     };
     const steps: Command[] = [
-      { type: 'set-room-option', room: 'lobby', option: 'moderated', on: true },
-      { type: 'let-speak', room: 'lobby', who: 'bob', on: true },
+      { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true },
+      { type: 'set-moderator', room: 'lobby', who: 'bob', on: true },
       { type: 'silence', room: 'lobby', who: 'alerts', on: true },
     ];
-    expect(steps.map(postsAfter)).toEqual(['muted,muted', 'ok,muted', 'muted,muted']);
+    expect(steps.map(postsAfter)).toEqual(['announcements,announcements', 'ok,announcements', 'muted,announcements']);
   });
 
   test('reads nothing, and nobody can write to it', () => {

@@ -393,17 +393,20 @@ describe('a webhook', () => {
     ],
     ['alice muted mal', { type: 'mute', who: 'mal', on: true, text: '' }],
     ['alice has changed who may post here', { type: 'silence', room: 'lobby', who: 'mal', on: true }],
-    ['alice has changed who may post here', { type: 'set-room-option', room: 'lobby', option: 'moderated', on: true }],
+    [
+      'alice has changed who may post here',
+      { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true },
+    ],
   ])('that stops says so in its room: %s', (why, command) => {
     expect(noticesOf(withPager().does('alice', command))).toEqual([
       expect.stringContaining(`The webhook pager has stopped working: ${why}`),
     ]);
   });
 
-  test('that could post in a moderated room only because its owner was an admin says that it has stopped', () => {
+  test('that could post in an announcements room only because its owner was an admin says that it has stopped', () => {
     const team = withPager();
     team.does('alice', { type: 'role', who: 'mal', role: 'admin' });
-    team.does('alice', { type: 'set-room-option', room: 'lobby', option: 'moderated', on: true });
+    team.does('alice', { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true });
     expect(noticesOf(team.does('alice', { type: 'role', who: 'mal', role: 'member' }))).toEqual([
       expect.stringContaining('The webhook pager has stopped working: its owner, mal, is no longer an admin'),
     ]);
@@ -441,8 +444,8 @@ describe('a webhook', () => {
   });
 });
 
-test('whoever makes a room moderated pays for the search for muted webhooks among its members', () => {
+test('whoever turns announcements on pays for the search for muted webhooks among its members', () => {
   const team = new Team();
-  const { work } = team.does('alice', { type: 'set-room-option', room: 'lobby', option: 'moderated', on: true });
+  const { work } = team.does('alice', { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true });
   expect([...work.fanOut.keys()]).toEqual([team.person('alice').key]);
 });

@@ -137,10 +137,10 @@ test('the settings of a room say what the asker may do there', () => {
   world.does(
     ALICE,
     { type: 'silence', room: 'lobby', who: 'bob', on: true },
-    { type: 'retain', room: 'lobby', ageMs: 0, count: 5, bytes: 0, confirmed: true },
+    { type: 'retain', room: 'lobby', ageMs: 5000, confirmed: true },
     { type: 'set-moderator', room: 'lobby', who: 'alice', on: false },
   );
-  expect(settings(BOB)).toMatchObject({ muted: ['bob'], retention: { count: 5 } });
+  expect(settings(BOB)).toMatchObject({ muted: ['bob'], retentionMs: 5000 });
   // Now the room has no moderators, and Carol is still not in it.
   expect([ALICE, BOB, CAROL].map(rights)).toEqual(['100', '100', '000']);
 });

@@ -292,7 +292,7 @@ describe('who sees what', () => {
     ['may post there', undefined],
     ['was kicked', { type: 'kick', room: 'lobby', who: 'carol', text: '' }],
     ['is muted there', { type: 'silence', room: 'lobby', who: 'carol', on: true }],
-    ['has no voice', { type: 'set-room-option', room: 'lobby', option: 'moderated', on: true }],
+    ['may not start messages', { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true }],
     ['finds it archived', { type: 'set-room-option', room: 'lobby', option: 'archived', on: true }],
   ])("the holder's room hears of a claim only from somebody who may post there: one who %s", (_, barrier) => {
     const world = scene();

@@ -11,10 +11,12 @@ function addRooms(world: World): void {
 test('the retention marks of an idle room are packed, and stay the same', () => {
   const world = World.withTwo(FIRST_LIMITS);
   const marks = () => world.state.roomsByKey.get('lobby')?.marks ?? [];
+  world.timeMs += 1;
   world.does(ALICE, say('lobby', 'one'), say('lobby', 'another'));
   const before = marks();
   addRooms(world);
   expect([typeof before, typeof marks()]).toEqual(['object', 'string']);
+  world.timeMs += 1;
   world.does(ALICE, say('lobby', 'more'));
   expect(unpackMarks(marks()).slice(0, -1)).toEqual(before);
 });

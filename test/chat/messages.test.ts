@@ -19,7 +19,7 @@ const text = fc.oneof(
 interface Case {
   readonly texts: readonly string[];
   readonly room: string;
-  readonly before: 'nothing' | 'muted' | 'short' | 'shorter';
+  readonly before: 'nothing' | 'muted' | 'short';
   /** How many of them were applied before. */
   readonly repeated: number;
 }
@@ -27,7 +27,7 @@ interface Case {
 const cases: fc.Arbitrary<Case> = fc.record({
   texts: fc.array(text, { minLength: 1, maxLength: 90, size: 'max' }),
   room: fc.constantFrom('lobby', 'lobby', 'Lobby', 'nowhere', ''),
-  before: fc.constantFrom('nothing', 'nothing', 'muted', 'short', 'shorter'),
+  before: fc.constantFrom('nothing', 'nothing', 'muted', 'short'),
   repeated: fc.nat(5),
 });
 
@@ -35,9 +35,7 @@ const cases: fc.Arbitrary<Case> = fc.record({
 function worldOf({ before }: Case): World {
   const world = World.withTwo().governedBy(ALICE);
   if (before === 'muted') world.does(ALICE, { type: 'mute', who: 'bob', on: true, text: '' });
-  const retain = { type: 'retain', room: 'lobby', ageMs: 0, confirmed: true } as const;
-  if (before === 'short') world.does(ALICE, { ...retain, count: 10, bytes: 0 });
-  if (before === 'shorter') world.does(ALICE, { ...retain, count: 0, bytes: 900 });
+  if (before === 'short') world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: 10, confirmed: true });
   return world;
 }
 

@@ -254,7 +254,7 @@ describe('admins', () => {
     const others: readonly Command[] = [
       { type: 'away', text: 'x' },
       { type: 'nick', nick: 'x' },
-      { type: 'retain', room: 'lobby', ageMs: 1, count: 1, bytes: 1, confirmed: true },
+      { type: 'retain', room: 'lobby', ageMs: 1, confirmed: true },
     ];
     for (const command of [say('lobby', 'x'), topic, direct, ...others]) {
       expect(verdicts(world.does(BOB, command))).toEqual(['muted']);

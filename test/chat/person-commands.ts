@@ -106,7 +106,7 @@ export function personCommands(
   return fc.oneof(
     fc.record({ type: fc.constant('kick' as const), room, who, text }),
     fc.record({
-      type: fc.constantFrom('set-moderator' as const, 'silence' as const, 'let-speak' as const),
+      type: fc.constantFrom('set-moderator' as const, 'silence' as const),
       room,
       who,
       on: fc.boolean(),

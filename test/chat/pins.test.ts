@@ -32,7 +32,10 @@ const does = (world: World, session: SessionId, ...commands: readonly Command[])
 /** Alice is an admin. She wrote the messages 1 and 3, and Bob wrote 2. */
 function withMessages(): World {
   const world = World.withTwo({ sessionWindow: 4096 }).governedBy(ALICE, { anonymousUsers: true });
-  for (const session of [ALICE, BOB, ALICE]) world.say(session, 'lobby', 'text');
+  for (const session of [ALICE, BOB, ALICE]) {
+    world.timeMs += 10;
+    world.say(session, 'lobby', 'text');
+  }
   return world;
 }
 
@@ -79,11 +82,7 @@ test('a message that is missing, deleted or erased cannot be pinned, even if it 
 test.each<[string, Command, readonly number[]]>([
   ['its message is deleted', { type: 'delete', room: 'lobby', index: 2 }, [1, 3]],
   ['its author or pinner is erased', { type: 'erase-person', who: 'bob', confirmed: true }, [1]],
-  [
-    'retention deletes its message',
-    { type: 'retain', room: 'lobby', ageMs: 0, count: 1, bytes: 0, confirmed: true },
-    [3],
-  ],
+  ['retention deletes its message', { type: 'retain', room: 'lobby', ageMs: 10, confirmed: true }, [3]],
   ['its room is deleted', { type: 'delete-room', room: 'lobby', confirmed: true }, []],
   [
     'one of those happens, but not when its pinner is removed',

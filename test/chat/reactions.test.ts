@@ -68,8 +68,9 @@ test('it needs a message that is kept, in a room in which one may post', () => {
   expect(verdicts(world.does(BOB, ...wrong))).toEqual(['no-such-message', 'bad-text', 'bad-text', 'bad-text']);
   world.does(ALICE, { type: 'silence', room: 'lobby', who: 'bob', on: true });
   expect(verdicts(world.does(BOB, react('x')))).toEqual(['muted']);
+  world.timeMs += 10;
   world.say(ALICE, 'lobby', 'two');
-  world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: 0, count: 1, bytes: 0, confirmed: true });
+  world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: 10, confirmed: true });
   world.sweep(5);
   expect(verdicts(world.does(ALICE, react('x'), react('x', { index: 2 })))).toEqual(['no-such-message', 'ok']);
 });

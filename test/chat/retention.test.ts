@@ -1,9 +1,8 @@
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import type { ChatEvent } from '../../src/chat/events';
-import { EVENT_BYTES, MAX_MARKS, type Retention, retentionText, unpackMarks } from '../../src/chat/retention';
+import { MAX_MARKS, unpackMarks } from '../../src/chat/retention';
 import { conversationKey } from '../../src/chat/rooms';
-import { utf8Length } from '../../src/chat/text';
 import { missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
 import { wasIn } from './queries';
@@ -12,8 +11,8 @@ import { ALICE, BOB, id, say, told, verdicts, World } from './world';
 const LIMITS = { offlineAfterMs: 1e12, sessionTtlMs: 1e12, textBytes: 2000 };
 const HOUR = 3_600_000;
 
-function retain(room: string, limits: Partial<Retention>): Command {
-  return { type: 'retain', room, ageMs: 0, count: 0, bytes: 0, confirmed: true, ...limits };
+function retain(room: string, ageMs: number): Command {
+  return { type: 'retain', room, ageMs, confirmed: true };
 }
 
 /** Alice, who is an admin, and Bob, who is not, both in the lobby. */
@@ -36,72 +35,63 @@ function messagesOf(events: readonly ChatEvent[]): number {
   return events.filter(({ kind }) => kind === 'message').length;
 }
 
-function bytesOf(events: readonly ChatEvent[]): number {
-  return events.reduce((sum, { text, details = '' }) => sum + EVENT_BYTES + utf8Length(text + details), 0);
-}
-
-function talk(world: World, messages: number, text = 'x', everyMs = 0): void {
+/** Posts messages, and lets `everyMs` pass after each. */
+function talk(world: World, messages: number, everyMs = 1000): void {
   for (let index = 0; index < messages; index += 1) {
+    world.say(ALICE, 'lobby', 'x');
     world.timeMs += everyMs;
-    world.say(ALICE, 'lobby', text);
   }
 }
 
 describe('the command', () => {
-  test.each<[Partial<Retention>, string]>([
-    [{}, 'for ever'],
-    [{ ageMs: 30 * 24 * HOUR }, '30 days'],
-    [{ ageMs: 24 * HOUR }, '1 day'],
-    [{ ageMs: 36 * HOUR }, '36 hours'],
-    [{ ageMs: 60_000 }, '1 minute'],
-    [{ ageMs: 1500 }, '1500 milliseconds'],
-    [{ count: 1000 }, '1000 messages'],
-    [{ count: 1 }, '1 message'],
-    [{ bytes: 10_000_000 }, '10 MB'],
-    [{ bytes: 1500 }, '1500 bytes'],
-    [{ ageMs: 5000, count: 7, bytes: 2_000_000_000 }, '5 seconds, 7 messages, 2 GB'],
-  ])('%j appears in the room as "%s"', (limits, text) => {
+  test.each<[number, string]>([
+    [0, 'for ever'],
+    [30 * 24 * HOUR, '30 days'],
+    [24 * HOUR, '1 day'],
+    [36 * HOUR, '36 hours'],
+    [60_000, '1 minute'],
+    [1500, '1500 milliseconds'],
+  ])('%j appears in the room as "%s"', (ageMs, text) => {
     const world = governed();
-    const [shown] = told(world.does(ALICE, retain('#Lobby', limits)));
+    const [shown] = told(world.does(ALICE, retain('#Lobby', ageMs)));
     expect(shown).toBe(`retain lobby alice: ${text}`);
-    expect(roomOf(world).retention).toEqual({ ageMs: 0, count: 0, bytes: 0, ...limits });
-    expect(retentionText(roomOf(world).retention)).toBe(text);
+    expect(roomOf(world).retentionMs).toBe(ageMs);
   });
 
   test('is refused if the room has moderators and one is none of them', () => {
     const world = governed(LIMITS);
-    const before = roomOf(world).retention;
-    const applied = world.does(BOB, retain('lobby', { count: 10 }), retain('lobby', {}));
+    const before = roomOf(world).retentionMs;
+    const applied = world.does(BOB, retain('lobby', 10_000), retain('lobby', 0));
     expect([verdicts(applied), applied.events]).toEqual([['missing-role', 'missing-role'], []]);
-    expect(roomOf(world).retention).toEqual(before);
+    expect(roomOf(world).retentionMs).toEqual(before);
   });
 
   test('is recorded in the audit room if less is kept', () => {
     const world = governed();
-    const done = world.does(ALICE, retain('lobby', { count: 5 }), retain('lobby', { count: 9 }));
+    const done = world.does(ALICE, retain('lobby', 5000), retain('lobby', 9000));
     expect(told(done)).toEqual([
-      'retain lobby alice: 5 messages',
-      'audit !audit alice: set retention of #lobby: 5 messages (before: for ever)',
-      'retain lobby alice: 9 messages',
+      'retain lobby alice: 5 seconds',
+      'audit !audit alice: set retention of #lobby: 5 seconds (before: for ever)',
+      'retain lobby alice: 9 seconds',
     ]);
   });
 
   test('without confirmation says how many messages it would delete, and deletes none', () => {
     const world = governed(LIMITS);
     talk(world, 20);
-    const sendRequest = (limits: Partial<Retention>) => {
-      return world.does(ALICE, { ...retain('lobby', limits), confirmed: false } as Command).outcomes[0]?.refusal;
+    const sendRequest = (ageMs: number) => {
+      return world.does(ALICE, { ...retain('lobby', ageMs), confirmed: false } as Command).outcomes[0]?.refusal;
     };
     // This deletes nothing yet.
-    expect(sendRequest({ count: 20 })).toBeUndefined();
+    expect(sendRequest(20_000)).toBeUndefined();
     talk(world, 20);
     world.sweep(0);
     expect(roomOf(world).floor.index).toBe(20);
     talk(world, 10);
     const message = 'this would delete 25 of the 30 messages of #lobby for everybody, up to message 45';
-    expect(sendRequest({ count: 5 })).toEqual({ code: 'deletes-messages', message });
-    expect(roomOf(world).retention.count).toBe(20);
-    expect(verdicts(world.does(ALICE, retain('lobby', { count: 5 })))).toEqual(['ok']);
+    expect(sendRequest(5000)).toEqual({ code: 'deletes-messages', message });
+    expect(roomOf(world).retentionMs).toBe(20_000);
+    expect(verdicts(world.does(ALICE, retain('lobby', 5000)))).toEqual(['ok']);
     world.sweep(0);
     expect(roomOf(world).floor.index).toBe(45);
   });
@@ -112,7 +102,7 @@ describe('the command', () => {
     world.timeMs += 30 * 60_000;
     world.jumpMs = days * 24 * 3_600_000;
     const sendRequest = (ageMs: number) =>
-      world.does(ALICE, { ...retain('lobby', { ageMs }), confirmed: false } as Command).outcomes[0]?.refusal?.code;
+      world.does(ALICE, { ...retain('lobby', ageMs), confirmed: false } as Command).outcomes[0]?.refusal?.code;
     expect(sendRequest(20 * 60_000)).toBe('deletes-messages');
     expect(sendRequest(40 * 60_000)).toBeUndefined();
   });
@@ -121,16 +111,16 @@ describe('the command', () => {
     const world = governed();
     world.join(BOB, 'garden');
     world.does(ALICE, { type: 'direct', nick: 'bob', text: 'x', kind: 'message' });
-    const before = roomOf(world, 'garden').retention;
+    const before = roomOf(world, 'garden').retentionMs;
     const refused = world.does(
       ALICE,
-      retain('garden', { count: 1 }),
-      retain('nowhere', {}),
-      retain('@bob', {}),
-      retain(conversationKey(keyFor(ALICE), keyFor(BOB)), { count: 1 }),
+      retain('garden', 1000),
+      retain('nowhere', 0),
+      retain('@bob', 0),
+      retain(conversationKey(keyFor(ALICE), keyFor(BOB)), 1000),
     );
     expect(verdicts(refused)).toEqual(Array(4).fill('not-in-room'));
-    expect(roomOf(world, 'garden').retention).toBe(before);
+    expect(roomOf(world, 'garden').retentionMs).toBe(before);
   });
 
   test('takes effect with the next sweep, and only in that room', () => {
@@ -138,7 +128,7 @@ describe('the command', () => {
     world.join(ALICE, 'garden');
     talk(world, 20);
     world.does(ALICE, ...Array.from({ length: 20 }, () => say('garden', 'x')));
-    world.does(ALICE, retain('lobby', { count: 10 }));
+    world.does(ALICE, retain('lobby', 10_000));
     talk(world, 20);
     expect([messagesOf(kept(world)), world.state.sweepDue(world.timeMs)]).toEqual([40, true]);
     expect(world.sweep(0).events).toEqual([]);
@@ -149,12 +139,12 @@ describe('the command', () => {
 
   test('does not bring deleted messages back, and without a limit deletes nothing more', () => {
     const world = governed(LIMITS);
-    world.does(ALICE, retain('lobby', { count: 5 }));
+    world.does(ALICE, retain('lobby', 5000));
     talk(world, 20);
     world.sweep(0);
     const { floor } = roomOf(world);
     expect(floor.index).toBe(15);
-    world.does(ALICE, retain('lobby', {}));
+    world.does(ALICE, retain('lobby', 0));
     talk(world, 500);
     world.sweep(1e9);
     expect(roomOf(world).floor).toEqual(floor);
@@ -162,59 +152,44 @@ describe('the command', () => {
 });
 
 describe('what the command says', () => {
-  const sendRequest = (world: World, limits: Partial<Retention>) =>
-    world.does(ALICE, { ...retain('lobby', limits), confirmed: false } as Command).outcomes[0]?.refusal?.message;
+  const sendRequest = (world: World, ageMs: number) =>
+    world.does(ALICE, { ...retain('lobby', ageMs), confirmed: false } as Command).outcomes[0]?.refusal?.message;
 
   test('one message of eight is the last one', () => {
     const world = governed(LIMITS);
     talk(world, 8);
-    expect(sendRequest(world, { count: 1 })).toBe(
+    expect(sendRequest(world, 1000)).toBe(
       'this would delete 7 of the 8 messages of #lobby for everybody, up to message 7',
     );
-    world.does(ALICE, retain('lobby', { count: 1 }));
+    world.does(ALICE, retain('lobby', 1000));
     world.sweep(0);
     expect(kept(world).map(({ kind, index }) => `${kind} ${index}`)).toEqual(['message 8', 'retain 8']);
   });
 
-  /** The model knows every event. It keeps a message unless a limit is reached without it. */
-  function messagesWithin({ history, timeMs }: World, { ageMs = 0, count = 0, bytes = 0 }: Partial<Retention>): number {
-    let [messages, size] = [0, 0];
-    for (const event of history.filter(({ room }) => room === 'lobby').toReversed()) {
-      const isOld = ageMs > 0 && event.time < timeMs - ageMs;
-      if (isOld || (count > 0 && messages >= count) || (bytes > 0 && size >= bytes)) break;
-      messages += messagesOf([event]);
-      size += bytesOf([event]);
-    }
-    return messages;
+  /** The model knows the time of every event. */
+  function messagesWithin({ history, timeMs }: World, ageMs: number): number {
+    return messagesOf(history.filter(({ room, time }) => room === 'lobby' && (ageMs === 0 || time >= timeMs - ageMs)));
   }
 
   const burst = (maxEntries: number) =>
     fc.record({
       ms: fc.constantFrom(0, 1000, 60_000, 5 * HOUR),
       messages: fc.integer({ min: 1, max: maxEntries }),
-      size: fc.constantFrom(1, 80, 700),
       room: fc.constantFrom('lobby', 'lobby', 'garden'),
       hasTopic: fc.boolean(),
     });
-  const limits = fc.record(
-    {
-      count: fc.constantFrom(1, 2, 7, 100, 1000),
-      bytes: fc.constantFrom(1, 300, 2000, 50_000),
-      ageMs: fc.constantFrom(500, 90_000, HOUR, 24 * HOUR),
-    },
-    { requiredKeys: [] },
-  );
+  const limits = fc.constantFrom(0, 500, 90_000, HOUR, 24 * HOUR);
 
   test.each([
     ['small', 4, 10],
-    ['large', 120, 25],
+    ['large', 4, 400],
   ])('is what happens in a %s room, now and at later sweeps', (what, maxEntries, maxLength) => {
     const bursts = (max: number) => fc.array(burst(maxEntries), { maxLength: max, size: 'max' });
     const property = fc.property(bursts(maxLength), limits, bursts(2), (earlier, wanted, afterwards) => {
       const world = governed(LIMITS);
       world.join(ALICE, 'garden');
-      const play = ({ ms, messages, size, room, hasTopic }: (typeof earlier)[number]) => {
-        world.does(ALICE, ...Array.from({ length: messages }, () => say(room, 'x'.repeat(size))));
+      const play = ({ ms, messages, room, hasTopic }: (typeof earlier)[number]) => {
+        world.does(ALICE, ...Array.from({ length: messages }, () => say(room, 'x')));
         if (hasTopic) world.does(ALICE, { type: 'topic', room, text: 'new' });
         world.timeMs += ms;
       };
@@ -228,7 +203,7 @@ describe('what the command says', () => {
       );
       expect(messagesOf(kept(world))).toBe(before - now);
       const beyond = () => messagesOf(kept(world)) - messagesWithin(world, wanted);
-      const isExact = what === 'small' || !(wanted.bytes || wanted.ageMs);
+      const isExact = what === 'small';
       expect(beyond()).toBeGreaterThanOrEqual(0);
       expect(beyond()).toBeLessThanOrEqual(later);
       if (isExact) expect(later).toBe(0);
@@ -236,7 +211,6 @@ describe('what the command says', () => {
         play(one);
         world.sweep(0);
         expect(isExact ? beyond() : Math.min(0, beyond())).toBe(0);
-        expect(messagesOf(kept(world))).toBeLessThanOrEqual(wanted.count ?? Number.POSITIVE_INFINITY);
       }
     });
     fc.assert(property, { numRuns: what === 'small' ? 60 : 20 });
@@ -245,7 +219,7 @@ describe('what the command says', () => {
 
 test('without a limit nothing is deleted, and the number of marks stays bounded', () => {
   const world = governed(LIMITS);
-  talk(world, 6000, 'x', 60_000);
+  talk(world, 6000, 60_000);
   expect(world.state.sweepDue(world.timeMs + 1e11)).toBe(false);
   world.sweep(1e11);
   expect(roomOf(world).floor.position).toBe(0);
@@ -253,16 +227,15 @@ test('without a limit nothing is deleted, and the number of marks stays bounded'
 });
 
 test('a limit that is set late soon keeps little more than it says', () => {
-  for (const limits of [{ count: 200 }, { count: 2000 }, { bytes: 200 * 65 }, { ageMs: 200 * 60_000 }]) {
+  for (const wanted of [200, 2000]) {
     const world = governed(LIMITS);
-    talk(world, 4000, 'x', 60_000);
-    world.does(ALICE, retain('lobby', limits));
-    const wanted = 'count' in limits && limits.count === 2000 ? 2000 : 200;
+    talk(world, 4000, 60_000);
+    world.does(ALICE, retain('lobby', wanted * 60_000));
     world.sweep(0);
     const first = messagesOf(kept(world));
     expect(first).toBeGreaterThanOrEqual(wanted - 3);
     expect(first).toBeLessThanOrEqual(1.3 * wanted + 64);
-    talk(world, wanted + 200, 'x', 60_000);
+    talk(world, wanted + 200, 60_000);
     world.sweep(0);
     expect(messagesOf(kept(world))).toBeLessThanOrEqual((1 + 1 / 31) * wanted + 3);
   }
@@ -270,8 +243,8 @@ test('a limit that is set late soon keeps little more than it says', () => {
 
 test('a silent room is emptied by a limit on age', () => {
   const world = governed(LIMITS);
-  talk(world, 3);
-  world.does(ALICE, retain('lobby', { ageMs: HOUR }));
+  talk(world, 3, 0);
+  world.does(ALICE, retain('lobby', HOUR));
   world.sweep(HOUR);
   expect(kept(world)).toHaveLength(6);
   world.sweep(1);
@@ -283,7 +256,7 @@ test('a silent room is emptied by a limit on age', () => {
 
 test('messages before a long silence are deleted before those after it', () => {
   const world = governed(LIMITS);
-  world.does(ALICE, retain('lobby', { ageMs: 100 * HOUR }));
+  world.does(ALICE, retain('lobby', 100 * HOUR));
   talk(world, 2);
   world.timeMs += 90 * HOUR;
   talk(world, 2);
@@ -293,7 +266,7 @@ test('messages before a long silence are deleted before those after it', () => {
 
 test('nobody can read deleted events', () => {
   const world = governed(LIMITS);
-  world.does(ALICE, retain('lobby', { count: 5 }));
+  world.does(ALICE, retain('lobby', 5000));
   talk(world, 20);
   world.join(BOB, 'garden');
   world.sweep(0);
@@ -305,7 +278,7 @@ test('nobody can read deleted events', () => {
   const [place] = missedRanges(world.state, bob, 0);
   expect(place).toEqual({ room: 'lobby', from: floor.position + 1, to: Number.MAX_SAFE_INTEGER });
   expect(missedRanges(world.state, bob, lastPosition).map(({ room }) => room)).toEqual(['garden']);
-  world.does(ALICE, retain('lobby', { ageMs: 1 }));
+  world.does(ALICE, retain('lobby', 1));
   world.sweep(2);
   expect(missedRanges(world.state, bob, 0).map(({ room }) => room)).toEqual(['garden']);
 });
@@ -330,25 +303,24 @@ describe('readable ranges', () => {
   });
 });
 
-describe('a single limit keeps what it says and hardly more', () => {
+describe('a limit keeps what it says and hardly more', () => {
   const steps = fc.array(
     fc.record({
       ms: fc.constantFrom(0, 0, 1, 50, 3000),
-      messages: fc.integer({ min: 1, max: 60 }),
-      size: fc.constantFrom(1, 1, 80, 700),
+      messages: fc.integer({ min: 1, max: 3 }),
       sweep: fc.boolean(),
     }),
-    { minLength: 20, maxLength: 40, size: 'max' },
+    { minLength: 150, maxLength: 200, size: 'max' },
   );
 
-  function play(limits: Partial<Retention>, check: (world: World, events: readonly ChatEvent[]) => void): void {
+  function play(ageMs: number, check: (world: World, events: readonly ChatEvent[]) => void): void {
     fc.assert(
       fc.property(steps, (all) => {
         const world = governed(LIMITS);
-        world.does(ALICE, retain('lobby', limits));
-        for (const { ms, messages, size, sweep } of all) {
+        world.does(ALICE, retain('lobby', ageMs));
+        for (const { ms, messages, sweep } of all) {
           world.timeMs += ms;
-          world.does(ALICE, ...Array.from({ length: messages }, () => say('lobby', 'ü'.repeat(size))));
+          world.does(ALICE, ...Array.from({ length: messages }, () => say('lobby', 'x')));
           expect(unpackMarks(roomOf(world).marks).length).toBeLessThanOrEqual(MAX_MARKS);
           if (!sweep) continue;
           world.sweep(0);
@@ -362,22 +334,8 @@ describe('a single limit keeps what it says and hardly more', () => {
     );
   }
 
-  test.each([1, 10, 200])('%d messages', (count) => {
-    play({ count }, (world, events) => {
-      expect(messagesOf(kept(world))).toBeGreaterThanOrEqual(Math.min(count, messagesOf(events)));
-      expect(messagesOf(kept(world))).toBeLessThanOrEqual(count + count / 30 + 1);
-    });
-  });
-
-  test.each([1000, 100_000])('%d bytes', (bytes) => {
-    play({ bytes }, (world, events) => {
-      expect(bytesOf(kept(world))).toBeGreaterThanOrEqual(Math.min(bytes, bytesOf(events)));
-      expect(bytesOf(kept(world))).toBeLessThanOrEqual(bytes + bytes / 30 + 2 * (1400 + EVENT_BYTES));
-    });
-  });
-
   test.each([100, 20_000])('%d ms', (ageMs) => {
-    play({ ageMs }, (world, events) => {
+    play(ageMs, (world, events) => {
       const young = events.filter(({ time }) => time >= world.timeMs - ageMs);
       const still = kept(world);
       expect(still.at(-young.length)?.position).toBe(young[0]?.position);
@@ -385,28 +343,4 @@ describe('a single limit keeps what it says and hardly more', () => {
       expect(still[0]?.time ?? world.timeMs).toBeGreaterThanOrEqual(world.timeMs - ageMs - ageMs / 30);
     });
   });
-});
-
-test('with several limits, events are deleted when they are beyond one of them', () => {
-  const world = governed(LIMITS);
-  const limits = { ageMs: 100 * 60_000, count: 200, bytes: 300 * 65 };
-  world.does(ALICE, retain('lobby', limits));
-  const some = fc.array(fc.constantFrom(0, 1000, 60_000, 600_000), { minLength: 60, maxLength: 60 });
-  for (const everyMs of fc.sample(some, { numRuns: 1, seed: 7 })[0] ?? []) {
-    talk(world, 20, 'x'.repeat(1 + (everyMs % 7) * 9), everyMs / 20);
-    world.sweep(0);
-    const all = world.history.filter(({ room }) => room === 'lobby');
-    const still = kept(world);
-    const { position, index } = roomOf(world).floor;
-    const gone = all.filter((event) => event.position <= position);
-    const lastGone = gone.at(-1);
-    if (!lastGone) continue;
-    const isOld = lastGone.time < world.timeMs - limits.ageMs;
-    const isBeyond = messagesOf(still) >= limits.count || bytesOf(still) >= limits.bytes;
-    expect(isOld || isBeyond).toBe(true);
-    expect(index).toBe(lastGone.index);
-    expect(messagesOf(still)).toBeLessThanOrEqual(limits.count * 1.15);
-    expect(bytesOf(still)).toBeLessThanOrEqual(limits.bytes * 1.15);
-  }
-  expect(roomOf(world).floor.index).toBeGreaterThan(0);
 });

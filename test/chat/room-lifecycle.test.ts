@@ -133,7 +133,7 @@ test('an archived room can be read and joined, is listed apart, and takes no pos
 test('in a room without moderators, nobody makes themselves one, or deletes its messages', () => {
   const world = World.withTwo();
   world.does(ALICE, say('lobby', 'hi'), { type: 'set-moderator', room: 'lobby', who: 'alice', on: false });
-  const retain: Command = { type: 'retain', room: 'lobby', ageMs: 1, count: 0, bytes: 0, confirmed: true };
+  const retain: Command = { type: 'retain', room: 'lobby', ageMs: 1, confirmed: true };
   const done = world.does(BOB, { type: 'set-moderator', room: 'lobby', who: 'bob', on: true }, erase('lobby'), retain);
   expect(verdicts(done)).toEqual(['missing-role', 'missing-role', 'missing-role']);
 });

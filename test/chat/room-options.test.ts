@@ -15,7 +15,7 @@ const op = (who: string, on = true): Command => ({ type: 'set-moderator', room: 
 const quiet = (who: string, on = true): Command => ({ type: 'silence', room: 'lobby', who, on });
 const topic: Command = { type: 'topic', room: 'lobby', text: 'tea' };
 const kick = (who: string, text = ''): Command => ({ type: 'kick', room: 'lobby', who, text });
-const keep: Command = { type: 'retain', room: 'lobby', ageMs: 0, count: 5, bytes: 0, confirmed: true };
+const keep: Command = { type: 'retain', room: 'lobby', ageMs: 5000, confirmed: true };
 
 /** Alice, who created the lobby, Bob and Carol are in it. */
 function three(): World {
@@ -191,13 +191,11 @@ describe('a private room', () => {
   });
 });
 
-test('anybody in an open room may invite others, and its moderators may let everybody set the topic', () => {
+test('anybody in an open room may invite others, but not set the topic', () => {
   const world = World.withTwo();
   world.open(CAROL, 'carol');
   expect(verdicts(world.does(BOB, inviteToRoom('carol'), topic))).toEqual(['ok', 'missing-role']);
   expect(verdicts(world.does(CAROL, inviteToRoom('bob')))).toEqual(['not-in-room']);
-  world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'free-topic', on: true });
-  expect(verdicts(world.does(BOB, topic))).toEqual(['ok']);
 });
 
 test('an anonymous user who departs is gone at once, and everybody else only closes the session', () => {
@@ -254,19 +252,3 @@ test.each([
   ['a?', 'a', false],
   ['a', 'ab', false],
 ])('the mask %j and the text %j: %s', (mask, text, fits) => expect(matches(mask, text)).toBe(fits));
-
-test('in a moderated room only moderators and speakers post', () => {
-  const world = three();
-  const speaks = (who: string, on = true): Command => ({ type: 'let-speak', room: 'lobby', who, on });
-  world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'moderated', on: true });
-  expect(told(world.does(ALICE, speaks('bob')))).toEqual(['speaker lobby bob: alice']);
-  const all = () => [ALICE, BOB, CAROL].flatMap((one) => verdicts(world.say(one, 'lobby', 'x')));
-  expect(all()).toEqual(['ok', 'ok', 'muted']);
-  expect(listMembers(world.state, 'lobby').map(({ moderator, speaker }) => [moderator, speaker])).toEqual([
-    [true, false],
-    [false, true],
-    [false, false],
-  ]);
-  world.does(ALICE, speaks('bob', false));
-  expect(all()).toEqual(['ok', 'muted', 'muted']);
-});

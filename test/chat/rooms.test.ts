@@ -210,7 +210,6 @@ describe('people can look up', () => {
         moderator: true,
         anonymous: false,
         bot: false,
-        speaker: false,
         person: 1,
       },
       {
@@ -220,7 +219,6 @@ describe('people can look up', () => {
         moderator: false,
         anonymous: false,
         bot: false,
-        speaker: false,
         person: 2,
       },
     ]);

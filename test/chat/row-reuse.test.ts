@@ -75,7 +75,7 @@ function logOf(seed: number): readonly Round[] {
     roundOf(1, [{ type: 'make-guest', who: 'gus', until: 2e13 }]),
     roundOf(1, [addPasskey(1), addPasskey(2)]),
     roundOf(1, [{ type: 'remove-device', device: 'passkey' }]),
-    roundOf(1, [{ type: 'retain', room, ageMs: 0, count: 1, bytes: 0, confirmed: true }]),
+    roundOf(1, [{ type: 'retain', room, ageMs: 1, confirmed: true }]),
     { ms: 86_400_000, entries: [{ type: 'sweep' }, { type: 'erase' }] },
   ];
 }

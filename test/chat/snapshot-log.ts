@@ -145,8 +145,6 @@ export const command: fc.Arbitrary<Command> = fc.oneof(
       type: fc.constant('retain' as const),
       room,
       ageMs: amount.map((some) => some * 100),
-      count: amount,
-      bytes: amount.map((some) => some * 40),
       confirmed: fc.boolean(),
     }),
   },

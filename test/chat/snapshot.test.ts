@@ -206,7 +206,7 @@ describe('a snapshot is refused, with the reason, if it has', () => {
       'the snapshot has a name of a room twice',
     ],
     ['a room of the future', field([5, 2, 4], 99_999), 'room lobby refers to a log position after the snapshot'],
-    ['no floor', field([5, 2, 10], []), `position: ${NO_COUNT}`],
+    ['no floor', field([5, 2, 7], []), `position: ${NO_COUNT}`],
   ])('%s', (_, spoil, reason) => {
     const chunks: unknown[] = [...whole];
     expect(chunks).toHaveLength(9);

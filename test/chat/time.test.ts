@@ -6,7 +6,7 @@ const DAY_MS = 24 * 3_600_000;
 /** A lobby that keeps 30 days, and has a message. */
 function settled(): World {
   const world = World.withTwo().governedBy(ALICE);
-  world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: 30 * DAY_MS, count: 0, bytes: 0, confirmed: true });
+  world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: 30 * DAY_MS, confirmed: true });
   world.say(BOB, 'lobby', 'bring the keys');
   return world;
 }

@@ -111,7 +111,8 @@ test.each<[string, (world: World) => unknown]>([
   [
     'its room keeps less',
     (world) => {
-      world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: 0, count: 1, bytes: 0, confirmed: true });
+      world.does(ALICE, { type: 'retain', room: 'lobby', ageMs: 10, confirmed: true });
+      world.timeMs += 10;
       world.say(ALICE, 'lobby', 'later');
       world.sweep(1);
     },

@@ -9,7 +9,7 @@ import { MIN_BYTES } from '../../src/chat/features/uploads';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
 import type { ChatLimits } from '../../src/chat/limits';
 import { ChatMachine } from '../../src/chat/machine';
-import { type Retention, retentionText } from '../../src/chat/retention';
+import { retentionText } from '../../src/chat/retention';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { hashOfCode } from '../../src/protocol/wire/proof';
 import { keyFor, NOTHING_SEEN } from '../people';
@@ -218,8 +218,8 @@ export function verdicts({ outcomes }: Pick<Done, 'outcomes'>): readonly string[
 export function told({ events }: Pick<Done, 'events'>): readonly string[] {
   return events.map(({ kind, room, nick, text, details }) => {
     const all = decodeDetails(kind, details) ?? {};
-    const values = Object.entries(kind === 'retain' ? [retentionText(all as Retention)] : all).map(([name, value]) =>
-      value === true ? name : value,
+    const values = Object.entries(kind === 'retain' ? [retentionText((all as { ageMs: number }).ageMs)] : all).map(
+      ([name, value]) => (value === true ? name : value),
     );
     return [`${kind} ${room} ${nick}`, ...values, ...(text ? [text] : [])].join(': ');
   });

@@ -10,7 +10,6 @@ export function personRow(name: string, more: Partial<RowOf<'names'>> = {}): Row
     anonymous: false,
     bot: false,
     moderator: false,
-    speaker: false,
     ...more,
   };
 }

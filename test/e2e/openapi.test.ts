@@ -75,7 +75,7 @@ test('real results and events have the fields and types that the document says',
   await call('edit', { room, index, text: 'deploy now' });
   await call('delete', { room, index: (await call('post', { room, text: 'oops' })).index });
   await call('retain', { room, keep: '30d' });
-  await call('set-room-option', { room, option: 'free-topic' });
+  await call('set-room-option', { room, option: 'announcements' });
   await bot('lock', { room, name: 'staging' });
   await call('lock', { room, name: 'staging' });
   await bot('unlock', { name: 'staging' });
@@ -99,7 +99,6 @@ test('real results and events have the fields and types that the document says',
   }))
     await until(`${name} has messages`, async () => (await call(name, fields)).messages.length > 0);
   await call('history', { room: '@deployer' });
-  await call('why', { room, index });
   await call('place', { room, time: 0 });
   for (const name of ['me', 'cluster', 'rooms', 'people', 'locks', 'devices', 'bots']) await call(name);
 

@@ -79,7 +79,7 @@ testWith(
     const untilAnswered = (count: number) => until(`${count} answers`, () => answered().length >= count);
 
     const first = await startBot();
-    await alice.command('/notice #lobby !ping');
+    alice.write(JSON.stringify({ type: 'post', text: '!ping', notice: true }));
     await fetch(url + (await addWebhook('robot')), { method: 'POST', body: '!ping' });
     await ping('first');
     await untilAnswered(1);

@@ -109,7 +109,7 @@ test('thirty clients on three servers are ten on each', async () => {
 test('a pipe of lines is posted in order, and the client ends when all is confirmed', async () => {
   const reader = cluster.client('reader', '--room', 'pipe');
   await reader.joined('pipe');
-  const lines = ['/retain 1 messages', '/quit', ...Array.from({ length: 100 }, (_, number) => `line ${number}`)];
+  const lines = ['/retain 1m', '/quit', ...Array.from({ length: 100 }, (_, number) => `line ${number}`)];
   const args = ['chat', '--plain', '--config', cluster.config, '--nick', 'writer', '--room', 'pipe'];
   const { status } = await synod(args, `${lines.join('\n')}\n`);
   expect(status).toBe(0);

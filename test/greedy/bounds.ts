@@ -63,7 +63,6 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'rooms.marks': 64,
     'rooms.moderators': 64,
     'rooms.quiet': 64,
-    'rooms.speakers': 64,
     'rooms.invited': 500,
     'rooms.formerNames.name': name,
     files,

@@ -260,7 +260,7 @@ test('one person cannot use up the room for deletions', async () => {
 });
 
 test.each<[string, Command]>([
-  ['a limit on messages', { type: 'retain', room: 'lobby', ageMs: 0, count: 1, bytes: 0, confirmed: true }],
+  ['a retention limit', { type: 'retain', room: 'lobby', ageMs: 1, confirmed: true }],
   ['the end of the room', { type: 'delete-room', room: 'lobby', confirmed: true }],
   ['erasing its author', { type: 'erase-person', who: 'bob', confirmed: true }],
 ])('a text and its edits are erased after %s', async (_, command) => {

@@ -231,8 +231,6 @@ test('when the clock of a single server jumps, no room loses messages and nobody
     type: 'retain',
     room: 'lobby',
     ageMs: 30 * 86_400_000,
-    count: 0,
-    bytes: 0,
     confirmed: true,
   } as const;
   server.enter(7, 1, 'alice');

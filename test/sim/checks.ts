@@ -422,18 +422,13 @@ export class Checks {
     const next = () => {
       const room = rooms.pop();
       if (room === undefined) return onRead();
-      const floor = {
-        floor: this.reference.floorOf(room),
-        floorIndex: this.reference.roomsByKey.get(room)?.floor.index ?? 0,
-      };
-      const kept = this.messagesIn(room).filter(
-        ({ position, index }) => position > floor.floor && index > floor.floorIndex,
-      );
+      const floor = this.reference.floorOf(room);
+      const kept = this.messagesIn(room).filter(({ position }) => position > floor);
       const onMessages = (messages: readonly KeptMessage[] = []) => {
         this.made += 1;
         if (isDeepStrictEqual(messages.toReversed(), kept)) return next();
         // More of it was deleted while it was read.
-        if (this.reference.floorOf(room) > floor.floor) {
+        if (this.reference.floorOf(room) > floor) {
           rooms.push(room);
           return next();
         }

@@ -12,10 +12,10 @@ export const WARDEN = { nick: 'warden', number: 9100 };
 export const VAULT = 'vault';
 export const ADMINS = ['c1', 'c2'];
 /**
- * A room that keeps only its last messages, so that files with older ones are written again, and that people leave. What clients
+ * A room that keeps messages only briefly, so that files with older ones are written again, and that people leave. What clients
  * see of it is not judged.
  */
-export const SHORT_LIVED = { room: 'corridor', messages: 10 };
+export const SHORT_LIVED = { room: 'corridor', ageMs: 1000 };
 
 export function serverConfigOf(id: number): ServerConfig {
   return { id, pub: `pub-${id}`, rep: `rep-${id}`, dataDir: '' };

@@ -9,7 +9,7 @@ import type { ChatMachine } from '../../src/chat/machine';
 import { withoutErased } from '../../src/chat/scrub';
 import type { ServerContext } from '../../src/server/context';
 import type { Checkpoints } from '../../src/server/disk/checkpoints';
-import { type PageQuery, readPage } from '../../src/store/history/reading';
+import { readPage } from '../../src/store/history/reading';
 import type { SegmentInfo } from '../../src/store/history/segment';
 import type { Work } from '../../src/store/journal/file-tasks';
 import { numberOf } from '../../src/store/journal/storage';
@@ -120,16 +120,12 @@ function checkNames(id: number, { files, isDamaged }: VirtualDisk): void {
 }
 
 /** All messages of a room that are above its floor, the latest first. */
-export function* readRoom(
-  context: ServerContext,
-  room: string,
-  floor: Pick<PageQuery, 'floor' | 'floorIndex'>,
-): Work<readonly KeptMessage[]> {
+export function* readRoom(context: ServerContext, room: string, floor: number): Work<readonly KeptMessage[]> {
   const messages: KeptMessage[] = [];
   for (let before = Number.POSITIVE_INFINITY; ; ) {
     const { history, chat } = context;
     const erasures = [...history.owed, chat.unerased];
-    const { runs, more } = yield* readPage(history, { room, before, limit: PAGE_MESSAGES, ...floor });
+    const { runs, more } = yield* readPage(history, { room, before, limit: PAGE_MESSAGES, floor });
     const found = eventsOf(withoutErased(runs, erasures)).filter(({ kind }) => ALL_MESSAGE_KINDS.has(kind));
     messages.push(...found.map(({ position, index, text }) => ({ position, index, text })).reverse());
     if (!more || found.length === 0) return messages;

@@ -338,7 +338,6 @@ export class Member {
       case 'typing':
       case 'erased':
       case 'answer':
-      case 'why':
       case 'cluster':
       case 'place':
       case 'sidebar':

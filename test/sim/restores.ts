@@ -128,7 +128,7 @@ export class Restores {
     let found: ReadonlySet<string> | undefined;
     process?.guard(() =>
       context.files.run(
-        () => readRoom(context, ROOM, { floor: 0 }),
+        () => readRoom(context, ROOM, 0),
         (messages = []) => {
           found = new Set(messages.map(({ text }) => text));
         },

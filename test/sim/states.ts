@@ -42,7 +42,7 @@ function isEqual(a: unknown, b: unknown): boolean {
     const right = b[key as never];
     if (left === undefined && !(key in b)) return false;
     if (left === right || key === 'edition') continue;
-    if (!(key === 'marks' && 'retention' in a ? areMarksEqual(left, right) : isEqual(left, right))) return false;
+    if (!(key === 'marks' && 'retentionMs' in a ? areMarksEqual(left, right) : isEqual(left, right))) return false;
   }
   for (const _ in b) keys -= 1;
   return keys === 0;
@@ -61,9 +61,7 @@ function areMarksEqual(a: Marks, b: Marks): boolean {
         one.position === other.position &&
         one.index === other.index &&
         one.time === other.time &&
-        one.bytes === other.bytes &&
-        one.nextTime === other.nextTime &&
-        one.nextBytes === other.nextBytes
+        one.nextTime === other.nextTime
       );
     })
   );

@@ -62,10 +62,10 @@ export class Warden {
       nick: WARDEN.nick,
       onEvent: (event) => this.onEvent(event),
     });
-    const { room, messages: count } = SHORT_LIVED;
+    const { room, ageMs } = SHORT_LIVED;
     this.post(
       { type: 'join', room },
-      { type: 'retain', room, ageMs: 0, count, bytes: 0, confirmed: true },
+      { type: 'retain', room, ageMs, confirmed: true },
       { type: 'leave', room, text: '' },
     );
     this.post({ type: 'join', room: VAULT }, { type: 'set-room-option', room: VAULT, option: 'invite-only', on: true });

@@ -158,7 +158,7 @@ function signOnOf(chat: ChatMachine, key: PersonKey) {
 function* roomsOf(chat: ChatMachine): Iterable<WrittenRecord> {
   const named = (keys: readonly PersonKey[]) =>
     keys.filter((key) => isMember(chat, key)).map((key) => chat.nickOf(key));
-  for (const { key, name, topic, retention, ...room } of chat.roomsByKey.values()) {
+  for (const { key, name, topic, ...room } of chat.roomsByKey.values()) {
     if (isConversation(key) || key === AUDIT_ROOM || room.isDeleted) continue;
     yield {
       type: 'room',
@@ -168,9 +168,8 @@ function* roomsOf(chat: ChatMachine): Iterable<WrittenRecord> {
       members: named(room.members).sort(),
       moderators: named(room.moderators),
       invited: named(room.invited),
-      speakers: named(room.speakers),
       muted: named(room.quiet),
-      retention,
+      retention: { ageMs: room.retentionMs },
     };
   }
 }

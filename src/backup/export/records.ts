@@ -99,13 +99,15 @@ export const ChatRecord = z.discriminatedUnion('type', [
     type: z.literal('room'),
     name,
     topic: z.string().optional(),
-    options: z.array(z.enum(ROOM_OPTIONS)).optional(),
+    // `moderated`, `free-topic` and `speakers` are in exports of 0.3.0. An import converts or drops them.
+    options: z.array(z.enum([...ROOM_OPTIONS, 'moderated', 'free-topic'])).optional(),
     members: people,
     moderators: people,
     invited: people,
     speakers: people,
     muted: people,
-    retention: z.strictObject({ ageMs: count, count, bytes: count }).optional(),
+    // Exports of 0.3.0 also have `count` and `bytes`, which an import drops.
+    retention: z.strictObject({ ageMs: count, count: count.optional(), bytes: count.optional() }).optional(),
   }),
   z.strictObject({
     type: z.literal('message'),

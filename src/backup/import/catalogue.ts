@@ -63,8 +63,7 @@ export class Catalogue {
     } else if (record.type === 'person') describe(this.addPerson(record.nick), record, where);
     else if (record.type === 'room' && !isAudit(record.name)) {
       describe(this.rooms.add(record.name), record, where);
-      for (const list of [record.members, record.moderators, record.invited, record.speakers, record.muted])
-        this.mention(list);
+      for (const list of [record.members, record.moderators, record.invited, record.muted]) this.mention(list);
     } else if (record.type === 'message' || record.type === 'event') {
       this.people.add(record.nick);
       if (typeof record.room !== 'string') this.mention(record.room);

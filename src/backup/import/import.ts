@@ -7,7 +7,6 @@ import { rmSync } from 'node:fs';
 import path from 'node:path';
 import type { EventRun } from '../../chat/events';
 import { DAY_MS } from '../../chat/limits';
-import { EVENT_BYTES } from '../../chat/retention';
 import type { ImportedMessage } from '../../chat/table';
 import { counted } from '../../lib/format';
 import type { Snapshot } from '../../store/data-folder/snapshot-file';
@@ -22,6 +21,9 @@ import type { ImportReport } from './report';
 import type { Downloads } from './slack/downloads';
 import { SlackExport } from './slack/export';
 import { SlackFiles } from './slack/files';
+
+/** The estimated size of a stored event besides its text. */
+const EVENT_BYTES = 64;
 
 const SORTED_AT_ONCE = 8 * 1024 * 1024;
 

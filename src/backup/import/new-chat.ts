@@ -28,7 +28,6 @@ import { AUDIT_ROOM, fold, nickName } from '../../chat/names';
 import { Nicks } from '../../chat/nick-index';
 import { storedDetails } from '../../chat/notified';
 import { type EditablePerson, freeDeviceName, hasDevice, isBot, MAX_FORMER_NICKS, newPerson } from '../../chat/people';
-import { KEEP_ALL } from '../../chat/retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type RoomOption } from '../../chat/rooms';
 import type { ImportedMessage } from '../../chat/table';
 import { isLongerThan, shorten } from '../../chat/text';
@@ -344,7 +343,9 @@ export class NewChat {
       this.options.tell(`#${name} is invite-only, as a private room has the same name`);
     }
     this.setTopic(entry.id, record.topic ?? '');
-    const has = (option: RoomOption) => record.options?.includes(option);
+    for (const change of changesTo(record)) this.options.tell(`#${name}: ${change}`);
+    const options = record.options?.map((option) => (option === 'moderated' ? 'announcements' : option));
+    const has = (option: RoomOption) => options?.includes(option);
     const mayStart = !has('invite-only') && !has('archived') && this.state.autoJoinRooms.length < MAX_AUTO_JOINED;
     this.state.setRoomOptions(
       room,
@@ -352,9 +353,8 @@ export class NewChat {
     );
     room.moderators = this.keysOf(record.moderators);
     room.invited = this.keysOf(record.invited);
-    room.speakers = this.keysOf(record.speakers);
     room.quiet = this.keysOf(record.muted);
-    room.retention = record.retention ?? KEEP_ALL;
+    room.retentionMs = record.retention?.ageMs ?? 0;
   }
 
   roomOf(room: RecordOf<'message'>['room']): EditableRoom {
@@ -398,4 +398,15 @@ export class NewChat {
     if (note !== whole) this.options.tell(`left out the end of ${what}, as it is too long`);
     return note;
   }
+}
+
+/** Describes the settings of a room of 0.3.0 that an import converts or drops. */
+function* changesTo({ options = [], speakers = [], retention }: Partial<RecordOf<'room'>>): Iterable<string> {
+  if (options.includes('moderated'))
+    yield 'the moderated mode becomes "Announcements": everybody can react, and reply in threads';
+  if (speakers.length > 0)
+    yield `voice is dropped for ${shown(speakers.join(', '))}; /op lets somebody post announcements`;
+  if (options.includes('free-topic')) yield 'the free topic is dropped: its moderators set the topic';
+  if (retention?.count || retention?.bytes)
+    yield 'retention by count or size is dropped; /retain limits the age of messages';
 }

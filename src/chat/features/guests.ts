@@ -72,6 +72,7 @@ const makeGuest = adminCommand('make-guest', { who: text, until }, (request, { w
     for (const room of Array.from(rooms.keys(), (one) => state.editRoom(one)))
       room.moderators = room.moderators.filter((one) => one !== key);
     state.setRights(state.editPerson(key), 'guest');
+    application.onAttentionChanged(key);
   }
   state.table(GuestEndDates).set(key, until);
   return `made ${nick} a guest${formatEndDate(until)}`;

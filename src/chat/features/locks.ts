@@ -27,7 +27,15 @@ import { PersonKey, withoutCommand } from '../ids';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../limits';
 import { findPerson, noSuchPerson } from '../nicks';
 import { isBot, type Person } from '../people';
-import { notInRoom, refuseInRoom, refuseMuted, requireStrictModerator, requireVoice, roomOf } from '../preconditions';
+import {
+  mayStartMessages,
+  notInRoom,
+  refuseInRoom,
+  refuseMuted,
+  refuseSilenced,
+  requireStrictModerator,
+  roomOf,
+} from '../preconditions';
 import type { Refusal } from '../refusals';
 import { maxRoomKeyUnits, type Room } from '../rooms';
 import type { ChatState } from '../state';
@@ -335,8 +343,9 @@ function claimOf(claims: readonly Claim[], { key }: Pick<Person, 'key'>, id: str
   return claims.find((one) => one.person === key && one.id === id);
 }
 
-function defaultRoom(state: ChatState, { rooms }: Person, holder: Claim | undefined) {
-  const [key] = holder && rooms.has(holder.room) ? [holder.room] : rooms.keys();
+function defaultRoom(state: ChatState, person: Person, holder: Claim | undefined) {
+  const rooms = [holder?.room ?? '', ...person.rooms.keys()].filter((one) => person.rooms.has(one));
+  const key = rooms.find((one) => mayStartMessages(state, state.roomsByKey.get(one) as Room, person.key)) ?? rooms[0];
   return key === undefined ? undefined : state.editRoom(key);
 }
 
@@ -381,8 +390,8 @@ function announce(application: Application, { claims }: Lock, about: Claim, happ
   const person = state.people.get(about.person);
   const author = withoutCommand(state.nickOf(about.person), person?.number);
   const origin = state.roomsByKey.get(about.room);
-  if (origin)
-    application.addEvent(origin, author, { ...happening, text: happening.kind === 'unlocked' ? '' : about.why });
+  const showsReason = origin && happening.kind !== 'unlocked' && mayStartMessages(state, origin, about.person);
+  if (origin) application.addEvent(origin, author, { ...happening, text: showsReason ? about.why : '' });
   const others = [...new Set(claims.map(({ room }) => room))]
     .flatMap((key) => state.roomsByKey.get(key) ?? [])
     .filter((room) => room.key !== about.room && person && postsFreely(state, person, room));
@@ -390,7 +399,12 @@ function announce(application: Application, { claims }: Lock, about: Claim, happ
 }
 
 function postsFreely(state: ChatState, { key, rooms }: Person, room: Room): boolean {
-  return rooms.has(room.key) && !requireVoice(state, room, key) && !refuseMuted(state, key);
+  return (
+    rooms.has(room.key) &&
+    !refuseSilenced(state, room, key) &&
+    !refuseMuted(state, key) &&
+    mayStartMessages(state, room, key)
+  );
 }
 
 /** The refusal for renewing a lease with a different duration: the sender would be wrong about when the lease expires. */

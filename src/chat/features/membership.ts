@@ -27,7 +27,6 @@ import {
   notInRoom,
   readableRoom,
   refuseInRoom,
-  refuseMuted,
   refuseRoom,
   refuseTakeover,
   roomOf,
@@ -110,7 +109,8 @@ const depart = command('depart', { text }, (request, { text }): Result => {
   const refusal = refuseNote(text, state.limits);
   if (refusal) return refusal;
   if (person.role !== 'anonymous') return close.apply(request, {});
-  forget(application, person, refuseMuted(state, person.key) ? '' : text);
+  const isBlocked = [...person.rooms.keys()].some((key) => refuseInRoom(application, person.key, state.editRoom(key)));
+  forget(application, person, isBlocked ? '' : text);
 });
 
 /** The fields that the rows of all lists of people share. */
@@ -125,23 +125,18 @@ const COMMON_FIELDS = {
   /** Whether this is a bot or a webhook. */
   bot: flag,
 };
-export const MEMBER_ROW = {
-  ...COMMON_FIELDS,
-  moderator: flag,
-  /** Whether they may post while the room is moderated. */
-  speaker: flag,
-};
+export const MEMBER_ROW = { ...COMMON_FIELDS, moderator: flag };
 export type MemberRow = ValuesOf<typeof MEMBER_ROW>;
-/** The row for a person in lists that are not about one room. `speaker` is always false; clients of 0.2.0 require the field. */
-export const PERSON_ROW = { ...COMMON_FIELDS, admin: flag, speaker: flag };
+/** The row for a person in lists that are not about one room. */
+export const PERSON_ROW = { ...COMMON_FIELDS, admin: flag };
 export type PersonRow = ValuesOf<typeof PERSON_ROW>;
 
 export function personRow(state: ChatState, key: PersonKey): PersonRow {
-  return Object.assign(commonFields(state, key), { admin: state.isAdmin(key), speaker: false });
+  return Object.assign(commonFields(state, key), { admin: state.isAdmin(key) });
 }
 
-export function memberRow(state: ChatState, key: PersonKey, moderator: boolean, speaker = false): MemberRow {
-  return Object.assign(commonFields(state, key), { moderator, speaker });
+export function memberRow(state: ChatState, key: PersonKey, moderator: boolean): MemberRow {
+  return Object.assign(commonFields(state, key), { moderator });
 }
 
 /** Callers add fields with `Object.assign`, because a spread makes long member lists slow (findings/node-spread-classes.sh). */
@@ -173,7 +168,7 @@ const names = query('names', {
     if (!room) return noSuchRoom(context.name);
     return listenersOf(room)
       .filter((key) => context.state.people.has(key))
-      .map((key) => memberRow(context.state, key, room.moderators.includes(key), room.speakers.includes(key)));
+      .map((key) => memberRow(context.state, key, room.moderators.includes(key)));
   },
   scans: (context) => readableRoom(context)?.members.length ?? 0,
   format: (rows, name) => listed(`in ${roomLabel(name)}`, rows, formatPerson),

@@ -16,7 +16,13 @@ import {
 } from '../limits';
 import { AUDIT_ROOM, isConversation } from '../names';
 import { MENTION_DETAILS } from '../notified';
-import { checkedMessage, notInRoom, refuseInRoom, requireStrictModerator, roomOrConversation } from '../preconditions';
+import {
+  checkedMessage,
+  notInRoom,
+  refuseResponse,
+  requireStrictModerator,
+  roomOrConversation,
+} from '../preconditions';
 import type { Refusal } from '../refusals';
 import { formatReplyCount, REPLY_DETAILS, THREAD_SUMMARY, type ThreadSummary, withReply } from '../replies';
 import { maxRoomKeyUnits } from '../rooms';
@@ -66,7 +72,7 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
   if (found.author !== person.number || !found.isText) return notYours(found, 'edit');
   const refusal =
     refuseText(text, state.limits) ??
-    refuseInRoom(application, person.key, state.editRoom(room.key)) ??
+    refuseResponse(application, person.key, state.editRoom(room.key)) ??
     refuseCostlyEdit(request, found, text);
   if (refusal) return refusal;
   request.emit(room, { kind: 'edit', target: found.index, text });

@@ -8,7 +8,15 @@ import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTE
 import { isConversation, nicksIn, numberIn } from '../names';
 import { MENTION_DETAILS } from '../notified';
 import { isBot, type Person } from '../people';
-import { noSuchMessage, notInRoom, refuseInRoom, refuseMuted, refuseRoom, roomOf } from '../preconditions';
+import {
+  noSuchMessage,
+  notInRoom,
+  refuseInRoom,
+  refuseMuted,
+  refuseResponse,
+  refuseRoom,
+  roomOf,
+} from '../preconditions';
 import type { Refusal } from '../refusals';
 import { REPLY_DETAILS, REPLY_FIELDS } from '../replies';
 import { conversationOf, type EditableRoom, type Room } from '../rooms';
@@ -195,10 +203,11 @@ export function applyMessages(
     session.messages += to - from;
     return { count: to - from };
   };
+  const refuseSender = threadOnly ? refuseResponse : refuseInRoom;
   const refuse = () =>
     refuseTags(messages.tags, state.limits) ??
     (room
-      ? (refuseTarget(room, messages.room, messages) ?? refuseInRoom(application, person.key, room))
+      ? (refuseTarget(room, messages.room, messages) ?? refuseSender(application, person.key, room))
       : notInRoom(messages.room));
   // Fast path: most batches are valid as a whole.
   if (room && texts.arePlain(state.limits.textBytes) && !refuse()) return [post(0, texts.count)];

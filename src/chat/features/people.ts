@@ -88,6 +88,7 @@ export function changeRole(application: Application, author: Author, found: Pers
   const bots = ownedBy(state, found.key);
   const announceMuted = watchForMuting(application, bots);
   state.setRights(state.editPerson(found.key), role);
+  application.onAttentionChanged(found.key);
   state.table(GuestEndDates).set(found.key, 0);
   announceMuted(author, `its owner, ${found.nick}, is no longer an admin`);
   if (role === 'admin') state.editPerson(found.key).muted = '';

@@ -2,7 +2,7 @@
 import { counted } from '../../lib/format';
 import { count, flag, text, textTo, withDefault } from '../../lib/schema';
 import { command, event, feature, type Happened, type Result } from '../feature';
-import { messageIn, notInRoom, refuseInRoom, roomOrConversation } from '../preconditions';
+import { messageIn, notInRoom, refuseResponse, roomOrConversation } from '../preconditions';
 import { refuseText } from '../text';
 
 /** The maximum length of a reaction. It fits the longest emoji, and the names of custom emoji from Slack. */
@@ -37,7 +37,7 @@ const react = command(
     if (/[\t\n]/.test(emoji)) return { code: 'bad-text', message: 'a reaction cannot contain a tab or a line break' };
     return (
       refuseText(emoji, state.limits, 'the reaction') ??
-      refuseInRoom(request.application, person.key, state.editRoom(room.key)) ??
+      refuseResponse(request.application, person.key, state.editRoom(room.key)) ??
       request.emit(room, { kind: 'reaction', target, emoji, on })
     );
   },

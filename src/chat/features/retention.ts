@@ -1,3 +1,4 @@
+/** The command that sets a room's retention limit. ../retention.ts decides when messages are deleted. */
 import { count, flag, text } from '../../lib/schema';
 import { command, event, feature, internal, type Result } from '../feature';
 import {
@@ -9,46 +10,42 @@ import {
   roomOf,
 } from '../preconditions';
 import type { Refusal } from '../refusals';
-import { forecast, keepsLess, type Retention, retentionText } from '../retention';
+import { forecast, retentionText } from '../retention';
 import type { EditableRoom } from '../rooms';
 
-/** The retention limits of a room; 0 means no limit. */
-const LIMITS = { ageMs: count, count, bytes: count };
-
-/** Sets a room's retention. If that would delete messages, it is refused without `confirmed`, and the refusal says how many. */
+/** Sets a room's retention; 0 keeps everything. If that would delete messages, it is refused without `confirmed`. */
 const retain = command(
   'retain',
-  { room: text, ...LIMITS, confirmed: flag },
-  (request, { room: name, ...requested }): Result => {
+  { room: text, ageMs: count, confirmed: flag },
+  (request, { room: name, ageMs, confirmed }): Result => {
     const { application, state, person, author } = request;
     const room = roomOf(state, person, name);
     if (!room) return notInRoom(name);
-    const limits = { ageMs: requested.ageMs, count: requested.count, bytes: requested.bytes };
-    const isLess = keepsLess(limits, room.retention);
+    const isLess = ageMs > 0 && (room.retentionMs === 0 || ageMs < room.retentionMs);
     const refusal =
       refuseMuted(state, person.key) ??
       (isLess ? requireStrictModerator : requireModerator)(state, room, person.key, 'set how long messages are kept') ??
-      (isLess && !requested.confirmed ? refuseDeletion(room, limits, application.monotonicTime) : undefined) ??
+      (isLess && !confirmed ? refuseDeletion(room, ageMs, application.monotonicTime) : undefined) ??
       refuseInRoom(application, person.key, room);
     if (refusal) return refusal;
-    const [before, now] = [retentionText(room.retention), retentionText(limits)];
-    room.retention = limits;
-    request.emit(room, { kind: 'retain', ...limits });
+    const [before, now] = [retentionText(room.retentionMs), retentionText(ageMs)];
+    room.retentionMs = ageMs;
+    request.emit(room, { kind: 'retain', ageMs });
     if (isLess) application.audit(author, `set retention of #${room.name}: ${now} (before: ${before})`);
   },
 );
 
 const retained = event('retain', {
-  details: LIMITS,
-  format: (change) => `${change.nick} set how much of this room is kept: ${retentionText(change)}`,
+  details: { ageMs: count },
+  format: (change) => `${change.nick} set how long messages are kept here: ${retentionText(change.ageMs)}`,
 });
 
 export const retention = feature({ commands: [internal(retain)], events: [retained] });
 
-/** Refuses retention limits that existing messages already exceed, and says how many would be deleted; undefined if none would. */
-function refuseDeletion(room: EditableRoom, limits: Retention, monotonicTime: number): Refusal | undefined {
+/** Refuses a retention limit that existing messages already exceed, and says how many would be deleted; undefined if none would. */
+function refuseDeletion(room: EditableRoom, ageMs: number, monotonicTime: number): Refusal | undefined {
   const { floor, messages, name } = room;
-  const { through, later } = forecast(room, limits, monotonicTime);
+  const { through, later } = forecast(room, ageMs, monotonicTime);
   if (through === floor.index && later === 0) return undefined;
   const ofAll = `of the ${messages - floor.index} messages of #${name} for everybody`;
   const more = later > 0 ? `, and later up to ${later} more that are beyond the limit already` : '';

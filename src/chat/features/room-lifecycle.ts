@@ -59,7 +59,7 @@ const deleteRoom = command(
       endMembership(state.editPerson(key), room.key, state.position);
       for (const table of state.tables) table.onRoomLeft?.(key, room.key);
     }
-    const nobody = { members: [], moderators: [], invited: [], speakers: [], quiet: [] };
+    const nobody = { members: [], moderators: [], invited: [], quiet: [] };
     state.markDeleted(room);
     Object.assign(room, { ...nobody, topic: '', options: [] });
     application.audit(author, `deleted ${what}`);

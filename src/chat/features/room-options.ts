@@ -29,7 +29,7 @@ import {
   roomOf,
 } from '../preconditions';
 import type { Refusal } from '../refusals';
-import { Retention, retentionText } from '../retention';
+import { retentionText } from '../retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type Room, RoomOption } from '../rooms';
 import type { ChatState } from '../state';
 import { dropForgotten } from '../temporary-accounts';
@@ -38,12 +38,12 @@ import { maySee } from '../visibility';
 import { formatPerson, MEMBER_ROW, memberRow } from './membership';
 import { Settings } from './settings';
 
-/** The maximum length of each of a room's lists: moderators, muted people and speakers. */
+/** The maximum length of each of a room's lists: moderators and muted people. */
 const MAX_LISTED = 64;
 /** How many invitations into an invite-only room can be open at a time. */
 const MAX_INVITED = 500;
 /** For rate limiting, checking whether one bot may post costs as much as scanning this many table entries. */
-const VOICE_CHECK_ENTRIES = 8;
+const BOT_CHECK_ENTRIES = 8;
 /** The most rooms that an invitee can be in before joining the chat. It bounds the leave events when the invitation is revoked. */
 const MAX_ROOMS_OF_INVITEE = 16;
 /** A member may add a person to this many of the rooms that the member has created. */
@@ -51,7 +51,7 @@ const MAX_ADDED_BY_FOUNDER = 32;
 const on = withDefault(flag, true);
 
 /**
- * The commands that edit a room's lists of moderators, muted people and speakers. `name` and `what` describe the list and the
+ * The commands that edit a room's lists of moderators and muted people. `name` and `what` describe the list and the
  * action in error messages. `kinds` are the events emitted when a person is added and removed.
  */
 const LISTS = {
@@ -62,10 +62,9 @@ const LISTS = {
     kinds: ['moderator', 'no-moderator'],
   },
   silence: { list: 'quiet', name: 'muted people', what: 'mute people', kinds: ['mute', 'unmute'] },
-  'let-speak': { list: 'speakers', name: 'speakers', what: 'choose who can post', kinds: ['speaker', 'no-speaker'] },
 } as const;
 
-/** Declares a command that adds a person to a room's moderators, muted people or speakers, or with `on: false` removes them. */
+/** Declares a command that adds a person to a room's moderators or muted people, or with `on: false` removes them. */
 function changeList<Type extends keyof typeof LISTS>(type: Type) {
   const { list, name, what, kinds } = LISTS[type];
   return command(type, { room: text, who: text, on }, (request, change): Result => {
@@ -102,7 +101,8 @@ const setRoomOption = command(
     const refusal = refuseOption(state, room, person.key, option) ?? refuseAutoJoin(state, room, options);
     if (refusal) return refusal;
     if (room.options.includes(option) === on) return undefined;
-    const announceMuted = watchRoom(request, room, option === 'moderated' && on ? room.members : []);
+    const affected = option === 'announcements' ? room.members : [];
+    const announceMuted = watchRoom(request, room, affected);
     state.setRoomOptions(room, options);
     if (option === 'invite-only') room.invited = [];
     request.emit(room, { kind: on ? 'option' : 'no-option', option });
@@ -111,20 +111,25 @@ const setRoomOption = command(
   },
 );
 
-/** Call before changing who may post in a room. The returned function posts a notice about the bots that the change has muted. */
+/**
+ * Call before changing who may post in a room, so that their clients are told. The returned function posts a notice about the
+ * bots that the change has muted.
+ */
 function watchRoom(
   { application, state, person, author }: Request,
   room: Room,
   accounts: readonly PersonKey[],
 ): () => void {
-  application.work.chargeScan(person.key, VOICE_CHECK_ENTRIES * (accounts.length - 1));
+  application.work.chargeScan(person.key, BOT_CHECK_ENTRIES * (accounts.length - 1));
   const people = accounts.map((key) => state.people.get(key) as Person);
+  for (const { key, rooms } of people) if (rooms.has(room.key)) application.onAttentionChanged(key, room.key);
   const announce = watchForMuting(application, people, ({ rooms }) => (rooms.has(room.key) ? [room.key] : []));
   return () => announce(author, `${author.nick} has changed who may post here`);
 }
 
 function refuseOption(state: ChatState, room: Room, key: PersonKey, option: RoomOption): Result {
   if (option === 'auto-join') return requireAdmin(state, key, 'choose the rooms that new people start in');
+  if (option === 'announcements') return requireStrictModerator(state, room, key, 'change its options');
   return (option === 'archived' ? requireLifecycleRight : requireModerator)(state, room, key, 'change its options');
 }
 
@@ -256,7 +261,7 @@ const settings = query('settings', {
   row: {
     name: text,
     options: listOf(RoomOption),
-    retention: Retention,
+    retentionMs: count,
     messages: count,
     muted: listOf(text),
     mayModerate: flag,
@@ -266,12 +271,12 @@ const settings = query('settings', {
   answer: (context) => {
     const [{ state, person }, room] = [context, readableRoom(context)];
     if (!room || isConversation(room.key)) return noSuchRoom(context.name);
-    const { name, options, retention } = room;
+    const { name, options, retentionMs } = room;
     const may = (check: typeof requireModerator) =>
       state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, person, '');
     return [
       {
-        ...{ name, options, retention, messages: room.messages - room.floor.index },
+        ...{ name, options, retentionMs, messages: room.messages - room.floor.index },
         muted: room.quiet
           .filter((key) => maySee(state, person, key))
           .flatMap((key) => state.people.get(key)?.nick ?? []),
@@ -282,9 +287,9 @@ const settings = query('settings', {
     ];
   },
   format: (rows, name) =>
-    listed(`settings of #${rows[0]?.name ?? name}`, rows, ({ options, retention, muted }) => [
+    listed(`settings of #${rows[0]?.name ?? name}`, rows, ({ options, retentionMs, muted }) => [
       `options: ${options.join(', ') || 'none'}`,
-      `kept: ${retentionText(retention)}`,
+      `kept: ${retentionText(retentionMs)}`,
       `muted: ${muted.join(', ') || 'nobody'}`,
     ]),
 });
@@ -295,11 +300,10 @@ const OPTION_TEXTS: Readonly<Record<RoomOption, readonly [on: string, off: strin
     'made this room private: only people who are invited can join and see it',
     'opened this room to everybody',
   ],
-  moderated: [
-    'moderates this room: only its moderators and those whom they let speak may post',
-    'lets everybody here post again',
+  announcements: [
+    'made this a room for announcements: only moderators start messages, and everybody reacts and replies in threads',
+    'lets everybody here start messages again',
   ],
-  'free-topic': ['lets everybody here set the topic', 'lets only moderators of this room set the topic'],
   archived: ['archived this room: it can be read, but nobody can post', 'took this room out of the archive'],
   'auto-join': ['lets new people start in this room', 'no longer lets new people start in this room'],
 };
@@ -310,19 +314,10 @@ export function actorEvent<const Kind extends string>(kind: Kind, format: (nick:
 }
 
 export const roomOptions = feature({
-  commands: [
-    changeList('set-moderator'),
-    changeList('silence'),
-    changeList('let-speak'),
-    setRoomOption,
-    inviteToRoom,
-    addToRoom,
-  ],
+  commands: [changeList('set-moderator'), changeList('silence'), setRoomOption, inviteToRoom, addToRoom],
   events: [
     actorEvent('moderator', (nick, by) => `${nick} was made a moderator here by ${by}`),
     actorEvent('no-moderator', (nick, by) => `${by} removed ${nick} as a moderator here`),
-    actorEvent('speaker', (nick, by) => `${by} allowed ${nick} to post while this room is moderated`),
-    actorEvent('no-speaker', (nick, by) => `${by} no longer allows ${nick} to post while this room is moderated`),
     event('option', {
       details: { option: RoomOption },
       format: ({ nick, option }) => `${nick} ${OPTION_TEXTS[option][0]}`,

@@ -13,8 +13,7 @@ const setTopic = command('topic', { room: text, text }, (request, { room: name, 
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
   const blocked =
-    (room.options.includes('free-topic') ? undefined : requireModerator(state, room, person.key, 'set the topic')) ??
-    refuseInRoom(application, person.key, room);
+    requireModerator(state, room, person.key, 'set the topic') ?? refuseInRoom(application, person.key, room);
   if (blocked) return blocked;
   if (room.topic !== '') {
     const position = state.position + 1;

@@ -27,7 +27,16 @@ import type { PersonKey } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { isConversation } from '../names';
 import type { Person } from '../people';
-import { budgetName, notInRoom, refuseInRoom, refuseMuted, refuseRoom, requireVoice, roomOf } from '../preconditions';
+import {
+  budgetName,
+  notInRoom,
+  refuseInRoom,
+  refuseMuted,
+  refuseResponse,
+  refuseRoom,
+  refuseSilenced,
+  roomOf,
+} from '../preconditions';
 import type { Refusal } from '../refusals';
 import { REPLY_FIELDS } from '../replies';
 import type { Mark } from '../retention';
@@ -271,10 +280,12 @@ const share = command(
     const key = destinationOf(request, sent.room);
     if (typeof key !== 'string') return key;
     const text = sent.text || safeName(sent.name);
+    const threadOnly = sent.target === undefined ? undefined : !sent.inRoom;
+    const refuseSender = threadOnly ? refuseResponse : refuseInRoom;
     const refusal =
       refuseText(text, state.limits) ??
       refuseTarget(state.roomsByKey.get(key), sent.room, sent) ??
-      (isConversation(key) ? undefined : refuseInRoom(application, person.key, state.editRoom(key)));
+      (isConversation(key) ? undefined : refuseSender(application, person.key, state.editRoom(key)));
     if (refusal) return refusal;
     const room = roomOfKey(state, key, key, person);
     state.edit(request.author.session).messages += 1;
@@ -282,7 +293,7 @@ const share = command(
       kind: 'message',
       text,
       target: sent.target,
-      threadOnly: sent.target === undefined ? undefined : !sent.inRoom,
+      threadOnly,
       file: file && attachmentOf(file, sent),
     });
     if (file) state.table(Files).set({ ...file, room: key, messageIndex: room.messages });
@@ -361,7 +372,7 @@ function destinationOf({ application, state, person }: Request, name: string): s
     return typeof key === 'string' ? (refuseRoom(application, key, person) ?? key) : key;
   }
   const room = roomOf(state, person, name);
-  return room ? (requireVoice(state, room, person.key) ?? room.key) : notInRoom(name);
+  return room ? (refuseSilenced(state, room, person.key) ?? room.key) : notInRoom(name);
 }
 
 /** A file counts against the quotas in full from its `upload` on, before any of its bytes have arrived. */

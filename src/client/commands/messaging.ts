@@ -1,7 +1,5 @@
 /** Everyday slash commands: join and leave rooms, post, and manage one's own posts. */
 
-import type { Command } from '../../chat/commands';
-import { isConversation } from '../../chat/names';
 import { LEVELS } from '../../chat/notification-levels';
 import { count, countFrom, optional, text } from '../../lib/schema';
 import { emojiOf, withEmoji } from '../text/emoji';
@@ -58,12 +56,6 @@ export const MESSAGING: readonly CommandEntry[] = [
     usage: 'TEXT',
     help: 'post an action: * alice waves',
     action: (text, _, room) => say(room, text, 'action'),
-  },
-  {
-    name: 'notice',
-    usage: 'ROOM TEXT',
-    help: 'post a notice, which bots do not reply to, in a room or to @NICK',
-    action: (to, text) => say(isConversation(to) ? to : bareRoom(to), text, 'notice'),
   },
   {
     name: 'react',
@@ -200,9 +192,9 @@ export const MESSAGING: readonly CommandEntry[] = [
   },
   {
     name: 'retain',
-    usage: '30d|N messages|10MB|forever',
-    help: 'set how long or how much of this room is kept; limits can be combined',
-    action: (limits, _, room) => setRetention(room, limits),
+    usage: '30d|forever',
+    help: 'set how long messages are kept in this room, in days, hours (h) or minutes (m)',
+    action: (age, _, room) => setRetention(room, age),
     json: jsonForm('retain', { room: text, keep: text }, ({ room, keep }) => setRetention(room, keep)),
   },
   {
@@ -260,39 +252,13 @@ function react(words: string, room: string): Action {
   return inRoom(room, (where) => post({ type: 'react', room: where, index, emoji, on: !rest.includes('off') }));
 }
 
-/** @param limits the limits as they are typed: `30d, 10MB` */
-function setRetention(room: string, limits: string): Action {
-  const retention = parseRetention(limits);
-  if (!retention)
-    return needs('retain', '30d (or h, m), 1000 messages, 10MB (or kB, GB), each at most once, or forever');
-  return roomOnly('retention', room, (name) => post({ type: 'retain', room: name, ...retention, confirmed: true }));
-}
+const AGE_UNITS_MS: Readonly<Record<string, number>> = { m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-type Retention = Pick<Extract<Command, { readonly type: 'retain' }>, 'ageMs' | 'count' | 'bytes'>;
-
-const RETENTION_UNITS: Readonly<Record<string, readonly [keyof Retention, number]>> = {
-  m: ['ageMs', 60_000],
-  h: ['ageMs', 3_600_000],
-  d: ['ageMs', 86_400_000],
-  message: ['count', 1],
-  messages: ['count', 1],
-  kb: ['bytes', 1000],
-  mb: ['bytes', 1_000_000],
-  gb: ['bytes', 1_000_000_000],
-};
-const FOREVER: Retention = { ageMs: 0, count: 0, bytes: 0 };
-
-/** Parses `30d`, `1000 messages`, `10MB`, a combination such as `30d, 10MB`, or `forever`; undefined for anything else. */
-function parseRetention(typed: string): Retention | undefined {
-  const text = typed.trim().toLowerCase();
-  if (text === 'forever') return FOREVER;
-  if (!/^(\d+ *[a-z]+[, ]*)+$/.test(text)) return undefined;
-  const retention = { ...FOREVER };
-  for (const [, number, unit = ''] of text.matchAll(/(\d+) *([a-z]+)/g)) {
-    const [kind, size] = (Object.hasOwn(RETENTION_UNITS, unit) && RETENTION_UNITS[unit]) || [];
-    const limit = Number(number) * (size ?? 0);
-    if (!kind || retention[kind] > 0 || limit === 0 || !Number.isSafeInteger(limit)) return undefined;
-    retention[kind] = limit;
-  }
-  return retention;
+/** @param typed an age such as `30d`, or `forever` */
+function setRetention(room: string, typed: string): Action {
+  const match = /^(?:forever|([1-9]\d{0,7}) *([mhd]))$/.exec(typed.trim().toLowerCase());
+  if (!match) return needs('retain', 'an age, such as 30d, 12h or 90m, or forever');
+  const [, number = 0, unit = ''] = match;
+  const ageMs = Number(number) * (AGE_UNITS_MS[unit] ?? 0);
+  return roomOnly('retention', room, (name) => post({ type: 'retain', room: name, ageMs, confirmed: true }));
 }

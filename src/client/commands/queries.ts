@@ -1,9 +1,9 @@
-/** Slash commands that query the servers: about people, rooms, past messages, and the log itself. */
+/** Slash commands that query the servers: about people, rooms, past messages, and the cluster itself. */
 
 import { AUDIT_ROOM } from '../../chat/names';
 import { count, optional, text } from '../../lib/schema';
 import type { Query } from '../session/queries';
-import { type Action, bareNick, inRoom, problem, queryRows, sendQuery, window } from './actions';
+import { bareNick, inRoom, problem, queryRows, sendQuery, window } from './actions';
 import { type CommandEntry, jsonForm } from './entry';
 import { PEOPLE } from './people';
 
@@ -59,17 +59,6 @@ export const QUERY_COMMANDS: readonly CommandEntry[] = [
     ),
   },
   {
-    name: 'why',
-    usage: '[POSITION|#INDEX]',
-    help: 'show the round and ballot of a message: this one, the one that /goto found, or the last one',
-    action: (place, _, room) => queryWhy(place, room),
-    json: jsonForm(
-      'why',
-      { room: optional(text), index: optional(count), position: optional(count) },
-      ({ index = 0, position = 0 }, room) => sendQuery({ type: 'why', room, index, position }),
-    ),
-  },
-  {
     name: 'status',
     usage: '',
     help: 'show the state of the servers, and how many may fail',
@@ -101,16 +90,6 @@ export const HISTORY_JSON = jsonForm(
   { room: optional(text), before: optional(count), limit: optional(count) },
   ({ before, limit }, room) => sendQuery({ type: 'history', room, ...pageOf(before, limit) }),
 );
-
-/** @param place a log position (`1042`), the index of a message (`#12`), or '' */
-function queryWhy(place: string, room: string): Action {
-  const [, mark, digits] = /^(#?)([1-9]\d{0,14})$/.exec(place) ?? [];
-  if (place !== '' && digits === undefined)
-    return problem('/why takes a log position, such as 1042, or a message number, such as #12');
-  const number = Number(digits ?? 0);
-  const [index, position] = mark === '#' ? [number, 0] : [0, number];
-  return inRoom(room, (name) => sendQuery({ type: 'why', room: name, index, position }));
-}
 
 /** The paging fields of a query, with the page size clamped to between 1 and `MAX_HISTORY`. */
 function pageOf(before = 0, limit = MAX_HISTORY) {

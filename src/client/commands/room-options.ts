@@ -9,8 +9,7 @@ import { type CommandEntry, jsonForm } from './entry';
 /** Maps the room option names that users type to their internal names. */
 export const OPTIONS: ReadonlyMap<string, RoomOption> = new Map([
   ['private', 'invite-only'],
-  ['moderated', 'moderated'],
-  ['freetopic', 'free-topic'],
+  ['announcements', 'announcements'],
   ['archived', 'archived'],
   ['autojoin', 'auto-join'],
 ]);
@@ -49,8 +48,15 @@ export const ROOM_OPTIONS: readonly CommandEntry[] = [
       );
     },
   },
-  moderatorCommand('voice', 'let-speak', 'let somebody post here while the room is moderated'),
-  moderatorCommand('op', 'set-moderator', 'make somebody a moderator of this room'),
+  {
+    name: 'op',
+    usage: 'NICK [off]',
+    help: 'make somebody a moderator of this room',
+    action: (who, off, room) =>
+      onOrOff('op', off, (on) =>
+        inRoom(room, (name) => post({ type: 'set-moderator', room: name, who: bareNick(who), on })),
+      ),
+  },
   {
     name: 'mute',
     usage: 'NICK [everywhere] [off] [WHY]',
@@ -91,11 +97,4 @@ function mute(nick: string, rest: string, room: string): Action {
   if (isConversation(room))
     return problem('you cannot mute somebody in a direct message; /ignore hides their messages');
   return inRoom(room, (place) => post({ type: 'silence', room: place, who, on }));
-}
-
-/** Defines a moderators' command of the form `/name NICK [off]`, which applies to the current room. */
-function moderatorCommand(name: string, type: 'set-moderator' | 'let-speak', help: string): CommandEntry {
-  const action = (who: string, off: string, room: string) =>
-    onOrOff(name, off, (on) => inRoom(room, (place) => post({ type, room: place, who: bareNick(who), on })));
-  return { name, usage: 'NICK [off]', help, action };
 }

@@ -6,7 +6,7 @@ import { AUDIT_ROOM, isConversation, roomLabel } from '../../chat/names';
 import type { Action } from '../commands/actions';
 import { helpLines, parseInput, parseJsonInput } from '../commands/input';
 import type { AnswerEvent, ClientEvent } from '../session/events';
-import { clusterLines, whyLines } from '../text/cluster';
+import { clusterLines } from '../text/cluster';
 import { formatDay, isSameDay } from '../text/dates';
 import {
   answerLines,
@@ -117,8 +117,6 @@ function linesOf(
       return notices(inboxLines(event, ignored));
     case 'answer':
       return notices(answerLines(event, ignored));
-    case 'why':
-      return notices(whyLines(event));
     case 'cluster':
       return notices(clusterLines(event));
     case 'welcome':

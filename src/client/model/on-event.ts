@@ -12,7 +12,7 @@ import {
   type RestoredEvent,
   UNCONFIRMED,
 } from '../session/events';
-import { clusterLines, whyLines } from '../text/cluster';
+import { clusterLines } from '../text/cluster';
 import { clockOf, dateOf } from '../text/dates';
 import { answerLines, auditLines, invitationLines, missingText, outageText } from '../text/events';
 import { announceLevelChange, onAbsent, onInbox, onLevels, onTyping } from './attention';
@@ -101,8 +101,6 @@ export function onEvent(model: ChatModel, event: ClientEvent): Updated {
       return noEffects(onInbox(model, event));
     case 'typing':
       return noEffects(onTyping(model, event));
-    case 'why':
-      return noEffects(notice(model, whyLines(event).join('\n')));
     case 'invited':
       return noEffects(notice(model, ...invitationLines(event)));
     case 'thread':

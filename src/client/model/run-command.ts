@@ -284,11 +284,9 @@ function post(model: ChatModel, requested: Command): Updated {
   }
   const echoed = changeRoom(next, name, (room) => scrollToEnd(addEcho(room, id, model.nick, message, 'queued')));
   if (fold(name) === model.current.key) return { model: echoed, effects };
-  // Do not switch to the post's room: the user's next message is meant for the current one.
+  // Do not switch to the conversation of a `/msg`: the user's next message is meant for the current room.
   const partner = name.slice(1);
-  const where = isConversation(name)
-    ? `your message goes to ${partner}: /msg ${partner} opens the direct message`
-    : `your message goes to ${roomLabel(name)}: /join ${name} opens that room`;
+  const where = `your message goes to ${partner}: /msg ${partner} opens the direct message`;
   return { model: notice(echoed, where), effects };
 }
 
@@ -344,12 +342,6 @@ function switchTo(model: ChatModel, name: string): ChatModel {
 function queryServer(model: ChatModel, query: Query): Updated {
   if (query.type === 'search') return startSearch(model, query.text);
   if (query.type === 'thread') return noEffects({ ...pick(model, undefined), wantedThread: query });
-  if (query.type === 'why') {
-    // Without an argument, `/why` is about the highlighted message.
-    const { highlighted } = model.current;
-    const isOpen = query.index === 0 && query.position === 0;
-    return { model, effects: [sendQuery(isOpen && highlighted ? { ...query, index: highlighted } : query)] };
-  }
   const room = query.type === 'query' && query.what === 'names' && findRoom(model, query.name);
   const next = room ? changeRoom(model, room.name, () => ({ ...room, namesRequested: true })) : model;
   return { model: next, effects: [sendQuery(query)] };

@@ -73,7 +73,7 @@ export interface MessageEvent extends MessageMarks, MentionDetails {
   readonly bot?: boolean;
   /** Posted with `/me`. */
   readonly action?: true;
-  /** Posted with `/notice`, to which bots do not reply. */
+  /** Set for a notice, to which bots do not reply. */
   readonly notice?: true;
   /** For an invitation: the room that the recipient is invited to. `text` says the same in readable form. */
   readonly invitation?: string;
@@ -331,23 +331,6 @@ export type AnswerEvent<What extends QueryKind = QueryKind> = Extract<QueryResul
   readonly id?: string;
 };
 
-/** The Paxos round and ballot in which a message was chosen. */
-export interface WhyEvent extends Reply {
-  readonly type: 'why';
-  readonly room: string;
-  readonly position: number;
-  readonly round: number;
-  readonly time: number;
-  /** The ballot in which the value was chosen, as `counter.server`; '' if the server no longer knows. */
-  readonly ballot: string;
-  /** The ID of the server that led that ballot; 0 if unknown. */
-  readonly leader: number;
-  /** How often the message was resent. Only set if this client posted it recently. */
-  readonly resends?: number;
-  /** Milliseconds from the post to its acknowledgement. Only set if this client posted the message recently. */
-  readonly afterMs?: number;
-}
-
 /** The state of all servers, as far as the server of this client knows it. */
 export interface ClusterEvent extends Reply {
   readonly type: 'cluster';
@@ -432,7 +415,6 @@ export type ClientEvent =
   | TypingEvent
   | ErasedEvent
   | AnswerEvent
-  | WhyEvent
   | ClusterEvent
   | DiscontinuityEvent
   | PlaceEvent

@@ -13,13 +13,7 @@ import { MAX_STRING_BYTES } from '../../chat/limits';
 import { isService, nicksIn } from '../../chat/names';
 import { isTimeZone } from '../../chat/quiet-hours';
 import { isLongerThan, utf8Length } from '../../chat/text';
-import {
-  type ClientLimits,
-  isSendableName,
-  MAX_REMEMBERED_POSTS,
-  MAX_SAVED_BYTES,
-  MAX_SAVED_COMMANDS,
-} from '../../config/client-limits';
+import { type ClientLimits, isSendableName, MAX_SAVED_BYTES, MAX_SAVED_COMMANDS } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import { TokenBucket } from '../../lib/rate';
 import { fromRow, SchemaError, toRow } from '../../lib/schema';
@@ -63,13 +57,6 @@ export interface Acknowledged {
   readonly deleted: number;
 }
 
-/** Delivery statistics of an acknowledged post. */
-export interface Delivery {
-  readonly resends: number;
-  /** Milliseconds from the post to its acknowledgement. */
-  readonly afterMs: number;
-}
-
 export class Posts {
   readonly outstanding: Readonly<Outstanding> = new Outstanding();
   private readonly retry: Retry;
@@ -85,8 +72,6 @@ export class Posts {
   lastChange = 0;
   /** How many posted messages have no outcome, including those abandoned when the session ended. */
   unconfirmed = 0;
-  /** Statistics of the latest acknowledged posts. A plain array, because every post appends to it and lookups are rare. */
-  private deliveries: (Delivery & { readonly position: number })[] = [];
 
   /**
    * @param isSaved whether commands without an outcome are saved for the next process
@@ -108,17 +93,6 @@ export class Posts {
     for (const { command, seq } of pending) this.onAdded(command, seq);
     const posts = pending.filter(isPost).map(({ id, command, sends }) => ({ id, command, sent: sends > 0 }));
     if (posts.length > 0) this.out.emit({ type: 'restored', posts });
-  }
-
-  /** Statistics of this client's post at a log position; undefined if another process posted it, or if it has been evicted. */
-  deliveryOf(position: number): Delivery | undefined {
-    const found = this.deliveries.findLast((delivery) => delivery.position === position);
-    return found && { resends: found.resends, afterMs: found.afterMs };
-  }
-
-  /** Drops the delivery statistics after the cluster was restored or recreated, which invalidates their log positions. */
-  forgetDeliveries(): void {
-    this.deliveries = [];
   }
 
   /** Queues a command, or emits an error if it cannot be sent. */
@@ -245,10 +219,8 @@ export class Posts {
   /** Handles a command that was committed to the log, and emits its `ack` if one is wanted. */
   private onOutcome(settled: OutstandingCommand, position: number, round: number, nowMs: number): void {
     const { id, seq, command, sends, postedMs } = settled;
-    if (isPostCommand(command)) {
-      this.unconfirmed -= 1;
-      this.recordDelivery(position, settled, nowMs);
-    } else if (id === '' || isSilent(settled)) return;
+    if (isPostCommand(command)) this.unconfirmed -= 1;
+    else if (id === '' || isSilent(settled)) return;
     const ack: AckEvent =
       postedMs === undefined
         ? { type: 'ack', id, seq, position, round }
@@ -330,12 +302,6 @@ export class Posts {
   /** Adjusts `lastChange` after the command with this sequence number was removed and the later ones were renumbered. */
   private onRemoved(seq: number): void {
     if (this.lastChange >= seq) this.lastChange -= 1;
-  }
-
-  private recordDelivery(position: number, { sends, postedMs }: OutstandingCommand, nowMs: number): void {
-    if (postedMs === undefined) return; // An earlier process posted the command, so its latency and resend count are unknown.
-    if (this.deliveries.length >= 2 * MAX_REMEMBERED_POSTS) this.deliveries.splice(0, MAX_REMEMBERED_POSTS);
-    this.deliveries.push({ position, resends: sends - 1, afterMs: Math.round(nowMs - postedMs) });
   }
 
   private refuseIfFull(): Refusal | undefined {

@@ -12,7 +12,7 @@ import { mayHaveMore } from '../../chat/queries';
 import { MAX_THREAD_MESSAGES } from '../../chat/replies';
 import { type ClientLimits, isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
-import { type Ballot, showBallot } from '../../paxos/ballot';
+import { showBallot } from '../../paxos/ballot';
 import {
   type ClientRequest,
   type ServerMessage,
@@ -30,7 +30,6 @@ import {
   type Origin,
   type Refusal,
 } from './events';
-import type { Delivery } from './posts';
 import { Retry } from './retry';
 import { eventOf, withLater } from './rooms';
 import type { SearchQuery } from './searches';
@@ -42,7 +41,6 @@ const REPLY_TYPES = {
   thread: 'thread',
   search: 'found',
   query: 'answer',
-  why: 'why',
   cluster: 'cluster',
   place: 'place',
   sidebar: 'sidebar',
@@ -100,8 +98,6 @@ interface QuerySession {
   send(query: SentQuery): boolean;
   /** Whether this client includes the event in a page of history. */
   shows(event: WireEvent): boolean;
-  /** The resend count and latency of this client's own post at a position. */
-  deliveryOf(position: number): Delivery | undefined;
 }
 
 export class Queries {
@@ -324,14 +320,10 @@ export class Queries {
         const { what, rows } = answer;
         return { type: 'answer', what, name, rows, ...(mayHaveMore(answer) && { more: true }) } as AnswerEvent;
       }
-      case 'why': {
-        const { position, round, time, ballot } = answer.agreement;
-        const delivery = this.session.deliveryOf(position);
-        return { type: 'why', room: name, position, round, time, ...ballotFields(ballot), ...delivery };
-      }
       case 'cluster': {
         const { server, ballot, servers } = answer;
-        return { type: 'cluster', server, ...ballotFields(ballot), servers };
+        const leader = ballot.server;
+        return { type: 'cluster', server, ballot: leader === 0 ? '' : showBallot(ballot), leader, servers };
       }
       case 'place': {
         if (query.type !== 'place') return undefined;
@@ -351,9 +343,4 @@ export class Queries {
 /** The name of the room or person that a query is about; '' for none. */
 function nameIn(query: SingleQuery): string {
   return 'name' in query ? query.name : 'room' in query ? query.room : '';
-}
-
-/** A ballot as events report it: as `counter.server` ('' for no ballot), and the server that leads it. */
-function ballotFields(ballot: Ballot): { readonly ballot: string; readonly leader: number } {
-  return { ballot: ballot.server === 0 ? '' : showBallot(ballot), leader: ballot.server };
 }

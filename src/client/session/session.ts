@@ -145,7 +145,6 @@ export class ClientSession {
         if (canQuery) request(query);
         return canQuery;
       },
-      deliveryOf: (position) => this.posts.deliveryOf(position),
       shows: (event) => options.tags === true || (event.kind !== 'tags' && !changesTarget(event.kind)),
     });
     const { identity, posts, reader, queries } = this;
@@ -551,7 +550,6 @@ export class ClientSession {
     }
     if (!sameLog) {
       this.outages.onOtherLog();
-      posts.forgetDeliveries();
       this.erasures.forget();
       this.reader.restart(0);
     }
@@ -618,7 +616,6 @@ export class ClientSession {
       case 'answer':
       case 'sidebar':
       case 'place':
-      case 'why':
       case 'stored':
       case 'content':
       case 'pushes':

@@ -1,26 +1,6 @@
-/** Formats server reports for display: how a message was committed, the state of the servers, and how many more may fail. */
-import { isConversation } from '../../chat/names';
-import { counted } from '../../lib/format';
+/** Formats server reports for display: the state of the servers, and how many more may fail. */
 import type { SummaryState } from '../../protocol/wire/client';
-import { linkTo } from '../commands/history-location';
-import type { ClusterEvent, WhyEvent } from '../session/events';
-import { clockOf } from './dates';
-
-/** Formats the answer to `/why`: the Paxos round and ballot in which a message was committed. */
-export function whyLines(event: WhyEvent): readonly string[] {
-  const { position, room, round, time, ballot, leader } = event;
-  const where = `position ${position} was agreed on in round ${round}, at ${clockOf(time, 'seconds')} by the log's clock`;
-  const chosen = ballot === '' ? [] : [`ballot ${ballot}, led by server ${leader}`];
-  // Offer no link for a direct conversation, because nobody outside it could open the link.
-  const link = isConversation(room) ? [] : [`link: ${linkTo(room, position)}`];
-  return [where, ...chosen, ...link, formatResends(event)];
-}
-
-function formatResends({ resends, afterMs = 0 }: WhyEvent): string {
-  if (resends === undefined) return 'retries are known only to the client that posted it';
-  const again = resends === 0 ? 'sent once' : `sent again ${counted(resends, 'time')}`;
-  return `${again}, acknowledged ${afterMs} ms after it was posted`;
-}
+import type { ClusterEvent } from '../session/events';
 
 /** The answer to `/status`. @param width the screen width; if the table does not fit, each server gets a sentence instead */
 export function clusterLines(event: ClusterEvent, width = Number.POSITIVE_INFINITY): readonly string[] {

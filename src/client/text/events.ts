@@ -214,7 +214,7 @@ export function foundLine(message: FoundMessage, mark = (match: string) => `«${
 /** Formats search results. Messages from ignored people are counted but not shown. */
 export function foundLines(found: FoundEvent, ignored: Ignored): readonly string[] {
   const messages = withoutIgnored(ignored, found.messages);
-  // Each result starts with its log position, which the user can pass to /why.
+  // Each result starts with its log position, which the user can pass to /goto.
   return [
     formatFound(found, messages.length),
     ...messages.map((message) => `  ${message.position}: ${foundLine(message)}`),

@@ -196,13 +196,10 @@ export function linesOfEvent(event: RoomEvent, recipient: Recipient): readonly O
     case 'moderator':
     case 'no-moderator':
       return [{ ...line('MODE', target, event.event === 'moderator' ? '+o' : '-o', nick), source: sourceOf(event.by) }];
-    case 'speaker':
-    case 'no-speaker':
-      return [{ ...line('MODE', target, event.event === 'speaker' ? '+v' : '-v', nick), source: sourceOf(event.by) }];
     case 'option':
     case 'no-option': {
-      const { mode, when } = MODES.find(({ option }) => option === event.option) ?? {};
-      return [mode ? line('MODE', target, `${(event.event === 'option') === when ? '+' : '-'}${mode}`) : asText()];
+      const { mode } = MODES.find(({ option }) => option === event.option) ?? {};
+      return [mode ? line('MODE', target, `${event.event === 'option' ? '+' : '-'}${mode}`) : asText()];
     }
     case 'edit': {
       // Send an edit as a NOTICE, so that bots do not treat it as a new command.
@@ -229,11 +226,10 @@ export function lineOfTyping(event: TypingEvent, { cache, me }: Recipient): Outg
   return { tags: { [TYPING]: event.on ? 'active' : 'done' }, source: cache.sourceOf(event), command: 'TAGMSG', params };
 }
 
-/** Maps channel modes to room options. A mode is set if its option's value equals `when`. */
+/** Maps channel modes to room options. */
 export const MODES = [
-  { mode: 'i', option: 'invite-only', when: true },
-  { mode: 'm', option: 'moderated', when: true },
-  { mode: 't', option: 'free-topic', when: false },
+  { mode: 'i', option: 'invite-only' },
+  { mode: 'm', option: 'announcements' },
 ] as const;
 
 /** Deduplicates nick changes and quits. The chat has one such event per room, but an IRC client expects only one in total. */

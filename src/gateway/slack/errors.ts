@@ -16,6 +16,7 @@ const ERRORS: Readonly<Record<string, string>> = {
   'not-allowed': 'restricted_action',
   'missing-role': 'restricted_action',
   'gateway-fault': 'internal_error',
+  announcements: 'restricted_action_thread_only_channel',
   muted: 'restricted_action',
   archived: 'is_archived',
   unavailable: 'service_unavailable',

@@ -116,8 +116,6 @@ export const ClientRequest = union(
   /** Searches for the last `limit` matching messages before a position (0: from the end). */
   typed('search', { id: count, ...QUERY_FIELDS, before: count, limit: count }),
   typed('query', { id: count, what: QueryKind, name: text }),
-  /** Asks for the Paxos round and ballot of an event, given by message `index` or log `position` (both 0: the last message). */
-  typed('why', { id: count, room: text, index: count, position: count }),
   /** Queries the status of all servers. */
   typed('cluster', { id: count }),
   /** Asks for the index of a room's last message up to log `position`. If `position` is 0: of its first message since `time`. */
@@ -142,27 +140,7 @@ export const ClientRequest = union(
 export type ClientRequest = Of<typeof ClientRequest>;
 export type OpenRequest = Extract<ClientRequest, { readonly type: 'open' | 'open-with-passkey' }>;
 
-// ---- How the servers agree ----------------------------------------------------------------------------------------
-
-/** How a round was agreed on, as far as the answering server knows. */
-const Agreement = record({
-  position: count,
-  round: count,
-  /** The log's time of the event, milliseconds since the epoch. */
-  time: count,
-  /** The ID of the answering server. */
-  server: ServerId,
-  /** The number of servers in the cluster. */
-  servers: countTo(MAX_SERVERS),
-  /** The ballot in which the round was chosen; counter and server are 0 if that is no longer known. */
-  ballot: Ballot,
-  // The next three fields are unused. They remain because clients of release 0.2.0 cannot decode the message without them.
-  accepted: listOf(ServerId, MAX_SERVERS),
-  repeats: count,
-  steps: listOf(record({ what: count, server: ServerId, timeUs: count }), 6 + MAX_SERVERS),
-});
-export type Agreement = Of<typeof Agreement>;
-export const NO_TIMELINE = { accepted: [], repeats: 0, steps: [] } as const;
+// ---- The state of the servers -------------------------------------------------------------------------------------
 
 /** A summary of one server, as far as the answering server knows. */
 export const ServerSummary = record({
@@ -266,7 +244,6 @@ export const ServerMessage = union(
    */
   typed('found', { id: count, runs: WireRuns, before: count, indexed: countTo(100) }),
   QueryAnswer,
-  typed('why', { id: count, agreement: Agreement }),
   /** All servers in order of their ids, as far as the answering one knows. */
   typed('cluster', {
     id: count,

@@ -4,7 +4,7 @@
  */
 
 import { countOfAll, type Group, versionNeededBy } from '../../chat/commands';
-import { type ChatEvent, type EventRun, runOf } from '../../chat/events';
+import { type EventRun, runOf } from '../../chat/events';
 import { ownRoomFormerlyNamed } from '../../chat/features/membership';
 import { maySend } from '../../chat/features/push';
 import { Files, isWhole } from '../../chat/features/uploads';
@@ -21,18 +21,11 @@ import { mayRead, missedRanges } from '../../chat/visibility';
 import { unreachable } from '../../lib/assert';
 import { NO_BALLOT } from '../../paxos/ballot';
 import { decodeGroup } from '../../protocol/wire/batch';
-import {
-  type Agreement,
-  type ClientRequest,
-  NO_TIMELINE,
-  type ServerMessage,
-  TOO_MANY_QUERIES,
-  type WireRun,
-} from '../../protocol/wire/client';
+import { type ClientRequest, type ServerMessage, TOO_MANY_QUERIES, type WireRun } from '../../protocol/wire/client';
 import type { Assignment } from '../../protocol/wire/frames';
 import type { History } from '../../store/history/history';
 import { firstMessage, positionOf, type RoomSpan } from '../../store/history/message-lookup';
-import { eventOfRoom, isMessage, MAX_LATER, type Missed, readMissed, thinned } from '../../store/history/reading';
+import { isMessage, MAX_LATER, type Missed, readMissed, thinned } from '../../store/history/reading';
 import { type RoomView, readPageWithThreads, readThread } from '../../store/history/threads';
 import type { Work } from '../../store/journal/file-tasks';
 import { type Find, type IndexResult, NO_PROGRESS } from '../../store/search/tasks';
@@ -53,9 +46,7 @@ import type { Uploads } from './uploads';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
 
-type Query = RequestOf<
-  'read' | 'history' | 'thread' | 'search' | 'query' | 'why' | 'place' | 'chunk' | 'pushes' | 'sidebar'
->;
+type Query = RequestOf<'read' | 'history' | 'thread' | 'search' | 'query' | 'place' | 'chunk' | 'pushes' | 'sidebar'>;
 type Done = (bytes: number) => void;
 
 /** Upper bound on the encoded size of a run of events, excluding its texts. */
@@ -185,8 +176,6 @@ export class ClientRequests {
         return this.onSearch(client, request, done);
       case 'query':
         return this.onQuery(client, request, done);
-      case 'why':
-        return this.onWhy(client, request, done);
       case 'chunk':
         return this.uploads.onChunk(client, request, done);
       case 'sidebar':
@@ -355,7 +344,7 @@ export class ClientRequests {
       const [more, moreAfter] = after ? [hasPrevious, isCut] : [isCut, hasPrevious];
       if (runs.length > 0 || hasPrevious)
         this.context.sendTo(client, { type: 'thread', id, root, runs, more, moreAfter });
-      else this.sendError(client, id, 'no-such-message', formatNotFound({ room, index, position: 0 }));
+      else this.sendError(client, id, 'no-such-message', formatNotFound(room, index));
       return bytesOf(runs);
     });
   }
@@ -530,20 +519,6 @@ export class ClientRequests {
     done(JSON.stringify(answer).length + SCAN_BYTES * scanned);
   }
 
-  /** Answers a `/why` query. Reads the event first, because only the event records its round and its room. */
-  private onWhy(client: AssignedClient, request: RequestOf<'why'>, done: Done): void {
-    const { id } = request;
-    const room = this.readable(client, id, request.room);
-    if (room === undefined) return done(0);
-    const reading = () => eventOfRoom(this.context.history, room, request, this.context.chat.floorOf(room));
-    this.read(client, id, done, reading, (event) => {
-      if (event && this.context.chat.keeps(event))
-        this.context.sendTo(client, { type: 'why', id, agreement: agreementOf(event, this.context) });
-      else this.sendError(client, id, 'not-found', formatNotFound(request));
-      return 0;
-    });
-  }
-
   private sendNotOpen(client: AssignedClient, request: ClientRequest): void {
     if (this.openings.isOpening(client)) return; // The client resends the request once its session is open.
     const id = 'id' in request ? request.id : 0;
@@ -556,9 +531,8 @@ export class ClientRequests {
   }
 }
 
-function formatNotFound({ room, index, position }: Omit<RequestOf<'why'>, 'type' | 'id'>): string {
-  if (index > 0) return `${room} has no message ${index}, or no longer keeps it`;
-  return position === 0 ? `${room} has no messages yet` : `position ${position} is not in ${room}`;
+function formatNotFound(room: string, index: number): string {
+  return index > 0 ? `${room} has no message ${index}, or no longer keeps it` : `${room} has no messages yet`;
 }
 
 /** Upper bound on the encoded size of these runs, in bytes. */
@@ -581,18 +555,4 @@ function* answerPlace(request: RequestOf<'place'>, span: RoomSpan, history: Hist
   if (position !== undefined && position <= upTo) return { type: 'place', id, index, position };
   const message = `${room} no longer has the messages before ${span.floor.index + 1}`;
   return { type: 'error', id, seq: 0, code: 'no-such-message', message };
-}
-
-/** The round that committed an event, and that round's ballot unless the log has been truncated past it. */
-function agreementOf({ position, round, time }: ChatEvent, context: ServerContext): Agreement {
-  const ballot = context.ballotOf(round) ?? NO_BALLOT;
-  return {
-    position,
-    round,
-    time,
-    server: context.options.id,
-    servers: context.view().servers.length,
-    ballot,
-    ...NO_TIMELINE,
-  };
 }

@@ -10,6 +10,7 @@ import { isConversation, numberedName } from '../../chat/names';
 import { levelOf } from '../../chat/notification-levels';
 import { isReachable } from '../../chat/notify';
 import type { Person } from '../../chat/people';
+import { mayStartMessages } from '../../chat/preconditions';
 import { replyDetailsIn } from '../../chat/replies';
 import { conversationNumber, type Room } from '../../chat/rooms';
 import { withoutErased } from '../../chat/scrub';
@@ -19,7 +20,7 @@ import { utf8Length } from '../../chat/text';
 import { mayRead } from '../../chat/visibility';
 import type { SidebarRequest } from '../../protocol/wire/sidebar';
 import { runsOf } from '../../store/history/block';
-import { eventOfRoom, messageAt, readBelow } from '../../store/history/reading';
+import { eventAt, messageAt, readBelow } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../context';
 
@@ -110,7 +111,7 @@ export class SidebarPage {
     const position = chat.people.get(this.person)?.rooms.get(key);
     if (position === undefined || messages === 0) return 0;
     if (position === lastPosition) return messages;
-    return (yield* unlessDamaged(eventOfRoom(history, key, { index: 0, position }, 0)))?.index ?? 0;
+    return (yield* unlessDamaged(eventAt(history, key, position)))?.index ?? 0;
   }
 
   private *latestIn(room: Room): Work<number> {
@@ -158,13 +159,15 @@ export class SidebarPage {
 }
 
 /** The part of a row that needs no history. */
-function factsOf(chat: ChatState, person: PersonKey, { key, topic, options, floor, messages }: Room) {
+function factsOf(chat: ChatState, person: PersonKey, room: Room) {
+  const { key, topic, options, floor, messages } = room;
   const isDirect = isConversation(key);
   return {
     room: chat.nameFor(person, key),
     conversation: isDirect ? conversationNumber(key) : 0,
     topic,
     private: options.includes('invite-only'),
+    repliesOnly: !mayStartMessages(chat, room, person),
     level: levelOf(chat.people.get(person) as Person, key),
     closed: isDirect && messages <= (chat.table(ClosedConversations).indexOf(person, key) ?? 0),
     floor: floor.index,

@@ -190,7 +190,7 @@ function* belowFloor(
   for (const info of segments) {
     const blocks = yield* unlessDamaged(firstBlocks(room, history, info));
     const [first] = blocks ?? [];
-    if (first && first.position > to.position && first.messagesBefore >= to.index) break;
+    if (first && first.position > to.position) break;
     if (first || !blocks) found.push(info);
   }
   return found;

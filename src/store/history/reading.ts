@@ -146,12 +146,10 @@ export interface PageQuery {
   readonly limit: number;
   /** The retention floor: events at or below this position are deleted. */
   readonly floor: number;
-  /** Messages up to this index, and the events before them, are also treated as deleted. */
-  readonly floorIndex?: number;
 }
 
 /** Selects the page for a query from `runs`, which are the room's latest runs in order. */
-export function lastMessages(runs: readonly EventRun[], { before, limit, floor, floorIndex = 0 }: PageQuery): Page {
+export function lastMessages(runs: readonly EventRun[], { before, limit, floor }: PageQuery): Page {
   const last = runs.findLast(({ index }) => index < before);
   const oldest = last ? Math.min(before, last.index + last.texts.count) - limit : 0;
   const found: EventRun[] = [];
@@ -159,7 +157,7 @@ export function lastMessages(runs: readonly EventRun[], { before, limit, floor, 
   for (const run of runs) {
     const { position, index, texts } = run;
     // Offsets into this run of events: `kept` is the first one that has not expired, and [from, to) goes into the page.
-    const kept = Math.max(0, floor + 1 - position, floorIndex - index + (isMessage(run) ? 1 : 0));
+    const kept = Math.max(0, floor + 1 - position);
     const from = Math.max(kept, oldest - index);
     const to = Math.min(texts.count, before - index);
     if (from < to) found.push(sliceRun(run, from, to));
@@ -182,7 +180,7 @@ export function thinned(runs: readonly EventRun[], max: number, counts = (_: Eve
 }
 
 export function* readPage(history: History, query: PageQuery): Work<Page> {
-  const { room, before, floor, floorIndex = 0 } = query;
+  const { room, before, floor } = query;
   let page: Page = { runs: [], more: false };
   let [messages, otherBytes] = [0, 0];
   /** The message at which reading starts or resumes. */
@@ -196,9 +194,9 @@ export function* readPage(history: History, query: PageQuery): Work<Page> {
     if (isSkipping) runs[0] = gapAt({ ...(runs[0] as EventRun), target: undefined });
     // Selecting the page again after each of many tiny blocks would take quadratic time, so wait until it may be full.
     page = Math.max(messages, runs.length) < query.limit ? { runs, more: false } : lastMessages(runs, query);
-    if (page.more || block.position <= floor || block.messagesBefore < floorIndex) return true;
+    if (page.more || block.position <= floor) return true;
     if (!isSkipping) return false;
-    if (block.messages > floorIndex) next = block.messages;
+    if (block.messages > 0) next = block.messages;
     return true;
   };
   try {
@@ -319,31 +317,11 @@ export function* readIndex(
 
 // ---- One event -----------------------------------------------------------------------------------------------------
 
-/** Selects an event: by message index, or by position if `index` is 0, or the room's last message if both are 0. */
-export interface EventSelector {
-  readonly index: number;
-  readonly position: number;
-}
-
-/**
- * @param floor the retention floor: events at or below this position are deleted
- * @returns undefined if the room has no such event
- */
-export function* eventOfRoom(
-  history: History,
-  room: string,
-  { index, position }: EventSelector,
-  floor: number,
-): Work<ChatEvent | undefined> {
+/** The event at a position; undefined if it is not in this room. */
+export function* eventAt(history: History, room: string, position: number): Work<ChatEvent | undefined> {
   let event: ChatEvent | undefined;
-  if (index > 0 || position === 0) {
-    const before = index > 0 ? index + 1 : Number.POSITIVE_INFINITY;
-    const { runs } = yield* readPage(history, { room, before, limit: 1, floor });
-    event = eventsOf(runs).findLast(isMessage);
-    return index === 0 || event?.index === index ? event : undefined;
-  }
   yield* readDown(history, room, position, (block) => {
-    [event] = eventsIn(block, Math.max(position, floor + 1), position);
+    [event] = eventsIn(block, position, position);
     return true;
   });
   return event;

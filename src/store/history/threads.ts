@@ -19,7 +19,9 @@ import { hashOf } from './segment';
 import { INDEXED_MESSAGES, indexKey, threadKey } from './target-index';
 
 /** A room as readers may see it now. */
-export interface RoomView extends Pick<PageQuery, 'room' | 'floor' | 'floorIndex'> {
+export interface RoomView extends Pick<PageQuery, 'room' | 'floor'> {
+  /** The index of the last message below the floor. */
+  readonly floorIndex?: number;
   readonly history: History;
   /** Removes what is deleted, but not yet erased from the files. */
   shown(runs: readonly EventRun[]): readonly EventRun[];

@@ -29,11 +29,10 @@ const FORMATTING: readonly HelpRow[] = [
 
 /** The names of the commands under each heading. A command that is not named here is listed under "Other commands". */
 const HEADINGS = {
-  'Message commands':
-    'msg me notice reply react thread pin unpin pins edit delete copy more retry cancel search goto open',
+  'Message commands': 'msg me reply react thread pin unpin pins edit delete copy more retry cancel search goto open',
   'Room commands': 'join create leave rooms names topic invite level',
   'Profile and people commands': 'profile nick away devices set whois ignore people',
-  'Moderator commands': 'options op voice mute kick retain rename delete-room',
+  'Moderator commands': 'options op mute kick retain rename delete-room',
   'Bot, webhook and lock commands': 'bot webhook lock unlock locks',
 };
 /** Commands that need a terminal's screen or file system. */

@@ -25,7 +25,7 @@ export function Members() {
     [members.rows],
   );
   if (!settings) return <Placeholder refusal={refusal} />;
-  const { name: room, mayModerate, muted, options } = settings;
+  const { name: room, mayModerate, muted } = settings;
   return (
     <>
       <div class="finder">
@@ -35,11 +35,7 @@ export function Members() {
         {mayAddMembers(settings) && <DialogButton chat={chat} to="add-people" class="primary" />}
       </div>
       <List {...members} rows={sorted} empty="Nobody is here." filter="Find a member" ofPeople>
-        {(row) => {
-          const shown = personSummary(row);
-          const tags = [...shown.tags, row.speaker && options.includes('moderated') && 'voice'];
-          return <DialogLink to={{ nick: row.name }} {...shown} tags={tags} />;
-        }}
+        {(row) => <DialogLink to={{ nick: row.name }} {...personSummary(row)} />}
       </List>
       {invited.length > 0 && (
         <List title="Invited, not in the room" rows={invited} filter="Find an invited person">

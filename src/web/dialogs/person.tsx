@@ -61,12 +61,10 @@ export function Person({ nick: requested }: { nick: string }) {
   );
 }
 
-/** The actions on a person in the current room: invite, make moderator, give voice, mute and kick. */
+/** The actions on a person in the current room: invite, make moderator, mute and kick. */
 function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean }) {
   const { requests, model } = useDialogContext().chat;
   const [settings] = useSettings().rows ?? [];
-  const isModerated = settings?.options.includes('moderated');
-  const members = useRows('names', isModerated ? settings?.name : undefined).rows;
   if (!settings) return null;
   const [{ name: room, mayModerate, maySetModerator, muted }, who] = [settings, person.name];
   if (!person.rooms.some((one) => fold(one) === fold(room))) {
@@ -90,14 +88,6 @@ function InRoom({ person, isSelf }: { person: RowOf<'whois'>; isSelf: boolean })
           value={person.moderatorOf.includes(room)}
           confirmOff={isSelf ? 'Only another moderator can make you one again.' : undefined}
           set={(on) => requests.post({ type: 'set-moderator', room, who, on })}
-        />
-      )}
-      {members && !isSelf && (
-        <Switch
-          title="Voice"
-          detail="Can post while the room is moderated"
-          value={members.some(({ name, speaker }) => name === who && speaker)}
-          set={(on) => requests.post({ type: 'let-speak', room, who, on })}
         />
       )}
       {!isSelf && (

@@ -1,26 +1,20 @@
 /** The dialog for the current room's settings. The servers report what the user may change. */
 
+import { DAY_MS } from '../../chat/limits';
 import { fold, isConversation } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
+import { retentionText } from '../../chat/retention';
 import { leaveRoom } from '../../client/model/drafts';
 import { NO_ROOM } from '../../client/model/rooms';
 import { isFavourite } from '../../client/model/settings';
 import { counted } from '../../lib/format';
 import { focusRoom } from '../view/focus';
 import { Button, Field, Form, type Outcome, Switch } from './controls';
-import { facts } from './format';
 import { DialogHeader, DialogLink, Entry, Group, normalizeName, Placeholder } from './layout';
 import { LevelChoice } from './profile';
 import { useDialogContext, useRows } from './queries';
 
 type Settings = RowOf<'settings'>;
-
-/** The fields of a room's retention policy. `size` converts the displayed unit to the stored one (milliseconds, messages, bytes). */
-const RETENTION_FIELDS = [
-  { name: 'ageMs', label: 'Days', unit: 'day', size: 86_400_000 },
-  { name: 'count', label: 'Messages', unit: 'message', size: 1 },
-  { name: 'bytes', label: 'Megabytes', unit: 'megabyte', size: 1_000_000 },
-] as const;
 
 export const TOPIC_INPUT = { name: 'topic', placeholder: 'What is it about?', autocapitalize: 'sentences' } as const;
 
@@ -47,7 +41,6 @@ export function Room() {
   const { name: room, topic, people, isPrivate } = model.current;
   const { rows: [settings] = [], refusal } = useSettings();
   if (useRoomName() === undefined) return <Placeholder refusal={refusal} />;
-  const maySetTopic = settings && (settings.mayModerate || settings.options.includes('free-topic'));
   return (
     <>
       <DialogHeader
@@ -57,7 +50,7 @@ export function Room() {
         detail={topic}
       />
       <Group>
-        {maySetTopic && (
+        {settings?.mayModerate && (
           <Form
             label="Save"
             of="Topic"
@@ -87,34 +80,30 @@ export function Room() {
   );
 }
 
-const inUnits = (amount: number, size: number) => Number((amount / size).toPrecision(12));
+const inDays = (ms: number) => Number((ms / DAY_MS).toPrecision(12));
 
 /** A read-only summary of the room's rules, for users who cannot change them. */
-function OptionsSummary({ options, retention }: Settings) {
-  const posters = options.includes('moderated') ? 'Moderators, and people with voice' : 'All members';
-  const limits = RETENTION_FIELDS.map(
-    ({ name, unit, size }) => retention[name] > 0 && counted(Number((retention[name] / size).toFixed(3)), unit),
-  );
+function OptionsSummary({ options, retentionMs }: Settings) {
+  const posters = options.includes('announcements')
+    ? 'Moderators. Everybody can react, and reply in threads'
+    : 'All members';
   return (
     <Group title="Options" hint="Only the room’s moderators can change these.">
       <Entry title="Who can post" detail={options.includes('archived') ? 'Nobody' : posters} />
-      <Entry title="Message retention" detail={facts(...limits) || 'No limit'} />
+      <Entry title="Message retention" detail={retentionMs > 0 ? retentionText(retentionMs) : 'No limit'} />
     </Group>
   );
 }
 
-function Options({ name: room, options, retention }: Settings) {
+function Options({ name: room, options, retentionMs }: Settings) {
   const { chat, me } = useDialogContext();
   const { requests } = chat;
   const option = (name: Settings['options'][number]) => ({
     value: options.includes(name),
     set: (on: boolean) => requests.post({ type: 'set-room-option', room, option: name, on }),
   });
-  const retain = (value: (name: string) => string, confirmed: boolean) => {
-    const limits = { ...retention };
-    for (const { name, size } of RETENTION_FIELDS) limits[name] = Math.round(Number(value(name)) * size);
-    return requests.post({ type: 'retain', room, ...limits, confirmed });
-  };
+  const retain = (value: (name: string) => string, confirmed: boolean) =>
+    requests.post({ type: 'retain', room, ageMs: Math.round(Number(value('days')) * DAY_MS), confirmed });
   return (
     <>
       <Group title="Options">
@@ -124,21 +113,25 @@ function Options({ name: room, options, retention }: Settings) {
           confirmOff={`Everyone in the chat will be able to read the entire history of #${room}.`}
           {...option('invite-only')}
         />
-        <Switch title="Moderated" detail="Only moderators, and people with voice, can post" {...option('moderated')} />
-        <Switch title="Open topic" detail="Every member can change the topic" {...option('free-topic')} />
+        <Switch
+          title="Announcements"
+          detail="Only moderators start messages. Everybody reacts, and replies in threads"
+          {...option('announcements')}
+        />
         {me?.admin && <Switch title="New people join automatically" {...option('auto-join')} />}
       </Group>
-      <Group title="Keep at most" hint="Older messages are deleted for everybody. Leave a field empty for no limit.">
+      <Group title="Keep at most" hint="Older messages are deleted for everybody. Leave the field empty for no limit.">
         <Form label="Save" of="Message retention" done="Saved." action={retain}>
-          {RETENTION_FIELDS.map(({ name, label, size }) => (
-            <Field
-              key={name}
-              {...{ name, label, type: 'number', min: 0, max: 1_000_000_000 / (name === 'ageMs' ? 10_000 : 1) }}
-              step={size === 1 ? 1 : 'any'}
-              placeholder="No limit"
-              defaultValue={retention[name] > 0 ? String(inUnits(retention[name], size)) : ''}
-            />
-          ))}
+          <Field
+            name="days"
+            label="Days"
+            type="number"
+            min={0}
+            max={100_000}
+            step="any"
+            placeholder="No limit"
+            defaultValue={retentionMs > 0 ? String(inDays(retentionMs)) : ''}
+          />
         </Form>
       </Group>
     </>

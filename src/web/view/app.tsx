@@ -18,7 +18,7 @@ import { sentence } from '../notice-text';
 import { screenSize, watchScreen } from '../screen';
 import { Nicks, Profiles } from './avatar';
 import { NotificationOffer } from './bell';
-import { Composer } from './composer';
+import { RoomComposer } from './composer';
 import { Conversation } from './conversation';
 import { Uploads } from './files';
 import { applyPendingFocus, focusRoom } from './focus';
@@ -103,7 +103,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
               <MissingRoom chat={chat} />
               <Kicked chat={chat} />
               {!isThreadAlone && notices}
-              <Composer chat={chat} pane="room" />
+              <RoomComposer chat={chat} />
             </div>
             {panelOf(chat, isThreadAlone && notices)}
             <div class="sr-only" role="log" aria-label="New messages">

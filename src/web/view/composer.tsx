@@ -10,7 +10,7 @@ import { quotation } from '../../client/text/events';
 import { namedLabel } from '../../client/text/names';
 import { sanitizeLine } from '../../client/text/sanitize';
 import { type Chat, chooseFiles } from '../chat';
-import { type Draft, type Pane, withDraft } from '../drafts';
+import { type Draft, type Pane, REPLIES_ONLY, withDraft } from '../drafts';
 import { EMOJI_NAMES, loadEmojiNames } from '../emoji-names';
 import { isTouch } from '../screen';
 import { Avatar } from './avatar';
@@ -172,7 +172,7 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
   };
 
   render({ chat, pane }: this['props']) {
-    const { name } = chat.model.current;
+    const { name, counted } = chat.model.current;
     const { draft, menu } = this;
     const { text, about, isEdit } = draft;
     const files = isEdit ? [] : chat.attachments.waitingIn(chat.drafts.keyOf(pane));
@@ -229,7 +229,7 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
             <Icon name={isEdit ? 'check' : 'up'} />
           </button>
         </div>
-        {pane === 'thread' && !isEdit && (
+        {pane === 'thread' && !isEdit && (!counted?.repliesOnly || chat.model.thread?.inRoom) && (
           <label>
             <input
               type="checkbox"
@@ -242,6 +242,16 @@ export class Composer extends Component<{ chat: Chat; pane: Pane }> {
       </form>
     );
   }
+}
+
+/** A room's input. Whoever may not start messages there gets an explanation instead, except while editing or replying. */
+export function RoomComposer({ chat }: { chat: Chat }) {
+  if (!chat.drafts.isBlocked('room')) return <Composer chat={chat} pane="room" />;
+  return (
+    <p class="composer replies-only" tabIndex={-1}>
+      {REPLIES_ONLY}
+    </p>
+  );
 }
 
 function Completions({ menu, onChoose }: { menu: Menu; onChoose: (at: number) => void }) {

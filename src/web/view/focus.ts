@@ -17,7 +17,7 @@ export function focusInput(pane: Pane): void {
 
 /** Focuses the room's input. On a touch screen it focuses the message list instead, to keep the keyboard closed. */
 export function focusRoom(): void {
-  focusSoon(isTouch() ? '.room .messages' : '.room textarea');
+  focusSoon(isTouch() ? '.room .messages' : '.room textarea, .replies-only');
 }
 
 export function applyPendingFocus(): void {

@@ -87,6 +87,22 @@ describe('JSON Lines', () => {
     ]);
   });
 
+  test('a moderated room of 0.3.0 becomes an announcements room, and its dropped settings are reported', async () => {
+    const retention = { ageMs: DAY_MS, count: 5, bytes: 0 };
+    const room = { type: 'room', name: 'news', options: ['free-topic', 'moderated'], speakers: ['bob'], retention };
+    const { chat, told } = await imported({ all: jsonl(room, message({})) });
+    expect(chat.roomsByKey.get('news')).toMatchObject({
+      options: ['announcements'],
+      moderators: [],
+      retentionMs: DAY_MS,
+    });
+    expect(told).toEqual(
+      ['"Announcements"', 'voice .*bob', 'free topic', 'by count or size'].map((what) =>
+        expect.stringMatching(`^#news: .*${what}`),
+      ),
+    );
+  });
+
   test('an imported export gives the same export, which lacks deleted messages', async () => {
     const world = World.withTwo().governedBy(ALICE);
     const profile = { name: 'Alice 李', title: 'CTO', timeZone: 'Asia/Tokyo' };
@@ -98,11 +114,13 @@ describe('JSON Lines', () => {
       { type: 'invite-to-room', room: 'secret', nick: 'bob' },
       { type: 'topic', room: 'lobby', text: 'welcome' },
       { type: 'set-profile', who: '', ...profile },
-      { type: 'retain', room: 'secret', ageMs: 0, count: 1, bytes: 0, confirmed: true },
+      { type: 'retain', room: 'secret', ageMs: 10, confirmed: true },
       { type: 'remove-person', who: 'mallory', text: 'spam' },
       { type: 'invite-person', nick: 'carol', code: code('x') },
     );
-    for (const text of ['deleted', 'kept']) world.say(ALICE, 'secret', text);
+    world.say(ALICE, 'secret', 'deleted');
+    world.timeMs += 10;
+    world.say(ALICE, 'secret', 'kept');
     for (const index of [1, 2])
       world.does(ALICE, { type: 'react', room: 'secret', index, emoji: `on ${index}`, on: true });
     world.sweep(5);

@@ -267,7 +267,7 @@ test('finds a missing segment', async () => {
 
 test('accepts a history from which a room has deleted more than the snapshot says', async () => {
   const folder = configure();
-  const retain = { type: 'retain', room: 'lobby', ageMs: 0, count: 10, bytes: 0, confirmed: true } as const;
+  const retain = { type: 'retain', room: 'lobby', ageMs: 1, confirmed: true } as const;
   const group = { type: 'group', session: SESSION, firstSeq: MESSAGES + 2, settled: 0, commands: [retain] } as const;
   const rules = { ...OPEN_TO_ALL, firstAdmin: personKey(1) };
   // There is a Nop from an election in between.
@@ -275,7 +275,7 @@ test('accepts a history from which a room has deleted more than the snapshot say
     ...rounds,
     new Uint8Array(0),
     encodeBatch({ time: TIME, monotonicTime: TIME }, [encodeEntry({ type: 'access', rules }), encodeEntry(group)]),
-    encodeBatch({ time: TIME, monotonicTime: TIME }, [encodeEntry({ type: 'sweep' })]),
+    encodeBatch({ time: 2 * TIME, monotonicTime: 2 * TIME }, [encodeEntry({ type: 'sweep' })]),
   ];
   expect(played(log).chat.floorOf('lobby')).toBeGreaterThan(played(rounds.slice(0, LATEST)).chat.position);
   for (const id of SERVERS) {

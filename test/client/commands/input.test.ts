@@ -17,12 +17,12 @@ function say(room: string, text: string, kind: MessageKind = 'message') {
 }
 
 function retain(limits: object) {
-  return command({ type: 'retain', room: 'lobby', ageMs: 0, count: 0, bytes: 0, confirmed: true, ...limits });
+  return command({ type: 'retain', room: 'lobby', ageMs: 0, confirmed: true, ...limits });
 }
 
 const OF_FEATURES = PUBLIC_COMMANDS.map(({ type }) => type).join(', ');
-const TYPES = `post, command, ${OF_FEATURES}, thread, pins, retain, inbox, names, rooms, whois, search, why, cluster, invite, branding, locks, profiles, own-settings, quit, history, people, accounts, account, invite-person, invite-guest, guests, add-join-link, recover, add-bot, add-webhook, sidebar, place`;
-const NEEDS_LIMITS = '/retain needs 30d (or h, m), 1000 messages, 10MB (or kB, GB), each at most once, or forever';
+const TYPES = `post, command, ${OF_FEATURES}, thread, pins, retain, inbox, names, rooms, whois, search, cluster, invite, branding, locks, profiles, own-settings, quit, history, people, accounts, account, invite-person, invite-guest, guests, add-join-link, recover, add-bot, add-webhook, sidebar, place`;
+const NEEDS_LIMITS = '/retain needs an age, such as 30d, 12h or 90m, or forever';
 
 function problem(message: string) {
   return { type: 'problem', message };
@@ -64,8 +64,6 @@ describe('a line typed in #lobby', () => {
       { type: 'query', query: { type: 'search', room: '', text: 'two words', before: 0, limit: 20 } },
     ],
     ['/search', { type: 'window', command: { type: 'found' } }],
-    ['/why twelve', problem('/why takes a log position, such as 1042, or a message number, such as #12')],
-    ['/why 0', problem('/why takes a log position, such as 1042, or a message number, such as #12')],
     ['/help', { type: 'help', about: '' }],
     ['/help admins', { type: 'help', about: 'admins' }],
     ['/help Join', { type: 'help', about: 'join' }],
@@ -133,10 +131,6 @@ describe('a line typed in #lobby', () => {
     ['/retain 30d', retain({ ageMs: 30 * 86_400_000 })],
     ['/retain 12 h', retain({ ageMs: 12 * 3_600_000 })],
     ['/retain 90m', retain({ ageMs: 90 * 60_000 })],
-    ['/retain 1000 messages', retain({ count: 1000 })],
-    ['/retain 1 message', retain({ count: 1 })],
-    ['/retain 10MB', retain({ bytes: 10_000_000 })],
-    ['/retain 7d, 500 messages, 2 GB', retain({ ageMs: 7 * 86_400_000, count: 500, bytes: 2_000_000_000 })],
     ['/retain forever', retain({})],
     ['/topic -', command({ type: 'topic', room: 'lobby', text: '' })],
   ])('%s', (line, expected) => {
@@ -155,8 +149,10 @@ test.each([
   '30d 7d',
   '30d forever',
   '5constructor',
-  'messages',
-  '9999999999999999 messages',
+  '1000 messages',
+  '10MB',
+  '30d, 10MB',
+  '9999999999999999d',
 ])('/retain %s is not taken, in one line', (limits) => {
   expect(parseInput(`/retain ${limits}`, 'lobby', 'window')).toEqual(problem(NEEDS_LIMITS));
 });
@@ -304,8 +300,8 @@ describe('a JSON line', () => {
     ],
     [{ type: 'quit' }, { action: { type: 'quit' }, id: '' }],
     [
-      { type: 'retain', room: 'dev', keep: '2 messages' },
-      { action: command({ type: 'retain', room: 'dev', ageMs: 0, count: 2, bytes: 0, confirmed: true }), id: '' },
+      { type: 'retain', room: 'dev', keep: '2m' },
+      { action: command({ type: 'retain', room: 'dev', ageMs: 120_000, confirmed: true }), id: '' },
     ],
     [{ type: 'names' }, { action: { type: 'query', query: { type: 'query', what: 'names', name: 'lobby' } }, id: '' }],
     [

@@ -129,7 +129,7 @@ describe('a refused line', () => {
 });
 
 describe('lines from a pipe', () => {
-  const lines = ['/retain 1 messages', '/usr/bin/env', '// a comment', '/quit', '/me waves', '', '  /join dev', '/'];
+  const lines = ['/retain 1m', '/usr/bin/env', '// a comment', '/quit', '/me waves', '', '  /join dev', '/'];
   const text = lines.filter((line) => line !== '').map((line) => `lobby: ${line}`);
 
   test('are text even if they look like commands, with one hint about that', async () => {
@@ -158,7 +158,7 @@ describe('lines from a pipe', () => {
   });
 });
 
-test('a typed /retain deletes messages only when it is entered again', async () => {
+test('a typed /delete-room deletes messages only when it is entered again', async () => {
   const model = new ModelTransport();
   const { cluster } = model;
   cluster.apply({ type: 'access', rules: { ...OPEN_TO_ALL, firstAdmin: keyText(person(1).key) } });
@@ -166,22 +166,22 @@ test('a typed /retain deletes messages only when it is entered again', async () 
   const told: string[] = [];
   const complain = (line: string) => told.push(line);
   const ended = run(input, { complain, limits: { ...LIMITS, queue: 1000 } }, model);
-  const kept = () => cluster.chat.roomsByKey.get('lobby')?.retention.count;
+  const isDeleted = () => cluster.chat.roomsByKey.get('lobby')?.isDeleted === true;
   const steps: readonly (readonly [string, () => boolean])[] = [
     ['line\n'.repeat(300), () => said(model).length === 300],
-    ['/retain 1 message', () => told.length === 1],
+    ['/delete-room', () => told.length === 1],
     ['one more', () => said(model).length === 301],
-    ['/retain 1 message', () => told.length === 2],
-    ['/retain 1 message', () => kept() === 1],
+    ['/delete-room', () => told.length === 2],
+    ['/delete-room', isDeleted],
   ];
   for (const [line, isDone] of steps) {
-    expect(kept() ?? 0).toBe(0);
+    expect(isDeleted()).toBe(false);
     input.write(`${line}\n`);
     await until(isDone);
   }
   input.end();
   expect((await ended).status).toBe(0);
-  const requested = /^this would delete \d+ of the 30\d messages .*Nothing was changed: enter it again to confirm$/;
+  const requested = /^this would delete .*30\d messages.*Nothing was changed: enter it again to confirm$/;
   expect(told).toEqual([expect.stringMatching(requested), expect.stringMatching(requested)]);
 });
 

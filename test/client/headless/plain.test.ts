@@ -67,7 +67,7 @@ test.each([
   ['away', 'tea', 'bob is away: tea'],
   ['offline', '', 'bob is offline'],
   ['online', '', 'bob is here'],
-  ['retain', { ageMs: 30 * 86_400_000, count: 0, bytes: 0 }, 'bob set how much of this room is kept: 30 days'],
+  ['retain', { ageMs: 30 * 86_400_000 }, 'bob set how long messages are kept here: 30 days'],
   ['kick', { by: 'alice', text: 'spam' }, 'bob was removed from the room by alice: spam'],
   ['mute', { by: 'alice' }, 'bob was muted by alice'],
   ['unmute', { by: 'alice' }, 'bob was unmuted by alice'],

@@ -1,13 +1,8 @@
 import fc from 'fast-check';
 import { FrameLimiter } from '../../../src/balancer/flow-control';
-import { EffectQueue } from '../../../src/client/session/effects';
-import { NO_ORIGIN } from '../../../src/client/session/events';
-import { Posts } from '../../../src/client/session/posts';
-import { MAX_REMEMBERED_POSTS } from '../../../src/config/client-limits';
 import { defaultLimits } from '../../../src/config/limits';
-import { seededRandom } from '../../../src/lib/prng';
 import { createClientCodec } from '../../../src/protocol/wire/client';
-import { eventsIn, groupsIn, LIMITS, message, requestsIn, Script, SESSION, settledIn } from './script';
+import { eventsIn, groupsIn, message, requestsIn, Script, SESSION, settledIn } from './script';
 
 // No command is too new for this version, so `pin` plays one.
 jest.mock('../../../src/chat/features/pins', () => {
@@ -273,22 +268,5 @@ describe('posting', () => {
       ]);
     }
     expect(eventsIn(script.acks(1, 1, 1).look(), 'ack')).toMatchObject([{ id: 'a' }]);
-  });
-
-  test('how the latest posts got into the log is remembered, and that of the oldest forgotten', () => {
-    const posts = new Posts(LIMITS, seededRandom(1), new EffectQueue(), false, () => {});
-    const last = 4 * MAX_REMEMBERED_POSTS;
-    for (let seq = 1; seq <= last; seq += 1) {
-      posts.add({ type: 'say', room: 'lobby', text: 'x', kind: 'message' }, NO_ORIGIN, seq);
-      posts.flush(seq);
-      posts.onAcks([{ firstSeq: seq, count: 1, firstPosition: seq, round: 1 }], seq + 5);
-    }
-    const known = Array.from({ length: last }, (_, at) => posts.deliveryOf(at + 1) !== undefined);
-    expect(posts.deliveryOf(last)).toEqual({ resends: 0, afterMs: 5 });
-    expect(known.lastIndexOf(false)).toBeLessThan(last - MAX_REMEMBERED_POSTS);
-    expect(known.indexOf(true)).toBeGreaterThanOrEqual(last - 2 * MAX_REMEMBERED_POSTS);
-    posts.forgetDeliveries();
-    expect(posts.deliveryOf(last)).toBeUndefined();
-    expect(posts.deliveryOf(last - MAX_REMEMBERED_POSTS)).toBeUndefined();
   });
 });

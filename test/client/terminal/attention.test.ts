@@ -202,3 +202,8 @@ test('people in a room have different colours while there are enough', () => {
   const nicks = Array.from({ length: 12 }, (_, at) => `person${at * 12}`);
   expect(new Set(nicks.map((nick) => colourNumber(nick, nicks, 12))).size).toBe(12);
 });
+
+test.each([true, false])('with repliesOnly %s in a room, the hint above the input follows it', (repliesOnly) => {
+  const story = Story.online().hear(sidebar({ room: 'lobby', repliesOnly }));
+  expect(JSON.stringify(shown(story)).includes('Only moderators start messages here')).toBe(repliesOnly);
+});

@@ -554,21 +554,3 @@ describe('conversations', () => {
     expect(story.effects().slice(1)).toEqual([{ type: 'query', query, id: 'gap @bob' }]);
   });
 });
-
-test('/why without a place is about the message that somebody went to, as long as it is marked', () => {
-  const story = Story.online({ columns: 60, rows: 24 }).hear(...messages(1, 100));
-  const why = () =>
-    story
-      .enter('/why')
-      .effects()
-      .filter(({ type }) => type === 'query');
-  const requested = (index: number) => [
-    { type: 'query', id: '', query: { type: 'why', room: 'lobby', index, position: 0 } },
-  ];
-  expect(why()).toEqual(requested(0));
-  story.enter('/goto #50').effects();
-  expect(why()).toEqual(requested(50));
-  expect(story.enter('/why #7').effects()).toEqual(requested(7));
-  while (story.rooms[0]?.scrolled) story.press('pagedown');
-  expect(why().slice(-1)).toEqual(requested(0));
-});

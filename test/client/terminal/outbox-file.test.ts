@@ -39,7 +39,7 @@ const KEPT: SavedSession = {
   commands: [
     { type: 'say', room: 'lobby', text: 'one\u0007 “two” 👍', kind: 'message' },
     { type: 'role', who: 'bob', role: 'member' },
-    { type: 'retain', room: 'lobby', ageMs: 1, count: 2, bytes: 3, confirmed: true },
+    { type: 'retain', room: 'lobby', ageMs: 1, confirmed: true },
   ],
   earlier: [{ at: 5, session: 'a'.repeat(16), seq: 3 }],
 };

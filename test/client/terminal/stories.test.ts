@@ -64,7 +64,6 @@ const LOOKED_AT = [
   ['candidates of a completion', SMALL],
   ['a gap', SMALL],
   ['new messages', SMALL],
-  ['the answer to /why', SMALL],
   ['an answer while scrolled back', SMALL],
   ['after /goto', SMALL],
   ['posts queued, sent and failed', USUAL],

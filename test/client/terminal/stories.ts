@@ -1,5 +1,5 @@
 /** What may be on the screen: one story for each pane and state. */
-import type { ClusterEvent, OutageEvent, StatusEvent, WhyEvent } from '../../../src/client/session/events';
+import type { ClusterEvent, OutageEvent, StatusEvent } from '../../../src/client/session/events';
 import { message, OWN, roomEvent, Story, TIME } from './window-model';
 
 const LONG_WORD = 'Donaudampfschifffahrtselektrizitätenhauptbetriebswerkbauunterbeamtengesellschaft';
@@ -61,23 +61,12 @@ export const STORIES: Readonly<Record<string, (story: Story) => Story>> = {
       .hear(...Array.from({ length: 60 }, (_, at) => message({ index: 2 + at, text: `line ${2 + at}` })))
       .press('pageup')
       .enter('/help retry'),
-  'the answer to /why': (story) => evening(story).hear(WHY),
   'posts queued, sent and failed': (story) => {
     story.enter('failed').enter('sent').enter('queued');
     story.hear({ type: 'error', id: '1', code: 'no', message: 'this room is shut' });
     return story.hear({ type: 'sent', posts: [{ id: '2' }] });
   },
   'timestamps off': (story) => evening(story).press('M-t', 'M-t', 'M-t'),
-};
-
-const WHY: WhyEvent = {
-  type: 'why',
-  room: 'lobby',
-  position: 5,
-  round: 9,
-  time: TIME,
-  ballot: '1.3',
-  leader: 3,
 };
 
 /** F2, with these servers silent. */

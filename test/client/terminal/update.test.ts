@@ -399,14 +399,10 @@ describe('rooms', () => {
     expect(names(story)).toEqual(['lobby']);
   });
 
-  test('a message for another room is only for one that is open', () => {
-    const story = two().enter('/notice lobby done').enter('/notice attic done').enter('/notice @bob psst');
+  test('/msg with a text opens the conversation in the background, and says so', () => {
+    const story = two().enter('/msg bob psst');
     expect(names(story)).toEqual(['lobby', 'dev', '@bob']);
-    expect(notices(story).slice(-3)).toEqual([
-      'your message goes to #lobby: /join lobby opens that room',
-      'you are not in attic; /join attic',
-      'your message goes to bob: /msg bob opens the direct message',
-    ]);
+    expect(notices(story).at(-1)).toBe('your message goes to bob: /msg bob opens the direct message');
   });
 
   test('keys switch between rooms', () => {

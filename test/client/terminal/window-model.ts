@@ -62,7 +62,7 @@ export function roomEvent(fields: Partial<RoomEvent>): RoomEvent {
 
 /** Rows of the sidebar. By default a row is about the lobby, and all messages after `read` are unread. */
 export function sidebar(...rows: Partial<SidebarRow>[]): ClientEvent {
-  const facts = { conversation: 0, topic: '', private: false, closed: false, latest: 0, floor: 0 };
+  const facts = { conversation: 0, topic: '', private: false, repliesOnly: false, closed: false, latest: 0, floor: 0 };
   const counts = { capped: false, mentions: 0, replies: 0, replyMentions: 0, otherMentions: 0 };
   return {
     type: 'sidebar',

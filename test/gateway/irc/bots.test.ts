@@ -203,7 +203,7 @@ test('a host names one person: with any nick, in any reply, and in the past', ()
       expect.stringMatching(/^\w+\.synod$/),
       expect.not.stringContaining(`${host}`),
     ]);
-    await ann.does(`NICK ${next}`, `MODE ${room} +v bob${runs}`);
+    await ann.does(`NICK ${next}`, `MODE ${room} +o bob${runs}`);
     await ann.does(`PRIVMSG ${room} :after`);
     const requested = ['WHO', 'WHOIS', 'USERHOST', 'MONITOR +'].map((command) => `${command} ${next}`);
     await bob.does(...requested, `CHATHISTORY LATEST ${room} * 9`);
@@ -248,6 +248,19 @@ test('modes that are set already, or among unknown ones, are taken', () =>
     await ann.does(...enter('ann'));
     expect(await ann.does(`MODE ${room} +nt`)).toEqual([]);
     expect(commandsIn(await ann.does(`MODE ${room} -n`, `MODE ann${runs} +i-ws`))).toEqual(['472', 'MODE', '501']);
+  }));
+
+test('with +m, a member can reply with a tag, and cannot start a message or a notice', () =>
+  withGateway(async (gateway, enter, room) => {
+    const [ann, bob] = [gateway.client(), gateway.client()];
+    await ann.does(...enter('ann'), `MODE ${room} +m`);
+    await bob.does(...caps('message-tags'), ...enter('bob'));
+    await ann.does(`PRIVMSG ${room} :news`);
+    await bob.gets(':news');
+    const id = tagOf('msgid', withText(bob.lines, ':news'));
+    expect(commandsIn(await bob.does(`PRIVMSG ${room} :mine`, `NOTICE ${room} :mine`))).toEqual(['404', '404']);
+    expect(await bob.does(`@+reply=${id} PRIVMSG ${room} :thanks`)).toEqual([]);
+    await ann.gets('thanks');
   }));
 
 test('nobody is NickServ, and whoever writes to it is told how to log in', () =>

@@ -35,7 +35,6 @@ const queriesAbout = (room: string): readonly ClientRequest[] => [
   { type: 'history', id: 1, room, before: 0, limit: 10 },
   { ...searchRequest('tulip'), room },
   { type: 'query', id: 1, what: 'names', name: room },
-  { type: 'why', id: 1, room, index: 1, position: 0 },
   { type: 'place', id: 1, room, time: 1, position: 0 },
 ];
 

@@ -44,7 +44,6 @@ test('whoever has left a private room, even if invited again, learns nothing new
     SEARCH,
     { type: 'place', id: 1, room, time: 0, position: 0 },
     { type: 'place', id: 1, room, time: 0, position: 9 },
-    { type: 'why', id: 1, room, index: 2, position: 0 },
     ...(['names', 'options', 'invited'] as const).map((what) => ({ type: 'query', id: 1, what, name: room }) as const),
   ];
   for (const query of queries) expect(answerTo(server, query)).toMatchObject({ type: 'error' });
@@ -76,17 +75,17 @@ test('messages beyond a limit are gone for every query, also if other rooms had 
   const server = withTwo();
   server.submit(BOB, BOB, 2, [{ type: 'join', room: 'garden' }]);
   for (let index = 1; index <= 100; index += 1) {
+    if (index === 99) server.pass(61_000, 100);
     server.submit(ALICE, ALICE, index + 1, [say(`line ${index}`)]);
     server.submit(BOB, BOB, index + 2, [{ type: 'topic', room: 'garden', text: `${index}` }]);
     server.pass(20);
   }
-  server.submit(ALICE, ALICE, 102, [{ type: 'retain', room, ageMs: 0, count: 2, bytes: 0, confirmed: true }]);
+  server.submit(ALICE, ALICE, 102, [{ type: 'retain', room, ageMs: 60_000, confirmed: true }]);
   server.pass(30_000, 100);
   for (const request of [HISTORY, SEARCH, { type: 'read', after: 0 } as const]) {
     expect(messagesFor(server, request)).toEqual(request === SEARCH ? [100, 99] : [99, 100]);
   }
   expect(answerTo(server, HISTORY)).toMatchObject({ more: false });
-  expect(answerTo(server, { type: 'why', id: 1, room, index: 98, position: 0 })).toMatchObject({ type: 'error' });
 });
 
 test('a room lists more members than a page has messages', () => {

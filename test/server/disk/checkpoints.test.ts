@@ -26,7 +26,7 @@ class Server extends ServerHarness {
     this.enter(7, 1, 'alice');
     for (const room of ROOMS.slice(1)) this.post({ type: 'join', room });
     ROOMS.forEach((room, at) => {
-      this.post({ type: 'retain', room, ageMs: 0, count: 3 + 8 * at, bytes: 0, confirmed: true });
+      this.post({ type: 'retain', room, ageMs: 300 + 600 * at, confirmed: true });
     });
   }
 

@@ -191,19 +191,14 @@ test('a server that is stopped at any moment while it gets a snapshot starts aga
 test('messages that a room no longer keeps are not read any more, and are deleted from the store', async () => {
   const { cluster, server } = await started();
   expect(await hasText(cluster, server, 'line 200')).toBe(true);
-  const retain = { type: 'retain', room: 'lobby', ageMs: 0, count: 100, bytes: 0, confirmed: true } as const;
-  await cluster.do(server, 1, MESSAGES + 2, retain);
-  // The log's time is only checked now and then. The messages leave the disk with the next files.
-  await cluster.pass(40_000);
+  await deleteOldMessages(cluster, server);
   await cluster.enter(server, 2);
   const request = { type: 'history', id: 1, room: 'lobby', before: 0, limit: 50 } as const;
   const last = await cluster.sendQuery(server, 2, request, 'history');
-  expect(eventsOf(last.runs).at(-1)?.index).toBe(MESSAGES);
+  expect(eventsOf(last.runs).at(-1)?.index).toBe(2 * MESSAGES);
   const gone = await cluster.sendQuery(server, 2, { ...request, before: MESSAGES - 200 }, 'history');
   expect(gone.runs).toEqual([]);
   expect(gone.more).toBe(false);
-  await cluster.say(server, 1, MESSAGES + 3, MESSAGES);
-  await cluster.pass(1000);
   expect(await hasText(cluster, server, 'line 200')).toBe(false);
   expect(await hasText(cluster, server, `line ${MESSAGES + 400}`)).toBe(true);
   await cluster.until('equal servers', () => cluster.equal());
@@ -260,7 +255,7 @@ test('a server that is slow to remove old files keeps those that it gets meanwhi
 
 /** Limits the room so that its first messages leave the disks, and posts more. */
 async function deleteOldMessages(cluster: VirtualCluster, server: number): Promise<void> {
-  const retain = { type: 'retain', room: 'lobby', ageMs: 0, count: 100, bytes: 0, confirmed: true } as const;
+  const retain = { type: 'retain', room: 'lobby', ageMs: 5000, confirmed: true } as const;
   await cluster.do(server, 1, MESSAGES + 2, retain);
   await cluster.pass(40_000);
   await cluster.say(server, 1, MESSAGES + 3, MESSAGES);
@@ -405,7 +400,7 @@ test('servers have the same files, wherever they joined and however often they r
   let away = 0;
   const { cluster, server } = await started({ loses: (from, to) => from === away || to === away });
   const [restarted, restored] = followers(cluster);
-  const retain = { type: 'retain', room: 'lobby', ageMs: 0, count: 500, bytes: 0, confirmed: true } as const;
+  const retain = { type: 'retain', room: 'lobby', ageMs: 5000, confirmed: true } as const;
   await cluster.do(server, 1, MESSAGES + 2, retain);
   let seq = MESSAGES + 3;
   for (let time = 0; time < 12; time += 1) {

@@ -1,14 +1,7 @@
 import fc from 'fast-check';
 import { type ChatEvent, runOf } from '../../../src/chat/events';
 import { History } from '../../../src/store/history/history';
-import {
-  eventOfRoom,
-  type Interval,
-  isMessage,
-  lastMessages,
-  readMissed,
-  readPage,
-} from '../../../src/store/history/reading';
+import { eventAt, type Interval, lastMessages, readMissed, readPage } from '../../../src/store/history/reading';
 import { type Events, writeSegment } from '../../../src/store/history/segment';
 import { eventsFrom, eventsIn, happenings, ROOMS, runsFrom } from './events';
 import { filled, Store } from './store';
@@ -25,7 +18,6 @@ test('a page is the same, wherever its messages lie', () => {
     before: fc.oneof(fc.integer({ min: 1, max: 120 }), fc.constantFrom(2 ** 53 - 1, Number.POSITIVE_INFINITY)),
     limit: fc.integer({ min: 1, max: 40 }),
     floor: fc.oneof(fc.constant(0), fc.nat(300)),
-    floorIndex: fc.oneof(fc.constant(0), fc.nat(40)),
   });
   fc.assert(
     fc.property(shape, query, ({ happenings: all, ...filling }, { room: at, ...requested }) => {
@@ -42,8 +34,8 @@ test('a page is the same, wherever its messages lie', () => {
 test('the last messages are those asked for, with what happened between them, and above the floor', () => {
   const kinds = [0, 3, 0, 0, 3, 0];
   const events = eventsFrom(kinds.map((kind) => ({ room: 0, kind, text: '' })));
-  const positions = (before: number, limit: number, floor = 0, floorIndex = 0) => {
-    const page = lastMessages(events.map(runOf), { room: 'lobby', before, limit, floor, floorIndex });
+  const positions = (before: number, limit: number, floor = 0) => {
+    const page = lastMessages(events.map(runOf), { room: 'lobby', before, limit, floor });
     const { events: found, more } = eventsIn(page);
     return [found.map(({ position }) => position), more];
   };
@@ -51,7 +43,6 @@ test('the last messages are those asked for, with what happened between them, an
   expect(positions(4, 2)).toEqual([[3, 4, 5], true]);
   expect(positions(2, 5)).toEqual([[1, 2], false]);
   expect(positions(Number.POSITIVE_INFINITY, 9, 3)).toEqual([[4, 5, 6], false]);
-  expect(positions(Number.POSITIVE_INFINITY, 9, 1, 3)).toEqual([[5, 6], false]);
   expect(positions(1, 9)).toEqual([[], false]);
 });
 
@@ -94,25 +85,16 @@ test('what a session missed comes page by page, in order, once, without a gap', 
 });
 
 test('what is at a position of a room is found, wherever it lies, and nothing of another room', () => {
-  const requested = fc.record({
-    floor: fc.oneof(fc.constant(0), fc.nat(50)),
-    places: fc.array(fc.nat(), { minLength: 3, maxLength: 8 }),
-  });
+  const requested = fc.array(fc.nat(), { minLength: 3, maxLength: 8 });
   fc.assert(
-    fc.property(shape, requested, ({ happenings: all, ...filling }, { floor, places }) => {
+    fc.property(shape, requested, ({ happenings: all, ...filling }, places) => {
       const events = eventsFrom(all);
       const { history, store } = filled(events, filling);
       for (const room of ROOMS) {
-        const find = (index: number, position: number) =>
-          store.run(eventOfRoom(history, room, { index, position }, floor));
-        const messages = events.filter((event) => event.room === room && isMessage(event) && event.position > floor);
-        expect(find(0, 0)).toEqual(messages.at(-1));
         for (const place of places) {
           const position = 1 + (place % (events.length + 1));
           const wanted = events.find((event) => event.position === position && event.room === room);
-          expect(find(0, position)).toEqual(position > floor ? wanted : undefined);
-          const index = 1 + (place % ((messages.at(-1)?.index ?? 0) + 1));
-          expect(find(index, 0)).toEqual(messages.find((event) => event.index === index));
+          expect(store.run(eventAt(history, room, position))).toEqual(wanted);
         }
       }
     }),

@@ -107,8 +107,7 @@ test.each<[string, Partial<StoredErasure>, (messageIndex: number) => boolean]>([
   ],
   [
     'what is below a floor',
-    // Under retention by count, a floor's position is only a lower bound.
-    { floors: [{ room: 'lobby', from: floor(0), to: { position: 300, index: 700 } }] },
+    { floors: [{ room: 'lobby', from: floor(0), to: floor(700) }] },
     (messageIndex) => messageIndex <= 700,
   ],
   [

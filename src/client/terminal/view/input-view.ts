@@ -65,12 +65,17 @@ function promptRows(state: WindowState, editor: Editor): readonly string[] {
 function promptTexts({ roomNumber, overlay, chat }: WindowState, { prompt }: Editor): readonly string[] {
   if (roomNumber !== undefined) return roomNumberTexts(roomNumber);
   if (overlay?.type === 'switcher') return [' Type a few letters of a room, a person or an action', ' Go to'];
-  if (!prompt) return chat.thread ? threadTexts(chat.thread) : [];
-  return prompt.type === 'paste' ? pasteTexts(prompt) : searchTexts(prompt);
+  if (prompt) return prompt.type === 'paste' ? pasteTexts(prompt) : searchTexts(prompt);
+  const repliesOnly = chat.current.counted?.repliesOnly;
+  if (chat.thread) return threadTexts(chat.thread, repliesOnly);
+  return repliesOnly
+    ? [' Only moderators start messages here. You can /reply and /react', ' Only /reply and /react']
+    : [];
 }
 
-function threadTexts({ inRoom, isFollowed }: ThreadModel): readonly string[] {
+function threadTexts({ inRoom, isFollowed }: ThreadModel, repliesOnly = false): readonly string[] {
   const [room, follow] = [inRoom, isFollowed].map((isOn) => (isOn ? '[x]' : '[ ]'));
+  if (repliesOnly && !inRoom) return [` Reply | ${follow} follow: Alt-I | Esc closes`, ' Reply | Esc closes'];
   return [
     ` Reply | ${room} also send to the room: Alt-S | ${follow} follow: Alt-I | Esc closes`,
     ` Reply | ${room} to room: Alt-S | ${follow} follow: Alt-I | Esc`,

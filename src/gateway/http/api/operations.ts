@@ -113,7 +113,7 @@ const SUMMARIES: Readonly<Record<string, string>> = {
   pause: 'pause your notifications; 0 minutes resumes them',
   'set-profile': 'set your display name, title or time zone; with `who`, those of your bot or, as an admin, of anybody',
   'quiet-hours': 'pause your notifications each day, such as from 22:00 to 07:00; without times, end that',
-  retain: 'set how much of a room is kept, such as "30d, 10MB"; older messages are deleted at once',
+  retain: 'set how long a room keeps messages, such as "30d" or "forever"; older messages are deleted at once',
   invite: 'invite somebody into a room',
   lock: 'take a lock, or wait in the queue for it; with leaseMs the claim ends unless it is renewed',
   renew: 'restart the time of a lease',
@@ -325,7 +325,6 @@ const SESSION_QUERIES = [
   queryOperation('inbox', 'messages that notified you, and unread conversations and threads'),
   queryOperation('sidebar', 'your rooms and conversations with their unread counts, or one of them'),
   queryOperation('place', 'the first message at or after a time', ROOM),
-  queryOperation('why', 'the round and ballot in which the servers agreed on a message', ROOM),
   queryOperation('cluster', 'the state of the servers'),
 ];
 

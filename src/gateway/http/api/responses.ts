@@ -14,6 +14,7 @@ const CODES: Readonly<Record<number, readonly string[]>> = {
     'not-in-room',
     'invite-only',
     'muted',
+    'announcements',
     'archived',
     'no-anonymous-users',
   ],

@@ -123,16 +123,6 @@ export const RESULTS = {
   } satisfies Describes<events.InboxEvent>,
   place: { room: text, time: count, index: count, position: optional(count) } satisfies Describes<events.PlaceEvent>,
   sidebar: { rows: listOf(SidebarRow) } satisfies Describes<events.SidebarEvent>,
-  why: {
-    room: text,
-    position: count,
-    round: count,
-    time: count,
-    ballot: text,
-    leader: count,
-    resends: optional(count),
-    afterMs: optional(count),
-  } satisfies Describes<events.WhyEvent>,
   cluster: {
     server: count,
     leader: count,

@@ -45,6 +45,7 @@ const REFUSALS: Readonly<Record<string, string>> = {
   archived: ERR.CANNOTSENDTOCHAN,
   'already-in-room': ERR.USERONCHANNEL,
   'missing-role': ERR.CHANOPRIVSNEEDED,
+  announcements: ERR.CANNOTSENDTOCHAN,
   muted: ERR.CANNOTSENDTOCHAN,
   'text-too-long': ERR.INPUTTOOLONG,
   'too-many-rows': ERR.TOOMANYMATCHES,

@@ -104,9 +104,12 @@ function post(
     const command: Command = upload
       ? { type: 'share', room: name, text, ...upload, target: message.target, inRoom: true, isLink: true }
       : plainMessage;
-    const outcome = await connection.session.say(command, (posted, { resends }) =>
-      connection.delivery.echo(posted, reply, resends),
-    );
+    const say = (sent: Command) =>
+      connection.session.say(sent, (posted, { resends }) => connection.delivery.echo(posted, reply, resends));
+    let outcome = await say(command);
+    // An IRC client cannot ask for a reply to stay in its thread, which an announcements room requires.
+    if (outcome.type === 'error' && outcome.code === 'announcements' && message.target)
+      outcome = await say({ ...command, inRoom: false });
     if (outcome.type === 'error') return refuseMessage(connection, reply, target, outcome);
     if (tagError)
       refuse(reply, { ...tagError, message: `the message was posted without its tags: ${tagError.message}` }, target);

@@ -12,7 +12,6 @@ import { targetOf } from '../relay';
 import type { Reply } from '../reply';
 import { plain } from '../text';
 import { type Call, type Commands, listOf, queryList, refuse, roomIn, targetsIn } from './handler';
-import { prefixOf } from './rooms';
 
 /** How many nicks one command may name. */
 const MAX_NICKS = 8;
@@ -70,10 +69,10 @@ async function displayNames({ session }: Connection, people: readonly Pick<Perso
 /** The fields of a WHO reply, keyed by their WHOX letters, in the order that WHOX prescribes. */
 function whoFields(connection: Connection, row: PersonRow | MemberRow, room: string | undefined) {
   const { name, online, away } = row;
-  const { cache, server, capabilities } = connection;
+  const { cache, server } = connection;
   const { user, account, realName, isBot } = cache.profileOf(whoOf(row));
   const isAdmin = 'admin' in row && row.admin;
-  const prefix = 'moderator' in row ? prefixOf(row, capabilities.has('multi-prefix')) : '';
+  const prefix = 'moderator' in row && row.moderator ? '@' : '';
   return {
     c: room === undefined ? '*' : targetOf(connection.rooms.get(fold(room)) ?? room),
     u: user,

@@ -44,7 +44,7 @@ export const ROOM_COMMANDS: Commands = {
   INVITE: { help: 'INVITE nick #room: invite somebody into a room', run: invite },
   SAJOIN: { help: 'SAJOIN nick[,nick] #room: add people to a room; they need not accept', min: 2, run: addPeople },
   MODE: {
-    help: 'MODE #room [+|-][i][m][t][o nick][v nick]: invite-only, moderated, topic for moderators; moderators, speakers. I: who is invited',
+    help: 'MODE #room [+|-][i][m][o nick]: invite-only, announcements, moderator. I: who is invited',
     min: 1,
     run: (connection, call) => (roomIn(call.params[0] ?? '') ? roomMode : userMode)(connection, call),
   },
@@ -89,15 +89,9 @@ function sendNames(connection: Connection, target: string, rows: readonly Member
   const { capabilities, cache } = connection;
   const entries = rows.map((row) => {
     const name = capabilities.has('userhost-in-names') ? cache.sourceOf(whoOf(row)) : row.name;
-    return prefixOf(row, capabilities.has('multi-prefix')) + name;
+    return row.moderator ? `@${name}` : name;
   });
   reply.list(RPL.NAMREPLY, ['=', target], entries);
-}
-
-/** The nick prefix: `@` for a room's moderators, `+` for speakers (voice). @param all whether to show both */
-export function prefixOf({ moderator, speaker }: MemberRow, all: boolean): string {
-  const both = `${moderator ? '@' : ''}${speaker ? '+' : ''}`;
-  return all ? both : both.slice(0, 1);
 }
 
 /** Joins all the named rooms concurrently, so that the servers can commit the joins in one consensus round. */
@@ -256,7 +250,7 @@ async function refuseIn(connection: Connection, reply: Reply, target: string, wh
 
 // ---- Modes --------------------------------------------------------------------------------------------------------
 
-type ModeCommand = CommandOf<'set-moderator' | 'let-speak' | 'set-room-option'>;
+type ModeCommand = CommandOf<'set-moderator' | 'set-room-option'>;
 
 async function roomMode(connection: Connection, { params, reply }: Call): Promise<void> {
   const [target = '', changes, ...nicks] = params;
@@ -267,10 +261,10 @@ async function roomMode(connection: Connection, { params, reply }: Call): Promis
       // Ban masks are not supported, but clients request the ban list, so send an empty one.
       if (nicks.length === 0) reply.numeric(RPL.ENDOFBANLIST, target, 'End of ban list');
       else reply.numeric(ERR.UNKNOWNMODE, letter, 'Bans are not supported; use KICK, and make the room invite-only');
-    } else if (letter === 'n') {
-      if (sign === '-') reply.numeric(ERR.UNKNOWNMODE, letter, 'Mode n cannot be removed: only members can post');
+    } else if (letter === 'n' || letter === 't') {
+      if (sign === '-') reply.numeric(ERR.UNKNOWNMODE, letter, `Mode ${letter} is always set`);
     } else {
-      const who = 'ov'.includes(letter) ? nicks.shift() : '';
+      const who = letter === 'o' ? nicks.shift() : '';
       const command = who !== undefined && commandOf(letter, sign === '+', roomIn(target) ?? '', who);
       if (command) await changeMode(connection, reply, target, command);
       else reply.numeric(ERR.UNKNOWNMODE, letter, 'Rooms do not have this mode');
@@ -286,7 +280,7 @@ function splitModes(changes: string): readonly string[] {
 
 async function changeMode(connection: Connection, reply: Reply, target: string, command: ModeCommand): Promise<void> {
   const who = 'who' in command ? command.who : '';
-  // Reject +o or +v for a non-member. The chat would allow it, but on IRC it is usually a mistyped nick.
+  // Reject +o for a non-member. The chat would allow it, but on IRC it is usually a mistyped nick.
   if (who && command.on && connection.rooms.has(fold(target.slice(1)))) {
     const [found] = (await connection.session.query('whois', who)) ?? [];
     if (!found) return reply.numeric(ERR.NOSUCHNICK, who, 'Nobody has this nick');
@@ -299,17 +293,16 @@ async function changeMode(connection: Connection, reply: Reply, target: string, 
 
 function commandOf(letter: string, on: boolean, room: string, who: string): ModeCommand | undefined {
   if (letter === 'o') return { type: 'set-moderator', room, who, on };
-  if (letter === 'v') return { type: 'let-speak', room, who, on };
   const known = MODES.find(({ mode }) => mode === letter);
-  return known && { type: 'set-room-option', room, option: known.option, on: on === known.when };
+  return known && { type: 'set-room-option', room, option: known.option, on };
 }
 
 async function showModes(connection: Connection, target: string, reply: Reply): Promise<void> {
   const found = await connection.session.query('options', roomIn(target) ?? '');
   if (!found) return reply.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room');
-  const set = MODES.filter(({ option, when }) => found.some(({ name }) => name === option) === when);
-  // Mode +n is always set: only members can post in a room.
-  reply.numeric(RPL.CHANNELMODEIS, target, `+n${set.map(({ mode }) => mode).join('')}`);
+  const set = MODES.filter(({ option }) => found.some(({ name }) => name === option));
+  // Two modes are always set: only members post (+n), and moderators set the topic (+t).
+  reply.numeric(RPL.CHANNELMODEIS, target, `+n${set.map(({ mode }) => mode).join('')}t`);
 }
 
 async function showInvited(connection: Connection, target: string, reply: Reply): Promise<void> {

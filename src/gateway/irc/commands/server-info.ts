@@ -61,7 +61,7 @@ export function showWelcome(connection: Connection): void {
   reply.numeric(RPL.WELCOME, `Welcome to ${gateway.network}, ${source}`);
   reply.numeric(RPL.YOURHOST, `Your host is ${server}, a gateway to the Synod cluster ${gateway.network}`);
   reply.numeric(RPL.CREATED, `This gateway was started ${toDate(gateway.startedAtMs).toUTCString()}`);
-  reply.numeric(RPL.MYINFO, server, 'synod', 'Bi', 'imnotv', 'ov');
+  reply.numeric(RPL.MYINFO, server, 'synod', 'Bi', 'imnot', 'o');
   if (gateway.uploadUrl) connection.uploadToken ||= hexOf(gateway.machine.randomBytes(16));
   const tokens = isupportTokens(connection);
   for (let at = 0; at < tokens.length; at += TOKENS_PER_LINE) {
@@ -77,7 +77,7 @@ function isupportTokens({ gateway, uploadToken }: Connection): readonly string[]
     'BOT=B',
     'CASEMAPPING=ascii',
     'CHANTYPES=#',
-    'PREFIX=(ov)@+',
+    'PREFIX=(o)@',
     'CHANMODES=b,,,imnt',
     'MODES',
     `NICKLEN=${nameChars}`,

@@ -1,22 +1,12 @@
-/** What a client asks about the agreement and its servers, and how it says the answers. */
+/** What a client asks about the servers, and how it says the answers. */
 
 import { parseInput, parseJsonInput } from '../../../src/client/commands/input';
 import { plainFormat } from '../../../src/client/headless/formats';
-import type { ClusterEvent, WhyEvent } from '../../../src/client/session/events';
-import { clusterHealth, clusterLines, whyLines } from '../../../src/client/text/cluster';
-import { NO_TIMELINE, type ServerSummary, type SummaryState } from '../../../src/protocol/wire/client';
+import type { ClusterEvent } from '../../../src/client/session/events';
+import { clusterHealth, clusterLines } from '../../../src/client/text/cluster';
+import type { ServerSummary, SummaryState } from '../../../src/protocol/wire/client';
 import { eventsIn, requestsIn, Script } from '../session/script';
 import { Story, TIME } from '../terminal/window-model';
-
-const WHY: WhyEvent = {
-  type: 'why',
-  room: 'lobby',
-  position: 1042,
-  round: 31,
-  time: TIME,
-  ballot: '3.2',
-  leader: 2,
-};
 
 function servers(...states: readonly SummaryState[]): readonly ServerSummary[] {
   return states.map((state, at) => ({ id: at + 1, state, committed: 20, lag: 0, clients: at, silentMs: 0, erased: 0 }));
@@ -30,50 +20,23 @@ const CLUSTER: ClusterEvent = {
   servers: servers('follower', 'leader', 'follower'),
 };
 
-describe('/why and /status', () => {
-  test.each([
-    ['/why', { type: 'why', room: 'lobby', index: 0, position: 0 }],
-    ['/why 1042', { type: 'why', room: 'lobby', index: 0, position: 1042 }],
-    ['/why #12', { type: 'why', room: 'lobby', index: 12, position: 0 }],
-    ['/status', { type: 'cluster' }],
-  ])('%s', (line, query) => {
-    expect(parseInput(line, '#lobby', 'window')).toEqual({ type: 'query', query });
-  });
-
-  test.each(['0', '-1', '1.5', 'yesterday', '9007199254740993', '0x10', '1 2', '#', '#0', '##1', '# 1'])(
-    '/why %s is no position',
-    (rest) => {
-      expect(parseInput(`/why ${rest}`, 'lobby', 'window')).toMatchObject({
-        type: 'problem',
-        message: expect.stringContaining('/why takes'),
-      });
-    },
-  );
-
-  test('/why needs a room', () => {
-    expect(parseInput('/why', '', 'window')).toMatchObject({ type: 'problem' });
-    expect(parseInput('/status', '', 'window')).toEqual({ type: 'query', query: { type: 'cluster' } });
-  });
-
-  test.each([
-    ['{"type":"why","position":7}', { type: 'why', room: 'lobby', index: 0, position: 7 }],
-    ['{"type":"why","index":7}', { type: 'why', room: 'lobby', index: 7, position: 0 }],
-    ['{"type":"why","room":"@bob"}', { type: 'why', room: '@bob', index: 0, position: 0 }],
-    ['{"type":"cluster","id":"c"}', { type: 'cluster' }],
-  ])('%s', (line, query) => {
-    expect(parseJsonInput(line, 'lobby').action).toEqual({ type: 'query', query });
+describe('/status', () => {
+  test('needs no room, and has a JSON form', () => {
+    const action = { type: 'query', query: { type: 'cluster' } };
+    expect(parseInput('/status', '', 'window')).toEqual(action);
+    expect(parseJsonInput('{"type":"cluster","id":"c"}', 'lobby').action).toEqual(action);
   });
 
   test('/status is asked at once, even if posts have no outcome', () => {
     const script = new Script().online();
     script.command({ type: 'join', room: 'garden' }).flush();
-    script.did(script.session.sendQuery({ type: 'why', room: 'garden', index: 0, position: 7 }, script.nowMs));
+    script.did(script.session.sendQuery({ type: 'place', room: 'garden', time: 0, position: 7 }, script.nowMs));
     script.did(script.session.sendQuery({ type: 'cluster' }, script.nowMs, { id: 'c', line: 0 }));
     const requested = script.look();
-    expect(requestsIn(requested, 'why')).toEqual([]);
+    expect(requestsIn(requested, 'place')).toEqual([]);
     expect(requestsIn(requested, 'cluster')).toEqual([{ type: 'cluster', id: 2 }]);
-    expect(requestsIn(script.acks(1, 1, 1).look(), 'why')).toEqual([
-      { type: 'why', id: 1, room: 'garden', index: 0, position: 7 },
+    expect(requestsIn(script.acks(1, 1, 1).look(), 'place')).toEqual([
+      { type: 'place', id: 1, room: 'garden', time: 0, position: 7 },
     ]);
   });
 });
@@ -81,40 +44,12 @@ describe('/why and /status', () => {
 describe('the answer', () => {
   test('comes once, as an event with the id of the query', () => {
     const script = new Script().online();
-    script.did(
-      script.session.sendQuery({ type: 'why', room: 'lobby', index: 0, position: 0 }, script.nowMs, {
-        id: 'w',
-        line: 3,
-      }),
-    );
     script.did(script.session.sendQuery({ type: 'cluster' }, script.nowMs, { id: 'c', line: 4 }));
-    const { position, round, time } = WHY;
     const ballot = { counter: 3, server: 2 };
-    // A server of 0.2.0 also sends a timeline.
-    const timeline = { accepted: [1, 2], repeats: 1, steps: [{ what: 2, server: 2, timeUs: 250 }] };
-    const known = { position, round, time, server: 1, servers: 3, ballot, ...timeline };
-    script.says({ type: 'why', id: 1, agreement: known }).says({ type: 'why', id: 1, agreement: known });
-    script.says({ type: 'cluster', id: 2, server: 1, ballot, servers: CLUSTER.servers });
+    const answer = { type: 'cluster', id: 1, server: 1, ballot, servers: CLUSTER.servers } as const;
+    script.says(answer).says(answer);
     const told = script.look();
-    expect(eventsIn(told, 'why')).toEqual([{ ...WHY, id: 'w' }]);
     expect(eventsIn(told, 'cluster')).toEqual([{ ...CLUSTER, id: 'c' }]);
-  });
-
-  test('says how often an own post was sent, but not that of others', () => {
-    const script = new Script().online();
-    const requested = (position: number) => {
-      script.did(script.session.sendQuery({ type: 'why', room: 'lobby', index: 0, position }, script.nowMs));
-      const [{ id } = { id: 0 }] = requestsIn(script.look(), 'why');
-      const { round, time } = WHY;
-      const ballot = { counter: 3, server: 2 };
-      const agreement = { position, round, time, server: 1, servers: 3, ballot, ...NO_TIMELINE };
-      return eventsIn(script.says({ type: 'why', id, agreement }).look(), 'why')[0];
-    };
-    script.command({ type: 'say', room: 'lobby', text: 'hi', kind: 'message' }).flush();
-    script.nowMs += 7;
-    script.acks(1, 1, 41);
-    expect(requested(41)).toMatchObject({ position: 41, resends: 0, afterMs: 7 });
-    expect(requested(42)).not.toHaveProperty('resends');
   });
 
   test('has no leader without a ballot', () => {
@@ -125,46 +60,13 @@ describe('the answer', () => {
   });
 
   test('is a notice in the window', () => {
-    const story = Story.online().hear(WHY, CLUSTER);
+    const story = Story.online().hear(CLUSTER);
     const shown = JSON.stringify(story.rooms[0]);
-    expect(shown).toContain('position 1042 was agreed on in round 31');
     expect(shown).toContain('all 3 servers are up; one may fail');
   });
 
   test('is printed by --plain', () => {
     expect(plainFormat(TIME).show(CLUSTER, 'alice')).toMatch(/^-- all 3 servers are up; one may fail\n-- leader 2/);
-    expect(plainFormat(TIME).show(WHY, 'alice')).toMatch(/^-- position 1042 .*\n-- ballot 3\.2, led by server 2\n/);
-  });
-});
-
-describe('how a message was agreed on, in words', () => {
-  test('round, ballot and leader', () => {
-    expect(whyLines(WHY)).toEqual([
-      "position 1042 was agreed on in round 31, at 09:10:00 by the log's clock",
-      'ballot 3.2, led by server 2',
-      'link: synod://lobby/1042',
-      'retries are known only to the client that posted it',
-    ]);
-  });
-
-  test('a round that the log no longer has', () => {
-    expect(whyLines({ ...WHY, ballot: '', leader: 0 })).toEqual([
-      "position 1042 was agreed on in round 31, at 09:10:00 by the log's clock",
-      'link: synod://lobby/1042',
-      'retries are known only to the client that posted it',
-    ]);
-  });
-
-  test.each([
-    [0, 'sent once, acknowledged 12 ms after it was posted'],
-    [1, 'sent again 1 time, acknowledged 12 ms after it was posted'],
-    [2, 'sent again 2 times, acknowledged 12 ms after it was posted'],
-  ])("a post of one's own that was sent again %d times", (resends, expected) => {
-    expect(whyLines({ ...WHY, resends, afterMs: 12 })[3]).toBe(expected);
-  });
-
-  test('a direct message has no link', () => {
-    expect(whyLines({ ...WHY, room: '@bob' }).join()).not.toContain('synod://');
   });
 });
 

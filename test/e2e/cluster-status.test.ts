@@ -1,0 +1,28 @@
+/** What `/status` reports with real processes, after the leader was killed. */
+import { Cluster } from './cluster';
+import type { ClientEvent } from './json-client';
+
+jest.setTimeout(240_000);
+
+let cluster: Cluster;
+beforeAll(async () => {
+  cluster = await Cluster.start();
+});
+afterAll(() => cluster.stop());
+
+test('/status tells which servers are there, and what one more failure would do', async () => {
+  const { leader: first } = await cluster.untilServing();
+  await cluster.signal(`server ${first}`, 'SIGKILL');
+  await cluster.until(({ leader }) => leader !== 0 && leader !== first, 'another leader');
+  const bob = cluster.client('bob');
+  await bob.joined();
+  // The killed one is silent by now, or soon.
+  const silent = (event: ClientEvent) =>
+    event.type === 'cluster' && JSON.stringify(event.servers).includes('"state":"silent"');
+  const seen = bob.until(silent, 'the silent server');
+  const requesting = setInterval(() => bob.write('{"type":"cluster"}'), 200);
+  const event = await seen.finally(() => clearInterval(requesting));
+  const states = event.servers as readonly { readonly state: string; readonly clients: number }[];
+  expect(states.map(({ state }) => state).sort()).toEqual(['follower', 'leader', 'silent']);
+  expect(states.reduce((sum, { state, clients }) => sum + (state === 'silent' ? 0 : clients), 0)).toBeGreaterThan(0);
+});
