@@ -7,6 +7,7 @@ import { closeSync, openSync } from 'node:fs';
 import { constants } from 'node:os';
 import path from 'node:path';
 import type { ProcessLimits } from '../../config/limits';
+import { deferred } from '../../lib/deferred';
 import { EXIT, ExitError } from '../../lib/exit';
 import { groupOf, hasVariable } from '../../lib/processes';
 
@@ -38,14 +39,28 @@ export interface Running {
  */
 export async function untilSignal(starting: Running | Promise<Running>, limits: ProcessLimits): Promise<number> {
   let reload: Running['reload'];
-  const signal = nextSignal(() => reload?.());
-  const running = await Promise.race([starting, signal]);
-  if (typeof running === 'string') return signalStatus(running);
-  reload = running.reload;
-  const ending = await Promise.race([signal, running.failed, tooMuchMemory(limits, running.clients)]);
-  if (typeof ending !== 'string') throw ending;
-  await running.close();
-  return signalStatus(ending);
+  const signal = deferred<EndingSignal>();
+  const onSignal = (name: EndingSignal) => {
+    wasSignalled = true;
+    stopListening();
+    signal.resolve(name);
+  };
+  const stopListening = onServiceSignal(onSignal, () => reload?.());
+  let memoryTimer: NodeJS.Timeout | undefined;
+  try {
+    const running = await Promise.race([starting, signal.promise]);
+    if (typeof running === 'string') return signalStatus(running);
+    reload = running.reload;
+    const tooMuchMemory = deferred<ExitError>();
+    memoryTimer = watchMemory(limits, tooMuchMemory.resolve, running.clients);
+    const ending = await Promise.race([signal.promise, running.failed, tooMuchMemory.promise]);
+    if (typeof ending !== 'string') throw ending;
+    await running.close();
+    return signalStatus(ending);
+  } finally {
+    stopListening();
+    clearInterval(memoryTimer);
+  }
 }
 
 /** The exit status of a process that `signal` has ended, as a shell reports it. */
@@ -60,33 +75,21 @@ export function isEnding(): boolean {
   return wasSignalled;
 }
 
-/** Resolves with the next shutdown signal; a second signal kills the process. @param reload called on SIGHUP */
-function nextSignal(reload: () => void): Promise<EndingSignal> {
-  return new Promise((resolve) => {
-    const stopListening = onServiceSignal((name) => {
-      wasSignalled = true;
-      stopListening();
-      resolve(name);
-    }, reload);
-  });
-}
-
-/** Resolves when this process uses more memory outside of JavaScript than its limit. */
-function tooMuchMemory(
+/** Calls `onExceeded` when this process uses more memory outside of JavaScript than its limit. */
+function watchMemory(
   { nativeBytes, clientBytes, memoryCheckMs }: ProcessLimits,
+  onExceeded: (error: ExitError) => void,
   clients: () => number = () => 0,
-): Promise<ExitError> {
-  return new Promise((resolve) => {
-    let counted = 0;
-    setInterval(() => {
-      counted = Math.max(clients(), counted * LEFT_CLIENTS_SHARE);
-      const native = nativeMemory();
-      if (native <= nativeBytes + clientBytes * counted) return;
-      const megabytes = Math.round(native / MIB);
-      const text = `ZeroMQ uses ${megabytes} MiB, far more than it should: exiting so that this process can be restarted`;
-      resolve(new ExitError(EXIT.memory, text));
-    }, memoryCheckMs).unref();
-  });
+): NodeJS.Timeout {
+  let counted = 0;
+  return setInterval(() => {
+    counted = Math.max(clients(), counted * LEFT_CLIENTS_SHARE);
+    const native = nativeMemory();
+    if (native <= nativeBytes + clientBytes * counted) return;
+    const megabytes = Math.round(native / MIB);
+    const text = `ZeroMQ uses ${megabytes} MiB, far more than it should: exiting so that this process can be restarted`;
+    onExceeded(new ExitError(EXIT.memory, text));
+  }, memoryCheckMs).unref();
 }
 
 /** The memory used outside of JavaScript, in bytes; 0 if it cannot be read because the process is out of file descriptors. */

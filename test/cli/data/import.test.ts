@@ -9,6 +9,15 @@ import { openStorage } from '../../../src/store/journal/server-storage';
 import { newFolder } from '../../backup/folders';
 import { imported, me } from '../../backup/import/imported';
 
+// The command tunes the garbage collector of its process, which here goes on to run other test files.
+jest.mock('node:v8', () => ({ ...jest.requireActual('node:v8'), setFlagsFromString: () => {} }));
+
+let stderr: jest.SpyInstance;
+beforeEach(() => {
+  stderr = jest.spyOn(process.stderr, 'write').mockReturnValue(true);
+});
+afterEach(() => stderr.mockRestore());
+
 const FILES = {
   'users.json': [
     { id: 'U1', name: 'ann' },
@@ -40,6 +49,7 @@ test('the folders of all hosts get the same snapshot, and one host cannot import
   expect(await importChat(from, { ...flags, dryRun: true })).toContain('can be imported');
   expect(await importChat(from, { config: out, download: false, dryRun: true })).toContain('would stop: --me');
   expect(await importChat(from, flags)).toMatch(/Copy each host's folder.*\n.*links lead to localhost/);
+  expect(stderr.mock.calls.map(([line]) => line)).toContain('synod: writing the data folders\n');
   const snapshots = [1, 2, 3].flatMap((id) => readdirSync(path.join(out, `h${id}/server-${id}/snapshots`)));
   expect(snapshots).toEqual(Array(3).fill(snapshots[0]));
   expect(readdirSync(out).sort()).toEqual(['cluster.json', 'h1', 'h2', 'h3', 'invitations.csv', 'keys']);

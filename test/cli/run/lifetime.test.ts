@@ -30,6 +30,16 @@ test('a signal ends a process, even while it starts', async () => {
   expect(close).toHaveBeenCalledTimes(1);
 });
 
+test.each([
+  ['to start', (error: Error) => Promise.reject(error)],
+  ['later', (error: Error) => ({ failed: Promise.resolve(error), close: async () => {} })],
+])('a service that fails %s leaves no signal listener and no timer behind', async (_, start) => {
+  jest.useFakeTimers({ doNotFake: ['nextTick'] });
+  const listeners = process.listenerCount('SIGTERM');
+  await expect(untilSignal(start(new Error('it failed')), LIMITS)).rejects.toThrow('it failed');
+  expect([process.listenerCount('SIGTERM'), jest.getTimerCount()]).toEqual([listeners, 0]);
+});
+
 test('each connected client allows some more memory, and still does for a while after it left', async () => {
   jest.useFakeTimers();
   jest

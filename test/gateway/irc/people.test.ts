@@ -18,7 +18,7 @@ test('a renamed room is left and joined, an archived one takes no messages, and 
       await does({ type: 'rename-room', room: room.slice(1), name });
       await does({ type: 'say', room: name, text: 'here now', kind: 'message' });
       await bob.gets(`PRIVMSG #${name} :here now`);
-      await bob.does();
+      await bob.gets(`#${name} :End of`);
       expect(bob.lines.slice(from).join('\n')).toMatch(
         new RegExp(`PART ${room} :it is now called #${name}\n\\S+ JOIN #${name}\n.* 353 `, 's'),
       );
