@@ -17,6 +17,8 @@ import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Progress
 
 /** The schema version. An index with a different version is rebuilt. */
 const VERSION = 4;
+/** Older versions keep erased words in the file, despite `secure-delete` (findings/sqlite-secure-delete.sh). */
+const MIN_SQLITE = '3.55.0';
 const FILE = 'index.db';
 /** After this time a search returns its partial results, so that other tasks are not starved. */
 const TURN_MS = 200;
@@ -142,6 +144,7 @@ class OpenIndex {
     this.db = new Database(file ?? ':memory:');
     try {
       this.db.exec(SETTINGS);
+      refuseOldSqlite(this.db);
       const version = this.db.get('PRAGMA user_version')?.user_version;
       if (version === 0) this.db.exec(`BEGIN; ${TABLES}; COMMIT`);
       else if (version !== VERSION) throw new Error('the search index was built by another version');
@@ -425,6 +428,15 @@ class OpenIndex {
     this.statements.set(sql, statement);
     return statement;
   }
+}
+
+/** package.json pins the version, but an override or a distribution's package can replace it. */
+function refuseOldSqlite(db: Database): void {
+  const version = String(db.get('SELECT sqlite_version() AS version')?.version);
+  if (version.localeCompare(MIN_SQLITE, 'en', { numeric: true }) >= 0) return;
+  throw new Error(
+    `search is off, because SQLite ${version} keeps erased words; install the node-sqlite3-wasm that Synod's package.json names`,
+  );
 }
 
 function fileIn(folder: string): string {

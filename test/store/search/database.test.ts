@@ -1,5 +1,5 @@
 /** The index on a real disk: what is left in its files, and what it makes of damaged ones. */
-import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import fc from 'fast-check';
@@ -243,6 +243,18 @@ describe('in one large table', () => {
     }
   });
 });
+
+test.each(['3.9.0', '3.54.1'])(
+  'with SQLite %s, which keeps erased words, the index is refused and deleted',
+  (version) => {
+    database.close();
+    const spy = jest.spyOn(Database.prototype, 'get').mockReturnValueOnce({ version });
+    const { failure } = find('all');
+    spy.mockRestore();
+    expect(failure).toContain(`SQLite ${version} keeps erased words`);
+    expect(existsSync(folder)).toBe(false);
+  },
+);
 
 test('one letter that changes while the index is open is found after a clean shutdown', () => {
   database.run({ type: 'erase', erasure: new Erasure().stored, round: 9 });
