@@ -1,5 +1,5 @@
 # docker build --tag synod .      ops/compose.yaml runs it.
-ARG BASE=node:22-bookworm-slim
+ARG BASE=node:24-bookworm-slim
 
 FROM ${BASE} AS build
 WORKDIR /source
