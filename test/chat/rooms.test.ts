@@ -264,5 +264,5 @@ test('a list of members is complete or refused', () => {
   expect(listOf(10_000)).toEqual([10_000, 'lunch']);
   world.does(BOB, { type: 'away', text: 'x'.repeat(512) });
   expect(listOf(10_000)).toEqual([10_000, '…']);
-  expect(listOf(90_000)).toBeUndefined();
+  expect(listOf(103_000)).toBeUndefined();
 });

@@ -48,7 +48,7 @@ function isEqual(a: unknown, b: unknown): boolean {
   return keys === 0;
 }
 
-invariant(Mark.width === 6, 'areMarksEqual must compare each field of a mark');
+invariant(Mark.width === 4, 'areMarksEqual must compare each field of a mark');
 
 /** Retention marks are most of a simulated state, and V8 compares named fields much faster than those of any object. */
 function areMarksEqual(a: Marks, b: Marks): boolean {

@@ -3,7 +3,6 @@
 import { DAY_MS } from '../../chat/limits';
 import { fold, isConversation } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
-import { retentionText } from '../../chat/retention';
 import { leaveRoom } from '../../client/model/drafts';
 import { NO_ROOM } from '../../client/model/rooms';
 import { isFavourite } from '../../client/model/settings';
@@ -90,7 +89,10 @@ function OptionsSummary({ options, retentionMs }: Settings) {
   return (
     <Group title="Options" hint="Only the room’s moderators can change these.">
       <Entry title="Who can post" detail={options.includes('archived') ? 'Nobody' : posters} />
-      <Entry title="Message retention" detail={retentionMs > 0 ? retentionText(retentionMs) : 'No limit'} />
+      <Entry
+        title="Message retention"
+        detail={retentionMs > 0 ? counted(Number(inDays(retentionMs).toFixed(3)), 'day') : 'No limit'}
+      />
     </Group>
   );
 }
