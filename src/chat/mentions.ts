@@ -1,6 +1,5 @@
 /** Finds mentions in a text. The result may differ between Unicode versions, so the state machine must not depend on it. */
 
-import { addCount, addTo, removeFrom } from '../lib/multimap';
 import { MAX_MENTIONS, type Mention, type Resolution } from './notified';
 
 /** Matches an unterminated code block. Its opening fence must be at the start or the end of a line. */
@@ -46,17 +45,26 @@ const WHOLE_ROOM = /^(?:channel|all|everyone|room|here)$/i;
 /** Where no space ends a nick, each beginning of the word is looked up. These bound its length, and the lookups for one text. */
 const MAX_PREFIX_UNITS = 32;
 const MAX_PREFIXES = 512;
-/** Keywords are matched in this many UTF-16 units at the start of a text. */
-export const KEYWORD_UNITS = 8192;
 
-function matchesAt(pattern: RegExp, text: string, at: number): boolean {
-  pattern.lastIndex = at;
-  return pattern.test(text);
+export function isWordStart(text: string, at: number): boolean {
+  IS_INSIDE.lastIndex = at;
+  return !isInAsciiWord(text, at) && !IS_INSIDE.test(text);
+}
+
+export function isWordEnd(text: string, at: number): boolean {
+  CONTINUES.lastIndex = at;
+  return !isInAsciiWord(text, at) && !CONTINUES.test(text);
+}
+
+/** A fast test for the most common offsets: those between small ASCII letters or digits. */
+function isInAsciiWord(text: string, at: number): boolean {
+  const isPlain = (unit: number) => (unit >= 0x61 && unit <= 0x7a) || (unit >= 0x30 && unit <= 0x39);
+  return at > 0 && at < text.length && isPlain(text.charCodeAt(at - 1)) && isPlain(text.charCodeAt(at));
 }
 
 /** Blanks out code, quotations and URLs. All other characters keep their offsets. */
-function proseOf(text: string): string {
-  const blank = (part: string) => part.replace(/./g, '\0');
+export function proseOf(text: string): string {
+  const blank = (part: string) => part.replace(/.+/g, ({ length }) => '\0'.repeat(length));
   const parts = splitAtCode(text).map((part, at) => (at % 2 === 0 ? part : blank(part)));
   return parts.join('').replace(QUOTATION, blank).replace(URL_TAIL, blank);
 }
@@ -79,7 +87,7 @@ export function findMentions(
     const addressed = leading && numberOf(leading);
     if (addressed) mentions.push({ person: addressed, from, to: leading.length });
     // `@ann/@bob` is no path.
-    if (matchesAt(IS_INSIDE, prose, from) && mentions.at(-1)?.to !== from - 1) continue;
+    if (!isWordStart(prose, from) && mentions.at(-1)?.to !== from - 1) continue;
     const end = from + 1 + word.length;
     for (
       let to = end;
@@ -87,7 +95,7 @@ export function findMentions(
       to = Math.min(to - 1, from + 1 + MAX_PREFIX_UNITS)
     ) {
       if (to < end && prefixesLeft === 0) break;
-      if (matchesAt(CONTINUES, prose, to)) continue;
+      if (!isWordEnd(prose, to)) continue;
       if (to < end) prefixesLeft -= 1;
       const name = prose.slice(from + 1, to);
       const person = WHOLE_ROOM.test(name) ? 0 : numberOf(name);
@@ -98,66 +106,4 @@ export function findMentions(
     }
   }
   return { mentions, everyone };
-}
-
-/** Finds whose keywords a text has, as whole words and ignoring case. The time does not grow with the number of keywords. */
-export class KeywordIndex<Owner> {
-  private readonly byKeyword = new Map<string, Set<Owner>>();
-  /** For each first character, how many keywords there are of each length. */
-  private readonly lengths = new Map<string, Map<number, number>>();
-  /** The keywords of everybody who has some. */
-  readonly owners = new Map<Owner, readonly string[]>();
-
-  set(owner: Owner, keywords: readonly string[]): void {
-    this.count(owner, -1);
-    if (keywords.length === 0) this.owners.delete(owner);
-    else this.owners.set(owner, keywords.map(comparable));
-    this.count(owner, 1);
-  }
-
-  ownersIn(text: string): readonly Owner[] {
-    const start = comparable(text.slice(0, KEYWORD_UNITS));
-    // Blanking out code and links is the slow part, and most texts have no keyword anywhere.
-    return this.match(start).length === 0 ? [] : this.match(proseOf(start));
-  }
-
-  private match(prose: string): readonly Owner[] {
-    const found = new Set<ReadonlySet<Owner>>();
-    for (let from = 0; from < prose.length; from += 1) {
-      const lengths =
-        !(isAsciiLetter(prose, from) && isAsciiLetter(prose, from - 1)) && this.lengths.get(prose.charAt(from));
-      if (!lengths) continue;
-      for (const length of lengths.keys()) {
-        const owners = from + length <= prose.length && this.byKeyword.get(prose.slice(from, from + length));
-        if (
-          owners &&
-          !found.has(owners) &&
-          !matchesAt(IS_INSIDE, prose, from) &&
-          !matchesAt(CONTINUES, prose, from + length)
-        )
-          found.add(owners);
-      }
-    }
-    return [...new Set([...found].flatMap((owners) => [...owners]))];
-  }
-
-  private count(owner: Owner, change: 1 | -1): void {
-    for (const keyword of this.owners.get(owner) ?? []) {
-      const first = keyword.charAt(0);
-      const lengths = this.lengths.get(first) ?? new Map();
-      addCount(lengths, keyword.length, change);
-      if (lengths.size > 0) this.lengths.set(first, lengths);
-      else this.lengths.delete(first);
-      (change > 0 ? addTo : removeFrom)(this.byKeyword, keyword, owner);
-    }
-  }
-}
-
-function isAsciiLetter(lowerCase: string, at: number): boolean {
-  return at >= 0 && lowerCase.charCodeAt(at) >= 0x61 && lowerCase.charCodeAt(at) <= 0x7a;
-}
-
-/** Normalizes a text for comparison. NFC is needed because some keyboards write an accented letter as two characters. */
-function comparable(text: string): string {
-  return text.normalize('NFC').toLowerCase();
 }

@@ -22,10 +22,12 @@ const GOOD_START = /^[\p{L}\p{N}]/u;
 /** Matches invalid combining marks: one that follows punctuation, the same one twice, or more than four in a row (UTS #39, 5.4). */
 const BAD_MARKS = /[_.-]\p{M}|(\p{Mn})\1|\p{Mn}{5}/u;
 /** Matches a combining dot above `i` or `j`, where it is invisible. By this step, `i` has been mapped to its lookalike `l`. */
-const DOT_OF_I_AND_J = /(?<=[lj]\p{M}*)\u0307/gu;
+const DOT_OF_I_AND_J = /\u0307(?<=[lj]\p{M}+)/gu;
 
 /** Longer texts, in UTF-16 units, cannot be names and are not folded: that would take too long. */
 const MAX_COMPARED_UNITS = 1024;
+/** Nor are texts with such a run of marks, which normalization has to sort. The two half-width signs become marks. */
+const MANY_MARKS = /[\p{Mn}\uff9e\uff9f]{30}/u;
 
 /** The result of validating a name: either its normalized form, or what is wrong with it. */
 type Verdict = { readonly name?: string; readonly problem?: string };
@@ -134,6 +136,11 @@ export function skeletonsOf(nick: string): readonly string[] {
   return shown === skeleton ? [skeleton] : [skeleton, shown];
 }
 
+/** Prepares a glob pattern for `matches`. Without runs of `*`, a long pattern takes no more steps than a short one. */
+export function maskOf(pattern: string): string {
+  return fold(pattern).replace(/\*+/g, '*');
+}
+
 /** Whether a glob pattern with `*` and `?` matches the whole text. Takes O(mask length × text length) steps. */
 export function matches(mask: string, text: string): boolean {
   let [at, from] = [0, 0];
@@ -205,7 +212,7 @@ function badCharacter(text: string, isBad: (character: string) => boolean): Verd
 
 /** Whether every Node version case-folds this text the same way, as replicas must. A text that fails cannot be a valid name. */
 function isComparable(name: string): boolean {
-  return name.length <= MAX_COMPARED_UNITS && STABLE.test(name);
+  return name.length <= MAX_COMPARED_UNITS && STABLE.test(name) && !MANY_MARKS.test(name);
 }
 
 // ---- Characters ---------------------------------------------------------------------------------------------------

@@ -311,7 +311,7 @@ export abstract class PeopleState extends LogState {
 
   /** A person's nick. A deleted account is shown as `_` plus a hash of its key; no real nick begins with `_`. */
   nickOf(key: PersonKey): string {
-    return this.people.get(key)?.nick ?? `_${new Digest().text(key).hex().slice(0, KEY_CHARS)}`;
+    return this.people.get(key)?.nick ?? placeholderOf(key);
   }
 
   /** Whether a session ended recently. It must not be reopened, or late duplicates of its commands would be applied again. */
@@ -340,4 +340,9 @@ export abstract class PeopleState extends LogState {
 /** The keys of all devices that a person has or had. */
 function keysOf({ devices, revoked }: Person): readonly PersonKey[] {
   return [...devices.map(({ key }) => key), ...revoked];
+}
+
+/** The nick that is shown for a person once they are forgotten. */
+export function placeholderOf(key: PersonKey): string {
+  return `_${new Digest().text(key).hex().slice(0, KEY_CHARS)}`;
 }

@@ -8,7 +8,7 @@ import { addCount, pushTo } from '../lib/multimap';
 import type { PersonKey } from './ids';
 import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, numberIn, roomName } from './names';
 import { type Membership, ONGOING } from './people';
-import { PeopleState } from './people-state';
+import { PeopleState, placeholderOf } from './people-state';
 import { type Mark, unpackMarks } from './retention';
 import {
   conversationKey,
@@ -48,6 +48,8 @@ export class ChatState extends PeopleState {
   private readonly conversationTable = new Map<PersonKey, string[]>();
   /** A cache of each person's conversations by number. Numbers are hashes, and a collision maps to undefined. */
   private readonly numberedTable = new Map<PersonKey, Map<number, string | undefined>>();
+  /** A cache of `partnersOf`. */
+  private readonly partnerTable = new Map<PersonKey, Map<PersonKey, string>>();
   /** How many of the existing rooms and conversations each person has created. */
   private readonly foundedTable = new Map<PersonKey, number>();
   /** A cache for `roomsActiveAfter`: the keys of at least all rooms that have an event after `position`. */
@@ -93,6 +95,7 @@ export class ChatState extends PeopleState {
     for (const person of listenersOf(room)) {
       pushTo(this.conversationTable, person, room.key);
       this.cacheConversationNumber(person, room.key);
+      for (const one of listenersOf(room)) this.partnerTable.get(person)?.set(one, placeholderOf(one));
     }
   }
 
@@ -117,6 +120,7 @@ export class ChatState extends PeopleState {
     if (!isConversation(key)) return;
     for (const person of conversationOf(key)) {
       this.numberedTable.delete(person);
+      this.partnerTable.delete(person);
       const others = this.conversations(person).filter((one) => one !== key);
       if (others.length > 0) this.conversationTable.set(person, others);
       else this.conversationTable.delete(person);
@@ -203,6 +207,17 @@ export class ChatState extends PeopleState {
     return this.conversationTable.get(person) ?? [];
   }
 
+  /** Everybody in the person's conversations, each with their `placeholderOf`. One request may ask for this many times. */
+  partnersOf(person: PersonKey): ReadonlyMap<PersonKey, string> {
+    const partners =
+      this.partnerTable.get(person) ??
+      new Map(
+        Array.from(new Set(this.conversations(person).flatMap(conversationOf)), (one) => [one, placeholderOf(one)]),
+      );
+    if (partners.size > 0) this.partnerTable.set(person, partners);
+    return partners;
+  }
+
   /** The person's current and past memberships in rooms and conversations, each as a range of event positions. */
   memberships(key: PersonKey): readonly Membership[] {
     const { rooms = [], past = [] } = this.people.get(key) ?? {};
@@ -236,13 +251,11 @@ export class ChatState extends PeopleState {
     // A name that is nobody's nick is valid only if it is the placeholder of a deleted account, such as `_1a2b3c4d`.
     const unknown = nicks.filter((nick) => FORGOTTEN.test(nick));
     if (others.length + unknown.length < nicks.length) return undefined;
-    const name = conversationName(nicks, this.nickOf(person));
-    const length = 1 + person.length * (new Set([person, ...others]).size + unknown.length);
-    const isNamed = (key: string) =>
-      key.length === length &&
-      conversationOf(key).some((one) => !this.people.has(one)) &&
-      this.nameFor(person, key) === name;
-    return this.conversations(person).find(isNamed);
+    const missing = new Set(unknown);
+    for (const [one, nick] of this.partnersOf(person))
+      if (!this.people.has(one) && missing.delete(nick)) others.push(one);
+    const key = conversationKey(person, ...others);
+    return missing.size === 0 && this.roomsByKey.has(key) ? key : undefined;
   }
 
   /** The room with this current or former name, unless it was deleted. */

@@ -49,14 +49,7 @@ export function maySee(state: ChatState, viewer: PersonKey, person: PersonKey): 
   // Lists call this for everybody, so each check walks the shorter of two collections.
   for (const room of (guest.rooms.size < other.rooms.size ? guest : other).rooms.keys())
     if (guest.rooms.has(room) && other.rooms.has(room)) return true;
-  return shareConversation(state, viewer, person);
-}
-
-/** Whether two people are in a conversation together, with or without others. */
-export function shareConversation(state: ChatState, viewer: PersonKey, person: PersonKey): boolean {
-  const [own, theirs] = [state.conversations(viewer), state.conversations(person)];
-  const [shorter, partner] = own.length < theirs.length ? [own, person] : [theirs, viewer];
-  return shorter.some((key) => key.includes(partner) && conversationOf(key).includes(partner));
+  return state.partnersOf(viewer).has(person);
 }
 
 /** The person with this nick, if `viewer` may see them. */

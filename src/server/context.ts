@@ -62,6 +62,8 @@ export interface ServerContext {
   history: History;
   readonly files: FileWork;
   readonly queries: QueryQueue;
+  /** Rate limits the checks of commands (message-checks.ts). It is apart from `queries`, so that no post waits for a query. */
+  readonly checks: QueryQueue;
   readonly clients: AssignedClients;
   readonly pending: Pending;
   readonly rateLimiter: RateLimiter;

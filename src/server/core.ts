@@ -36,7 +36,7 @@ import { payerFor } from './clients/invitation-tree-rate';
 import { Pending } from './clients/pending';
 import { PresenceUpdates } from './clients/presence-updates';
 import { ProfileUpdates } from './clients/profile-updates';
-import { QueryQueue } from './clients/query-queue';
+import { checkLimits, QueryQueue } from './clients/query-queue';
 import { RateLimiter } from './clients/rate-limiter';
 import { Openings } from './clients/session-opening';
 import { TypingUpdates } from './clients/typing-updates';
@@ -144,6 +144,7 @@ export class ServerCore {
       history: historyOf(stored.snapshot),
       files: this.files,
       queries: new QueryQueue(limits.server),
+      checks: new QueryQueue(checkLimits(limits.server)),
       clients: this.clients,
       pending: new Pending(limits.server, rateLimiter),
       rateLimiter,
@@ -386,6 +387,7 @@ export class ServerCore {
     this.profiles.tick(this.nowMs());
     this.typing.tick(this.nowMs());
     this.context.queries.tick(this.nowMs());
+    this.context.checks.tick(this.nowMs());
     this.restoring.tick();
     this.indexer.tick();
     this.eraser.tick(this.nowMs());

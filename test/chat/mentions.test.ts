@@ -1,5 +1,6 @@
 /** Which words of a text are mentions or keywords, and how they are drawn. */
-import { findMentions, KeywordIndex, mayMention } from '../../src/chat/mentions';
+import { KeywordIndex } from '../../src/chat/keywords';
+import { findMentions, mayMention } from '../../src/chat/mentions';
 import { fold } from '../../src/chat/names';
 import { blocksOf } from '../../src/client/text/markdown';
 import { plainMessage } from '../../src/gateway/webhooks/slack-message';

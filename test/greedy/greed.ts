@@ -1,6 +1,7 @@
 /**
- * What a greedy member sends: the largest and the most of every valid command. The commands come from their descriptions in
- * chat/features, so a new one is covered by itself. The state machine's tests, the simulator and `npm run greedy` use this.
+ * What a greedy member sends: the largest and the most of every valid command, with the worst contents. The commands come from their
+ * descriptions in chat/features, so a new one is covered by itself. The state machine's tests, the simulator and
+ * `npm run greedy` use this.
  */
 import { idOfSecret } from '../../src/chat/attachments';
 import { type Command, type CommandOf, GroupCommand } from '../../src/chat/commands';
@@ -12,6 +13,7 @@ import type { ChatState } from '../../src/chat/state';
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { Schema } from '../../src/lib/schema';
 import { hashOfCode } from '../../src/protocol/wire/proof';
+import { runOf, WORST_PIECES, worstKeyword } from './contents';
 
 export interface GreedOptions {
   readonly random: Random;
@@ -42,6 +44,8 @@ export interface Holdings {
 
 export class Greed {
   private made = 0;
+  /** What its keywords and half of its long texts are made of. */
+  private readonly piece: string;
   private firstRooms: readonly string[] = [];
   private holdings: Holdings = { rooms: [], nicks: [], consumers: [] };
 
@@ -49,7 +53,9 @@ export class Greed {
   constructor(
     private readonly name: string,
     private readonly options: GreedOptions,
-  ) {}
+  ) {
+    this.piece = this.pick(WORST_PIECES);
+  }
 
   /** The longest valid name, a new one each time. */
   newName(): string {
@@ -99,6 +105,10 @@ export class Greed {
     const { holds } = schema;
     switch (holds.kind) {
       case 'record': {
+        if ('type' in schema && schema.type === 'keyword' && this.options.random.next() < 0.8) {
+          const on = this.inTurns([true, true, false]);
+          return (nth) => ({ type: 'keyword', text: worstKeyword(this.piece, nth), on: on(nth) });
+        }
         const fields = Object.entries(holds.fields).map(
           ([name, one]) => [name, this.makerOf(one, name, fresh)] as const,
         );
@@ -162,7 +172,9 @@ export class Greed {
     const people = [...others(), ...nicks.slice(-4)];
     const long = () => {
       const bytes = Math.min(max, this.pick([0, 64, limits.topicBytes, limits.topicBytes, limits.textBytes, max]));
-      return () => (bytes === 0 ? '' : this.unique().padEnd(bytes, '.'));
+      const piece = this.pick([this.piece, this.pick(WORST_PIECES)]);
+      const filled = (start: string) => start + runOf(piece, bytes - start.length);
+      return () => (bytes === 0 ? '' : filled(this.unique()));
     };
     const isNew = () => (nth: number) => fresh[nth];
     const ownRoom = () => this.inTurns(rooms);

@@ -11,6 +11,7 @@ import type { Signer } from '../../src/lib/signer';
 import type { Transport } from '../../src/protocol/transport/transport';
 import { hashOfCode } from '../../src/protocol/wire/proof';
 import { person } from '../people';
+import { runOf, WORST_PIECES } from './contents';
 import { Greed, type Holdings } from './greed';
 
 const KEPT_NICKS = 100;
@@ -97,6 +98,9 @@ export class GreedyMember {
         client.sendQuery({ type: 'history', room: holdings.rooms[0] ?? '', before: 0, limit: 500 });
         client.sendQuery({ type: 'query', what: 'rooms', name: '' });
         client.sendQuery({ type: 'query', what: 'consumers', name: '' });
+        const worst = runOf(WORST_PIECES[randomInt(random, 0, WORST_PIECES.length)] as string, 256);
+        client.sendQuery({ type: 'query', what: 'people', name: worst });
+        client.sendQuery({ type: 'search', room: '', text: worst.slice(0, 32), before: 0, limit: 500 });
         client.sendQuery({ type: 'search', room: '', text: 'xx after:2000', before: 0, limit: 500 });
       }
       if (client.transfers.size === 0 && random.next() < (this.appetite.files?.chance ?? 1)) {

@@ -5,7 +5,7 @@ import { count, listOf, record, text } from '../../lib/schema';
 import { command, feature, listed, query, type Result } from '../feature';
 import { HOST_ADMIN, PersonKey } from '../ids';
 import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
-import { fold, matches } from '../names';
+import { fold, maskOf, matches } from '../names';
 import { type Person, PersonState } from '../people';
 import { refuseMuted } from '../preconditions';
 import { excerpt, refuseNote, withReason } from '../text';
@@ -27,8 +27,7 @@ const people = query('people', {
   abridged: 'away',
   advice: 'give a pattern, such as a*',
   answer: ({ state, person: viewer, name }) => {
-    // Truncate the pattern, because the cost of matching grows with its length.
-    const mask = fold(name.slice(0, MAX_NAME_UNITS));
+    const mask = maskOf(name);
     return [...state.people.values()]
       .filter(
         ({ key, nick }) => key !== HOST_ADMIN && state.isOnline(key) && (name === '' || matches(mask, fold(nick))),

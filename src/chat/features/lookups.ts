@@ -9,7 +9,7 @@ import { isBot, type Person, wasMember } from '../people';
 import { noSuchRoom } from '../preconditions';
 import { conversationKey, conversationNumber, listenersOf, newRoom, partnersIn } from '../rooms';
 import type { ChatState } from '../state';
-import { mayRead, shareConversation } from '../visibility';
+import { mayRead } from '../visibility';
 import { formatProfiles, PROFILE_ROW, profileRow } from './profiles';
 
 /**
@@ -111,7 +111,7 @@ function mayLookUp(context: QueryContext, other: Person): boolean {
   return (
     ['admin', 'member'].includes(state.people.get(person)?.role ?? '') ||
     other.past.some(({ room }) => isOwnRoom(context, room)) ||
-    shareConversation(state, person, other.key)
+    state.partnersOf(person).has(other.key)
   );
 }
 

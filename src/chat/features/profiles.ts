@@ -119,7 +119,7 @@ export class Profiles implements Table<StoredProfile> {
 
   /** The people whose name contains each word of a text, ignoring case and accents. */
   namedLike(text: string): ReadonlySet<PersonKey> {
-    const words = simplify(text.slice(0, MAX_PROFILE_UNITS)).split(/[ -]/);
+    const words = [...new Set(simplify(text.slice(0, MAX_PROFILE_UNITS)).split(/[ -]/))];
     const found = new Set<PersonKey>();
     for (const [key, { simple }] of this.forms) if (words.every((word) => simple.includes(word))) found.add(key);
     return found;

@@ -20,7 +20,7 @@ import {
 import type { Request } from '../application';
 import { command, type DateOf, feature, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
-import { KeywordIndex } from '../mentions';
+import { KeywordIndex } from '../keywords';
 import { fold, isConversation, roomLabel } from '../names';
 import { isBot } from '../people';
 import { notInRoom, roomOrConversation } from '../preconditions';
@@ -185,11 +185,11 @@ const keyword = command('keyword', { text, on }, (request, { text: word, on }): 
   const { state, person } = request;
   if (word.length > MAX_KEYWORD_UNITS || !/^\S+$/.test(word) || refuseNote(word, state.limits))
     return { code: 'bad-text', message: `a keyword is one word of at most ${MAX_KEYWORD_UNITS} characters` };
+  const { keywords } = state.table(Settings).of(person.key);
+  // Folding the keywords is slow, and is also done for a command that is then refused.
+  request.application.work.chargeScan(person.key, keywords.join('').length);
   const folded = fold(word);
-  const others = state
-    .table(Settings)
-    .of(person.key)
-    .keywords.filter((one) => fold(one) !== folded);
+  const others = keywords.filter((one) => fold(one) !== folded);
   if (on && others.length >= MAX_KEYWORDS) return full(MAX_KEYWORDS, 'keywords');
   return save(request, { keywords: on ? [...others, word] : others });
 });

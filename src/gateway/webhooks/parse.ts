@@ -12,8 +12,8 @@ import { fieldsOf, listOf, parseJson, truncateJson } from './json';
 
 /** Replaces the end of a message that is too long. */
 const TRUNCATION_NOTE = '\n[the rest was left out]';
-/** Matches a truncated line from its first inline code. Code that has lost its end would no longer disable a mention. */
-const CODE_IN_CUT_LINE = /`.*(?=\n\[.*\]$)/;
+/** Matches a truncated line, and captures what precedes its inline code. Code without its end would no longer disable a mention. */
+const CODE_IN_CUT_LINE = /(?<![^\n])([^`\n]*)`[^\n]*(?=\n\[.*\]$)/;
 /** Matches a body that starts like JSON, but not text such as `[ERROR] x` or `{web1} is up`. */
 const MEANT_AS_JSON = /^(?:\[\s*)?\{\s*(?:["'\\]|$)/;
 /** Matches a body meant as a JSON array: it starts with a string or object, is unclosed, or has only numbers. Not `[1] done`. */
@@ -74,7 +74,7 @@ export function readForm(fields: Readonly<Record<string, string>>, hasFiles: boo
 function readJson(json: unknown, maxBytes: number, event: CodeHostEvent | undefined): string | undefined {
   if (!event || !isHostPayload(event, fieldsOf(json))) return nonEmpty(messageOf(json, true, maxBytes));
   const text = hostEventText(event, fieldsOf(json));
-  return text && truncateText(text, maxBytes).replace(CODE_IN_CUT_LINE, '');
+  return text && truncateText(text, maxBytes).replace(CODE_IN_CUT_LINE, '$1');
 }
 
 function jsonOf(fields: Readonly<Record<string, string>>): unknown {

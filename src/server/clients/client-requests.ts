@@ -39,6 +39,7 @@ import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { type ContentRequest, deviceOfTicket, mayDownload, personOnDevice, readContent } from './downloads';
 import { payerFor } from './invitation-tree-rate';
 import { MessageChecks } from './message-checks';
+import { MATCHING_COST } from './query-queue';
 import type { Openings } from './session-opening';
 import { SidebarPage } from './sidebar';
 import type { TypingUpdates } from './typing-updates';
@@ -46,7 +47,9 @@ import type { Uploads } from './uploads';
 
 type RequestOf<Type extends ClientRequest['type']> = Extract<ClientRequest, { readonly type: Type }>;
 
-type Query = RequestOf<'read' | 'history' | 'thread' | 'search' | 'query' | 'place' | 'chunk' | 'pushes' | 'sidebar'>;
+type Query = RequestOf<
+  'read' | 'history' | 'thread' | 'search' | 'query' | 'place' | 'chunk' | 'pushes' | 'sidebar' | 'typing'
+>;
 type Done = (bytes: number) => void;
 
 /** Upper bound on the encoded size of a run of events, excluding its texts. */
@@ -66,8 +69,6 @@ const INDEX_BYTES_PER_MS = 32 * 1024;
 const MAX_PAID_MS = 250;
 /** About how many bytes of message text are compared with the search terms for one response. */
 const MATCHED_BYTES = 32 * 1024;
-/** Matching text is slow, so each byte matched counts as this many against the rate limit. */
-const MATCHING_COST = 64;
 const NO_FILE = 'there is no such file; it may have been deleted, or you may not be allowed to read its message';
 const BAD_TICKET = 'this link or login is not valid any more; sign in to the chat, and open the file there';
 
@@ -88,7 +89,7 @@ export class ClientRequests {
     private readonly indexer: Indexer,
     private readonly pushes: PushRequests,
   ) {
-    this.checks = new MessageChecks(context, (client, group, entry) => this.onChecked(client, group, entry));
+    this.checks = new MessageChecks(context, this.onChecked.bind(this), this.sendSlowed.bind(this));
   }
 
   onRequest(assignment: Assignment, request: ClientRequest | { readonly bad: string }): void {
@@ -149,14 +150,17 @@ export class ClientRequests {
       const message = 'only a gateway may ask about pushes and sign-ins, and its own session may ask nothing else';
       return this.sendError(client, id, 'not-allowed', message);
     }
-    if (request.type === 'typing') return this.typing.onClient(client, request.room, request.on);
     if (request.type === 'active') return this.pushes.onActive(client, request.on);
     const { session, person } = client;
     const start = (done: Done) => (this.isOpen(client, session) ? this.startQuery(client, request, done) : done(0));
     // Uploads, searches and counting unread messages may take long, so they get their own queues and do not block the session's reads.
-    const queue = ['chunk', 'search', 'sidebar'].includes(request.type) ? `${request.type} ${session}` : session;
-    const isQueued = this.context.queries.enqueue(queue, start, payerFor(this.context.chat, person));
-    if (!isQueued) this.sendTooMany(client, id);
+    // A typing indicator must not wait for those reads.
+    const queue = ['chunk', 'search', 'sidebar', 'typing'].includes(request.type)
+      ? `${request.type} ${session}`
+      : session;
+    const cost = MATCHING_COST * textUnitsOf(request);
+    const isQueued = this.context.queries.enqueue(queue, start, payerFor(this.context.chat, person), { cost });
+    if (!isQueued && request.type !== 'typing') this.sendTooMany(client, id);
   }
 
   private sendTooMany(client: AssignedClient, id: number): void {
@@ -184,6 +188,9 @@ export class ClientRequests {
         return this.onPlace(client, request, done);
       case 'pushes':
         return this.onPushes(client, request, done);
+      case 'typing':
+        this.typing.onClient(client, request.room, request.on);
+        return done(0);
       default:
         return unreachable(request);
     }
@@ -205,8 +212,6 @@ export class ClientRequests {
       return refuse('upgrading', message);
     }
     if (commands.some(({ type }) => type === 'messages' || type === 'direct')) this.typing.onSubmit(client);
-    for (const command of commands)
-      if (command.type === 'join' && !command.create) this.sendPresentName(client, command.room);
     this.checks.add(client, group, request.group);
   }
 
@@ -218,6 +223,8 @@ export class ClientRequests {
 
   private onChecked(client: AssignedClient, { session: id, firstSeq, commands }: Group, entry: Uint8Array): void {
     if (!this.isOpen(client, id)) return;
+    for (const command of commands)
+      if (command.type === 'join' && !command.create) this.sendPresentName(client, command.room);
     const { chat, pending } = this.context;
     const count = countOfAll(commands);
     const session = chat.sessions.get(client.session);
@@ -236,7 +243,7 @@ export class ClientRequests {
     const { pageEvents, pageBytes } = this.context.options.limits.server;
     const size = { events: pageEvents, bytes: pageBytes };
     const reading = () => readMissed(this.context.history, missedRanges(this.context.chat, person, after), after, size);
-    const answer = (missed: Missed) => MATCHING_COST * watched.length + this.sendMissed(client, after, missed);
+    const answer = (missed: Missed) => this.sendMissed(client, after, missed);
     this.read(client, 0, done, reading, answer);
   }
 
@@ -533,6 +540,11 @@ export class ClientRequests {
 
 function formatNotFound(room: string, index: number): string {
   return index > 0 ? `${room} has no message ${index}, or no longer keeps it` : `${room} has no messages yet`;
+}
+
+/** The total length of the names and search terms in a request. */
+function textUnitsOf(request: Query): number {
+  return Object.values(request).reduce((sum: number, value) => sum + (typeof value === 'string' ? value.length : 0), 0);
 }
 
 /** Upper bound on the encoded size of these runs, in bytes. */

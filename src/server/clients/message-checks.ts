@@ -3,90 +3,134 @@
  * read the history, so the result is logged with the group, and every server decides from that copy (ADR 37).
  *
  * Mentions and threads are resolved in the same step (resolve.ts). Later groups of the same session queue behind the lookup, to preserve their order.
+ *
+ * This work precedes the rate limit of commands, which never sees a group that is repeated or dropped. So it has a budget of its
+ * own (`ServerContext.checks`), which is charged before the work is done.
  */
 
+import { isExempt } from '../../chat/budgets';
 import { countOfAll, type Group, messagesNeededBy } from '../../chat/commands';
 import type { ChatEvent, CheckedMessage } from '../../chat/events';
 import { MESSAGE_KINDS } from '../../chat/features/messages';
-import type { PersonKey } from '../../chat/ids';
+import { Settings } from '../../chat/features/settings';
+import type { PersonKey, SessionId } from '../../chat/ids';
 import { withoutErased } from '../../chat/scrub';
+import { addCount } from '../../lib/multimap';
 import { encodeEntry } from '../../protocol/wire/batch';
 import { messageAt } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
 import { payerFor } from './invitation-tree-rate';
-import { entriesOf, type ResolvedGroup, refersToMessages, resolveTexts, resolveWithHistory } from './resolve';
+import { MATCHING_COST } from './query-queue';
+import {
+  entriesOf,
+  mayNotify,
+  type ResolvedGroup,
+  refersToMessages,
+  resolveTexts,
+  resolveWithHistory,
+} from './resolve';
 
 type Found = Pick<ResolvedGroup, 'messages' | 'resolved'>;
+/** What a group needs: its outcomes sent again, its texts and names parsed, or also messages read from the history. */
+type Check = 'repeat' | 'parse' | 'look-up';
 
 interface Submitted {
   readonly group: Group;
   readonly bytes: Uint8Array;
+  readonly payer: PersonKey;
 }
 
-/** The maximum queue length per client. Further groups are dropped, and the client resends them. */
-const MAX_WAITING = 32;
+/** The approximate memory of a waiting group besides its bytes, and the cost of checking a command besides its text. */
+const OVERHEAD_BYTES = 1024;
+/** The cost of checking whether the owner of a keyword is in the room. */
+const OWNER_BYTES = 8;
 /** The maximum number of messages looked up for one group of commands. Commands that need more are refused, and must be retried. */
 const MAX_LOOKED_UP = 128;
 
 export class MessageChecks {
   /** Each client's queue of groups. The first group is the one being checked. */
   private readonly waiting = new WeakMap<AssignedClient, Submitted[]>();
+  private readonly bytesByPayer = new Map<PersonKey, number>();
 
   /** @param onChecked called for each group in order, with the encoded entry to propose */
   constructor(
     private readonly context: ServerContext,
     private readonly onChecked: (client: AssignedClient, group: Group, entry: Uint8Array) => void,
+    private readonly onSlowed: (session: SessionId) => void,
   ) {}
 
-  /** @param bytes the group as the client has encoded it */
+  /** Queues a group. If too much of its payer waits, it is dropped, and the client resends it. @param bytes the encoded group */
   add(client: AssignedClient, group: Group, bytes: Uint8Array): void {
+    const { chat, options } = this.context;
+    const payer = payerFor(chat, client.person).key;
     const waiting = this.waiting.get(client);
-    if (!waiting) this.next(client, [{ group, bytes }]);
-    else if (waiting.length < MAX_WAITING) waiting.push({ group, bytes });
+    if (waiting && (this.bytesByPayer.get(payer) ?? 0) > options.limits.server.pendingBytes) return;
+    addCount(this.bytesByPayer, payer, bytes.length + OVERHEAD_BYTES);
+    if (waiting) waiting.push({ group, bytes, payer });
+    else this.next(client, [{ group, bytes, payer }]);
   }
 
   private next(client: AssignedClient, waiting: Submitted[]): void {
     for (let first = waiting[0]; first; first = waiting[0]) {
       const { group, bytes } = first;
-      const { chat, pending } = this.context;
-      const { session, firstSeq } = group;
-      const [logged, count] = [chat.sessions.get(session)?.lastSeq ?? 0, countOfAll(group.commands)];
-      // The rate limit does not count a group that will be dropped, so its texts must not be parsed either.
-      const isNew = firstSeq + count - 1 > logged && pending.accepts(session, logged, firstSeq, count, bytes.length);
-      if (isNew && (messagesNeededBy(group).length > 0 || refersToMessages(group)))
-        return this.check(client, group, waiting);
-      waiting.shift();
-      const resolved = isNew ? resolveTexts(chat, client.person, group) : [];
-      if (resolved.length === 0) this.onChecked(client, group, bytes);
-      else this.propose(client, { group, messages: [], erasedAt: 0, resolved });
+      const work = this.workFor(client, first);
+      if (work === 'none') this.onChecked(client, group, bytes);
+      else if (work !== 'drop' && this.check(client, first, work, waiting)) return;
+      this.shift(waiting);
     }
     this.waiting.delete(client);
   }
 
-  /** Runs the lookup through the query queue, so that it counts against the person's rate limit. */
-  private check(client: AssignedClient, group: Group, waiting: Submitted[]): void {
-    const { queries, files } = this.context;
-    const { session, person } = client;
-    const giveUp = () => void this.waiting.delete(client);
+  private workFor(client: AssignedClient, { group, bytes }: Submitted): Check | 'none' | 'drop' {
+    const { chat, clients, pending } = this.context;
+    const { session, firstSeq, commands } = group;
+    const [logged, count] = [chat.sessions.get(session)?.lastSeq ?? 0, countOfAll(commands)];
+    if (clients.ofSession(session) !== client) return 'drop';
+    if (firstSeq + count - 1 <= logged) return 'repeat';
+    if (!pending.accepts(session, logged, firstSeq, count, bytes.length)) return 'drop';
+    if (messagesNeededBy(group).length > 0 || refersToMessages(group)) return 'look-up';
+    return mayNotify(chat, group) || commands.some(({ type }) => type === 'join') ? 'parse' : 'none';
+  }
+
+  /** Checks the first of `waiting`. @returns true if that waits for the budget or the disk; it then calls `next` when it is done */
+  private check(client: AssignedClient, { group, bytes }: Submitted, work: Check, waiting: Submitted[]): boolean {
+    const { chat, checks, files } = this.context;
+    const { person } = client;
+    let [isDone, isLate] = [false, false];
     const start = (done: (bytes: number) => void) => {
       const erasedAt = this.context.chat.lastErasure.round;
-      const onFound = (found: Found, bytes: number) => {
-        done(bytes);
-        waiting.shift();
-        this.propose(client, { group, erasedAt, ...found });
+      const finish = (readBytes: number) => {
+        done(readBytes);
+        isDone = true;
+        if (!isLate) return;
+        this.shift(waiting);
         this.next(client, waiting);
       };
-      const onNone = () => onFound({ messages: [], resolved: resolveTexts(this.context.chat, person, group) }, 0);
-      if (files.read(() => this.lookUp(person, group), onFound, onNone)) return;
-      done(0);
-      giveUp();
+      const onFound = (found: Found, readBytes: number) => {
+        if (work !== 'look-up' && found.resolved.length === 0) this.onChecked(client, group, bytes);
+        else this.propose(client, { group, erasedAt, ...found });
+        finish(readBytes);
+      };
+      const parse = () => onFound({ messages: [], resolved: resolveTexts(this.context.chat, person, group) }, 0);
+      if (work === 'repeat') onFound({ messages: [], resolved: [] }, 0);
+      else if (work === 'parse') parse();
+      else if (!files.read(() => this.lookUp(person, group), onFound, parse)) finish(0);
     };
     this.waiting.set(client, waiting);
-    // The lookup is urgent because the session's later messages wait for it.
-    if (!queries.enqueue(`checks of ${session}`, start, payerFor(this.context.chat, person), { isUrgent: true }))
-      giveUp();
+    // Any text may have a keyword of everybody.
+    const commandCost = OVERHEAD_BYTES + OWNER_BYTES * chat.table(Settings).keywords.owners.size;
+    const cost = MATCHING_COST * bytes.length + commandCost * countOfAll(group.commands);
+    const payer = payerFor(chat, person);
+    if (checks.isOverdrawn(payer.key)) this.onSlowed(group.session);
+    isLate = checks.enqueue(group.session, start, payer, { cost: isExempt(chat, person) ? 0 : cost }) && !isDone;
+    return isLate;
+  }
+
+  private shift(waiting: Submitted[]): void {
+    const { payer, bytes } = waiting.shift() as Submitted;
+    addCount(this.bytesByPayer, payer, -bytes.length - OVERHEAD_BYTES);
   }
 
   private propose(client: AssignedClient, whole: ResolvedGroup): void {

@@ -27,10 +27,11 @@ interface PendingGroup {
   readonly firstSeq: number;
   readonly lastSeq: number;
   readonly bytes: Uint8Array;
-  /** Whether the group has been charged to the rate limit. Retries are not charged again. */
+  /** Whether the group has been charged to the rate limit. A retry after a lost proposal is free. */
   paid: boolean;
   /**
-   * Whether these commands have passed the rate limiter. Reset if a full round postpones them, so that they are checked again.
+   * Whether these commands have passed the rate limiter. Reset if a full round postpones them: their bytes are logged again, and so
+   * are charged again.
    */
   admitted: boolean;
   /** Whether the group arrived while its session was being rate limited. */
@@ -190,9 +191,8 @@ export class Pending {
   /** Proposes a session's commands again, after the state machine postponed some because their round had reached its work limit. */
   defer(session: SessionId): void {
     const waiting = this.sessions.get(session);
-    const oldest = waiting?.groups[0];
-    if (!waiting || !oldest) return;
-    oldest.admitted = false;
+    if (!waiting) return;
+    for (const group of waiting.groups) group.admitted = false;
     this.requeue(session, waiting);
   }
 
@@ -220,8 +220,8 @@ export class Pending {
   }
 
   private admit(session: SessionId, group: PendingGroup, nowMs: number): boolean {
-    const [count, bytes] = group.paid ? [0, 0] : [group.lastSeq - group.firstSeq + 1, group.bytes.length];
-    if (!this.rateLimiter.admits(session, count, bytes, nowMs)) return false;
+    const count = group.paid ? 0 : group.lastSeq - group.firstSeq + 1;
+    if (!this.rateLimiter.admits(session, count, group.bytes.length, nowMs)) return false;
     group.paid = group.admitted = true;
     return true;
   }

@@ -7,11 +7,13 @@
  * for seconds. The server would be taken for dead, and its clients would repeat the burst on the next server.
  */
 
-import type { QueryLimits } from '../../config/server-limits';
+import type { QueryLimits, ServerLimits } from '../../config/server-limits';
 import { type Payer, TreeRate } from './invitation-tree-rate';
 
 /** The fixed rate-limit cost of a query, added to the bytes of its response. */
 const QUERY_BYTES = 16 * 1024;
+/** Parsing and matching text is slow, so each byte of it counts as this many. */
+export const MATCHING_COST = 64;
 /** The maximum number of queries of one person that run concurrently. */
 const MAX_RUNNING_PER_PERSON = 4;
 /** The maximum number of queues of one person. Downloads without a session count as one person, with a queue per connection. */
@@ -21,7 +23,7 @@ export const MAX_QUEUES_PER_PERSON = 4096;
 export type Start = (done: (bytes: number) => void) => void;
 
 interface Queue {
-  readonly waiting: Start[];
+  readonly waiting: { readonly start: Start; readonly cost: number }[];
   readonly isUrgent: boolean;
   isBusy: boolean;
 }
@@ -53,12 +55,18 @@ export class QueryQueue {
     return this.tickBytes >= this.limits.answerBytesPerTick;
   }
 
+  /** Whether a payer has spent their own budget, so that their next query has to wait. */
+  isOverdrawn(payer: string): boolean {
+    return (this.readers.get(payer)?.credit ?? 1) <= 0;
+  }
+
   /**
    * @param name names the queue, whose queries run one at a time, in order
    * @param options.isUrgent exempts the queue from the server's budget, but not from the payer's. It must not vary within a queue
+   * @param options.cost what is known in advance of the query's cost, in bytes. It is charged before the query starts
    * @returns false if the queue is full, or the payer has too many queues; the query is then dropped
    */
-  enqueue(name: string, start: Start, payer: Payer, { isUrgent = false } = {}): boolean {
+  enqueue(name: string, start: Start, payer: Payer, { isUrgent = false, cost = 0 } = {}): boolean {
     const reader = this.readers.get(payer.key) ?? {
       payer,
       queues: new Map(),
@@ -71,7 +79,7 @@ export class QueryQueue {
     if (queue.waiting.length + (queue.isBusy ? 1 : 0) >= this.limits.queriesOfClient) return false;
     this.readers.set(payer.key, reader);
     reader.queues.set(name, queue);
-    queue.waiting.push(start);
+    queue.waiting.push({ start, cost });
     this.next(reader, name, queue);
     return true;
   }
@@ -95,8 +103,8 @@ export class QueryQueue {
     if (this.isSaturated && !queue.isUrgent) return;
     if (queue.isBusy || reader.busy >= MAX_RUNNING_PER_PERSON || reader.credit <= 0) return;
     if (this.trees.waitMs(reader.payer, this.nowMs ?? 0) > 0) return;
-    const start = queue.waiting.shift();
-    if (!start) return;
+    const query = queue.waiting.shift();
+    if (!query) return;
     queue.isBusy = true;
     reader.busy += 1;
     // An urgent query does not use up the person's turn, or a busy bot could starve its owner's other queries.
@@ -104,22 +112,31 @@ export class QueryQueue {
       this.readers.delete(reader.payer.key);
       this.readers.set(reader.payer.key, reader);
     }
-    // Charge the fixed cost up front, so that people who share a rate limit cannot exceed it by all starting queries at once.
-    this.chargeShared(reader, queue, QUERY_BYTES);
-    start((bytes) => {
-      this.chargeShared(reader, queue, bytes);
+    this.charge(reader, queue, QUERY_BYTES + query.cost);
+    query.start((bytes) => {
+      this.charge(reader, queue, bytes);
       queue.isBusy = false;
       reader.busy -= 1;
-      reader.credit -= bytes + QUERY_BYTES;
       reader.queues.delete(name);
       if (queue.waiting.length > 0) reader.queues.set(name, queue);
       this.next(reader, name, queue);
     });
   }
 
-  /** Charges the budgets that a person shares with others: the invitation tree's and the server's. */
-  private chargeShared({ payer }: Reader, { isUrgent }: Queue, bytes: number): void {
-    this.trees.charge(payer, bytes, this.nowMs ?? 0);
+  private charge(reader: Reader, { isUrgent }: Queue, bytes: number): void {
+    reader.credit -= bytes;
+    this.trees.charge(reader.payer, bytes, this.nowMs ?? 0);
     if (!isUrgent) this.tickBytes += bytes;
   }
+}
+
+/** The limits for checking commands: those of queries, raised as far as the operator has raised `postsPerSecond` above 100. */
+export function checkLimits(limits: ServerLimits): QueryLimits {
+  const factor = Math.max(1, limits.postsPerSecond / 100);
+  return {
+    queriesOfClient: limits.queriesOfClient,
+    answerBytesPerSec: factor * limits.answerBytesPerSec,
+    answerBytesAtOnce: factor * limits.answerBytesAtOnce,
+    answerBytesPerTick: factor * limits.answerBytesPerTick,
+  };
 }

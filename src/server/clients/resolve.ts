@@ -68,6 +68,14 @@ export function refersToMessages({ commands }: Group): boolean {
   );
 }
 
+/** Whether a text of the group may have a mention or a keyword. This test looks nothing up, and decodes no text. */
+export function mayNotify(chat: ChatState, { commands }: Group): boolean {
+  const hasKeywords = chat.table(Settings).keywords.owners.size > 0;
+  return commands
+    .flatMap(carriedBy)
+    .some((one) => (one.type === 'messages' ? hasKeywords || mayMention(one.texts.bytes) : 'text' in one));
+}
+
 /** Finds the mentions and keywords in a text. @param room a room's key */
 export function resolveText(
   chat: ChatState,

@@ -192,6 +192,13 @@ describe('a webhook', () => {
       expect(await texts()).toEqual(['before', 'alert']);
     }));
 
+  test('refuses a flood of compressed forms before it unpacks them, although none would be posted', () =>
+    withPrograms(async ({ webhook }) => {
+      const headers = { 'content-encoding': 'gzip', 'content-type': 'multipart/form-data; boundary=b' };
+      const answers = await Promise.all(Array.from({ length: 30 }, () => webhook('not gzip', { headers })));
+      expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([400, 429]));
+    }));
+
   test('reads compressed bodies and forms, and gives Discord its JSON', () =>
     withPrograms(async ({ url, webhook, webhookPath, texts }) => {
       await webhook(gzipSync('gzip'), { headers: { 'content-encoding': 'gzip' } });

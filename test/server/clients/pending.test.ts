@@ -235,13 +235,22 @@ describe('a session that posts too fast', () => {
     expect([0, 1999, 2000].map((nowMs) => proposed(pending, nowMs).length)).toEqual([1, 0, 1]);
   });
 
-  test('waits with what was deferred until its person has paid for the fan-out, and pays for it only once', () => {
+  test('waits with what was deferred until its person has paid for the fan-out, and pays only for its bytes again', () => {
     const { pending, rateLimiter } = paced();
     pending.add('a', 0, 1, 4, bytes('nicks'));
     expect(proposed(pending, 0)).toEqual(['nicks']);
     rateLimiter.charge({ key: 'a' }, 20 * 2048, 0);
     pending.defer('a');
-    expect([proposed(pending, 0), proposed(pending, 999), proposed(pending, 1000)]).toEqual([[], [], ['nicks']]);
+    expect([proposed(pending, 0), proposed(pending, 1000), proposed(pending, 1001)]).toEqual([[], [], ['nicks']]);
+  });
+
+  test('pays again for long commands that are logged again behind a deferred one', () => {
+    const { pending } = paced({ pendingBytes: 1e6, pendingBytesOfAll: 1e6 });
+    pending.add('a', 0, 1, 1, bytes('nick'));
+    pending.add('a', 0, 2, 1, bytes('long', 24 * 1024));
+    expect(proposed(pending, 0)).toHaveLength(2);
+    pending.defer('a');
+    expect(proposed(pending, 0)).toEqual(['nick']);
   });
 
   test('cannot take the room of all with more sessions of its person', () => {

@@ -1,5 +1,6 @@
 /** Text in terminal cells: splits it into graphemes, measures its width, and truncates or wraps it. */
 import stringWidth from 'string-width';
+import { composed } from '../../../lib/unicode';
 import { LINK_END, LINK_START } from '../../text/links';
 import { sanitize, sanitizeLine } from '../../text/sanitize';
 
@@ -56,7 +57,7 @@ export function printableLine(text: string): string {
  * and a flag its two letters. Invisible characters are removed. A combining mark without a letter gets a dotted circle.
  */
 export function normalizeWidth(text: string): string {
-  return ASCII.test(text) ? text : graphemes(text.normalize('NFC')).map(normalizeGrapheme).join('');
+  return ASCII.test(text) ? text : graphemes(composed(text)).map(normalizeGrapheme).join('');
 }
 
 function normalizeGrapheme(grapheme: string): string {

@@ -14,6 +14,7 @@ import { keyOfToken, parseToken } from '../../../config/keys/token';
 import { setBounded } from '../../../lib/bounded-map';
 import { deferred } from '../../../lib/deferred';
 import { Alarm } from '../../../lib/machine';
+import { TokenBucket } from '../../../lib/rate';
 import { signerOfKey } from '../../../lib/secret-keys';
 import type { Signer } from '../../../lib/signer';
 import { ticketBytes, ticketForAllFiles } from '../../../protocol/wire/ticket';
@@ -32,6 +33,9 @@ const TOKEN_BYTES = 16 * 1024 * 1024;
 const BUSY_BYTES = 32 * 1024 * 1024;
 const SHARE_BYTES = 10 * REQUEST_BYTES;
 const TOTAL_BYTES = 64 * 1024 * 1024;
+/** The bytes of one token's bodies that are unpacked and parsed. The servers' rate limit does not count a body that is refused. */
+const PARSED_BYTES_PER_SEC = 4 * 1024 * 1024;
+const PARSED_BYTES_AT_ONCE = 32 * 1024 * 1024;
 /** The maximum number of API tokens that have a chat session at this gateway. */
 const MAX_CALLERS = 5000;
 /** An API token's chat session is closed after this long without a request. */
@@ -129,6 +133,7 @@ export class Caller {
   readonly indexes = new Map<number, number>();
   /** For each recent lock request of this API token: whether the lock was lost because the log was rolled back. */
   readonly isLostByClaim = new Map<string, boolean>();
+  readonly parsedBytes = new TokenBucket(PARSED_BYTES_PER_SEC, PARSED_BYTES_AT_ONCE, Number.NEGATIVE_INFINITY);
   /** The bytes charged to each of this caller's requests, and their sum. */
   private readonly requests = new Map<PendingRequest, number>();
   private bytes = 0;

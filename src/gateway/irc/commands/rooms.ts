@@ -8,6 +8,7 @@ import {
   fold,
   isConversation,
   isGroup,
+  maskOf,
   matches,
   nicksIn,
   roomName,
@@ -185,7 +186,7 @@ async function topic(connection: Connection, { params, reply }: Call): Promise<v
 
 async function list(connection: Connection, { params: [wanted = ''], reply }: Call): Promise<void> {
   const found = await queryList(connection, reply, 'LIST', 'rooms');
-  const filters = targetsIn(reply, wanted, MAX_ROOMS).map(fold);
+  const filters = targetsIn(reply, wanted, MAX_ROOMS).map(maskOf);
   for (const { name, topic: text, members: count } of found ?? []) {
     const folded = fold(`#${name}`);
     const fits = filters.length === 0 || filters.some((filter) => isListed(filter, folded, count));

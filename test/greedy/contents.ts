@@ -1,0 +1,22 @@
+/** The contents that make parsers, matchers and normalization work hardest. */
+
+/** Repeated, each of these is nearly a keyword, a mention, code, a link or a pattern at every offset. */
+export const WORST_PIECES = [
+  ...['1', '!', '/', '語', '*', '[', '`a', '> ', '](a:'],
+  ...['@a', '@É ', '@語', '@_00000000,'],
+  // Marks that normalization must reorder, and the character that it expands most.
+  ...['\u0301\u0316', '\ufdfa '],
+];
+
+/** A piece, repeated to at most so many bytes. */
+export function runOf(piece: string, bytes: number): string {
+  return piece.repeat(Math.max(0, Math.floor(bytes / Buffer.byteLength(piece))));
+}
+
+/** The nth of 64 keywords that overlap each other, and a run of the piece, everywhere. */
+export function worstKeyword(piece: string, nth: number): string {
+  return piece
+    .trim()
+    .repeat(64)
+    .slice(0, 64 - (nth % 64));
+}
