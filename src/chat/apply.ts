@@ -38,20 +38,14 @@ import { notify, withParent } from './notify';
 import { applyAccess, applyOpen, NO_ACCOUNT } from './open-session';
 import { pushOutcome } from './outcomes';
 import { isBot, type Person } from './people';
-import type { Refusal } from './refusals';
+import { type Refusal, refuse, withoutNote } from './refusals';
 import { dueFloor } from './retention';
 import { isAbandoned } from './rooms';
 import { type EditableSession, SESSION_GONE, type Session } from './sessions';
 import type { ChatState } from './state';
 import { cancelRescueLinks, forgetOverdue } from './temporary-accounts';
-import { clipped, Texts } from './text';
+import { Texts } from './text';
 
-/** The maximum length of a refusal message, in UTF-16 units. It is bounded because sessions store refusals with their outcomes. */
-const MAX_REFUSAL_UNITS = 300;
-const ONLY_POSTS: Refusal = {
-  code: 'not-allowed',
-  message: 'a webhook can only post messages, and only in its own room',
-};
 /** What the server that received a group has added to it. */
 type Facts = Pick<Request, 'checked' | 'resolved'>;
 const NO_FACTS: Facts = { checked: [], resolved: [] };
@@ -183,7 +177,7 @@ function applyGroup(application: Application, group: Group, facts: Facts): void 
     seq = next;
   }
   for (const outcome of newOutcomes) {
-    session.outcomes.add(outcome);
+    session.outcomes.add(outcome.refusal?.note ? { ...outcome, refusal: withoutNote(outcome.refusal) } : outcome);
     pushOutcome(outcomes, outcome);
   }
   // Drop the results that the client has acknowledged (`settled`), and any beyond the number that a session keeps for retries.
@@ -239,8 +233,7 @@ function applyNewCommand(
   const { state, runs, work, round } = application;
   const { id } = session;
   const before = state.position;
-  const addOutcome = (count: number, firstPosition: number, whole?: Refusal) => {
-    const refusal = whole && { code: whole.code, message: clipped(whole.message, MAX_REFUSAL_UNITS) };
+  const addOutcome = (count: number, firstPosition: number, refusal?: Refusal) => {
     if (refusal || firstPosition <= before) work.addOutcomes(1);
     pushOutcome(outcomes, { session: id, firstSeq: session.lastSeq + 1, count, round, firstPosition, refusal });
     session.lastSeq += count;
@@ -302,7 +295,7 @@ function applyCommand(
   const dispatch = (one: PlainCommand): Result => {
     if (one.type === 'say')
       return applyMessages(application, session, { ...one, type: 'messages', texts: Texts.of([one.text]) })[0]?.refusal;
-    if (person.role === 'webhook' && !isForWebhooks(one)) return ONLY_POSTS;
+    if (person.role === 'webhook' && !isForWebhooks(one)) return refuse('webhook-only-posts');
     if (person.role === 'guest' && !GUEST_COMMANDS.has(one.type)) return NOT_FOR_GUESTS;
     return (FEATURE_COMMANDS.get(one.type) as CommandDescription<string, Fields, boolean>).apply(request, one);
   };

@@ -13,7 +13,7 @@
 import { type Of, record, SchemaError } from '../lib/schema';
 import { PersonKey } from './ids';
 import { isBot, type Person } from './people';
-import type { Refusal } from './refusals';
+import { type Refusal, refuse } from './refusals';
 import type { Session } from './sessions';
 import type { ChatState } from './state';
 import type { Table, TableFormat } from './table';
@@ -199,8 +199,5 @@ export function refuseTreeShare(
   work.chargeScan(key, accounts.length - 1);
   const ofTree = totalOf(accounts, usedBy);
   if (ofTree === ofPayer || ofTree + needed <= free) return undefined;
-  return {
-    code: SHARED_RESOURCES[resource],
-    message: `${state.nickOf(root)} and the people whom they invited use too much of the cluster's ${resource}; ask an admin`,
-  };
+  return refuse(`tree-${SHARED_RESOURCES[resource]}` as 'tree-list-full', state.nickOf(root));
 }

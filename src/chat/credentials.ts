@@ -7,22 +7,12 @@ import { isPasskey, type PersonKey, recoveryCodeKey } from './ids';
 import { type JoinLink, JoinLinks } from './join-link-table';
 import { fold } from './names';
 import { hasDevice, type Person } from './people';
-import type { Refusal } from './refusals';
+import { type Refusal, refuse } from './refusals';
 import { ownerOfCredential } from './sign-in';
 import type { ChatState } from './state';
 
-export const NOT_INVITED: Refusal = {
-  code: 'not-invited',
-  message: 'only people who were invited get in; ask somebody in the chat for a link, and run synod chat LINK',
-};
-export const NO_ANONYMOUS_USERS: Refusal = {
-  code: 'no-anonymous-users',
-  message: 'this chat does not allow anonymous users',
-};
-const BAD_CODE: Refusal = {
-  code: 'bad-code',
-  message: 'the link or code is wrong, was already used, was revoked, or has expired; ask for a new one',
-};
+export const NOT_INVITED = refuse('not-invited');
+export const NO_ANONYMOUS_USERS = refuse('no-anonymous-users');
 
 /**
  * - `known`: an existing person, identified by one of their devices or by a code that adds a new device to them.
@@ -53,7 +43,7 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
   // A device that is already registered may send its used code again, for example in a retry.
   const person = invited ?? (owner && hasDevice(owner, open.key) ? owner : undefined);
   if (person) return owner && !mayStay(state.access, owner) ? NO_ANONYMOUS_USERS : { kind: 'known', person };
-  if (open.code !== '') return BAD_CODE;
+  if (open.code !== '') return refuse('wrong-code');
   if (owner) return refuseRevoked(state, owner, open);
   const refusal = refuseUnknownDevice(state, open);
   if (refusal) return refusal;
@@ -67,7 +57,7 @@ function identifyByJoinLink(state: ChatState, open: Open, link: JoinLink, owner?
   if (owner) return isRequestedPerson(state, owner, open) ? identify(state, { ...open, code: '' }) : otherPerson(owner);
   const status = state.table(JoinLinks).statusOf(link);
   if (status === 'open') return { kind: 'new', role: 'member' };
-  return { code: 'bad-code', message: `this join link is ${status}; ask an admin for a new one` };
+  return refuse('join-link-ended', status);
 }
 
 /** Whether the nick that the client wants to log in as, if any, is this person's. A former nick counts unless it was taken. */
@@ -77,17 +67,15 @@ export function isRequestedPerson({ nicks }: ChatState, { key, formerNicks }: Pe
 }
 
 export function otherPerson({ nick }: Person): Refusal {
-  return { code: 'other-person', message: `this device is already signed in as ${nick}` };
+  return refuse('other-person', nick);
 }
 
 function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
   const { nick } = person;
   if (!isRequestedPerson(state, person, open)) return otherPerson(person);
-  if (person.state === 'removed' && person.role === 'guest')
-    return { code: 'removed', message: `the guest access of ${nick} has ended; an admin can restore it` };
-  if (person.state === 'removed') return { code: 'removed', message: `an admin has removed ${nick} from this chat` };
-  const advice = 'to sign in again, get a link from another of your devices (/devices add) or from an admin';
-  return { code: 'device-removed', message: `this device was removed from the account of ${nick}; ${advice}` };
+  if (person.state === 'removed' && person.role === 'guest') return refuse('guest-access-ended', nick);
+  if (person.state === 'removed') return refuse('removed', nick);
+  return refuse('device-revoked', nick);
 }
 
 /** Refuses an unknown device that has no code, unless the access rules let it in. */

@@ -1,4 +1,5 @@
 /** The results of applying a batch: events, which a room's members see, and each command's outcome. Also helpers for runs of events. */
+
 import { count, flag, type Of, optional, record, text } from '../lib/schema';
 import type { Erasure } from './erasure';
 import { type PersonKey, SessionId } from './ids';
@@ -222,6 +223,3 @@ function eventOf(run: EventRun, offset: number, text: string): ChatEvent {
     nickNow: run.nickNow,
   };
 }
-
-/** The expected, harmless refusal of a request to create the first admin: the cluster already has one. */
-export const HAS_ADMIN = 'this chat has an admin';

@@ -2,6 +2,7 @@
  * Two wrapper commands that give stateless programs exactly-once delivery (ADR 44). A session already deduplicates its own
  * commands. These deduplicate across sessions: `once` by an idempotency key, and `advance` by the position of a consumer.
  */
+
 import { addCount } from '../lib/multimap';
 import { count, countFrom, listOf, type Of, record, type Schema, textLike, typed, type ValuesOf } from '../lib/schema';
 import type { Application, Releasing, Request } from './application';
@@ -10,7 +11,7 @@ import type { Result } from './feature';
 import { PersonKey } from './ids';
 import { MAX_ANSWERS, MAX_KEEP_MS } from './limits';
 import { ConsumerName, type EditablePerson, type Person } from './people';
-import type { Refusal } from './refusals';
+import { refuse } from './refusals';
 import type { ChatState } from './state';
 import type { Table, TableFormat } from './table';
 
@@ -48,7 +49,7 @@ export function applyOnce<Inner>(
   if (used) {
     // This retry wrote the text to the log again. The message may have been erased from disk since, so schedule another erasure.
     if (used.position <= state.lastErasure.position) state.unerased.hasCopies = true;
-    return used.request === request ? used.position : KEY_REUSED;
+    return used.request === request ? used.position : refuse('key-reused');
   }
   const evicted = accountToEvictFrom(state, person.key);
   const before = state.position;
@@ -74,16 +75,11 @@ function refuseKey(application: Application, key: PersonKey): Result {
   const { size, countOf } = application.state.table(UsedKeys);
   const usage = { capacity: MAX_USED_KEYS, used: size, usedBy: countOf };
   if (size < MAX_USED_KEYS) return refuseTreeShare(application, key, 'idempotency keys', usage);
-  const message = `the cluster remembers ${MAX_USED_KEYS} idempotency keys, the most allowed; try again later, or without a key`;
-  return { code: 'too-many-keys', message };
+  return refuse('too-many-keys', MAX_USED_KEYS);
 }
 
 /** Anonymous users get no idempotency keys: anybody can create many such accounts, and the keys would long outlive them. */
-const NO_KEYS: Refusal = { code: 'not-allowed', message: 'an anonymous user cannot use idempotency keys' };
-const KEY_REUSED: Refusal = {
-  code: 'key-reused',
-  message: 'this idempotency key was already used for a different request; choose a new one',
-};
+const NO_KEYS = refuse('anonymous-key');
 
 export function applyAdvance<Inner>(
   { application, state, person }: Request,
@@ -93,17 +89,10 @@ export function applyAdvance<Inner>(
   const found = person.consumers.find((one) => one.name === name);
   if (found?.position !== from) {
     if (answers.length > 0 && to <= state.lastErasure.position) state.unerased.hasCopies = true;
-    if (!found) return { code: 'no-such-consumer', message: `you have no consumer ${name}; add it first` };
-    return {
-      code: 'consumer-moved',
-      message: `the consumer ${name} is at position ${found.position}, not ${from}; continue from there`,
-    };
+    if (!found) return refuse('no-such-consumer', name);
+    return refuse('consumer-moved', name, found.position, from);
   }
-  if (to <= from || to > state.position)
-    return {
-      code: 'bad-position',
-      message: `the consumer ${name} can only move from ${from} to a later position, up to ${state.position}`,
-    };
+  if (to <= from || to > state.position) return refuse('bad-position', name, from, state.position);
   const moved = person.consumers.map((one) => (one === found ? { name, position: to } : one));
   setConsumers(state, person, moved);
   application.work.chargeCommands(person.key, answers.length - 1);

@@ -2,11 +2,12 @@
  * Helpers to declare a chat feature: its commands, events, queries and tables. Types, wire encoding, JSON form and random test
  * values are derived from the declaration. CONTRIBUTING.md shows how to add a feature.
  */
+
 import { invariant } from '../lib/assert';
 import { type Fields, type Typed, type TypedSchema, typed, type ValuesOf } from '../lib/schema';
 import type { Application, Request } from './application';
 import type { PersonKey } from './ids';
-import type { Refusal } from './refusals';
+import { type Refusal, refuse } from './refusals';
 import type { ChatState, TableClass } from './state';
 
 type None = Record<never, never>;
@@ -68,7 +69,7 @@ export function gatewayCommand<const Type extends string, const Described extend
   fields: Described,
   applyForGateway: (application: Application, command: ValuesOf<Described>) => Result,
 ): CommandDescription<Type, Described, false> {
-  const refused = command(type, fields, (): Result => ({ code: 'not-allowed', message: 'only a gateway may do that' }));
+  const refused = command(type, fields, (): Result => refuse('only-gateways'));
   return { ...internal(refused), applyForGateway };
 }
 

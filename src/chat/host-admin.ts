@@ -3,11 +3,12 @@
  * It has an admin's rights, but is no member: it is in no room and in no list, nobody can address it, and it does not count as the
  * first or the last admin. Each command gets a token of its own through a `rescue` entry, which only a server can propose.
  */
+
 import type { Application } from './application';
 import { HOST_ADMIN, withoutCommand } from './ids';
 import { HOST_ADMIN_NICK } from './names';
 import { type Device, MAX_DEVICES, newPerson, unusedPasswordKey } from './people';
-import type { Refusal } from './refusals';
+import { refuse } from './refusals';
 import type { ChatState } from './state';
 
 /** The lifetime of a host admin token. Without expiry, a token would still grant access after the server key was replaced. */
@@ -38,14 +39,7 @@ export const HOST_ADMIN_COMMANDS: ReadonlySet<string> = new Set([
   'set-bot-budget',
   'close',
 ]);
-export const NOT_A_MEMBER: Refusal = {
-  code: 'not-allowed',
-  message: 'a server key can only manage accounts; to chat, get a link with synod invite NICK',
-};
-const EXPIRED: Refusal = {
-  code: 'device-removed',
-  message: 'this command expired before it reached the cluster; run it again',
-};
+export const NOT_A_MEMBER = refuse('not-for-server-key');
 
 /** @param code the hash of the token's secret */
 export function addHostToken(application: Application, code: string): void {
@@ -69,7 +63,7 @@ export function revokeHostTokens(application: Application, tokens: readonly Devi
   const { state } = application;
   const [admin, keys] = [state.editPerson(HOST_ADMIN), tokens.map(({ key }) => key)];
   for (const { id, device } of state.sessionsOf(HOST_ADMIN))
-    if (keys.includes(device)) application.end(state.edit(id), EXPIRED);
+    if (keys.includes(device)) application.end(state.edit(id), refuse('host-token-expired'));
   state.revokeDevices(admin, tokens);
   state.trimRevoked(admin, MAX_DEVICES);
 }

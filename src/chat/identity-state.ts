@@ -1,11 +1,12 @@
 /** The tables of single sign-on (ADR 56). features/identities.ts has the commands that change them. */
+
 import { count, flag, listOf, type Of, oneOf, record, SchemaError, textLike, textTo } from '../lib/schema';
 import { ISSUER, NO_SIGN_IN, SignInRules } from './access';
 import { confirmedAt, PROVIDER_HEALTH, Standing } from './identity-policy';
 import { PersonKey } from './ids';
 import { MAX_SEALED_TOKEN_UNITS } from './limits';
 import type { Person, Role } from './people';
-import type { Refusal } from './refusals';
+import { type Refusal, refuse } from './refusals';
 import type { ChatState } from './state';
 import type { SnapshotCheck, Table, TableFormat } from './table';
 
@@ -190,6 +191,5 @@ export function signInRules(state: ChatState): SignInRules {
 /** Refuses an invitation, a join link, a passkey or a recovery code if people with this role must use single sign-on. */
 export function refuseOtherSignIn(state: ChatState, role: Role): Refusal | undefined {
   if (!signInRules(state).isRequired || (role !== 'member' && role !== 'admin')) return undefined;
-  const advice = "open the chat's address in a browser, and sign in there";
-  return { code: 'not-allowed', message: `members get into this chat only by single sign-on; ${advice}` };
+  return refuse('single-sign-on-required');
 }

@@ -15,7 +15,8 @@ import { counted } from '../lib/format';
 import { COMMON, LOOKS, LOOKS_AS_SHOWN, READ, SCRIPTS, ZEROS } from '../lib/generated/name-data';
 import { memoizeLast } from '../lib/memoize';
 import { type ChatLimits, MAX_IN_CONVERSATION } from './limits';
-import type { Refusal } from './refusals';
+import type { NameProblem } from './refusal-texts';
+import { type Refusal, refuse } from './refusals';
 
 const ASCII = /^[\0-\x7f]*$/;
 const GOOD_START = /^[\p{L}\p{N}]/u;
@@ -30,7 +31,7 @@ const MAX_COMPARED_UNITS = 1024;
 const MANY_MARKS = /[\p{Mn}\uff9e\uff9f]{30}/u;
 
 /** The result of validating a name: either its normalized form, or what is wrong with it. */
-type Verdict = { readonly name?: string; readonly problem?: string };
+type Verdict = { readonly name?: string; readonly problem?: NameProblem };
 
 /** The room that is used when the user names none. */
 export const DEFAULT_ROOM = 'lobby';
@@ -96,12 +97,12 @@ export function nickName(text: string, limits: ChatLimits): string | undefined {
 
 /** Says why a name is not valid for a room. */
 export function badRoom(text: string, limits: ChatLimits): Refusal {
-  return { code: 'bad-room', message: `a room name ${validateRoom(text, limits).problem ?? 'is valid'}` };
+  return refuse('bad-room', ...(validateRoom(text, limits).problem as NameProblem));
 }
 
 /** Says why a nick is not valid. */
 export function badNick(text: string, limits: ChatLimits): Refusal {
-  return { code: 'bad-nick', message: `a username ${validateNick(text, limits).problem ?? 'is valid'}` };
+  return refuse('bad-nick', ...(validateNick(text, limits).problem as NameProblem));
 }
 
 /** Case-folds a name for comparison, in every script. `ß` equals `ss`. */
@@ -175,12 +176,10 @@ function validateRoom(text: string, limits: ChatLimits): Verdict {
 function validateNick(text: string, limits: ChatLimits): Verdict {
   const verdict = validateName(text, limits);
   if (verdict.name === undefined) return verdict;
-  if (!isInOneScript(verdict.name)) {
-    return { problem: 'cannot mix scripts, except Latin with Chinese, Japanese or Korean' };
-  }
-  if (countDigitKinds(verdict.name) > 1) return { problem: 'cannot mix digits of different scripts' };
+  if (!isInOneScript(verdict.name)) return { problem: ['scripts'] };
+  if (countDigitKinds(verdict.name) > 1) return { problem: ['digits'] };
   const service = serviceLike(verdict.name);
-  return service ? { problem: `must not look like ${service}, to which IRC programs send passwords` } : verdict;
+  return service ? { problem: ['service', service] } : verdict;
 }
 
 function serviceLike(nick: string): string | undefined {
@@ -189,25 +188,23 @@ function serviceLike(nick: string): string | undefined {
 }
 
 function validateName(text: string, limits: ChatLimits): Verdict {
-  if (text === '') return { problem: 'cannot be empty' };
-  const tooLong = { problem: `can have at most ${limits.nameChars} characters` };
+  if (text === '') return { problem: ['empty'] };
+  const tooLong: Verdict = { problem: ['length', limits.nameChars] };
   // Checked first, so that nobody can make a server normalize a long text.
   if (text.length > 4 * limits.nameChars) return tooLong;
   if (!STABLE.test(text)) return badCharacter(text, (one) => !STABLE.test(one));
   const name = compose(text);
   if (!NAME_CHARACTERS.test(name))
     return badCharacter(text.normalize('NFC'), (one) => !NAME_CHARACTERS.test(compose(one)));
-  if (!GOOD_START.test(name)) return { problem: 'must begin with a letter or digit' };
-  if (BAD_MARKS.test(name)) return { problem: 'cannot have a misplaced or repeated accent' };
+  if (!GOOD_START.test(name)) return { problem: ['start'] };
+  if (BAD_MARKS.test(name)) return { problem: ['accent'] };
   return [...name].length <= limits.nameChars ? { name } : tooLong;
 }
 
-/** Reports the first invalid character. Outside of printable ASCII it is written as `U+XXXX`, because it may be invisible. */
+/** Reports the first invalid character. */
 function badCharacter(text: string, isBad: (character: string) => boolean): Verdict {
   const found = [...text].find(isBad) ?? text;
-  const code = `U+${(found.codePointAt(0) as number).toString(16).toUpperCase().padStart(4, '0')}`;
-  const shown = found === ' ' ? 'a space' : /^[!-~]$/.test(found) ? found : `the character ${code}`;
-  return { problem: `cannot contain ${shown}; use letters, digits, "-", "_" or "."` };
+  return { problem: ['character', found.codePointAt(0) as number] };
 }
 
 /** Whether every Node version case-folds this text the same way, as replicas must. A text that fails cannot be a valid name. */

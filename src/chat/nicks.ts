@@ -4,9 +4,8 @@ import { isKeyText } from '../lib/signer';
 import { HOST_ADMIN, type PersonKey } from './ids';
 import { badNick, fold, nickName } from './names';
 import type { Person } from './people';
-import type { Refusal } from './refusals';
+import { type Refusal, refuse } from './refusals';
 import type { ChatState } from './state';
-import { excerpt } from './text';
 
 /** Finds a person by their nick, or by the key of one of their devices; undefined: nobody. */
 export function findPerson(state: ChatState, who: string): Person | undefined {
@@ -18,22 +17,20 @@ export function findPerson(state: ChatState, who: string): Person | undefined {
 export function refuseNick(state: ChatState, requested: string, key: PersonKey): Refusal | undefined {
   const nick = nickName(requested, state.limits);
   if (nick === undefined) return badNick(requested, state.limits);
-  if (isKeyText(nick)) return { code: 'bad-nick', message: 'a username must not look like a public key' };
+  if (isKeyText(nick)) return refuse('nick-like-key');
   const conflict = state.nicks.conflictFor(nick, key);
   if (!conflict) return undefined;
-  const which = fold(conflict.nick) === fold(nick) ? conflict.nick : `${nick} looks like ${conflict.nick}, which`;
-  return { code: 'nick-in-use', message: `the username ${which} belongs to somebody else` };
+  if (fold(conflict.nick) === fold(nick)) return refuse('nick-in-use', conflict.nick);
+  return refuse('nick-lookalike', nick, conflict.nick);
 }
 
 export function noSuchPerson(who: string): Refusal {
-  return { code: 'no-such-person', message: `nobody has the username ${excerpt(who)}; check the spelling` };
+  return refuse('no-such-person', who);
 }
 
 /** Finds a person who was not removed. */
 export function findPresent(state: ChatState, who: string): Person | Refusal {
   const person = findPerson(state, who);
   if (!person) return noSuchPerson(who);
-  return person.state === 'removed'
-    ? { code: 'no-such-person', message: `${person.nick} is no longer in this chat` }
-    : person;
+  return person.state === 'removed' ? refuse('person-gone', person.nick) : person;
 }

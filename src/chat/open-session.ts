@@ -22,7 +22,7 @@ import { nickName } from './names';
 import { refuseNick } from './nicks';
 import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } from './people';
 import { refuseNewPerson } from './preconditions';
-import type { Refusal } from './refusals';
+import { type Refusal, refuse } from './refusals';
 import { newSession, SESSION_GONE, type Session } from './sessions';
 import { addSignedInDevice, enterAutoJoinRooms, redeemCredential } from './sign-in';
 import type { ChatState } from './state';
@@ -31,16 +31,8 @@ import { refuseAccess } from './visibility';
 /** The length of the prefix of `Open.assignment` that identifies the server process to which the client is connected. */
 const PROCESS_CHARS = 8;
 
-const ROLLED_BACK: Refusal = {
-  code: 'log-rolled-back',
-  message: 'the servers were rolled back to an older copy of the log; later messages are lost',
-};
-
 /** The refusal for commands from a read-only session, which has no person. */
-export const NO_ACCOUNT: Refusal = {
-  code: 'not-invited',
-  message: 'this device has no account in this chat yet; run synod chat on it first',
-};
+export const NO_ACCOUNT = refuse('no-account');
 
 export function applyOpen(application: Application, open: Open): void {
   const { state, opened, monotonicTime } = application;
@@ -49,18 +41,18 @@ export function applyOpen(application: Application, open: Open): void {
   if (!application.work.admits(state.personOf(open.key))) return;
   state.beginEpoch(assignment.slice(0, PROCESS_CHARS));
   const before = state.position;
-  const refuse = (refusal: Refusal) =>
+  const reject = (refusal: Refusal) =>
     void opened.push({ session: id, server, assignment, position: before, nick, refusal });
   if (hasSeenMore(state, open)) {
-    refuse(ROLLED_BACK);
+    reject(refuse('log-rolled-back'));
     // The log was rolled back and lacks data that the client has seen. End the session; the client will open a new one.
-    if (isOpenedBySameDevice(state.sessions.get(id), open)) application.end(state.edit(id), ROLLED_BACK);
+    if (isOpenedBySameDevice(state.sessions.get(id), open)) application.end(state.edit(id), refuse('log-rolled-back'));
     return;
   }
   const identity = identify(state, open);
-  if ('code' in identity) return refuse(identity);
+  if ('code' in identity) return reject(identity);
   const refusal = refuseByProvider(state, open, identity) ?? refuseAdmission(application, open, identity);
-  if (refusal) return refuse(refusal);
+  if (refusal) return reject(refusal);
   const known = state.sessions.get(id);
   const person = known?.person ?? admit(application, open, identity);
   if (!known) {
@@ -128,25 +120,18 @@ function refuseSession(application: Application, open: Open, identity: Identity)
   // Anybody can open many anonymous or read-only sessions, so they are refused once the cluster is at half its session limit.
   const isTemporary =
     identity.kind === 'reader' || (identity.kind === 'new' ? identity : identity.person).role === 'anonymous';
-  if (isTemporary && !isGateway(state, open) && sessions.size >= limits.sessions / 2) {
-    return {
-      code: 'too-many-sessions',
-      message: 'the cluster is too full for anonymous users; an admin can raise limits.clients',
-    };
-  }
+  if (isTemporary && !isGateway(state, open) && sessions.size >= limits.sessions / 2)
+    return refuse('no-anonymous-sessions');
   // Admins can always get in, even if somebody fills the cluster.
   const isPrivileged = person?.role === 'admin' || state.isFirstAdmin(open.key) || isExempt(state, key);
-  if (sessions.size >= limits.sessions && !isPrivileged) {
-    return { code: 'too-many-sessions', message: `the cluster is full: it allows ${limits.sessions} sessions` };
-  }
+  if (sessions.size >= limits.sessions && !isPrivileged) return refuse('cluster-full-of-sessions', limits.sessions);
   if (!isFull(state, key)) {
     const usedBy = (account: PersonKey) => state.sessionsOf(account).length;
     return refuseTreeShare(application, key, 'sessions', { capacity: limits.sessions, used: sessions.size, usedBy });
   }
   if (longestOffline(state, key)) return undefined;
-  const who = payerOf(state, key) === key ? 'you' : `the bots of ${state.nickOf(payerOf(state, key))}`;
-  const message = `${who} have ${limits.sessionsPerPerson} sessions, the most allowed; close one first`;
-  return { code: 'too-many-sessions', message };
+  const payer = payerOf(state, key);
+  return refuse('too-many-sessions', limits.sessionsPerPerson, payer === key ? '' : state.nickOf(payer));
 }
 
 /** Whether the account has reached its session limit. The bots of one owner share a single limit. */

@@ -9,7 +9,7 @@ import { converted, count, flag, flatListOf, listOf, type Of, oneOf, record, tex
 import type { Editable } from './editable';
 import { PersonKey } from './ids';
 import { Level } from './notification-levels';
-import type { Refusal } from './refusals';
+import { type Refusal, refuse } from './refusals';
 import { clipped } from './text';
 
 /** The kind of account. An anonymous user's account is deleted a minute after they leave. See also features/bots.ts and guests.ts. */
@@ -196,13 +196,11 @@ export function endMembership(person: EditablePerson, room: string, position: nu
 
 /** Refuses one more device if the person may not have it. @param promised how many devices may still join with an unused code */
 export function refuseDevice({ role, devices, revoked }: Person, promised = 0): Refusal | undefined {
-  const refusal = (message: string): Refusal => ({ code: 'too-many-devices', message });
-  if (role === 'anonymous') return refusal('an anonymous user has only one device; ask somebody for an invitation');
-  if (isBot({ role })) return refusal('a bot cannot add devices; its owner can renew its token');
-  if (devices.length + promised >= MAX_DEVICES)
-    return refusal(`you have ${MAX_DEVICES} devices, the most allowed; remove one first`);
+  if (role === 'anonymous') return refuse('anonymous-device');
+  if (isBot({ role })) return refuse('bot-device');
+  if (devices.length + promised >= MAX_DEVICES) return refuse('too-many-devices', MAX_DEVICES);
   if (devices.length + promised + revoked.length < MAX_DEVICES_EVER) return undefined;
-  return refusal(`you have had ${MAX_DEVICES_EVER} devices, the most allowed; ask an admin to recover your account`);
+  return refuse('too-many-devices-ever', MAX_DEVICES_EVER);
 }
 
 export function hasDevice({ devices }: Person, key: PersonKey): boolean {

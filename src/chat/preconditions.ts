@@ -1,5 +1,6 @@
 /** Preconditions shared by many commands: whether a person is in a room, may enter or create it, and may post there. */
 
+import { excerpt } from '../lib/format';
 import type { Application, Request } from './application';
 import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, refuseTreeShare, totalOf } from './budgets';
 import type { CheckedMessage } from './events';
@@ -8,14 +9,11 @@ import { CODE_HASH, type PersonKey } from './ids';
 import { JoinLinks } from './join-link-table';
 import { fold, isConversation } from './names';
 import { isBot, type Person } from './people';
-import type { Refusal } from './refusals';
+import type { Action, Budget } from './refusal-texts';
+import { type Refusal, refuse } from './refusals';
 import { type EditableRoom, type Room, shareOf } from './rooms';
 import type { ChatState } from './state';
-import { excerpt, formatNames } from './text';
 import { mayRead } from './visibility';
-
-/** The maximum number of moderators that a refusal names. */
-const MAX_NAMED = 4;
 
 /** The room with this name, if the person is in it. For a webhook, any name resolves to its only room. */
 export function roomOf(state: ChatState, { rooms, role }: Person, name: string): EditableRoom | undefined {
@@ -34,7 +32,7 @@ export function messageIn(room: Room, name: string, index: number): number | Ref
   const found = index || room.messages;
   if (found === 0 || found > room.messages) return noSuchMessage(room, name, found || 1);
   if (found > room.floor.index) return found;
-  return { code: 'no-such-message', message: `message ${found} of ${excerpt(name)} was deleted` };
+  return refuse('message-deleted', found, name);
 }
 
 /** Returns the facts that the server read from the history about a command's target message, or a refusal if the message is gone. */
@@ -44,21 +42,17 @@ export function checkedMessage(
   name: string,
   index: number,
 ): CheckedMessage | Refusal {
-  if (index === 0) return { code: 'no-such-message', message: 'give the number of the message, which is 1 or higher' };
+  if (index === 0) return refuse('message-number-needed');
   const kept = messageIn(room, name, index);
   if (typeof kept !== 'number') return kept;
   const found = checked.find((one) => one.room === room.key && one.index === index);
-  const which = `message ${index} of ${excerpt(name)}`;
-  if (!found) return { code: 'no-such-message', message: `${which} cannot be read now; try again` };
+  if (!found) return refuse('message-unreadable', index, name);
   const isGone = found.isDeleted || state.unerased.hasMessage(room.key, index);
-  return isGone ? { code: 'no-such-message', message: `${which} was deleted` } : found;
+  return isGone ? refuse('message-deleted', index, name) : found;
 }
 
 export function noSuchMessage({ messages }: Pick<Room, 'messages'>, name: string, index: number): Refusal {
-  return {
-    code: 'no-such-message',
-    message: `${excerpt(name)} has ${messages} messages so far; there is no message ${index}`,
-  };
+  return refuse('no-such-message', name, messages, index);
 }
 
 /** The room that a query names, if the sender may read it. */
@@ -72,14 +66,11 @@ export function noSuchRoom(name: string): string {
 }
 
 export function notInRoom(name: string): Refusal {
-  const message = isConversation(name)
-    ? `this works only in rooms, or you have no direct messages with ${excerpt(name.slice(1))} yet`
-    : `you are not in ${excerpt(name) || 'any room'}; /join it first`;
-  return { code: 'not-in-room', message };
+  return isConversation(name) ? refuse('not-in-conversation', name.slice(1)) : refuse('not-in-room', name);
 }
 
 export function nameTaken(name: string): Refusal {
-  return { code: 'room-exists', message: `the name #${name} is taken; choose another one` };
+  return refuse('room-exists', name);
 }
 
 /**
@@ -87,7 +78,7 @@ export function nameTaken(name: string): Refusal {
  * name.
  */
 export function refuseTakeover(state: ChatState, holder: Room, key: PersonKey, name: string): Refusal | undefined {
-  return requireLifecycleRight(state, holder, key, '') && nameTaken(name);
+  return requireLifecycleRight(state, holder, key, 'rename-room') && nameTaken(name);
 }
 
 /** The key for a new room: its case-folded name, plus the log position if a renamed or deleted room already has that key. */
@@ -100,29 +91,25 @@ export function refuseRoom(application: Application, key: string, founder: Perso
   const { state } = application;
   const { roomsByKey, limits } = state;
   if (roomsByKey.has(key)) return undefined;
-  const raise = 'an admin can raise limits.rooms';
   const share = shareOf(founder, key);
   const usedBy = (account: PersonKey) => state.foundedBy(account);
   if (totalOf(accountsOf(state, share), usedBy) >= limits.foundedPerPerson && !isExempt(state, founder.key)) {
-    const who = share === founder.key ? budgetName(state, share) : 'anonymous users';
-    const message = `${who} have created ${limits.foundedPerPerson} rooms and direct messages, the most allowed; ${raise}`;
-    return { code: 'too-many-rooms', message };
+    const budget = share === founder.key ? budgetOf(state, share) : ANONYMOUS_BUDGET;
+    return refuse('created-too-many-rooms', limits.foundedPerPerson, ...budget);
   }
   // Anonymous users may fill only half the room limit, as anybody can become one. Admins can always start a direct conversation.
   const max = founder.role === 'anonymous' ? Math.floor(limits.rooms / 2) : limits.rooms;
-  if (roomsByKey.size >= max && !state.isAdmin(founder.key))
-    return {
-      code: 'too-many-rooms',
-      message: `the cluster is full: it has ${max} rooms and direct messages; ${raise}`,
-    };
+  if (roomsByKey.size >= max && !state.isAdmin(founder.key)) return refuse('cluster-full-of-rooms', max);
   return refuseTreeShare(application, founder.key, 'rooms', { capacity: limits.rooms, used: roomsByKey.size, usedBy });
 }
 
-/** The subject of a refusal about a shared budget: "you", "you and your bots", or "bob and their bots". */
-export function budgetName(state: ChatState, key: PersonKey): string {
-  if (accountsOf(state, key).length === 1) return 'you';
+export const ANONYMOUS_BUDGET: Budget = ['anonymous'];
+
+/** The budget that an account uses, as the arguments of a refusal. */
+export function budgetOf(state: ChatState, key: PersonKey): Budget {
+  if (accountsOf(state, key).length === 1) return ['own'];
   const payer = payerOf(state, key);
-  return payer === key ? 'you and your bots' : `${state.nickOf(payer)} and their bots`;
+  return payer === key ? ['with-bots'] : ['owner', state.nickOf(payer)];
 }
 
 /** Refuses a join if an owner's bots are at their shared room limit. @param key the bot's key, or for a new bot its owner's */
@@ -130,11 +117,7 @@ export function refuseBotMembership(state: ChatState, key: PersonKey): Refusal |
   const max = BOTS_FACTOR * state.limits.roomsPerPerson;
   const memberships = totalOf(botsInBudget(state, key), (bot) => state.people.get(bot)?.rooms.size ?? 0);
   if (memberships < max || isExempt(state, key)) return undefined;
-  const whose = `the bots and webhooks of ${state.nickOf(payerOf(state, key))}`;
-  return {
-    code: 'too-many-rooms',
-    message: `${whose} are in ${max} rooms together, the most allowed; remove one from a room, or ask an admin`,
-  };
+  return refuse('bots-in-too-many-rooms', state.nickOf(payerOf(state, key)), max);
 }
 
 /** The people who may join an invite-only room and are not in it yet: its moderators first, then its invitees. */
@@ -162,41 +145,35 @@ export function requireStrictModerator(
   state: ChatState,
   room: Room,
   key: PersonKey,
-  what: string,
+  what: Action,
 ): Refusal | undefined {
-  const isOrphan = moderatorsOf(state, room).length === 0;
-  return isOrphan
-    ? requireAdmin(state, key, `${what}, because #${room.name} has no moderator`)
-    : requireModerator(state, room, key, what);
+  if (moderatorsOf(state, room).length > 0) return requireModerator(state, room, key, what);
+  return state.isAdmin(key) ? undefined : refuse('no-moderator', what, room.name);
 }
 
 /** Checks the right to rename, archive or delete a room: moderators and admins have it, but only admins for an auto-join room. */
-export function requireLifecycleRight(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
+export function requireLifecycleRight(state: ChatState, room: Room, key: PersonKey, what: Action): Refusal | undefined {
   return room.options.includes('auto-join')
     ? requireAdmin(state, key, what)
     : requireStrictModerator(state, room, key, what);
 }
 
-/** Requires a moderator or an admin, unless the room has no moderators. @param what the action for the error, such as "set the topic" */
-export function requireModerator(state: ChatState, room: Room, key: PersonKey, what: string): Refusal | undefined {
-  if (state.isGuest(key)) return { code: 'missing-role', message: `guests may not ${what}` };
+/** Requires a moderator or an admin, unless the room has no moderators. */
+export function requireModerator(state: ChatState, room: Room, key: PersonKey, what: Action): Refusal | undefined {
+  if (state.isGuest(key)) return refuse('guests-may-not', what);
   const present = moderatorsOf(state, room);
   // Otherwise any member could turn the option off.
   if (present.length === 0 && room.options.includes('announcements')) return requireAdmin(state, key, what);
   if (present.length === 0 || present.includes(key) || state.isAdmin(key)) return undefined;
   const nicks = present.map((one) => state.nickOf(one));
-  const who = formatNames(nicks, MAX_NAMED);
-  return { code: 'missing-role', message: `only moderators of #${room.name} (${who}) may ${what}` };
+  return refuse('only-moderators', what, room.name, nicks);
 }
 
 /** Returns why a person cannot add a message or another event to this room's timeline, or undefined if they can. */
 export function refuseInRoom(application: Application, key: PersonKey, room: EditableRoom): Refusal | undefined {
   const refusal = refuseResponse(application, key, room);
   if (refusal || mayStartMessages(application.state, room, key)) return refusal;
-  return {
-    code: 'announcements',
-    message: `only moderators start messages in #${room.name}; react, or reply in a thread`,
-  };
+  return refuse('announcements', room.name);
 }
 
 /** Like `refuseInRoom`, for what everybody may do in an announcements room: react, reply in a thread, and edit. */
@@ -219,23 +196,19 @@ export function mayStartMessages(state: ChatState, { options, moderators }: Room
 export function refuseSilenced(state: ChatState, room: Room, key: PersonKey): Refusal | undefined {
   const { name, quiet, options } = room;
   if (quiet.length === 0 && options.length === 0) return undefined;
-  if (options.includes('archived'))
-    return { code: 'archived', message: `#${name} is archived; its moderators can /unarchive it` };
+  if (options.includes('archived')) return refuse('archived', name);
   if (state.isAdmin(key)) return undefined;
-  if (quiet.includes(key)) return { code: 'muted', message: `a moderator of #${name} has muted you there` };
+  if (quiet.includes(key)) return refuse('muted-in-room', name);
   const owner = ownerOf(state, key);
   if (owner && quiet.includes(owner.key) && !state.isAdmin(owner.key))
-    return { code: 'muted', message: `a moderator of #${name} has muted your owner, ${owner.nick}, there` };
+    return refuse('owner-muted-in-room', name, owner.nick);
   return undefined;
 }
 
-/**
- * Refuses everybody who is not an admin.
- * @param what the attempted action, as a verb phrase for the error message
- */
-export function requireAdmin(state: ChatState, key: PersonKey, what: string): Refusal | undefined {
+/** Refuses everybody who is not an admin. */
+export function requireAdmin(state: ChatState, key: PersonKey, what: Action): Refusal | undefined {
   if (state.isAdmin(key)) return undefined;
-  return { code: 'missing-role', message: `only admins may ${what}` };
+  return refuse('only-admins', what);
 }
 
 /** Whether the person may manage this bot or webhook: its owner and admins may. */
@@ -246,23 +219,25 @@ export function mayManageBot(state: ChatState, { key }: Person, bot: Person): bo
 /** Refuses a new account if the cluster is full. Anonymous accounts are free to create, so they are refused at half capacity. */
 export function refuseNewPerson({ people, limits }: ChatState, isAnonymous: boolean): Refusal | undefined {
   if (people.size < (isAnonymous ? limits.people / 2 : limits.people)) return undefined;
-  const what = isAnonymous ? 'too full for anonymous users' : `full: it allows ${limits.people} people`;
-  return { code: 'too-many-people', message: `the cluster is ${what}; an admin can raise limits.clients` };
+  return isAnonymous ? refuse('no-anonymous-accounts') : refuse('cluster-full-of-people', limits.people);
 }
 
 /** Refuses the hash of a new one-time code if it is malformed or already in use. */
 export function refuseCode(state: ChatState, code: string): Refusal | undefined {
   return CODE_HASH.test(code) && !state.hasCode(code) && !state.table(JoinLinks).get(code)
     ? undefined
-    : { code: 'bad-code', message: 'this invitation or device code is malformed or already in use; create a new one' };
+    : refuse('unusable-code');
 }
 
 /** Refuses a post if the person, or the owner of this bot, is muted in the whole chat. */
 export function refuseMuted(state: ChatState, key: PersonKey): Refusal | undefined {
   const muted = state.people.get(key)?.muted;
-  if (muted) return { code: 'muted', message: `you are muted by ${muted}` };
+  if (muted) {
+    const [by = '', note = ''] = muted.split(/: (.*)/s);
+    return { ...refuse('muted', by), note };
+  }
   const owner = ownerOf(state, key);
-  return owner?.muted ? { code: 'muted', message: `your owner, ${owner.nick}, is muted` } : undefined;
+  return owner?.muted ? refuse('owner-muted', owner.nick) : undefined;
 }
 
 /** The owner of a bot or webhook; undefined for any other account. */

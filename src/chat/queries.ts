@@ -15,6 +15,7 @@ import { type DateOf, type MessageList, numbered, type QueryContext, type QueryD
 import { FEATURES } from './features';
 import { GUEST_QUERIES, NOT_FOR_GUESTS } from './guest-rights';
 import { MAX_RESULT_BYTES } from './limits';
+import { explain } from './refusals';
 import { utf8Length } from './text';
 
 type Described = (typeof FEATURES)[number]['queries'][number];
@@ -68,7 +69,7 @@ export function answerQuery(
   context: QueryContext,
 ): { readonly answer: QueryResult | QueryRefusal; readonly scanned: number } {
   if (context.state.isGuest(context.person) && !GUEST_QUERIES.has(what))
-    return { answer: { code: 'not-found', message: NOT_FOR_GUESTS.message }, scanned: 0 };
+    return { answer: { code: 'not-found', message: explain(NOT_FOR_GUESTS).message }, scanned: 0 };
   const { answer, scans, abridged, advice } = QUERIES.get(what) as QueryDescription<QueryKind, Fields>;
   const all = answer(context);
   const scanned = scans?.(context) ?? 0;

@@ -1,63 +1,74 @@
-/** Why a command or a session was refused. */
-import { type Of, oneOf, record, text } from '../lib/schema';
+/**
+ * Why a command or a session was refused. Sessions store refusals, and servers compare them, so a refusal holds no wording: only a
+ * reason from refusal-texts.ts, and its arguments. A server puts it into words with `explain` when it answers a client.
+ */
+import { excerpt } from '../lib/format';
+import { converted, count, flag, listOf, type Of, record, textLike, textTo, typed, union } from '../lib/schema';
+import { REFUSAL_TEXTS } from './refusal-texts';
 
-/** Codes of refusals. Part of the `--json` contract: never change one, add new ones at the end. */
-export const RefusalCode = oneOf([
-  'bad-text',
-  'text-too-long',
-  'bad-room',
-  'bad-nick',
-  'nick-in-use',
-  'no-such-nick',
-  'no-such-message',
-  'not-in-room',
-  'too-many-rooms',
-  'too-many-sessions',
-  'session-gone',
-  'log-rolled-back',
-  'too-many-people',
-  'no-such-person',
-  'missing-role',
-  'not-invited',
-  'removed',
-  'muted',
-  'announcements',
-  'archived',
-  'list-full',
-  'is-admin',
-  'deletes-messages',
-  'other-person',
-  'bad-code',
-  'device-removed',
-  'no-such-device',
-  'last-device',
-  'no-anonymous-users',
-  'too-many-devices',
-  'invite-only',
-  'already-in-room',
-  'last-admin',
-  'no-such-room',
-  'room-exists',
-  'room-renamed',
-  'not-author',
-  'bad-file',
-  'file-too-large',
-  'over-quota',
-  'no-such-file',
-  'not-allowed',
-  'key-reused',
-  'no-such-consumer',
-  'consumer-moved',
-  'bad-position',
-  'locked',
-  'no-claim',
-  'other-lease',
-  'nick-needed',
-  'too-many-keys',
-  'needs-confirmation',
-  'suspended',
-]);
-export type RefusalCode = Of<typeof RefusalCode>;
+const MAX_ARGUMENTS = 8;
+/** How many names a refusal keeps of a list, such as a room's moderators. */
+const MAX_NAMES = 5;
 
-export const Refusal = record({ code: RefusalCode, message: text });
-export type Refusal = Of<typeof Refusal>;
+type Catalogue = typeof REFUSAL_TEXTS;
+type RefusalCode = keyof Catalogue;
+type Reason = { [Code in RefusalCode]: keyof Catalogue[Code] }[RefusalCode];
+type ArgumentsOf<One extends Reason, Texts = Catalogue[RefusalCode]> =
+  Texts extends Record<One, (...args: infer Arguments) => string> ? Arguments : never;
+/** A string is a name or an identifier. It is never a part of a sentence, or of a message that could be erased. */
+type Argument = string | number | boolean | readonly string[];
+
+export interface Refusal {
+  /** What clients see and act on. It follows from the reason. */
+  readonly code: RefusalCode;
+  readonly reason: Reason;
+  readonly args: readonly Argument[];
+  /** What an admin wrote when muting or removing the person. It is sent with the first answer, and never stored. */
+  readonly note?: string;
+}
+
+const CODES = Object.fromEntries(
+  Object.entries(REFUSAL_TEXTS).flatMap(([code, texts]) => Object.keys(texts).map((reason) => [reason, code])),
+) as Record<Reason, RefusalCode>;
+
+/** Makes a refusal. Long names and lists are cut, so callers may pass on what a client sent. */
+export function refuse<One extends Reason>(reason: One, ...args: ArgumentsOf<One>): Refusal {
+  return { code: CODES[reason], reason, args: (args as Argument[]).map(bounded) };
+}
+
+function bounded(value: Argument): Argument {
+  if (typeof value === 'object') return value.slice(0, MAX_NAMES).map(excerpt);
+  return typeof value === 'string' ? excerpt(value) : value;
+}
+
+/** A refusal as clients get it. The message must not reach the replicated state. */
+export function explain({ code, reason, args, note }: Refusal): {
+  readonly code: RefusalCode;
+  readonly message: string;
+} {
+  const text = (REFUSAL_TEXTS[code] as Record<Reason, (...args: Argument[]) => string>)[reason](...args);
+  return { code, message: note ? `${text}: ${note}` : text };
+}
+
+export function withoutNote({ code, reason, args }: Refusal): Refusal {
+  return { code, reason, args };
+}
+
+const Excerpt = textTo(128);
+/** An argument with the result of `typeof`. */
+const Tagged = union(
+  typed('string', { value: Excerpt }),
+  typed('number', { value: count }),
+  typed('boolean', { value: flag }),
+  typed('object', { value: listOf(Excerpt, MAX_NAMES) }),
+);
+
+/** The reason is stored by its name, so that the order of the catalogue does not matter. */
+export const Refusal = converted(
+  record({
+    reason: textLike(new RegExp(`^(${Object.keys(CODES).join('|')})$`), 'a known refusal'),
+    args: listOf(Tagged, MAX_ARGUMENTS),
+  }),
+  ({ reason, args }) => ({ code: CODES[reason as Reason], reason, args: args.map(({ value }) => value) }) as Refusal,
+  ({ reason, args }) => ({ reason, args: args.map((value) => ({ type: typeof value, value }) as Of<typeof Tagged>) }),
+);

@@ -2,6 +2,7 @@
  * Signing in adds a device (ADR 55). Passkeys and recovery codes vouch for new devices. They are entries in their person's list of
  * devices, under keys that nobody can sign with, so whatever lists or revokes devices covers them too.
  */
+
 import type { Application } from './application';
 import { Identities, refuseOtherSignIn, signInRules } from './identity-state';
 import { isPasskey, isRecoveryCode, type PersonKey, withoutCommand } from './ids';
@@ -14,6 +15,7 @@ import {
   MAX_DEVICES_EVER,
   type Person,
 } from './people';
+import { type Refusal, refuse } from './refusals';
 import type { ChatState } from './state';
 
 /** How many offline devices of one name a sign-in keeps. A browser that is cleared every day leaves one behind each time. */
@@ -30,7 +32,7 @@ export function addSignedInDevice(
   const stale = deviceToEvict(state, person, name);
   if (stale) {
     state.revokeDevices(person, [stale]);
-    endSessionsOf(application, person, stale, 'this device was signed out to make room for a newer one');
+    endSessionsOf(application, person, stale, refuse('device-evicted'));
   }
   state.trimRevoked(person, MAX_DEVICES_EVER / 2);
   state.addDevice(person, { key, name: freeDeviceName(person, name), since: time, lastUse: time });
@@ -60,10 +62,10 @@ export function enterAutoJoinRooms(
 }
 
 /** Ends the sessions of a revoked device with this message. */
-export function endSessionsOf(application: Application, person: Person, device: Device, message: string): void {
+export function endSessionsOf(application: Application, person: Person, device: Device, refusal: Refusal): void {
   const { state } = application;
   for (const session of state.sessionsOf(person.key)) {
-    if (session.device === device.key) application.end(state.edit(session.id), { code: 'device-removed', message });
+    if (session.device === device.key) application.end(state.edit(session.id), refusal);
   }
 }
 

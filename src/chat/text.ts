@@ -6,7 +6,8 @@
 import { areUtf8 } from '#utf8';
 import { isCount, type Schema, SchemaError } from '../lib/schema';
 import { type ChatLimits, MAX_STRING_BYTES } from './limits';
-import type { Refusal } from './refusals';
+import type { TextKind } from './refusal-texts';
+import { type Refusal, refuse } from './refusals';
 
 /** Control characters other than the line break and the tab. */
 // biome-ignore lint/suspicious/noControlCharactersInRegex: control characters are what it looks for
@@ -36,30 +37,23 @@ export function isLongerThan(text: string, bytes: number): boolean {
 export function refuseText(
   text: string,
   limits: Pick<ChatLimits, 'textBytes'>,
-  what = 'the message',
+  what: TextKind = 'message',
 ): Refusal | undefined {
-  if (text.trim() === '') return { code: 'bad-text', message: `${what} is empty` };
+  if (text.trim() === '') return refuse('empty-text', what);
   return refuseAnyText(text, limits.textBytes, what);
 }
 
 /** Returns why a topic, away text or reason is invalid, or undefined if it is valid. It may be empty. */
 export function refuseNote(text: string, limits: ChatLimits): Refusal | undefined {
-  return refuseAnyText(text, limits.topicBytes, 'the text');
+  return refuseAnyText(text, limits.topicBytes, 'note');
 }
 
-function refuseAnyText(text: string, maxBytes: number, what: string): Refusal | undefined {
-  if (isLongerThan(text, maxBytes)) {
-    return { code: 'text-too-long', message: `${what} is longer than ${maxBytes} bytes` };
-  }
+function refuseAnyText(text: string, maxBytes: number, what: TextKind): Refusal | undefined {
+  if (isLongerThan(text, maxBytes)) return refuse('text-too-long', what, maxBytes);
   if (PLAIN.test(text)) return undefined;
-  if (!text.isWellFormed()) return { code: 'bad-text', message: `${what} is not valid Unicode` };
-  if (CONTROL.test(text)) return { code: 'bad-text', message: `${what} contains control characters` };
+  if (!text.isWellFormed()) return refuse('bad-unicode', what);
+  if (CONTROL.test(text)) return refuse('control-characters', what);
   return undefined;
-}
-
-/** The beginning of a text, in whole characters, for quoting it in a message. */
-export function excerpt(text: string): string {
-  return [...text.slice(0, 128)].slice(0, 64).join('');
 }
 
 /** Truncates a text to at most `bytes` UTF-8 bytes, at a character boundary. */
@@ -260,9 +254,4 @@ function isPrintableByte(byte: number): boolean {
 /** Appends `: reason` to a text, unless the reason is empty. */
 export function withReason(what: string, reason: string): string {
   return reason === '' ? what : `${what}: ${reason}`;
-}
-
-/** Joins the first `max` names with commas, and adds `…` if there are more. */
-export function formatNames(names: readonly string[], max: number): string {
-  return [...names.slice(0, max), ...(names.length > max ? ['…'] : [])].join(', ');
 }

@@ -7,7 +7,7 @@ import { Identities } from './identity-state';
 import type { PersonKey } from './ids';
 import { AUDIT_ROOM, isConversation } from './names';
 import { isBot, type Membership, type Person, wasMember } from './people';
-import type { Refusal } from './refusals';
+import { type Refusal, refuse } from './refusals';
 import { conversationOf, type Room } from './rooms';
 import type { ChatState } from './state';
 
@@ -60,12 +60,10 @@ export function visiblePerson(state: ChatState, viewer: PersonKey, nick: string)
 
 /** Why an account may not use the chat now, whatever credential it shows. A suspension covers the person's bots, but not their webhooks. */
 export function refuseAccess(state: ChatState, person: Person): Refusal | undefined {
-  if (person.state === 'removed')
-    return { code: 'removed', message: `an admin has removed ${person.nick} from this chat` };
+  if (person.state === 'removed') return refuse('removed', person.nick);
   const key = person.role === 'bot' ? person.inviter : person.key;
   if (!state.table(Identities).isSuspended(key)) return undefined;
-  const advice = 'to get access again, sign in with it in the web app';
-  return { code: 'suspended', message: `the identity provider no longer confirms ${state.nickOf(key)}; ${advice}` };
+  return refuse('suspended', state.nickOf(key));
 }
 
 /** Whether this account exists, was not removed, and is not suspended. */

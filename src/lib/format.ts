@@ -28,6 +28,11 @@ export function hexOf(bytes: Uint8Array): string {
   return bytes.reduce((digits, byte) => digits + byte.toString(16).padStart(2, '0'), '');
 }
 
+/** The first 64 characters of a text, for quoting it in a message. It is a copy: a slice would keep all of the text in memory. */
+export function excerpt(text: string): string {
+  return [...text.slice(0, 128).toWellFormed()].slice(0, 64).join('');
+}
+
 /** A count with its noun in singular or plural: `1 file`, `2 files`. */
 export function counted(count: number, what: string): string {
   return `${count} ${what}${count === 1 ? '' : 's'}`;

@@ -12,6 +12,7 @@ import { listOwnRooms } from '../chat/features/read-markers';
 import type { PersonKey, SessionId } from '../chat/ids';
 import { MAX_WELCOME_CONVERSATIONS } from '../chat/limits';
 import { hasDevice } from '../chat/people';
+import { explain } from '../chat/refusals';
 import { COMMAND_BYTES } from '../chat/work-budget';
 import { invariant } from '../lib/assert';
 import { EXIT } from '../lib/exit';
@@ -144,7 +145,12 @@ export class Applier {
     }
     client.opening = undefined;
     if (opened.refusal) {
-      this.context.sendTo(client, { type: 'refused', session: opened.session, nick: opened.nick, ...opened.refusal });
+      this.context.sendTo(client, {
+        type: 'refused',
+        session: opened.session,
+        nick: opened.nick,
+        ...explain(opened.refusal),
+      });
       this.context.clients.release(client);
       return;
     }
@@ -232,7 +238,7 @@ export class Applier {
     const client = this.context.clients.ofSession(session);
     // The session may have been reopened in the same round.
     if (!client || client.opening || this.context.chat.sessions.has(session)) return;
-    this.context.sendTo(client, { type: 'refused', session, nick: '', ...refusal });
+    this.context.sendTo(client, { type: 'refused', session, nick: '', ...explain(refusal) });
     // The client stays connected to this server, so that it can open another session.
     this.context.clients.release(client);
   }

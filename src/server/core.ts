@@ -14,6 +14,7 @@ import { auditedMessages, type Rescue, refuseRescue } from '../chat/features/peo
 import { maySend } from '../chat/features/push';
 import { Files } from '../chat/features/uploads';
 import { ChatMachine } from '../chat/machine';
+import type { Refusal } from '../chat/refusals';
 import { unreachable } from '../lib/assert';
 import { EXIT } from '../lib/exit';
 import { showBallot } from '../paxos/ballot';
@@ -287,10 +288,10 @@ export class ServerCore {
     return this.take();
   }
 
-  rescueReport(rescue: Rescue): { readonly isDone: boolean; readonly refusal: string } {
+  rescueReport(rescue: Rescue): { readonly isDone: boolean; readonly refusal: Refusal | undefined } {
     const { chat } = this.context;
     const isDone = chat.hasCode(rescue.code);
-    return { isDone, refusal: isDone ? '' : (refuseRescue(chat, rescue)?.message ?? '') };
+    return { isDone, refusal: isDone ? undefined : refuseRescue(chat, rescue) };
   }
 
   memberReport(): MemberReport {

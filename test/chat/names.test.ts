@@ -1,4 +1,5 @@
 /** Which names of rooms and nicks are valid, which are the same, and which look alike. */
+
 import fc from 'fast-check';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import {
@@ -11,10 +12,11 @@ import {
   skeletonOf,
   skeletonsOf,
 } from '../../src/chat/names';
+import { explain } from '../../src/chat/refusals';
 
 const nick = (text: string) => nickName(text, FIRST_LIMITS);
 const room = (text: string) => roomName(text, FIRST_LIMITS);
-const why = (text: string) => badNick(text, FIRST_LIMITS).message;
+const why = (text: string) => explain(badNick(text, FIRST_LIMITS)).message;
 
 describe('a nick', () => {
   test.each([
@@ -153,7 +155,7 @@ describe('a nick', () => {
 
 test('the name of a room can be written with or without #', () => {
   expect([room('#Lobby'), room('Lobby'), room('##lobby'), room('#')]).toEqual(['Lobby', 'Lobby', undefined, undefined]);
-  expect(badRoom('##lobby', FIRST_LIMITS)).toEqual({
+  expect(explain(badRoom('##lobby', FIRST_LIMITS))).toEqual({
     code: 'bad-room',
     message: expect.stringMatching(/^a room name cannot contain #; use letters, /),
   });

@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import type { Outcome } from '../../src/chat/events';
 import { OutcomeList } from '../../src/chat/outcomes';
+import { refuse } from '../../src/chat/refusals';
 import { ALICE } from './world';
 
 function outcome(seq: number, more: Partial<Outcome> = {}): Outcome {
@@ -13,7 +14,7 @@ function seqsOf(list: Iterable<Outcome>): readonly number[] {
 
 test('outcomes in a row of one round are one run; a refusal is a run of its own', () => {
   const list = new OutcomeList();
-  const refusal = { code: 'not-in-room', message: '' } as const;
+  const refusal = refuse('not-in-room', 'lobby');
   for (const seq of [1, 2, 3, 4]) {
     list.add(outcome(seq, { round: 7, firstPosition: 10 + seq, ...(seq === 3 && { refusal }) }));
   }

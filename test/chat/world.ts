@@ -4,11 +4,20 @@ import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
 import { type Command, type Entry, type Group, type Open, toGroupCommands } from '../../src/chat/commands';
 import type { Seen } from '../../src/chat/epochs';
 import { decodeDetails } from '../../src/chat/event-kinds';
-import { type Applied, type ChatEvent, type EventRun, eventsOf, type Outcome } from '../../src/chat/events';
+import {
+  type Applied,
+  type ChatEvent,
+  type Closed,
+  type EventRun,
+  eventsOf,
+  type Opened,
+  type Outcome,
+} from '../../src/chat/events';
 import { MIN_BYTES } from '../../src/chat/features/uploads';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
 import type { ChatLimits } from '../../src/chat/limits';
 import { ChatMachine } from '../../src/chat/machine';
+import { explain, type Refusal } from '../../src/chat/refusals';
 import { retentionText } from '../../src/chat/retention';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { hashOfCode } from '../../src/protocol/wire/proof';
@@ -64,8 +73,19 @@ type OpenFields = Partial<
   >
 >;
 
-/** The results of a batch, with single events instead of runs. */
-export interface Done extends Omit<Applied, 'runs'> {
+type Explained<Item> = {
+  [Name in keyof Item]: Name extends 'refusal' ? Exclude<Item[Name], Refusal> | ReturnType<typeof explain> : Item[Name];
+};
+
+function explained<Item extends Pick<Outcome, 'refusal'>>(items: readonly Item[]): readonly Explained<Item>[] {
+  return items.map((one) => (one.refusal ? { ...one, refusal: explain(one.refusal) } : one) as Explained<Item>);
+}
+
+/** The results of a batch, with single events instead of runs, and with refusals as clients get them. */
+export interface Done extends Omit<Applied, 'runs' | 'outcomes' | 'opened' | 'closed'> {
+  readonly outcomes: readonly Explained<Outcome>[];
+  readonly opened: readonly Explained<Opened>[];
+  readonly closed: readonly Explained<Closed>[];
   readonly events: readonly ChatEvent[];
   /** The people who get each event. */
   readonly audiences: readonly (readonly PersonKey[])[];
@@ -75,7 +95,14 @@ export function doneBy({ runs, audiences, ...applied }: Applied): Done {
   const each = runs.flatMap(({ kind, texts }, at) =>
     kind === 'chunk' ? [] : new Array(texts.count).fill(audiences[at]),
   );
-  return { ...applied, events: eventsOf(runs.filter(({ kind }) => kind !== 'chunk')), audiences: each };
+  return {
+    ...applied,
+    outcomes: explained(applied.outcomes),
+    opened: explained(applied.opened),
+    closed: explained(applied.closed),
+    events: eventsOf(runs.filter(({ kind }) => kind !== 'chunk')),
+    audiences: each,
+  };
 }
 
 export class World {
@@ -210,8 +237,8 @@ export function say(room: string, text: string): Command {
 }
 
 /** For each command `ok` or the code of its refusal. */
-export function verdicts({ outcomes }: Pick<Done, 'outcomes'>): readonly string[] {
-  return outcomes.flatMap(({ count, refusal }: Outcome) => Array.from({ length: count }, () => refusal?.code ?? 'ok'));
+export function verdicts({ outcomes }: Pick<Done | Applied, 'outcomes'>): readonly string[] {
+  return outcomes.flatMap(({ count, refusal }) => Array.from({ length: count }, () => refusal?.code ?? 'ok'));
 }
 
 /** The events as short texts: kind, room and nick, then details and text. */

@@ -55,7 +55,6 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'people.past.room': roomKey,
     'sessions.assignment': 32,
     'sessions.outcomes.runs': limits.sessionWindow,
-    'sessions.outcomes.runs.refusal.message': 300,
     'rooms.key': roomKey,
     'rooms.name': roomKey,
     'rooms.topic': limits.topicBytes,

@@ -3,6 +3,7 @@
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { eventsOf } from '../../src/chat/events';
+import { refuse } from '../../src/chat/refusals';
 import type { WireRun } from '../../src/protocol/wire/client';
 import { hashOfCode } from '../../src/protocol/wire/proof';
 import { personKey } from '../people';
@@ -89,7 +90,7 @@ test('the first client of a closed cluster is refused, unless it is the first ad
 test('a rescue is done once, however often it is asked for, or says why it cannot be', () => {
   const server = two();
   const rescue = { nick: 'alice', code: hashOfCode('link') };
-  expect(server.core.rescueReport(rescue)).toEqual({ isDone: false, refusal: '' });
+  expect(server.core.rescueReport(rescue)).toEqual({ isDone: false, refusal: undefined });
   server.rescue(rescue);
   const { position } = server.core.status();
   server.rescue(rescue);
@@ -98,7 +99,7 @@ test('a rescue is done once, however often it is asked for, or says why it canno
   server.assign(3);
   server.open(3, 3, '', { code: 'link' });
   expect(server.toldTo(3, 'welcome')).toMatchObject([{ nick: 'alice' }]);
-  expect(server.core.rescueReport({ ...rescue, nick: 'b0b' }).refusal).toContain('looks like bob');
+  expect(server.core.rescueReport({ ...rescue, nick: 'b0b' }).refusal).toEqual(refuse('nick-lookalike', 'b0b', 'bob'));
 });
 
 test('who catches up sees a renamed room as those who were there; its history has the names of today', () => {

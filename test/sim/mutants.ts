@@ -448,8 +448,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('anybody-rules', {
     path: 'src/chat/preconditions.ts',
-    from: "if (state.isAdmin(key)) return undefined;\n  return { code: 'missing-role', message: `only admins",
-    to: "if (state !== undefined) return undefined;\n  return { code: 'missing-role', message: `only admins",
+    from: "if (state.isAdmin(key)) return undefined;\n  return refuse('only-admins'",
+    to: "if (state !== undefined) return undefined;\n  return refuse('only-admins'",
   }),
   mutant('rulings-without-a-record', {
     path: 'src/chat/application.ts',

@@ -9,10 +9,10 @@ import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../../cha
 import { MAX_DEVICES } from '../../chat/people';
 import { isTimeZone } from '../../chat/quiet-hours';
 import { ROOM_OPTIONS } from '../../chat/rooms';
-import { excerpt } from '../../chat/text';
 import { showPath } from '../../config/problems';
 import { plain } from '../../gateway/irc/text';
 import { EXIT, ExitError } from '../../lib/exit';
+import { excerpt } from '../../lib/format';
 import { PERSON_KEY } from '../../lib/signer';
 
 export const VERSION = 1;

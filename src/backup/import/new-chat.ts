@@ -28,6 +28,7 @@ import { AUDIT_ROOM, fold, nickName } from '../../chat/names';
 import { Nicks } from '../../chat/nick-index';
 import { storedDetails } from '../../chat/notified';
 import { type EditablePerson, freeDeviceName, hasDevice, isBot, MAX_FORMER_NICKS, newPerson } from '../../chat/people';
+import { explain } from '../../chat/refusals';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type RoomOption } from '../../chat/rooms';
 import type { ImportedMessage } from '../../chat/table';
 import { isLongerThan, shorten } from '../../chat/text';
@@ -177,10 +178,11 @@ export class NewChat {
     const { state, options } = this;
     const content = Buffer.from(data, 'base64');
     const owner = nick === undefined ? undefined : state.people.get(this.keyOf(nick));
+    const refusal = refusePicture({ type: typeOf(content), bytes: content.length });
     const problem =
       (nick && !owner && 'the import has no such person') ||
       (pictureOf(state, owner?.key) && 'it appears twice') ||
-      refusePicture({ type: typeOf(content), bytes: content.length })?.message;
+      (refusal && explain(refusal).message);
     if (problem) {
       options.tell(`left out ${nick ? `the photo of ${shown(nick)}` : "the chat's icon"}: ${problem}`);
       return [];

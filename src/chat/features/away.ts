@@ -1,6 +1,7 @@
 /** Online and away status. Changes are not room events: servers send them as presence updates (server/clients/presence-updates.ts). */
 
 import { firstOf } from '../../lib/first-of';
+import { excerpt } from '../../lib/format';
 import { count, listOf, record, text } from '../../lib/schema';
 import { command, feature, listed, query, type Result } from '../feature';
 import { HOST_ADMIN, PersonKey } from '../ids';
@@ -8,7 +9,7 @@ import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
 import { fold, maskOf, matches } from '../names';
 import { type Person, PersonState } from '../people';
 import { refuseMuted } from '../preconditions';
-import { excerpt, refuseNote, withReason } from '../text';
+import { refuseNote, withReason } from '../text';
 import { mayRead, maySee, visiblePerson } from '../visibility';
 import { formatPerson, PERSON_ROW, personRow } from './membership';
 import { formatProfile, formatProfiles, PROFILE_ROW, Profiles, profileRow } from './profiles';

@@ -14,7 +14,6 @@ import { findPerson, noSuchPerson, refuseNick } from '../nicks';
 import { type EditablePerson, isBot, newPerson, type Person, unusedPasswordKey } from '../people';
 import {
   mayManageBot,
-  noSuchRoom,
   notInRoom,
   refuseBotMembership,
   refuseCode,
@@ -22,10 +21,9 @@ import {
   requireModerator,
   roomOf,
 } from '../preconditions';
-import type { Refusal } from '../refusals';
+import { explain, type Refusal, refuse } from '../refusals';
 import type { Room } from '../rooms';
 import type { ChatState } from '../state';
-import { excerpt } from '../text';
 import { hasAccess, mayRead } from '../visibility';
 import { refuseBotName, refuseOneMore } from './invitations';
 import { type AdminResult, adminCommand, anyRoom } from './moderation';
@@ -76,7 +74,7 @@ function giveToken({ application, state, person: owner, author }: Request, bot: 
       [bot],
       () => `${owner.nick} renewed it, and its sender needs the new ${secretOf(bot)}`,
     );
-  lockOut(application, bot, { code: 'device-removed', message: `${owner.nick} has given ${bot.nick} a new token` });
+  lockOut(application, bot, refuse('token-renewed', owner.nick, bot.nick));
   state.trimRevoked(bot, KEPT_TOKENS);
   state.setInviter(bot, owner.key);
   state.addDevice(bot, { key: unusedPasswordKey(code), name: 'token', since: application.time, lastUse: 0 });
@@ -103,11 +101,7 @@ const takeOver = adminCommand(
     const bot = state.editPerson(found.key);
     if (bot.devices.length === 0 || !hasAccess(state, bot.key)) {
       const key = bot.role === 'webhook' ? bot.revoked.at(-1) : undefined;
-      if (key === undefined)
-        return {
-          code: 'no-such-device',
-          message: `${bot.nick} has no ${secretOf(bot)} left to take over; /${bot.role} renew ${bot.nick} gives it a new one`,
-        };
+      if (key === undefined) return refuse('nothing-to-take-over', bot.nick, bot.role);
       state.addDevice(bot, { key, name: 'token', since: application.time, lastUse: 0 });
     }
     state.setInviter(bot, person.key);
@@ -130,24 +124,19 @@ const setBudget = adminCommand(
 function findBot(state: ChatState, nick: string): Person | Refusal {
   const found = findPerson(state, nick);
   if (found && isBot(found) && found.state !== 'removed') return found;
-  return {
-    code: 'no-such-person',
-    message: `there is no bot or webhook ${excerpt(nick)}; /bot and /webhook list them`,
-  };
+  return refuse('no-such-bot', nick);
 }
 
 /** Removes a bot or webhook: its token is revoked and it leaves its rooms. Its messages stay. */
 const removeBot = command('remove-bot', { nick: text }, (request, { nick }): Result => {
   const { application, state, person, author } = request;
   const found = state.personNamed(nick);
-  if (!found || found.state === 'removed' || !mayManageBot(state, person, found))
-    return notYours('bot or webhook', nick);
+  if (!found || found.state === 'removed' || !mayManageBot(state, person, found)) return refuse('not-your-bot', nick);
   application.audit(author, remove(request, state.editPerson(found.key), ''));
 });
 
 function refuseOwner(state: ChatState, owner: Person): Refusal | undefined {
-  if (owner.role === 'anonymous' || isBot(owner))
-    return { code: 'not-allowed', message: 'only members can have bots and webhooks' };
+  if (owner.role === 'anonymous' || isBot(owner)) return refuse('only-members-own-bots');
   return refuseMuted(state, owner.key);
 }
 
@@ -157,25 +146,18 @@ function refuseNew(request: Request, existing: Person | undefined, nick: string)
   return refuseNick(state, nick, '') ?? refuseOneMore(request) ?? refuseBotName(state, person);
 }
 
-function refuseRenewal(existing: Person | undefined, role: string, nick: string): Refusal | undefined {
-  return existing?.state === 'active' ? undefined : notYours(role, nick);
+function refuseRenewal(existing: Person | undefined, role: Person['role'], nick: string): Refusal | undefined {
+  return existing?.state === 'active' ? undefined : refuse('not-your-bot', nick, role);
 }
 
 function refuseMissingRoom({ key }: Person, name: string): Refusal {
   if (key !== HOST_ADMIN) return notInRoom(name);
-  return { code: 'bad-room', message: `${noSuchRoom(name)}; a member has to /join it first` };
+  return refuse('no-room-for-bot', name);
 }
 
 function refuseLettingIn(state: ChatState, { key }: Person, room: Room): Refusal | undefined {
   const isPrivate = room.options.includes('invite-only');
-  return (
-    (isPrivate ? requireModerator(state, room, key, 'add bots and webhooks') : undefined) ??
-    refuseBotMembership(state, key)
-  );
-}
-
-function notYours(what: string, nick: string): Refusal {
-  return { code: 'no-such-person', message: `you have no ${what} ${excerpt(nick)}; /bot and /webhook list yours` };
+  return (isPrivate ? requireModerator(state, room, key, 'add-bots') : undefined) ?? refuseBotMembership(state, key);
 }
 
 /**
@@ -247,7 +229,7 @@ const owned = query('owned-bots', {
     const { state, person, name } = context;
     const owner = name === '' ? state.people.get(person) : findPerson(state, name);
     if (owner?.key !== person && !state.isAdmin(person)) return 'only admins may list the bots of somebody else';
-    if (!owner) return noSuchPerson(name).message;
+    if (!owner) return explain(noSuchPerson(name)).message;
     return ownedBy(state, owner.key)
       .toSorted(byAge)
       .map((bot) => ({

@@ -1,15 +1,16 @@
 /** Consumers: named cursors that record how far a program has processed events. `advance` moves one (exactly-once.ts). */
+
 import { count, text } from '../../lib/schema';
 import { setConsumers, UsedKeys } from '../exactly-once';
 import { command, feature, listed, query, type Result } from '../feature';
 import { ConsumerName, MAX_CONSUMERS } from '../people';
+import { refuse } from '../refusals';
 
 /** Creates a consumer at the end of the log. If it already exists, its position is unchanged. */
 const addConsumer = command('add-consumer', { name: ConsumerName }, ({ state, person }, { name }): Result => {
   const { consumers } = person;
   if (consumers.some((one) => one.name === name)) return undefined;
-  if (consumers.length >= MAX_CONSUMERS)
-    return { code: 'list-full', message: `you have ${MAX_CONSUMERS} consumers, the most allowed; remove one first` };
+  if (consumers.length >= MAX_CONSUMERS) return refuse('too-many-consumers', MAX_CONSUMERS);
   setConsumers(state, person, [...consumers, { name, position: state.position }]);
 });
 

@@ -1,9 +1,11 @@
 /** A person's devices, IRC passwords and tokens. A new one registers with a code when it opens its first session (open-session.ts). */
+
 import { count, flag, text, type ValuesOf } from '../../lib/schema';
 import { command, feature, internal, listed, query, type Result } from '../feature';
 import { Name, PersonKey } from '../ids';
 import { type Device, freeDeviceName, type Person, refuseDevice, unusedPasswordKey } from '../people';
 import { refuseCode } from '../preconditions';
+import { refuse } from '../refusals';
 import { endSessionsOf, isLastWayIn } from '../sign-in';
 import type { ChatState } from '../state';
 import { cancelLinksOf } from '../temporary-accounts';
@@ -39,18 +41,14 @@ const remove = command(
     const hasKey = ({ key }: Device) => requested.length >= MIN_KEY && key.startsWith(requested);
     const named = person.devices.filter(({ name }) => name === requested);
     const [matching, ...others] = named.length > 0 ? named : person.devices.filter(hasKey);
-    if (!matching || others.length > 0)
-      return { code: 'no-such-device', message: 'you have no such device; /devices lists them' };
-    if (isLastWayIn(state, person, matching)) {
-      return { code: 'last-device', message: 'you cannot remove your only device; add another one first' };
-    }
+    if (!matching || others.length > 0) return refuse('no-such-device');
+    if (isLastWayIn(state, person, matching)) return refuse('only-device');
     state.revokeDevices(person, [matching]);
     // Another device may have been stolen, and the thief may have created links. Signing out keeps the invitations of other people.
     const isSignOut = state.sessions.get(author.session)?.device === matching.key;
     if (!isSignOut) cancelLinksOf(application, person.key);
     else if (person.codeBy === person.key) state.endCode(person);
-    const message = `${person.nick} has removed this device; to sign in again, use /devices add on another device`;
-    endSessionsOf(application, person, matching, message);
+    endSessionsOf(application, person, matching, refuse('device-removed', person.nick));
   },
 );
 

@@ -15,6 +15,7 @@ import { nickName } from '../names';
 import { findPerson, noSuchPerson } from '../nicks';
 import type { Person } from '../people';
 import { notInRoom, requireAdmin, roomOf } from '../preconditions';
+import { refuse } from '../refusals';
 import { cancelLinksOf } from '../temporary-accounts';
 import { inviteAs } from './invitations';
 import { endClaimsOf } from './locks';
@@ -41,7 +42,7 @@ const inviteGuest = command(
       refuseEndDate(application, until) ??
       refuseGuestIn(state, person, room) ??
       // A member could otherwise invite themselves, and so keep access after the identity provider has disabled them.
-      (signInRules(state).isRequired ? requireAdmin(state, person.key, 'invite guests to this chat') : undefined) ??
+      (signInRules(state).isRequired ? requireAdmin(state, person.key, 'invite-guests') : undefined) ??
       (known?.state === 'invited' && !isIn ? refuseAdding(state, person, known, room) : undefined) ??
       inviteAs(request, 'guest', nick, code, ` as a guest of #${room.name}${formatEndDate(until)}`);
     if (refusal) return refusal;
@@ -59,12 +60,9 @@ const makeGuest = adminCommand('make-guest', { who: text, until }, (request, { w
   const { key, nick, role, rooms } = found;
   const refusal = refuseNonMember(found) ?? refuseEndDate(application, until);
   if (refusal) return refusal;
-  if (role === 'admin') return { code: 'is-admin', message: `${nick} is an admin; make them a member first` };
+  if (role === 'admin') return refuse('is-admin', nick);
   const [bot] = ownedBy(state, key);
-  if (bot) {
-    const message = `a guest cannot own the ${bot.role} ${bot.nick}; remove it, or give it a new token with /${bot.role} renew ${bot.nick}`;
-    return { code: 'not-allowed', message };
-  }
+  if (bot) return refuse('guest-owns-bot', bot.role, bot.nick);
   if (role !== 'guest') {
     // Cancel the invitations that the person created as a member, or they could use one themselves to become a member again.
     cancelLinksOf(application, key);
@@ -80,7 +78,7 @@ const makeGuest = adminCommand('make-guest', { who: text, until }, (request, { w
 
 function refuseEndDate({ time }: Application, until: number): Result {
   if (until === 0 || (until > time && until < YEAR_10000)) return undefined;
-  return { code: 'not-allowed', message: 'the end date must be in the future, and before the year 10000' };
+  return refuse('bad-end-date');
 }
 
 function formatEndDate(until: number): string {
@@ -97,7 +95,7 @@ export function removeEndedGuests(application: Application): void {
     state.table(GuestEndDates).set(key, 0);
     if (guest.state === 'removed') continue;
     application.audit(author, `removed the guest ${guest.nick}`);
-    expel(application, guest, 'their guest access has ended', 'your guest access has ended; an admin can restore it');
+    expel(application, guest, 'their guest access has ended', refuse('own-guest-access-ended'));
   }
 }
 

@@ -1,4 +1,5 @@
 /** Single sign-on (ADR 56): a gateway vouches for a device, and reports its periodic checks. Admins manage addresses and links. */
+
 import { firstOf } from '../../lib/first-of';
 import { count, flag, type Of, oneOf, optional, text, textTo } from '../../lib/schema';
 import { ISSUER, type SignInRules } from '../access';
@@ -25,7 +26,7 @@ import { CHECK_BATCH, CHECK_LEASE_MS, DAY_MS } from '../limits';
 import { findPerson, noSuchPerson } from '../nicks';
 import { hasDevice, isBot, newPerson, type Person } from '../people';
 import { refuseNewPerson } from '../preconditions';
-import type { Refusal } from '../refusals';
+import { explain, type Refusal, refuse } from '../refusals';
 import { conversationKey } from '../rooms';
 import { addSignedInDevice, enterAutoJoinRooms } from '../sign-in';
 import type { ChatState } from '../state';
@@ -41,9 +42,6 @@ const UNCHECKED_DAYS = 4;
 /** How many admins get a direct message about a suspect provider. */
 const MAX_TOLD_ADMINS = 32;
 const AUTHOR = 'single-sign-on';
-const WHERE = 'under Devices in the web app';
-
-const notAllowed = (message: string): Refusal => ({ code: 'not-allowed', message });
 
 export function applySignInRules(application: Application, rules: SignInRules): void {
   application.state.table(IdentityProvider).update({ rules });
@@ -77,7 +75,7 @@ const vouch = gatewayCommand(
     const { state, monotonicTime: now } = application;
     const { issuer, id, attempt, key, token } = vouched;
     const found = accountFor(application, vouched);
-    if (found && 'message' in found) return found;
+    if (found && 'reason' in found) return found;
     const person = found
       ? state.editPerson(found.key)
       : state.addPerson(newPerson(key, freeUsername(state, vouched.username)));
@@ -121,47 +119,33 @@ function accountFor({ state, monotonicTime }: Application, vouched: Vouched): Pe
   if (refusal) return refusal;
   if (known) {
     if (known.state === 'removed') return refuseAccess(state, known);
-    if (owner && owner !== known)
-      return notAllowed(`that account at the provider belongs to ${known.nick}, not to ${owner.nick}`);
+    if (owner && owner !== known) return refuse('identity-taken', known.nick, owner.nick);
     if (owner || identities.of(known.key)?.origin !== 'unconfirmed') return known;
-    const advice = identities.isSuspended(known.key)
-      ? 'as it is also suspended, ask an admin to unlink it from single sign-on, and then to recover it again'
-      : `use the admin's link, then sign in again ${WHERE}`;
-    return notAllowed(`the account of ${known.nick} was recovered; ${advice}`);
+    return refuse(identities.isSuspended(known.key) ? 'recovered-and-suspended' : 'recovered-not-linked', known.nick);
   }
-  if (!vouched.mayJoin) {
-    const why =
-      email === '' ? 'the provider has not verified your e-mail address' : 'your e-mail address is in another domain';
-    return notAllowed(`you cannot join this chat: ${why}; ask an admin`);
-  }
+  if (!vouched.mayJoin) return refuse(email === '' ? 'email-unverified' : 'email-in-other-domain');
   if (owner) {
     const linked = identities.of(owner.key);
     if (linked?.issuer === issuer && linked.origin !== 'unconfirmed')
-      return notAllowed(`this browser belongs to ${owner.nick}, who has another account at the provider`);
+      return refuse('browser-has-other-identity', owner.nick);
     const hasAgreed = owner.code === consent && owner.codeBy === owner.key && owner.codeUntil >= monotonicTime;
-    return hasAgreed ? owner : notAllowed(`this browser belongs to ${owner.nick}; link that account ${WHERE}`);
+    return hasAgreed ? owner : refuse('browser-not-linked', owner.nick);
   }
   const addressed = state.table(EmailAddresses).holderOf(email);
   if (!addressed) return refuseNewPerson(state, false);
   if (addressed.state === 'invited') return addressed;
   if (addressed.state === 'removed') return refuseAccess(state, addressed);
-  return notAllowed(
-    `your address belongs to ${addressed.nick}; sign in as before and link the account ${WHERE}, or ask an admin`,
-  );
+  return refuse('email-not-linked', addressed.nick);
 }
 
 function refuseAttempt(state: ChatState, key: PersonKey, attempt: string, issuer: string): Refusal | undefined {
-  if (issuer === '' || issuer !== signInRules(state).issuer)
-    return notAllowed(
-      'the servers do not know this identity provider; an admin must give them the setting signIn, and restart them',
-    );
+  if (issuer === '' || issuer !== signInRules(state).issuer) return refuse('unknown-provider');
   const owner = state.people.get(state.personOf(key));
   // The servers have no proof of the key, so a gateway must not register one that carries rights of its own.
-  if (key === state.access.gatewayKey || state.isFirstAdmin(key) || isSynthetic(key))
-    return notAllowed('this key is reserved; clear the data of this site, and sign in again');
-  if (owner && !hasDevice(owner, key)) return notAllowed('this device was removed; sign in again');
+  if (key === state.access.gatewayKey || state.isFirstAdmin(key) || isSynthetic(key)) return refuse('reserved-key');
+  if (owner && !hasDevice(owner, key)) return refuse('sign-in-with-revoked-key');
   const isUsed = owner && state.table(Identities).of(owner.key)?.attempts.includes(attempt);
-  return isUsed ? notAllowed('this answer of the identity provider was already used') : undefined;
+  return isUsed ? refuse('sign-in-replayed') : undefined;
 }
 
 /**
@@ -173,7 +157,8 @@ const mayVouch = query('may-vouch', {
   isForGateways: true,
   answer: ({ state, name }) => {
     const [key = '', attempt = '', issuer = ''] = name.split(' ');
-    return refuseAttempt(state, key, attempt, issuer)?.message ?? [];
+    const refusal = refuseAttempt(state, key, attempt, issuer);
+    return refusal ? explain(refusal).message : [];
   },
   format: () => [],
 });
@@ -250,7 +235,7 @@ const reportCheck = gatewayCommand(
       tell(
         application,
         person.key,
-        `The identity provider cannot confirm your account. To keep your access, sign in again within ${GRACE_DAYS} days, ${WHERE}.`,
+        `The identity provider cannot confirm your account. To keep your access, sign in again within ${GRACE_DAYS} days, under Devices in the web app.`,
       );
   },
 );
@@ -288,10 +273,9 @@ function tell(application: Application, person: PersonKey, text: string): void {
 const setEmail = adminCommand('set-email', { who: text, email: text }, ({ state }, { who, email }): AdminResult => {
   const [person, addresses, id] = [findPerson(state, who), state.table(EmailAddresses), email.toLowerCase()];
   if (!person || isBot(person) || person.role === 'anonymous') return noSuchPerson(who);
-  if (email !== '' && !EMAIL_ADDRESS.test(email))
-    return { code: 'bad-text', message: 'that is not an e-mail address; write it like maria@example.org' };
+  if (email !== '' && !EMAIL_ADDRESS.test(email)) return refuse('bad-email');
   const holder = addresses.holderOf(id) ?? person;
-  if (holder !== person) return notAllowed(`that address belongs to ${holder.nick}; delete it there first`);
+  if (holder !== person) return refuse('email-taken', holder.nick);
   if (email === '') addresses.delete(person.key);
   else addresses.set({ person: person.key, id });
   return `${email === '' ? 'deleted' : 'set'} the e-mail address of ${person.nick}`;
@@ -328,7 +312,7 @@ const signOn = query('sign-on', {
       return members.map((one) => signOnRow(state, one)).filter(({ status }) => status !== 'linked');
     }
     const person = name === '' ? state.people.get(sender) : findPerson(state, name);
-    return person ? [signOnRow(state, person)] : noSuchPerson(name).message;
+    return person ? [signOnRow(state, person)] : explain(noSuchPerson(name)).message;
   },
   scans: ({ state, person, name }) => (name === '*' && state.isAdmin(person) ? state.people.size : 0),
   format: (rows, _, dateOf) =>

@@ -14,10 +14,9 @@ import { nickName } from '../names';
 import { refuseNick } from '../nicks';
 import { isBot, newPerson, type Person } from '../people';
 import { refuseCode, refuseMuted, refuseNewPerson } from '../preconditions';
-import type { Refusal } from '../refusals';
+import { type Refusal, refuse } from '../refusals';
 import type { ChatState } from '../state';
 import { cancelLink } from '../temporary-accounts';
-import { excerpt } from '../text';
 
 /** How long an invitation link is valid. */
 export const LINK_MS = 7 * 24 * 3600 * 1000;
@@ -47,8 +46,7 @@ export function inviteAs(request: Request, role: 'member' | 'guest', nick: strin
     // If an imported account already has the key generated for the invitee, force a refusal by passing an invalid code ('').
     refuseCode(state, !known && state.people.has(key) ? '' : code);
   if (refusal) return refusal;
-  if (known && role === 'guest' && known.role !== role)
-    return { code: 'nick-in-use', message: `${known.nick} is invited as a member; revoke that invitation first` };
+  if (known && role === 'guest' && known.role !== role) return refuse('invited-as-member', known.nick);
   const until = application.monotonicTime + LINK_MS;
   const person = known
     ? state.editPerson(key)
@@ -68,13 +66,10 @@ const uninvite = command('uninvite', { nick: text }, ({ application, state, pers
     isBot(invited) ||
     (![invited.inviter, invited.codeBy].includes(person.key) && !state.isAdmin(person.key))
   ) {
-    return { code: 'no-such-person', message: `you have not invited ${excerpt(nick)}` };
+    return refuse('not-your-invitee', nick);
   }
-  if (invited.code === '' || (invited.codeBy !== person.key && !state.isAdmin(person.key))) {
-    const what =
-      invited.devices.length === 0 ? 'has no open invitation from you' : 'has joined already; an admin can remove them';
-    return { code: 'bad-code', message: `${invited.nick} ${what}` };
-  }
+  if (invited.code === '' || (invited.codeBy !== person.key && !state.isAdmin(person.key)))
+    return refuse(invited.devices.length === 0 ? 'no-open-invitation' : 'already-joined', invited.nick);
   application.audit(author, `took back the link for ${invited.nick}`);
   cancelLink(application, state.editPerson(invited.key));
 });
@@ -107,10 +102,7 @@ export const invitations = feature({ commands: [internal(invitePerson), uninvite
 
 function refuseInviter(state: ChatState, { key, role }: Person): Refusal | undefined {
   if (role !== 'anonymous' && !isBot({ role })) return refuseMuted(state, key);
-  return {
-    code: 'missing-role',
-    message: `${role === 'anonymous' ? 'an anonymous user' : `a ${role}`} cannot invite people`,
-  };
+  return refuse('role-cannot-invite', role);
 }
 
 /** A member may reissue an invitation link only for their own non-admin invitee: whoever has the link can take the account. */
@@ -122,11 +114,7 @@ function refuseNewLink(
   const isAdmin = state.isAdmin(inviter.key);
   if (now === 'invited' && (isAdmin || (known.inviter === inviter.key && known.until > 0 && role !== 'admin')))
     return undefined;
-  const advice =
-    isAdmin && role !== 'anonymous' && !isBot({ role })
-      ? `; for a new link to the same person: synod people recover ${nick}`
-      : '';
-  return { code: 'nick-in-use', message: `the username ${nick} belongs to somebody else${advice}` };
+  return refuse(isAdmin && role !== 'anonymous' && !isBot({ role }) ? 'nick-recoverable' : 'nick-in-use', nick);
 }
 
 /** Enforces a member's limit of invitees and bots. Removed ones and those with their own budget do not count. Admins are exempt. */
@@ -138,11 +126,7 @@ export function refuseOneMore({ application, state, person: { key } }: Request):
   const counted = [...state.inviteesOf(key), ...state.botsOf(key)].filter(
     (one) => people.get(one)?.state !== 'removed' && !state.table(OwnBudgets).has(one),
   );
-  if (counted.length >= max) {
-    const why =
-      max === 0 ? 'only admins may invite people' : `you have invited ${max} people and bots, the most allowed`;
-    return tooManyPeople(`${why}; ask an admin`);
-  }
+  if (counted.length >= max) return max === 0 ? refuse('only-admins-invite') : refuse('too-many-invitees', max);
   const usage = { capacity: limits.people, used: people.size, usedBy: () => 1 };
   return refuseNewPerson(state, false) ?? refuseTreeShare(application, key, 'accounts', usage);
 }
@@ -151,21 +135,12 @@ export function refuseOneMore({ application, state, person: { key } }: Request):
 export function refuseBotName(state: ChatState, { key }: Person): Refusal | undefined {
   const max = BOT_NAMES_FACTOR * state.limits.invitedPerPerson;
   if (state.botsOf(key).size < max || state.isAdmin(key) || state.isUnlimited(key)) return undefined;
-  return tooManyPeople(
-    `you have made ${max} bots and webhooks, the most allowed; use the name of one that you removed`,
-  );
+  return refuse('too-many-bot-names', max);
 }
 
 /** Refuses an invitation if the person has none left. A member and all their direct and indirect invitees share one quota. */
 function refuseByTree(state: ChatState, { key }: Person): Refusal | undefined {
   if (state.isAdmin(key) || state.isUnlimited(key) || invitationsLeft(state, key) > 0) return undefined;
   const root = pathToRoot(state, key).at(-1) ?? key;
-  const others = root === key ? 'the people whom you invited' : `${state.nickOf(root)} and their invitees`;
-  return tooManyPeople(
-    `you have no invitations left, as you share them with ${others}; ask an admin to invite this person`,
-  );
-}
-
-function tooManyPeople(message: string): Refusal {
-  return { code: 'too-many-people', message };
+  return refuse('tree-invitations', root === key ? '' : state.nickOf(root));
 }

@@ -1,11 +1,13 @@
 /** Join links: one link for a whole team. Unlike an invitation it names nobody, and each newcomer chooses a username. */
+
 import { counted } from '../../lib/format';
 import { count, listOf, oneOf, text } from '../../lib/schema';
 import { feature, internal, listed, query } from '../feature';
 import { refuseOtherSignIn } from '../identity-state';
 import { JoinLinks } from '../join-link-table';
 import { DAY_MS, JOIN_LINK_FIELDS, JOIN_LINKS } from '../limits';
-import { noSuchRoom, refuseCode } from '../preconditions';
+import { refuseCode } from '../preconditions';
+import { refuse } from '../refusals';
 import { type AdminResult, adminCommand } from './moderation';
 
 const add = adminCommand(
@@ -15,16 +17,12 @@ const add = adminCommand(
     const refusal = refuseOtherSignIn(state, 'member') ?? refuseCode(state, code);
     if (refusal) return refusal;
     const missing = names.find((name) => !state.roomNamed(name));
-    if (missing !== undefined) return { code: 'no-such-room', message: `${noSuchRoom(missing)}; create it first` };
+    if (missing !== undefined) return refuse('no-room-for-link', missing);
     const table = state.table(JoinLinks);
     const links = table.rows();
     if (links.length >= JOIN_LINKS.maxLinks) {
       const ended = links.find((link) => table.statusOf(link) !== 'open');
-      if (!ended)
-        return {
-          code: 'list-full',
-          message: `${links.length} join links are open, the most allowed; revoke one first`,
-        };
+      if (!ended) return refuse('too-many-join-links', links.length);
       table.delete(ended);
     }
     const found = [...new Set(names.flatMap((name) => state.roomNamed(name) ?? []))];
@@ -40,7 +38,7 @@ const add = adminCommand(
 const revoke = adminCommand('revoke-join-link', { number: count }, ({ state }, { number }): AdminResult => {
   const table = state.table(JoinLinks);
   const link = table.rows().find((one) => one.number === number);
-  if (!link) return { code: 'bad-code', message: `there is no join link ${number}; /people links lists them` };
+  if (!link) return refuse('no-such-join-link', number);
   table.set({ ...link, isRevoked: true });
   return `revoked join link ${number}`;
 });

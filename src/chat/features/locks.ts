@@ -1,8 +1,3 @@
-/**
- * Named locks that are announced in a room (ADR 45). Log order decides the holder, and other claims wait in a queue. A person's
- * claim lasts until it is released. A program's claim is a lease, which the leader expires unless it is renewed in time
- * (server/leases.ts).
- */
 import { addCount, addTo, removeFrom } from '../../lib/multimap';
 import {
   count,
@@ -36,11 +31,11 @@ import {
   requireStrictModerator,
   roomOf,
 } from '../preconditions';
-import type { Refusal } from '../refusals';
+import { type Refusal, refuse } from '../refusals';
 import { maxRoomKeyUnits, type Room } from '../rooms';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
-import { excerpt, refuseNote, withReason } from '../text';
+import { refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
 
 /** How many locks a person and their bots may together hold or wait for. */
@@ -202,7 +197,7 @@ const lock = command(
     const [holder] = claims;
     const existing = claimOf(claims, person, id);
     if (holder && (existing?.isRevoked || (!wait && existing !== holder)))
-      return { code: 'locked', message: `${state.nickOf(holder.person)} holds ${name}` };
+      return refuse('locked', state.nickOf(holder.person), name);
     if (existing)
       return existing.leaseMs === leaseMs
         ? renewClaim(application, { name, claims }, existing)
@@ -232,11 +227,7 @@ const renew = command(
   ({ application, state, person }, { name: requested, claim: id }): Result => {
     const { name, claims } = lockNamed(state, requested);
     const existing = claimOf(claims, person, id);
-    if (!existing || existing.isRevoked)
-      return {
-        code: 'no-claim',
-        message: `you no longer hold or wait for the lock ${excerpt(name)}; request it again`,
-      };
+    if (!existing || existing.isRevoked) return refuse('claim-ended', name);
     return renewClaim(application, { name, claims }, existing);
   },
 );
@@ -260,12 +251,8 @@ const unlock = command(
     const [holder, next] = found.claims;
     const existing = claimOf(found.claims, person, id);
     if (existing) return drop(application, found, existing, 'released');
-    if (!holder || id !== '')
-      return { code: 'no-claim', message: `you neither hold the lock ${excerpt(found.name)} nor wait for it` };
-    if (next && mayEnd(request, holder)) {
-      const message = `others are waiting for the lock ${found.name}; name the person to remove from it: /unlock ${found.name} ${state.nickOf(holder.person)}`;
-      return { code: 'nick-needed', message };
-    }
+    if (!holder || id !== '') return refuse('no-own-claim', found.name);
+    if (next && mayEnd(request, holder)) return refuse('unlock-needs-nick', found.name, state.nickOf(holder.person));
     return end(request, found, holder);
   },
 );
@@ -274,14 +261,13 @@ const unlock = command(
 function endFirst(request: Request, found: Lock, { key, nick }: Person, id: string): Result {
   const claim = found.claims.find((one) => one.person === key && (id === '' || one.id === id));
   if (claim) return end(request, found, claim);
-  return { code: 'no-claim', message: `${nick} neither holds the lock ${excerpt(found.name)} nor waits for it` };
+  return refuse('no-claim', nick, found.name);
 }
 
 function end(request: Request, found: Lock, claim: Claim): Result {
   const { application, state, person } = request;
   if (mayEnd(request, claim)) return revoke(application, found, claim, person.nick);
-  const what = `${state.nickOf(claim.person)} ${claim.fence > 0 ? 'holds' : 'waits for'} ${found.name}`;
-  return { code: 'missing-role', message: `${what}; only they or an admin can unlock it` };
+  return refuse('not-your-claim', state.nickOf(claim.person), found.name, claim.fence > 0);
 }
 
 function endAll(request: Request, { key, nick }: Person): Result {
@@ -290,7 +276,7 @@ function endAll(request: Request, { key, nick }: Person): Result {
   const isTheirs = (claim: Claim) => claim.person === key || state.botsOf(key).has(claim.person);
   if (revokeAll(application, [key, ...bots], (claim) => isTheirs(claim) && mayEnd(request, claim), person.nick) > 0)
     return undefined;
-  return { code: 'no-claim', message: `${nick} has no lock that you are allowed to release` };
+  return refuse('no-lock-to-release', nick);
 }
 
 /** The log entry that expires a lease. It has no effect if the lease was renewed after `round`. */
@@ -409,10 +395,7 @@ function postsFreely(state: ChatState, { key, rooms }: Person, room: Room): bool
 
 /** The refusal for renewing a lease with a different duration: the sender would be wrong about when the lease expires. */
 function otherLease(name: string, { leaseMs }: Claim): Refusal {
-  return {
-    code: 'other-lease',
-    message: `this claim to the lock ${name} has a lease of ${leaseMs} ms; request the same lease, or use another claim ID`,
-  };
+  return refuse('other-lease', name, leaseMs);
 }
 
 /**
@@ -421,41 +404,28 @@ function otherLease(name: string, { leaseMs }: Claim): Refusal {
  */
 function refuseLease(id: string, leaseMs: number): Result {
   if (leaseMs === 0) return undefined;
-  if (id === '')
-    return { code: 'bad-text', message: 'a lock with a lease needs a claim ID; choose one that no other program uses' };
-  return leaseMs < MIN_LEASE_MS
-    ? { code: 'bad-text', message: `the lease of a lock must be at least ${MIN_LEASE_MS} ms` }
-    : undefined;
+  if (id === '') return refuse('lease-needs-id');
+  return leaseMs < MIN_LEASE_MS ? refuse('lease-too-short', MIN_LEASE_MS) : undefined;
 }
 
 function refuseClaim({ application, state, person }: Request, { name, claims }: Lock): Result {
   const { key, role } = person;
-  const full = (message: string): Refusal => ({ code: 'list-full', message });
-  if (role === 'anonymous') return { code: 'not-allowed', message: 'an anonymous user cannot take locks' };
-  if (!LOCK_NAME.test(name))
-    return {
-      code: 'bad-text',
-      message: `${excerpt(name)} is not a valid name for a lock; use up to 64 of a-z, 0-9 and _.:/-`,
-    };
-  if (claims.length >= MAX_QUEUE)
-    return full(`the queue for the lock ${name} is full: ${MAX_QUEUE - 1} are already waiting`);
+  if (role === 'anonymous') return refuse('anonymous-lock');
+  if (!LOCK_NAME.test(name)) return refuse('bad-lock-name', name);
+  if (claims.length >= MAX_QUEUE) return refuse('lock-queue-full', name, MAX_QUEUE - 1);
   const owner = payerOf(state, key);
   const countIn = (queue: readonly Claim[]) => queue.filter((one) => one.owner === owner).length;
-  const who = owner === key ? 'you and your bots' : `${state.nickOf(owner)} and their bots`;
-  if (countIn(claims) >= SHARE_OF_QUEUE)
-    return full(
-      `${who} have ${SHARE_OF_QUEUE} places in the queue for the lock ${name}, the most allowed; /unlock one first`,
-    );
+  const budget = [owner === key ? 'with-bots' : 'owner', state.nickOf(owner)] as const;
+  if (countIn(claims) >= SHARE_OF_QUEUE) return refuse('too-many-places', name, SHARE_OF_QUEUE, ...budget);
   const locks = state.table(Locks);
   if (locks.ofPerson(owner).reduce((sum, one) => sum + countIn(one.claims), 0) >= MAX_CLAIMS)
-    return full(`${who} hold or wait for ${MAX_CLAIMS} locks, the most allowed; /unlock one first`);
+    return refuse('too-many-claims', MAX_CLAIMS, ...budget);
   if (claims.length > 0) {
     const usage = { capacity: MAX_QUEUE, used: claims.length, usedBy: claimsBy(claims) };
     return refuseTreeShare(application, key, 'queue for this lock', usage);
   }
   const used = locks.byName.size;
-  if (used >= MAX_LOCKS && !state.isAdmin(key))
-    return full(`there are ${MAX_LOCKS} locks, the most allowed; an admin can /unlock some`);
+  if (used >= MAX_LOCKS && !state.isAdmin(key)) return refuse('cluster-full-of-locks', MAX_LOCKS);
   return refuseTreeShare(application, key, 'locks', { capacity: MAX_LOCKS, used, usedBy: (one) => locks.heldBy(one) });
 }
 
@@ -471,7 +441,7 @@ function mayEnd({ state, person: { key } }: Request, claim: Claim): boolean {
   if (claim.person === key || (claimant && isBot(claimant) && claimant.inviter === key) || state.isAdmin(key))
     return true;
   const room = state.roomsByKey.get(claim.room);
-  return room !== undefined && !requireStrictModerator(state, room, key, '');
+  return room !== undefined && !requireStrictModerator(state, room, key, 'other');
 }
 
 /**

@@ -31,6 +31,7 @@ import {
   refuseTakeover,
   roomOf,
 } from '../preconditions';
+import { refuse } from '../refusals';
 import { listenersOf, type Room } from '../rooms';
 import type { ChatState } from '../state';
 import { forget } from '../temporary-accounts';
@@ -48,27 +49,16 @@ const join = command('join', { room: text, create: optional(flag) }, (request, {
   const holder = state.roomNamed(name);
   const known = holder && fold(holder.name) === fold(name) ? holder : undefined;
   // A guest gets the same answer whether or not the room exists.
-  if (person.role === 'guest' && (create || !person.rooms.has(holder?.key ?? '')))
-    return { code: 'invite-only', message: 'guests cannot join or create rooms; ask a member to add you' };
+  if (person.role === 'guest' && (create || !person.rooms.has(holder?.key ?? ''))) return refuse('guest-cannot-join');
   if (known && create) return nameTaken(known.name);
   if (known && person.rooms.has(known.key)) return undefined;
   if (!create && ownRoomFormerlyNamed(state, person.key, name)) return undefined;
-  if (isBot(person)) {
-    const message = `a bot cannot join by itself; ${state.nickOf(person.inviter)} can /invite ${person.nick} in #${name}`;
-    return { code: 'not-allowed', message };
-  }
-  if (holder && !create && !mayEnter(state, holder, person.key) && !person.rooms.has(holder.key)) {
-    return { code: 'invite-only', message: `#${known?.name ?? name} is only for people who were invited` };
-  }
-  if (holder && !known && !create) return { code: 'room-renamed', message: `#${name} is now called #${holder.name}` };
-  if (!known && !create && (create === false || state.holderOfName(name)))
-    return { code: 'no-such-room', message: `there is no #${name}; /create ${name} makes it` };
-  if (person.rooms.size >= state.limits.roomsPerPerson) {
-    return {
-      code: 'too-many-rooms',
-      message: `you are in ${person.rooms.size} rooms, the most allowed; /leave one first`,
-    };
-  }
+  if (isBot(person)) return refuse('bot-cannot-join', state.nickOf(person.inviter), person.nick, name);
+  if (holder && !create && !mayEnter(state, holder, person.key) && !person.rooms.has(holder.key))
+    return refuse('invite-only', known?.name ?? name);
+  if (holder && !known && !create) return refuse('room-renamed', name, holder.name);
+  if (!known && !create && (create === false || state.holderOfName(name))) return refuse('room-not-created', name);
+  if (person.rooms.size >= state.limits.roomsPerPerson) return refuse('in-too-many-rooms', person.rooms.size);
   const key = known?.key ?? newRoomKey(state, name);
   const refusal =
     (holder && !known ? refuseTakeover(state, holder, person.key, name) : undefined) ??

@@ -23,7 +23,7 @@ import {
   requireStrictModerator,
   roomOrConversation,
 } from '../preconditions';
-import type { Refusal } from '../refusals';
+import { refuse } from '../refusals';
 import { formatReplyCount, REPLY_DETAILS, THREAD_SUMMARY, type ThreadSummary, withReply } from '../replies';
 import { maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
@@ -69,7 +69,7 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
     if (request.checked.some((one) => one.room === room.key && one.index === index)) state.unerased.hasCopies = true;
     return found;
   }
-  if (found.author !== person.number || !found.isText) return notYours(found, 'edit');
+  if (found.author !== person.number || !found.isText) return refuse('edit-not-own', found.index);
   const refusal =
     refuseText(text, state.limits) ??
     refuseResponse(application, person.key, state.editRoom(room.key)) ??
@@ -102,7 +102,7 @@ function refuseCostlyEdit({ application, state, person }: Request, message: Chec
     usage.used + needed <= MAX_EDIT_BYTES &&
     totalOf(accounts, usedBy) + needed <= MAX_EDIT_BYTES_OF_ONE &&
     !refuseTreeShare(application, person.key, 'deletions', usage, needed);
-  return fits ? undefined : { code: 'list-full', message: 'too many messages were just edited; try again in a minute' };
+  return fits ? undefined : refuse('too-many-edits');
 }
 
 /** Deletes a message. Authors may delete any of their messages that they can read, even if they are muted or have left the room. */
@@ -113,13 +113,11 @@ const deleteMessage = command('delete', { room: text, index: count }, (request, 
   const found = checkedMessage(request, room, name, index);
   if ('code' in found) return found;
   if (found.author !== person.number) {
-    if (isConversation(room.key) || room.key === AUDIT_ROOM) return notYours(found, 'delete');
-    const refusal = requireStrictModerator(state, room, person.key, "delete other people's messages");
+    if (isConversation(room.key) || room.key === AUDIT_ROOM) return refuse('delete-not-own', found.index);
+    const refusal = requireStrictModerator(state, room, person.key, 'delete-messages');
     if (refusal) return refusal;
   }
-  if (!hasCapacityToDelete(request)) {
-    return { code: 'list-full', message: 'too many deleted messages are still being erased; try again in a minute' };
-  }
+  if (!hasCapacityToDelete(request)) return refuse('too-many-deletions');
   state.unerased.addMessage({ room: room.key, index: found.index, position: found.position, by: person.number });
   for (const table of state.tables) table.onMessageDeleted?.(room.key, found.index);
   return request.emit(room, { kind: 'delete', target: found.index });
@@ -138,10 +136,6 @@ function hasCapacityToDelete({ application, state, person }: Request): boolean {
       usedBy,
     })
   );
-}
-
-function notYours({ index }: CheckedMessage, what: string): Refusal {
-  return { code: 'not-author', message: `you can only ${what} your own messages, and message ${index} is not yours` };
 }
 
 type Deleted = { readonly deleted?: true };

@@ -17,12 +17,12 @@ import {
   refuseRoom,
   roomOf,
 } from '../preconditions';
-import type { Refusal } from '../refusals';
+import { type Refusal, refuse } from '../refusals';
 import { REPLY_DETAILS, REPLY_FIELDS } from '../replies';
 import { conversationOf, type EditableRoom, type Room } from '../rooms';
 import type { EditableSession } from '../sessions';
 import type { ChatState } from '../state';
-import { excerpt, refuseText, textsTo } from '../text';
+import { refuseText, textsTo } from '../text';
 
 /** The kinds of message. `action` is posted with `/me`. As in IRC, a `notice` must never trigger an automatic reply. */
 export const MESSAGE_KINDS = ['message', 'action', 'notice'] as const;
@@ -114,7 +114,7 @@ export const messages = feature({
 /** Refuses IRC tags that are too long or are not valid text. */
 export function refuseTags(written: string | undefined, { textBytes }: Pick<ChatLimits, 'textBytes'>): Result {
   if (written === undefined) return undefined;
-  return refuseText(written, { textBytes: Math.min(textBytes, MAX_TAGS_BYTES) }, 'the text of the tags');
+  return refuseText(written, { textBytes: Math.min(textBytes, MAX_TAGS_BYTES) }, 'tags');
 }
 
 type ReplyFields = Pick<Messages, 'tags' | 'target' | 'inRoom'>;
@@ -143,35 +143,22 @@ export function conversationFor(state: ChatState, { key, role, rooms }: Person, 
   // A guest must neither find out who else has an account, nor introduce people from different rooms to each other.
   const hasAll = (room: string) => people.every((one) => state.people.get(one)?.rooms.has(room));
   if (role === 'guest' && !(found && (state.roomsByKey.has(found) || [...rooms.keys()].some(hasAll))))
-    return {
-      code: 'no-such-nick',
-      message: `none of your rooms has ${excerpt(named)}; guests can write only to the people there`,
-    };
-  if (Math.max(people.length, nicks.length) > MAX_IN_CONVERSATION) {
-    return {
-      code: 'too-many-people',
-      message: `a direct message can have at most ${MAX_IN_CONVERSATION} people; /create a room`,
-    };
-  }
+    return refuse('unknown-to-guest', named);
+  if (Math.max(people.length, nicks.length) > MAX_IN_CONVERSATION)
+    return refuse('group-too-large', MAX_IN_CONVERSATION);
   const isOngoing = state.roomsByKey.has(found ?? '') && people.some((one) => one !== key && isReading(one));
   // Temporary accounts cannot be in a group conversation. The group is named after its participants, so deleting such an account
   // would silently rename it, and a stranger could take the freed nick.
   const temporary =
     people.length > 2 &&
     people.map((one) => state.people.get(one)).find((one) => one && (one.role === 'anonymous' || one.until > 0));
-  if (temporary)
-    return {
-      code: 'no-anonymous-users',
-      message: `${temporary.nick} is not a member, and only members can be in a group direct message`,
-    };
+  if (temporary) return refuse('group-needs-members', temporary.nick);
   if (found !== undefined && (isOngoing || people.every(isReading))) return found;
-  if (numberIn(`@${named}`) !== undefined)
-    return { code: 'no-such-nick', message: `you have no conversation ${named}, or all its other people have left` };
+  if (numberIn(`@${named}`) !== undefined) return refuse('no-such-conversation', named);
   const nick = nicks.find((one) => !isReading(state.nicks.holderOf(one) ?? '')) ?? named;
   const other = state.personNamed(nick);
-  const why = other?.state === 'removed' ? 'is no longer in this chat' : 'is a webhook, and cannot receive messages';
-  const message = other ? `${other.nick} ${why}` : `nobody has the username ${excerpt(nick)}`;
-  return { code: 'no-such-nick', message };
+  if (!other) return refuse('no-such-nick', nick);
+  return refuse(other.state === 'removed' ? 'recipient-gone' : 'recipient-is-webhook', other.nick);
 }
 
 /** The result for consecutive messages of a batch: either `count` were added, or a single one was refused. */
@@ -204,14 +191,14 @@ export function applyMessages(
     return { count: to - from };
   };
   const refuseSender = threadOnly ? refuseResponse : refuseInRoom;
-  const refuse = () =>
+  const refuseAll = () =>
     refuseTags(messages.tags, state.limits) ??
     (room
       ? (refuseTarget(room, messages.room, messages) ?? refuseSender(application, person.key, room))
       : notInRoom(messages.room));
   // Fast path: most batches are valid as a whole.
-  if (room && texts.arePlain(state.limits.textBytes) && !refuse()) return [post(0, texts.count)];
-  const refusals = texts.toStrings().map((text) => refuseText(text, state.limits) ?? refuse());
+  if (room && texts.arePlain(state.limits.textBytes) && !refuseAll()) return [post(0, texts.count)];
+  const refusals = texts.toStrings().map((text) => refuseText(text, state.limits) ?? refuseAll());
   const results: MessagesResult[] = [];
   let from = 0;
   refusals.forEach((refusal, at) => {

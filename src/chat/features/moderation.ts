@@ -1,14 +1,13 @@
-/** Moderation: kicking and muting. The audit room records the actions of admins, and only admins can read it. */
 import { type Fields, flag, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
 import { announceStopped, removeBotsOf, workingBotsOf } from '../bot-owners';
 import { command, feature, messageKind, type Result } from '../feature';
 import { findPerson, findPresent } from '../nicks';
-import { invitedTo, noSuchRoom, requireAdmin } from '../preconditions';
-import type { Refusal } from '../refusals';
+import { invitedTo, requireAdmin } from '../preconditions';
+import { type Refusal, refuse } from '../refusals';
 import type { EditableRoom } from '../rooms';
 import type { ChatState } from '../state';
-import { excerpt, refuseNote, withReason } from '../text';
+import { refuseNote, withReason } from '../text';
 import { actorEvent, findIn } from './room-options';
 
 /** The result of an admin command: the text for the audit room, or the refusal. */
@@ -25,8 +24,7 @@ export function adminCommand<const Type extends string, const Described extends 
   return command(type, fields, (request, given): Result => {
     const { application, state, person, author } = request;
     const { text = '' } = given as { readonly text?: string };
-    const done =
-      requireAdmin(state, person.key, 'do that') ?? refuseNote(text, state.limits) ?? perform(request, given);
+    const done = requireAdmin(state, person.key, 'other') ?? refuseNote(text, state.limits) ?? perform(request, given);
     if (typeof done !== 'string') return done;
     application.audit(author, withReason(done, text));
   });
@@ -37,7 +35,7 @@ const kickAnywhere = adminCommand(
   { room: text, who: text, text: reason },
   (request, { room: name, who, text }): AdminResult => {
     const room = anyRoom(request.state, name);
-    return room ? removeFrom(request, room, who, text) : badRoom(name);
+    return room ? removeFrom(request, room, who, text) : refuse('unknown-room', name);
   },
 );
 
@@ -45,7 +43,7 @@ const kickAnywhere = adminCommand(
 const kick = command('kick', kickAnywhere.fields, (request, given): Result => {
   const { state, person } = request;
   if (state.isAdmin(person.key)) return kickAnywhere.apply(request, given);
-  const found = findIn(request, given, 'remove people');
+  const found = findIn(request, given, 'kick');
   if ('code' in found) return found;
   const done = refuseNote(given.text, state.limits) ?? removeFrom(request, found.room, given.who, given.text);
   return typeof done === 'string' ? undefined : done;
@@ -61,7 +59,7 @@ function removeFrom(
   const key = findPerson(state, who)?.key;
   const isIn = key !== undefined && room.members.includes(key);
   if (key === undefined || !(isIn || invitedTo(state, room).includes(key)))
-    return { code: 'no-such-person', message: `${excerpt(who)} is not in ${room.name}; /names lists who is` };
+    return refuse('other-not-in-room', who, room.name);
   const person = state.editPerson(key);
   room.invited = room.invited.filter((one) => one !== key);
   if (room.options.includes('invite-only')) room.moderators = room.moderators.filter((one) => one !== key);
@@ -80,9 +78,8 @@ const mute = adminCommand(
     const found = findPresent(state, who);
     if (!('key' in found)) return found;
     const { key, nick, role, muted } = found;
-    if (on && role === 'admin')
-      return { code: 'is-admin', message: `${nick} is an admin, and cannot be muted; make them a member first` };
-    if (!on && muted === '') return { code: 'no-such-person', message: `${nick} is not muted` };
+    if (on && role === 'admin') return refuse('muting-admin', nick);
+    if (!on && muted === '') return refuse('not-muted', nick);
     state.editPerson(key).muted = on ? withReason(author.nick, text) : '';
     application.addEverywhere(found, { kind: on ? 'mute' : 'unmute', by: author.nick, text }, author.number);
     if (on)
@@ -111,8 +108,4 @@ export const moderation = feature({
 export function anyRoom(state: ChatState, name: string): EditableRoom | undefined {
   const room = state.roomNamed(name);
   return room && state.editRoom(room.key);
-}
-
-function badRoom(name: string): Refusal {
-  return { code: 'bad-room', message: `${noSuchRoom(name)}; /rooms lists them` };
 }

@@ -1,4 +1,5 @@
 /** Notification levels per room, and whether mentioned people will see a message. */
+
 import { flag, oneOf, text } from '../../lib/schema';
 import { command, feature, listed, query, type Result } from '../feature';
 import { isConversation, roomLabel } from '../names';
@@ -6,6 +7,7 @@ import { Level, MAX_LEVELS, usualLevel } from '../notification-levels';
 import { MAX_MENTIONS } from '../notified';
 import type { Person } from '../people';
 import { noSuchRoom, notInRoom, readableRoom, roomOrConversation } from '../preconditions';
+import { refuse } from '../refusals';
 import { listenersOf } from '../rooms';
 import type { ChatState } from '../state';
 import { withReason } from '../text';
@@ -18,12 +20,7 @@ const setLevel = command('level', { room: text, level: Level }, (request, { room
   if (!room) return notInRoom(name);
   const others = levelsOf(state, person).filter((one) => one.room !== room.key);
   const isUsual = level === usualLevel(room.key);
-  if (!isUsual && others.length >= MAX_LEVELS) {
-    return {
-      code: 'list-full',
-      message: `you have changed the notification level of ${MAX_LEVELS} rooms, the most allowed; reset one first`,
-    };
-  }
+  if (!isUsual && others.length >= MAX_LEVELS) return refuse('too-many-levels', MAX_LEVELS);
   person.levels = isUsual ? others : [...others, { room: room.key, level }];
   application.newLevels.add(person.key);
   application.work.addOutcomes(person.levels.length);

@@ -1,10 +1,12 @@
 /** Passkeys and recovery codes, with which a person signs in on a new device (sign-in.ts). `remove-device` revokes them. */
+
 import { flag, type Of, record, text, textLike, textTo } from '../../lib/schema';
 import { command, feature, internal, query, type Result } from '../feature';
 import { refuseOtherSignIn } from '../identity-state';
 import { CODE_HASH, isPasskey, isRecoveryCode, Name, PersonKey, passkeyKey, recoveryCodeKey } from '../ids';
 import { freeDeviceName, isBot, MAX_DEVICES_EVER, refuseDevice } from '../people';
 import { refuseCode } from '../preconditions';
+import { refuse } from '../refusals';
 import { hasProvider, revokeRecoveryCode } from '../sign-in';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
@@ -61,13 +63,9 @@ const addPasskey = command(
     const key = passkeyKey(id);
     const refusal = refuseOtherSignIn(state, person.role) ?? refuseDevice(person, person.code === '' ? 0 : 1);
     if (refusal) return refusal;
-    if (state.people.has(state.personOf(key)))
-      return { code: 'bad-code', message: 'this passkey was registered before; create a new one' };
+    if (state.people.has(state.personOf(key))) return refuse('passkey-reused');
     if (person.devices.filter((one) => isPasskey(one.key)).length >= MAX_PASSKEYS)
-      return {
-        code: 'too-many-devices',
-        message: `you have ${MAX_PASSKEYS} passkeys, the most allowed; remove one first`,
-      };
+      return refuse('too-many-passkeys', MAX_PASSKEYS);
     state.addDevice(person, { key, name: freeDeviceName(person, name), since: application.time, lastUse: 0 });
     state.table(Passkeys).add({ key, origin, publicKey });
   },

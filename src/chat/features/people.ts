@@ -26,7 +26,6 @@ import {
   workingBotsOf,
 } from '../bot-owners';
 import { OwnBudgets, treeOf } from '../budgets';
-import { HAS_ADMIN } from '../events';
 import { setConsumers } from '../exactly-once';
 import { event, feature, internal, listed, type QueryContext, query } from '../feature';
 import { GuestEndDates } from '../guest-end-dates';
@@ -47,11 +46,10 @@ import {
   Role,
 } from '../people';
 import { refuseCode } from '../preconditions';
-import type { Refusal } from '../refusals';
+import { explain, type Refusal, refuse } from '../refusals';
 import { conversationKey } from '../rooms';
 import type { ChatState } from '../state';
 import { cancelLinksOf, forget } from '../temporary-accounts';
-import { formatNames, withReason } from '../text';
 import { hasAccess } from '../visibility';
 import { DEVICE_ROW, deviceRows, formatDeviceUse } from './devices';
 import { LINK_MS } from './invitations';
@@ -61,8 +59,6 @@ import { type AdminResult, adminCommand, reason } from './moderation';
 const MAX_NOTIFIED_ROOMS = 768;
 /** The maximum number of `quit` events when a person is removed with all their invitees. Further people leave their rooms silently. */
 const MAX_QUIT_EVENTS = 4096;
-/** The maximum number of nicks listed in a confirmation prompt. */
-const MAX_NAMED = 8;
 
 const setRole = adminCommand(
   'role',
@@ -106,12 +102,7 @@ const recover = adminCommand('recover', { nick: text, code: text }, (request, { 
   const { application, state, person, author } = request;
   const found = findPerson(state, nick);
   if (!found) return noSuchPerson(nick);
-  if (found.key === person.key) {
-    return {
-      code: 'last-device',
-      message: 'recovering your own account would lock you out; remove a lost device with /devices remove',
-    };
-  }
+  if (found.key === person.key) return refuse('recovering-self');
   const refusal = refuseNonMember(found) ?? refuseCode(state, code);
   const by = person.key === HOST_ADMIN ? undefined : person;
   return refusal ?? recoverPerson(application, state.editPerson(found.key), code, author, by);
@@ -141,8 +132,7 @@ const removeWithInvitees = adminCommand(
     const { state } = request;
     const root = findPerson(state, who);
     if (!root) return noSuchPerson(who);
-    if (root.key === request.person.key)
-      return { code: 'last-device', message: 'you cannot remove yourself; ask another admin' };
+    if (root.key === request.person.key) return refuse('removing-self');
     const refusal = refuseLastAdmin(state, root);
     if (refusal) return refusal;
     const tree = treeOf(state, root.key, ({ role }) => role !== 'admin').toSorted();
@@ -152,14 +142,13 @@ const removeWithInvitees = adminCommand(
       .filter(({ key }) => key !== root.key)
       .map(({ nick }) => nick)
       .sort();
-    const countOf = (role: Role) => counted(bots.filter((bot) => bot.role === role).length, role);
-    const what = `${root.nick} with ${counted(invitees.length, 'invitee')}, ${countOf('bot')} and ${countOf('webhook')}`;
+    const countOf = (role: Role) => bots.filter((bot) => bot.role === role).length;
     if (confirmed) {
       removeAll(request, [...bots, ...present], text);
-      return `removed ${what}`;
+      return `removed ${root.nick} with ${counted(invitees.length, 'invitee')}, ${counted(countOf('bot'), 'bot')} and ${counted(countOf('webhook'), 'webhook')}`;
     }
-    const named = formatNames([...invitees, ...bots.map(({ nick }) => nick)], MAX_NAMED);
-    return { code: 'needs-confirmation', message: withReason(`this would remove ${what}`, named) };
+    const named = [...invitees, ...bots.map(({ nick }) => nick)];
+    return refuse('confirm-removal', root.nick, invitees.length, countOf('bot'), countOf('webhook'), named);
   },
 );
 
@@ -200,20 +189,19 @@ export function remove(request: Request, person: EditablePerson, text: string): 
   return `removed ${person.nick}`;
 }
 
-function removalTexts({ nick }: Author, reason: string): [why: string, message: string] {
-  return [`was removed by ${nick}`, withReason(`${nick} has removed you from this chat`, reason)];
+function removalTexts({ nick }: Author, reason: string): [why: string, refusal: Refusal] {
+  return [`was removed by ${nick}`, { ...refuse('removed-by', nick), note: reason }];
 }
 
-/** Locks a person out, and takes them out of their rooms. @param why what those rooms are told @param message what the person is told */
+/** Locks a person out, and takes them out of their rooms. @param why what those rooms are told @param refusal what the person is told */
 export function expel(
   application: Application,
   person: EditablePerson,
   why: string,
-  message: string,
+  refusal: Refusal,
   formerRooms = formerRoomsOf(application.state, person),
 ): void {
   const { state } = application;
-  const refusal: Refusal = { code: 'removed', message };
   if (person.until > 0) return forget(application, person, why, refusal);
   lockOut(application, person, refusal);
   person.formerRooms = formerRooms;
@@ -257,20 +245,11 @@ const erasePerson = adminCommand(
     const found = findPerson(state, who);
     if (!found) return noSuchPerson(who);
     const { key, nick, number } = found;
-    const written = counted(
-      state.sessionsOf(key).reduce((sum, session) => sum + session.messages, found.messages),
-      'message',
-    );
-    if (key === request.person.key)
-      return { code: 'last-device', message: 'you cannot erase yourself; ask another admin' };
+    const written = state.sessionsOf(key).reduce((sum, session) => sum + session.messages, found.messages);
+    if (key === request.person.key) return refuse('erasing-self');
     if (!confirmed) {
-      const message = `${nick} has written ${written}; this would remove ${nick}, and erase all of them for everybody`;
       const bots = workingBotsOf(state, key).map((bot) => bot.nick);
-      return {
-        code: 'deletes-messages',
-        message:
-          bots.length > 0 ? `${message}; these webhooks and bots would stop: ${formatNames(bots, MAX_NAMED)}` : message,
-      };
+      return refuse('confirm-erasure', nick, written, bots);
     }
     // Emit an event in the person's rooms, so that clients stop showing the person's messages.
     const rooms = new Set(state.memberships(key).map(({ room }) => room));
@@ -283,7 +262,7 @@ const erasePerson = adminCommand(
     for (const table of state.tables) table.onPersonErased?.(number);
     const unnotified = rooms.size - MAX_NOTIFIED_ROOMS;
     const warning = `; in ${unnotified} of their conversations, an open window may show them until it is reloaded`;
-    return `erased ${nick} with ${written}${unnotified > 0 ? warning : ''}`;
+    return `erased ${nick} with ${counted(written, 'message')}${unnotified > 0 ? warning : ''}`;
   },
 );
 
@@ -305,9 +284,8 @@ export type Rescue = Of<typeof Rescue>;
 export function refuseRescue(state: ChatState, { nick, code, isFirst }: Rescue): Refusal | undefined {
   if (nick === HOST_ADMIN_NICK) return refuseCode(state, code);
   const found = findPerson(state, nick);
-  if (isFirst && state.admins.size > 0) return { code: 'not-allowed', message: HAS_ADMIN };
-  if (isFirst && found && found.state !== 'invited')
-    return { code: 'nick-in-use', message: `${found.nick} is already taken as a username` };
+  if (isFirst && state.admins.size > 0) return refuse('has-admin');
+  if (isFirst && found && found.state !== 'invited') return refuse('nick-in-use', found.nick);
   return (found ? refuseNonMember(found) : refuseNick(state, nick, '')) ?? refuseCode(state, code);
 }
 
@@ -349,9 +327,8 @@ function recoverPerson(
   const { state, monotonicTime } = application;
   const who = by?.nick ?? 'somebody with the key of a server';
   const { key, nick, state: before } = person;
-  const message = `${who} has recovered the account of ${nick}, so this device no longer works; use the new link`;
   announceOwnerGone(application, author, person, 'had their account recovered');
-  lockOut(application, person, { code: 'device-removed', message });
+  lockOut(application, person, refuse('account-recovered', nick, by?.nick ?? ''));
   // A thief may have used up the account's lifetime limit of devices. Drop old revoked keys so that the owner can add one.
   state.trimRevoked(person, MAX_DEVICES_EVER / 2);
   state.table(Identities).onRecovered(key, monotonicTime);
@@ -384,9 +361,8 @@ export function lockOut(application: Application, person: EditablePerson, refusa
   for (const { id } of state.sessionsOf(person.key)) application.end(state.edit(id), refusal);
   state.revokeDevices(person, person.devices);
   cancelLinksOf(application, person.key);
-  const message = `this token was revoked together with the devices of its owner, ${person.nick}; an admin can renew it`;
   for (const { key } of workingBotsOf(state, person.key))
-    lockOut(application, state.editPerson(key), { code: 'device-removed', message });
+    lockOut(application, state.editPerson(key), refuse('owner-locked-out', person.nick));
 }
 
 function isPrivate({ roomsByKey }: ChatState, room: string): boolean {
@@ -394,14 +370,8 @@ function isPrivate({ roomsByKey }: ChatState, room: string): boolean {
 }
 
 export function refuseNonMember({ nick, role }: Person): Refusal | undefined {
-  if (isBot({ role }))
-    return {
-      code: 'no-such-person',
-      message: `${nick} is a ${role}, not a person; /${role} renew gives it a new token`,
-    };
-  return role === 'anonymous'
-    ? { code: 'no-such-person', message: `${nick} is only an anonymous user; invite them instead` }
-    : undefined;
+  if (isBot({ role })) return refuse('not-a-person', nick, role);
+  return role === 'anonymous' ? refuse('only-anonymous', nick) : undefined;
 }
 
 export function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusal | undefined {
@@ -409,18 +379,14 @@ export function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusa
   const canTakeOver = (other: string) =>
     other !== key && hasAccess(state, other) && state.people.get(other)?.devices.length !== 0;
   if (!state.isAdmin(key) || [...state.admins].some(canTakeOver)) return undefined;
-  return { code: 'last-admin', message: `${nick} is the last admin; give somebody else that role first` };
+  return refuse('last-admin', nick);
 }
 
 /** Refuses to promote an invitee whose link a non-admin created, because that member could use the link and become admin. */
 function refusePromotion(state: ChatState, { nick, state: now, codeBy }: Person): Refusal | undefined {
-  if (now === 'removed')
-    return { code: 'no-such-person', message: `${nick} was removed; /people recover ${nick} restores the account` };
+  if (now === 'removed') return refuse('promoting-removed', nick);
   if (now === 'active' || codeBy === '' || state.isAdmin(codeBy)) return undefined;
-  return {
-    code: 'no-such-person',
-    message: `${nick} has not joined yet, and ${state.nickOf(codeBy)} has their invitation link; wait until they have joined`,
-  };
+  return refuse('promoting-invitee', nick, state.nickOf(codeBy));
 }
 
 // ---- Who is who ---------------------------------------------------------------------------------------------------
@@ -495,7 +461,7 @@ const account = query('account', {
   answer: (context) => {
     if (!maySee(context)) return NOT_ADMIN;
     const [{ state, name }, person] = [context, findPerson(context.state, context.name)];
-    if (!person) return noSuchPerson(name).message;
+    if (!person) return explain(noSuchPerson(name)).message;
     const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key)).sort();
     return [
       { ...accountRow(state, person), formerNicks: person.formerNicks, invited, devices: deviceRows(state, person) },

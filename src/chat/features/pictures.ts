@@ -3,7 +3,6 @@
  * bytes stay on disk, and are erased like those of any file.
  */
 
-import { formatBytes } from '../../lib/format';
 import { type Of, oneOf, record, text, textTo, withDefault } from '../../lib/schema';
 import { FileId } from '../attachments';
 import { cleanProfileText, MAX_PROFILE_UNITS } from '../display-names';
@@ -11,6 +10,7 @@ import { command, feature, internal, query, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { findPerson } from '../nicks';
 import { refuseMuted, requireAdmin } from '../preconditions';
+import { refuse } from '../refusals';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
 import { type AdminResult, adminCommand } from './moderation';
@@ -65,10 +65,8 @@ export class Branding implements Table<BrandingRow> {
 }
 
 export function refusePicture({ type, bytes }: Pick<StoredFile, 'type' | 'bytes'>): Result {
-  if (!/^image\/(png|jpeg|webp)$/.test(type))
-    return { code: 'bad-file', message: 'this is not a PNG, JPEG or WebP picture; choose another file' };
-  const message = `the picture is larger than ${formatBytes(MAX_PICTURE_BYTES)}; shrink it, or let the web app do that`;
-  return bytes > MAX_PICTURE_BYTES ? { code: 'file-too-large', message } : undefined;
+  if (!/^image\/(png|jpeg|webp)$/.test(type)) return refuse('not-a-picture');
+  return bytes > MAX_PICTURE_BYTES ? refuse('picture-too-large', MAX_PICTURE_BYTES) : undefined;
 }
 
 /** The file of a person's photo, or without `owner` that of the chat's icon. */
@@ -91,9 +89,9 @@ const setPicture = command(
   { use: PictureUse, file: FileId },
   ({ application, state, person, author }, { use, file: id }): Result => {
     const owner = use === 'photo' ? person.key : undefined;
-    const denied = owner ? refuseMuted(state, owner) : requireAdmin(state, person.key, "change the chat's icon");
+    const denied = owner ? refuseMuted(state, owner) : requireAdmin(state, person.key, 'set-icon');
     if (denied) return denied;
-    if (person.role === 'anonymous') return { code: 'not-allowed', message: 'anonymous users have no profile' };
+    if (person.role === 'anonymous') return refuse('anonymous-profile');
     // Accept a duplicate. No event confirms this command, so a client that lost its session sends it again.
     if (pictureOf(state, owner)?.id === id) return undefined;
     const file = uploadOf(state, person, id);
@@ -111,16 +109,15 @@ const removePhoto = command(
   ({ application, state, person, author }, { who }): Result => {
     const found = who === '' ? person : findPerson(state, who);
     if (found?.key === person.key) return replacePicture(state, undefined, person.key);
-    const denied = requireAdmin(state, person.key, 'remove the photos of others');
-    if (denied || !found) return denied ?? { code: 'no-such-nick', message: 'nobody has this username' };
+    const denied = requireAdmin(state, person.key, 'remove-photos');
+    if (denied || !found) return denied ?? refuse('no-such-nick', who);
     replacePicture(state, undefined, found.key);
     application.audit(author, `removed the photo of ${found.nick}`);
   },
 );
 
 const setChatName = adminCommand('set-chat-name', { name: text }, ({ state }, { name }): AdminResult => {
-  if (name.length > MAX_PROFILE_UNITS)
-    return { code: 'text-too-long', message: `the chat's name can have at most ${MAX_PROFILE_UNITS} characters` };
+  if (name.length > MAX_PROFILE_UNITS) return refuse('chat-name-too-long', MAX_PROFILE_UNITS);
   state.table(Branding).set({ name });
   return `named the chat ${state.table(Branding).current.name || 'Synod'}`;
 });

@@ -14,7 +14,7 @@ import { aboutMessage, command, event, feature, query, type Result } from '../fe
 import type { PersonKey } from '../ids';
 import { isConversation, roomLabel } from '../names';
 import {
-  budgetName,
+  budgetOf,
   checkedMessage,
   messageIn,
   noSuchRoom,
@@ -23,7 +23,7 @@ import {
   refuseInRoom,
   roomOrConversation,
 } from '../preconditions';
-import type { Refusal } from '../refusals';
+import { type Refusal, refuse } from '../refusals';
 import type { Mark } from '../retention';
 import { maxRoomKeyUnits, type Room } from '../rooms';
 import type { ChatState } from '../state';
@@ -144,8 +144,7 @@ const pin = command('pin', { room: text, index: count }, (request, { room: name,
   if ('code' in room) return room;
   const message = checkedMessage(request, room, name, index);
   if ('code' in message) return message;
-  if (message.position <= state.unerased.erasedThrough(message.author))
-    return { code: 'no-such-message', message: `message ${index} was deleted` };
+  if (message.position <= state.unerased.erasedThrough(message.author)) return refuse('message-deleted', index, name);
   if (state.table(Pins).has(room.key, index)) return undefined;
   const refusal = refuseOneMore(request, room);
   if (refusal) return refusal;
@@ -170,24 +169,19 @@ const unpin = command('unpin', { room: text, index: count }, (request, { room: n
 function roomToPinIn({ application, state, person }: Request, name: string): Room | Refusal {
   const room = roomOrConversation(state, person, name);
   if (!room) return notInRoom(name);
-  if (person.role === 'anonymous')
-    return { code: 'not-allowed', message: 'anonymous users cannot pin or unpin messages' };
+  if (person.role === 'anonymous') return refuse('anonymous-pin');
   return refuseInRoom(application, person.key, state.editRoom(room.key)) ?? room;
 }
 
 /** Refuses another pin if the room, the sender's budget or the cluster has too many. */
 function refuseOneMore({ application, state, person }: Request, room: Room): Refusal | undefined {
   const table = state.table(Pins);
-  const full = (who: string, max: number): Refusal => ({
-    code: 'list-full',
-    message: `${who} ${max} pinned messages, the most allowed; unpin one first`,
-  });
   if (table.of(room.key).length >= MAX_PINS_IN_ROOM)
-    return full(isConversation(room.key) ? 'this conversation has' : `#${room.name} has`, MAX_PINS_IN_ROOM);
+    return refuse('room-full-of-pins', MAX_PINS_IN_ROOM, isConversation(room.key) ? '' : room.name);
   const usedBy = (account: PersonKey) => table.countOf(state.people.get(account)?.number ?? 0);
   if (totalOf(accountsOf(state, person.key), usedBy) >= MAX_PINS_OF_ONE && !isExempt(state, person.key))
-    return full(`${budgetName(state, person.key)} have`, MAX_PINS_OF_ONE);
-  if (table.size >= MAX_PINS) return full('this chat has', MAX_PINS);
+    return refuse('too-many-pins', MAX_PINS_OF_ONE, ...budgetOf(state, person.key));
+  if (table.size >= MAX_PINS) return refuse('cluster-full-of-pins', MAX_PINS);
   return refuseTreeShare(application, person.key, 'pins', { capacity: MAX_PINS, used: table.size, usedBy });
 }
 

@@ -24,6 +24,7 @@ import { skeletonsOf } from '../names';
 import { findPresent } from '../nicks';
 import type { Person } from '../people';
 import { mayManageBot, noSuchRoom, readableRoom, refuseMuted, requireAdmin } from '../preconditions';
+import { refuse } from '../refusals';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
 import { visiblePerson } from '../visibility';
@@ -176,15 +177,13 @@ const setProfile = command(
       (found.key === person.key ||
         mayManageBot(state, person, found) ||
         (found.state === 'invited' && found.codeBy === person.key));
-    const denied = isOwn
-      ? refuseMuted(state, person.key)
-      : requireAdmin(state, person.key, 'change the profiles of others');
+    const denied = isOwn ? refuseMuted(state, person.key) : requireAdmin(state, person.key, 'change-profiles');
     if (denied) return denied;
     if (!('key' in found)) return found;
-    if (found.role === 'anonymous') return { code: 'not-allowed', message: 'anonymous users have no profile' };
+    if (found.role === 'anonymous') return refuse('anonymous-profile');
     if ([name, title].some((one = '') => one.length > MAX_PROFILE_UNITS))
-      return { code: 'text-too-long', message: `a name or title can have at most ${MAX_PROFILE_UNITS} characters` };
-    if (AT_SIGN.test(name ?? '')) return { code: 'bad-text', message: 'a name cannot contain @' };
+      return refuse('profile-too-long', MAX_PROFILE_UNITS);
+    if (AT_SIGN.test(name ?? '')) return refuse('at-sign-in-name');
     const settings = state.table(Settings);
     if (timeZone !== undefined && timeZone !== settings.of(found.key).timeZone) {
       const refusal = refuseTimeZone(timeZone, settings.of(found.key).quietHours !== undefined);

@@ -3,6 +3,7 @@
  * notifications, each subscriber's last activity, and which gateway is the sender. It holds no message text. Which messages
  * notify whom is computed outside the state machine (server/push).
  */
+
 import {
   count,
   flag,
@@ -20,7 +21,7 @@ import type { Application, Request } from '../application';
 import { command, feature, internal, query, type Result } from '../feature';
 import { PersonKey, SessionId } from '../ids';
 import { isBot } from '../people';
-import type { Refusal } from '../refusals';
+import { refuse } from '../refusals';
 import type { Session } from '../sessions';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
@@ -97,10 +98,6 @@ export type Subscriber = Of<typeof Subscriber>;
 export const PushSender = record({ session: text, vapid: text, position: count });
 export type PushSender = Of<typeof PushSender>;
 
-const NOT_SENDER: Refusal = {
-  code: 'not-allowed',
-  message: 'only one gateway sends push notifications at a time, and it is not this one',
-};
 const NEVER_ACTIVE: Subscriber['active'] = { session: '', device: '', at: 0, on: false };
 
 export class Pushes implements Table<Subscriber> {
@@ -183,19 +180,16 @@ export class Pushes implements Table<Subscriber> {
   /** Adds or updates a subscription. The web app has one per device; IRC clients that share a password have one each. */
   subscribe({ state, person, author }: Request, wanted: ValuesOf<typeof SUBSCRIBE_FIELDS>): Result {
     const { endpoint, p256dh, auth, form, vapid } = wanted;
-    if (person.role === 'anonymous' || isBot(person))
-      return { code: 'not-allowed', message: 'only members can get push notifications' };
-    if (!ENDPOINT.test(endpoint) || !P256DH.test(p256dh) || !AUTH.test(auth))
-      return { code: 'bad-text', message: 'a push subscription needs an https address, and the keys p256dh and auth' };
-    if (vapid === '' || vapid !== this.sender.vapid)
-      return { code: 'not-allowed', message: 'no gateway of this chat sends push notifications with this key' };
+    if (person.role === 'anonymous' || isBot(person)) return refuse('only-members-get-pushes');
+    if (!ENDPOINT.test(endpoint) || !P256DH.test(p256dh) || !AUTH.test(auth)) return refuse('bad-subscription');
+    if (vapid === '' || vapid !== this.sender.vapid) return refuse('unknown-push-key');
     const { device } = state.sessions.get(author.session) as Session;
     const { active = NEVER_ACTIVE, subscriptions: before = [] } = this.of(person.key) ?? {};
     const same = before.find((one) => one.endpoint === endpoint);
     const isReplaced = (one: Subscription) => form === 'web' && one.form === 'web' && one.device === device;
     const others = before.filter((one) => one !== same && !isReplaced(one)).slice(1 - MAX_SUBSCRIPTIONS_OF_ONE);
     if (others.length === before.length && this.size >= MAX_SUBSCRIPTIONS && person.role !== 'admin')
-      return { code: 'list-full', message: `the chat has ${MAX_SUBSCRIPTIONS} push subscriptions, the most allowed` };
+      return refuse('too-many-subscriptions', MAX_SUBSCRIPTIONS);
     if (this.size === 0) this.setSender({ ...this.sender, position: state.position });
     const kept = same ?? {
       number: state.newNumber(),
@@ -272,7 +266,7 @@ const unsubscribe = command('unsubscribe', { endpoint: DESTINATION.endpoint }, (
 });
 
 /** Refuses a push-delivery command sent by a user. Only gateways may send these, and `applySenderCommand` handles theirs. */
-const refusePerson = (): Result => ({ code: 'not-allowed', message: 'only a gateway may send push notifications' });
+const refusePerson = (): Result => refuse('only-gateways');
 
 /**
  * Makes the gateway the cluster's only sender of push notifications, unless another gateway already is. Also records that the
@@ -353,7 +347,7 @@ export function applySenderCommand(application: Application, session: SessionId,
   const { state, work, time } = application;
   const pushes = state.table(Pushes);
   const sender = presentSender(state) || (command.type === 'send-pushes' && maySend(state, session) && session);
-  if (sender !== session) return NOT_SENDER;
+  if (sender !== session) return refuse('not-push-sender');
   if (command.type === 'send-pushes') {
     const position = Math.max(pushes.sender.position, Math.min(command.position, state.position));
     pushes.setSender({ session, vapid: command.vapid, position });

@@ -1,8 +1,10 @@
 /** Reactions: an emoji or a short word below a message. */
+
 import { counted } from '../../lib/format';
 import { count, flag, text, textTo, withDefault } from '../../lib/schema';
 import { command, event, feature, type Happened, type Result } from '../feature';
 import { messageIn, notInRoom, refuseResponse, roomOrConversation } from '../preconditions';
+import { refuse } from '../refusals';
 import { refuseText } from '../text';
 
 /** The maximum length of a reaction. It fits the longest emoji, and the names of custom emoji from Slack. */
@@ -34,9 +36,9 @@ const react = command(
     if (!room) return notInRoom(name);
     const target = messageIn(room, name, index);
     if (typeof target !== 'number') return target;
-    if (/[\t\n]/.test(emoji)) return { code: 'bad-text', message: 'a reaction cannot contain a tab or a line break' };
+    if (/[\t\n]/.test(emoji)) return refuse('bad-reaction');
     return (
-      refuseText(emoji, state.limits, 'the reaction') ??
+      refuseText(emoji, state.limits, 'reaction') ??
       refuseResponse(request.application, person.key, state.editRoom(room.key)) ??
       request.emit(room, { kind: 'reaction', target, emoji, on })
     );

@@ -8,6 +8,7 @@ import { PersonKey } from '../ids';
 import { isConversation } from '../names';
 import { isBot, type Person } from '../people';
 import { noSuchMessage, notInRoom, roomOrConversation } from '../preconditions';
+import { refuse } from '../refusals';
 import { conversationOf, maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
@@ -180,8 +181,7 @@ const markUnread = command('mark-unread', { room: text, index: countFrom(1) }, (
 /** Marks a conversation as read up to `index`, and removes it from the sender's sidebar until it has a later message. */
 const closeConversation = command('close-conversation', { room: text, index: count }, (request, sent): Result => {
   const { state, person } = request;
-  if (!isConversation(sent.room))
-    return { code: 'bad-room', message: 'only a direct message can be closed; /leave a room instead' };
+  if (!isConversation(sent.room)) return refuse('not-a-conversation');
   return changeMarker(request, sent, (marker) => {
     state.table(ReadMarkers).advance(person.key, marker);
     state.table(ClosedConversations).set(person.key, marker);

@@ -1,4 +1,5 @@
 /** The command that sets a room's retention limit. ../retention.ts decides when messages are deleted. */
+
 import { count, flag, text } from '../../lib/schema';
 import { command, event, feature, internal, type Result } from '../feature';
 import {
@@ -9,7 +10,7 @@ import {
   requireStrictModerator,
   roomOf,
 } from '../preconditions';
-import type { Refusal } from '../refusals';
+import { type Refusal, refuse } from '../refusals';
 import { forecast, retentionText } from '../retention';
 import type { EditableRoom } from '../rooms';
 
@@ -24,7 +25,7 @@ const retain = command(
     const isLess = ageMs > 0 && (room.retentionMs === 0 || ageMs < room.retentionMs);
     const refusal =
       refuseMuted(state, person.key) ??
-      (isLess ? requireStrictModerator : requireModerator)(state, room, person.key, 'set how long messages are kept') ??
+      (isLess ? requireStrictModerator : requireModerator)(state, room, person.key, 'set-retention') ??
       (isLess && !confirmed ? refuseDeletion(room, ageMs, application.monotonicTime) : undefined) ??
       refuseInRoom(application, person.key, room);
     if (refusal) return refusal;
@@ -47,11 +48,5 @@ function refuseDeletion(room: EditableRoom, ageMs: number, monotonicTime: number
   const { floor, messages, name } = room;
   const { through, later } = forecast(room, ageMs, monotonicTime);
   if (through === floor.index && later === 0) return undefined;
-  const ofAll = `of the ${messages - floor.index} messages of #${name} for everybody`;
-  const more = later > 0 ? `, and later up to ${later} more that are beyond the limit already` : '';
-  const message =
-    through === floor.index
-      ? `this would later delete up to ${later} ${ofAll}`
-      : `this would delete ${through - floor.index} ${ofAll}, up to message ${through}${more}`;
-  return { code: 'deletes-messages', message };
+  return refuse('confirm-retention', name, messages - floor.index, through - floor.index, through, later);
 }

@@ -9,7 +9,8 @@ import { MAX_NAME_UNITS } from '../limits';
 import { badRoom, fold, isConversation, roomName } from '../names';
 import { endMembership } from '../people';
 import { nameTaken, notInRoom, refuseMuted, refuseTakeover, requireLifecycleRight, roomOf } from '../preconditions';
-import type { Refusal } from '../refusals';
+import type { Action } from '../refusal-texts';
+import { type Refusal, refuse } from '../refusals';
 import { endOf } from '../retention';
 import { type EditableRoom, namesOf } from '../rooms';
 import { mayRead, maySee } from '../visibility';
@@ -22,7 +23,7 @@ const rename = command(
   { room: text, name: text },
   (request, { room: named, name: requested }): Result => {
     const { application, state, author } = request;
-    const room = ownRoom(request, named, 'rename it');
+    const room = ownRoom(request, named, 'rename-room');
     if ('code' in room) return room;
     const name = roomName(requested, state.limits);
     if (name === undefined) return badRoom(requested, state.limits);
@@ -46,12 +47,11 @@ const deleteRoom = command(
   { room: text, confirmed: withDefault(flag, false) },
   (request, requested): Result => {
     const { application, state, author } = request;
-    const room = ownRoom(request, requested.room, 'delete it');
+    const room = ownRoom(request, requested.room, 'delete-room');
     if ('code' in room) return room;
     const kept = room.messages - room.floor.index;
     const what = `#${room.name} with ${counted(kept, 'message')}`;
-    if (kept > 0 && !requested.confirmed)
-      return { code: 'deletes-messages', message: `this would delete ${what} for everybody` };
+    if (kept > 0 && !requested.confirmed) return refuse('confirm-room-deletion', room.name, kept);
     // Delete the whole history first, so that only the `room-deleted` event remains readable.
     state.moveFloor(room, endOf(room));
     request.emit(room, { kind: 'room-deleted' });
@@ -67,7 +67,7 @@ const deleteRoom = command(
 );
 
 /** The room that a command names, if the sender is in it and may rename or delete it. */
-function ownRoom({ state, person }: Request, name: string, what: string): EditableRoom | Refusal {
+function ownRoom({ state, person }: Request, name: string, what: Action): EditableRoom | Refusal {
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
   return refuseMuted(state, person.key) ?? requireLifecycleRight(state, room, person.key, what) ?? room;

@@ -28,7 +28,8 @@ import {
   requireStrictModerator,
   roomOf,
 } from '../preconditions';
-import type { Refusal } from '../refusals';
+import type { Action } from '../refusal-texts';
+import { type Refusal, refuse } from '../refusals';
 import { retentionText } from '../retention';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type Room, RoomOption } from '../rooms';
 import type { ChatState } from '../state';
@@ -55,18 +56,13 @@ const on = withDefault(flag, true);
  * action in error messages. `kinds` are the events emitted when a person is added and removed.
  */
 const LISTS = {
-  'set-moderator': {
-    list: 'moderators',
-    name: 'moderators',
-    what: 'add or remove moderators',
-    kinds: ['moderator', 'no-moderator'],
-  },
-  silence: { list: 'quiet', name: 'muted people', what: 'mute people', kinds: ['mute', 'unmute'] },
+  'set-moderator': { list: 'moderators', what: 'set-moderators', kinds: ['moderator', 'no-moderator'] },
+  silence: { list: 'quiet', what: 'mute', kinds: ['mute', 'unmute'] },
 } as const;
 
 /** Declares a command that adds a person to a room's moderators or muted people, or with `on: false` removes them. */
 function changeList<Type extends keyof typeof LISTS>(type: Type) {
-  const { list, name, what, kinds } = LISTS[type];
+  const { list, what, kinds } = LISTS[type];
   return command(type, { room: text, who: text, on }, (request, change): Result => {
     const { application, state, author } = request;
     const found = findIn(request, change, what);
@@ -76,11 +72,11 @@ function changeList<Type extends keyof typeof LISTS>(type: Type) {
       type === 'set-moderator' ? requireStrictModerator(state, room, request.person.key, what) : undefined;
     if (refusal) return refusal;
     if (type === 'set-moderator' && change.on && state.isGuest(key))
-      return { code: 'not-allowed', message: `${state.nickOf(key)} is a guest, and cannot be a moderator` };
+      return refuse('guest-as-moderator', state.nickOf(key));
     dropForgotten(state, room.key);
     const others = room[list].filter((one) => one !== key);
     if (change.on === room[list].includes(key)) return undefined;
-    if (change.on && others.length >= MAX_LISTED) return tooMany(room, MAX_LISTED, name);
+    if (change.on && others.length >= MAX_LISTED) return refuse('room-list-full', room.name, MAX_LISTED, list);
     const announceMuted = watchRoom(request, room, [key, ...[...state.botsOf(key)].sort()]);
     room[list] = change.on ? [...others, key] : others;
     const kind = kinds[change.on ? 0 : 1];
@@ -128,22 +124,17 @@ function watchRoom(
 }
 
 function refuseOption(state: ChatState, room: Room, key: PersonKey, option: RoomOption): Result {
-  if (option === 'auto-join') return requireAdmin(state, key, 'choose the rooms that new people start in');
-  if (option === 'announcements') return requireStrictModerator(state, room, key, 'change its options');
-  return (option === 'archived' ? requireLifecycleRight : requireModerator)(state, room, key, 'change its options');
+  if (option === 'auto-join') return requireAdmin(state, key, 'set-auto-join');
+  if (option === 'announcements') return requireStrictModerator(state, room, key, 'set-options');
+  return (option === 'archived' ? requireLifecycleRight : requireModerator)(state, room, key, 'set-options');
 }
 
 /** New members start in auto-join rooms, so those cannot be archived, nor private: any member's invitee would get in. */
 function refuseAutoJoin(state: ChatState, room: Room, options: readonly RoomOption[]): Result {
   if (!options.includes('auto-join')) return undefined;
-  if (options.includes('invite-only') || options.includes('archived')) {
-    return { code: 'bad-room', message: 'a room that new people start in (/autojoin) cannot be private or archived' };
-  }
+  if (options.includes('invite-only') || options.includes('archived')) return refuse('closed-auto-join');
   if (room.options.includes('auto-join') || state.autoJoinRooms.length < MAX_AUTO_JOINED) return undefined;
-  return {
-    code: 'list-full',
-    message: `new people start in ${MAX_AUTO_JOINED} rooms, the most allowed; /autojoin off in one first`,
-  };
+  return refuse('too-many-auto-joins', MAX_AUTO_JOINED);
 }
 
 /** Invites a person into a room, with a direct message from the inviter. Bots and guests cannot join, so they are added instead. */
@@ -166,15 +157,12 @@ function letIn(request: Request, name: string, nick: string, isAdding: boolean):
   if (!room) return notInRoom(name);
   const isClosed = room.options.includes('invite-only');
   const refusal =
-    refuseMuted(state, person.key) ??
-    (isClosed ? requireModerator(state, room, person.key, 'invite people') : undefined);
+    refuseMuted(state, person.key) ?? (isClosed ? requireModerator(state, room, person.key, 'invite') : undefined);
   if (refusal) return refusal;
   const invited = findPresent(state, nick);
   if (!('key' in invited)) return invited;
   const { key } = invited;
-  if (room.members.includes(key)) {
-    return { code: 'already-in-room', message: `${state.nickOf(key)} is in #${room.name} already` };
-  }
+  if (room.members.includes(key)) return refuse('already-in-room', state.nickOf(key), room.name);
   if (isBot(invited)) return letBotIn(request, invited, room);
   const add = () => application.enter(state.editPerson(key), room, undefined, person.nick);
   if (invited.role === 'guest')
@@ -185,7 +173,7 @@ function letIn(request: Request, name: string, nick: string, isAdding: boolean):
   if (full) return full;
   if (isClosed && !room.invited.includes(key)) {
     dropForgotten(state, room.key);
-    if (room.invited.length >= MAX_INVITED) return tooMany(room, MAX_INVITED, 'open invitations');
+    if (room.invited.length >= MAX_INVITED) return refuse('room-list-full', room.name, MAX_INVITED, 'invited');
     room.invited = [...room.invited, key];
   }
   return request.emit(roomOfKey(state, conversation, conversation, person), { kind: 'invitation', text: room.name });
@@ -193,7 +181,7 @@ function letIn(request: Request, name: string, nick: string, isAdding: boolean):
 
 /** A guest is an outsider who gets to read the whole history, so even a public room needs a moderator to add one. */
 export function refuseGuestIn(state: ChatState, { key }: Person, room: Room): Result {
-  return requireModerator(state, room, key, 'add guests');
+  return requireModerator(state, room, key, 'add-guests');
 }
 
 /**
@@ -203,8 +191,7 @@ export function refuseGuestIn(state: ChatState, { key }: Person, room: Room): Re
 export function refuseAdding(state: ChatState, by: Person, person: Person, room: Room): Result {
   const { key, nick, role, rooms, past, until } = person;
   const max = Math.min(state.limits.roomsPerPerson, until > 0 ? MAX_ROOMS_OF_INVITEE : Number.POSITIVE_INFINITY);
-  if (rooms.size >= max)
-    return { code: 'too-many-rooms', message: `${nick} is in ${rooms.size} rooms, the most allowed` };
+  if (rooms.size >= max) return refuse('other-in-too-many-rooms', nick, rooms.size);
   const founded = [...rooms.keys()].filter((one) => state.roomsByKey.get(one)?.founder === by.key);
   const isWelcome =
     by.role === 'member' &&
@@ -213,25 +200,15 @@ export function refuseAdding(state: ChatState, by: Person, person: Person, room:
     (role === 'guest' || !past.some((one) => one.room === room.key)) &&
     !state.table(Settings).of(key).ignored.includes(by.number);
   if (isWelcome || state.isAdmin(by.key)) return undefined;
-  return { code: 'not-allowed', message: `you cannot add ${nick} to #${room.name}; ask an admin` };
+  return refuse('cannot-add', nick, room.name);
 }
 
 /** Adds a bot to a room directly. Unlike a person, a bot gets no invitation to accept. */
 function letBotIn({ application, state, person }: Request, bot: Person, room: Room): Result {
-  if (bot.role === 'webhook' && bot.rooms.size > 0)
-    return { code: 'not-allowed', message: `${bot.nick} is a webhook, and has only one room` };
-  if (!mayManageBot(state, person, bot)) {
-    return {
-      code: 'not-allowed',
-      message: `only its owner, ${state.nickOf(bot.inviter)}, can let ${bot.nick} into a room`,
-    };
-  }
-  if (isStray(state, bot, room)) {
-    const message = `${state.nickOf(bot.inviter)} owns ${bot.nick} and could read #${room.name} through it; they have to join the room first`;
-    return { code: 'not-allowed', message };
-  }
-  if (bot.rooms.size >= state.limits.roomsPerPerson)
-    return { code: 'too-many-rooms', message: `${bot.nick} is in ${bot.rooms.size} rooms, the most allowed` };
+  if (bot.role === 'webhook' && bot.rooms.size > 0) return refuse('webhook-has-room', bot.nick);
+  if (!mayManageBot(state, person, bot)) return refuse('not-bot-owner', state.nickOf(bot.inviter), bot.nick);
+  if (isStray(state, bot, room)) return refuse('owner-not-in-room', state.nickOf(bot.inviter), bot.nick, room.name);
+  if (bot.rooms.size >= state.limits.roomsPerPerson) return refuse('other-in-too-many-rooms', bot.nick, bot.rooms.size);
   return refuseBotMembership(state, bot.key) ?? application.enter(state.editPerson(bot.key), state.editRoom(room.key));
 }
 
@@ -273,7 +250,7 @@ const settings = query('settings', {
     if (!room || isConversation(room.key)) return noSuchRoom(context.name);
     const { name, options, retentionMs } = room;
     const may = (check: typeof requireModerator) =>
-      state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, person, '');
+      state.people.get(person)?.rooms.has(room.key) === true && !check(state, room, person, 'other');
     return [
       {
         ...{ name, options, retentionMs, messages: room.messages - room.floor.index },
@@ -336,7 +313,7 @@ export const roomOptions = feature({
 export function findIn(
   { state, person }: Request,
   { room: name, who }: { readonly room: string; readonly who: string },
-  what: string,
+  what: Action,
 ): { readonly room: EditableRoom; readonly key: PersonKey } | Refusal {
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
@@ -344,8 +321,4 @@ export function findIn(
   if (refusal) return refusal;
   const found = findPresent(state, who);
   return 'key' in found ? { room, key: found.key } : found;
-}
-
-function tooMany({ name }: Room, max: number, what: string): Refusal {
-  return { code: 'list-full', message: `#${name} has ${max} ${what}, the most allowed; remove one first` };
 }

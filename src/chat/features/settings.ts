@@ -24,11 +24,11 @@ import { KeywordIndex } from '../keywords';
 import { fold, isConversation, roomLabel } from '../names';
 import { isBot } from '../people';
 import { notInRoom, roomOrConversation } from '../preconditions';
-import type { Refusal } from '../refusals';
+import { type Refusal, refuse } from '../refusals';
 import { conversationOf, maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
-import { excerpt, refuseNote } from '../text';
+import { refuseNote } from '../text';
 import { maySee } from '../visibility';
 import { Pushes } from './push';
 
@@ -150,7 +150,7 @@ export class Settings implements Table<PersonalSettings> {
 
 /** Stores a change. Bots have no settings, because one member could multiply their keywords with them. */
 function save({ application, state, person }: Request, change: Partial<PersonalSettings>): Result {
-  if (isBot(person)) return { code: 'not-allowed', message: 'only people have settings, not bots' };
+  if (isBot(person)) return refuse('bot-settings');
   state.table(Settings).set(person.key, change);
   if (change.ignored) application.onAttentionChanged(person.key);
   state.table(Pushes).touch(person.key);
@@ -159,10 +159,6 @@ function save({ application, state, person }: Request, change: Partial<PersonalS
   const items = favourites.length + keywords.length + ignored.length;
   application.work.addOutcomes(items);
   application.work.chargeScan(person.key, items);
-}
-
-function full(max: number, what: string): Refusal {
-  return { code: 'list-full', message: `you have ${max} ${what}, the most allowed; remove one first` };
 }
 
 const on = withDefault(flag, true);
@@ -175,7 +171,7 @@ const favourite = command('favourite', { room: text, on }, (request, { room: nam
     .table(Settings)
     .of(person.key)
     .favourites.filter((key) => key !== room.key);
-  if (on && others.length >= MAX_FAVOURITES) return full(MAX_FAVOURITES, 'favourites');
+  if (on && others.length >= MAX_FAVOURITES) return refuse('own-list-full', MAX_FAVOURITES, 'favourites');
   // Another device may not list an old conversation yet.
   if (on && isConversation(room.key)) request.application.onAttentionChanged(person.key, room.key);
   return save(request, { favourites: on ? [...others, room.key] : others });
@@ -184,13 +180,13 @@ const favourite = command('favourite', { room: text, on }, (request, { room: nam
 const keyword = command('keyword', { text, on }, (request, { text: word, on }): Result => {
   const { state, person } = request;
   if (word.length > MAX_KEYWORD_UNITS || !/^\S+$/.test(word) || refuseNote(word, state.limits))
-    return { code: 'bad-text', message: `a keyword is one word of at most ${MAX_KEYWORD_UNITS} characters` };
+    return refuse('bad-keyword', MAX_KEYWORD_UNITS);
   const { keywords } = state.table(Settings).of(person.key);
   // Folding the keywords is slow, and is also done for a command that is then refused.
   request.application.work.chargeScan(person.key, keywords.join('').length);
   const folded = fold(word);
   const others = keywords.filter((one) => fold(one) !== folded);
-  if (on && others.length >= MAX_KEYWORDS) return full(MAX_KEYWORDS, 'keywords');
+  if (on && others.length >= MAX_KEYWORDS) return refuse('own-list-full', MAX_KEYWORDS, 'keywords');
   return save(request, { keywords: on ? [...others, word] : others });
 });
 
@@ -199,11 +195,11 @@ const ignore = command('ignore', { nick: text, on }, (request, { nick, on }): Re
   const other = state.personNamed(nick);
   const { ignored } = state.table(Settings).of(person.key);
   if (!other || !(ignored.includes(other.number) || maySee(state, person.key, other.key)))
-    return { code: 'no-such-nick', message: `nobody has the username ${excerpt(nick)}` };
-  if (other.key === person.key) return { code: 'not-allowed', message: 'you cannot ignore yourself' };
+    return refuse('no-such-nick', nick);
+  if (other.key === person.key) return refuse('ignoring-self');
   // Anonymous users whose accounts were deleted must not fill the list.
   const others = ignored.filter((one) => one !== other.number && state.personNumbered(one));
-  if (on && others.length >= MAX_IGNORED) return full(MAX_IGNORED, 'ignored people');
+  if (on && others.length >= MAX_IGNORED) return refuse('own-list-full', MAX_IGNORED, 'ignored');
   return save(request, { ignored: on ? [...others, other.number] : others });
 });
 
@@ -222,8 +218,7 @@ const quietHours = command(
   { from: withDefault(text, ''), to: withDefault(text, ''), timeZone: withDefault(TimeZone, '') },
   (request, { from, to, timeZone }): Result => {
     if (from === '' && to === '') return save(request, { quietHours: undefined });
-    if (!TIME_OF_DAY.test(from) || !TIME_OF_DAY.test(to) || from === to)
-      return { code: 'bad-text', message: 'quiet hours need two different times, such as 22:00 and 07:00' };
+    if (!TIME_OF_DAY.test(from) || !TIME_OF_DAY.test(to) || from === to) return refuse('bad-quiet-hours');
     const before = request.state.table(Settings).of(request.person.key).timeZone;
     const zone = timeZone || before;
     if (zone !== before) request.state.onPersonChanged(request.person);
@@ -233,10 +228,7 @@ const quietHours = command(
 
 export function refuseTimeZone(timeZone: string, hasQuietHours: boolean): Refusal | undefined {
   if (timeZone === '' ? !hasQuietHours : /^[\w/+-]+$/.test(timeZone)) return undefined;
-  return {
-    code: 'bad-text',
-    message: `${hasQuietHours ? 'quiet hours need' : 'give'} a time zone, such as Europe/Paris`,
-  };
+  return refuse(hasQuietHours ? 'time-zone-needed' : 'bad-time-zone');
 }
 
 // ---- The query ----------------------------------------------------------------------------------------------------

@@ -12,21 +12,21 @@
  *
  * Only the last has the form of a hash, so only it can open a session.
  */
+
 import { oneOf, text, textLike, textTo } from '../../lib/schema';
 import { command, feature, gatewayCommand, internal, query, type Result } from '../feature';
 import { CODE_HASH } from '../ids';
 import { MAX_TERMINAL_NAME } from '../limits';
 import { refuseDevice } from '../people';
+import { refuse } from '../refusals';
 import { CODE_MS } from './devices';
 
 const expect = command('expect-terminal', { code: text }, ({ application, state, person }, { code }): Result => {
   const refusal = refuseDevice(person);
   if (refusal) return refusal;
-  if (!/^[2-9A-HJ-NP-Z]{12}$/.test(code))
-    return { code: 'bad-code', message: 'enter the 12 letters and digits that your terminal shows' };
+  if (!/^[2-9A-HJ-NP-Z]{12}$/.test(code)) return refuse('bad-terminal-code');
   const expected = `?${code}`;
-  if (state.hasCode(expected) && person.code !== expected)
-    return { code: 'bad-code', message: 'somebody else has entered this code; start again in your terminal' };
+  if (state.hasCode(expected) && person.code !== expected) return refuse('terminal-code-taken');
   state.setCode(person, expected, application.monotonicTime + CODE_MS, person.key);
 });
 
@@ -36,8 +36,7 @@ const announce = gatewayCommand(
   { code: text, hash: textLike(CODE_HASH, 'the hash of a code'), device: textTo(MAX_TERMINAL_NAME) },
   ({ state, monotonicTime }, { code, hash, device }): Result => {
     const [person, announced] = [state.invitedBy(`?${code}`, monotonicTime), `${hash} ${device}`];
-    if (!person || state.hasCode(announced))
-      return { code: 'bad-code', message: 'nobody is waiting for this terminal' };
+    if (!person || state.hasCode(announced)) return refuse('terminal-not-expected');
     state.setCode(state.editPerson(person.key), announced, person.codeUntil, person.key);
   },
 );

@@ -12,8 +12,7 @@ const setTopic = command('topic', { room: text, text }, (request, { room: name, 
   if (refusal) return refusal;
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
-  const blocked =
-    requireModerator(state, room, person.key, 'set the topic') ?? refuseInRoom(application, person.key, room);
+  const blocked = requireModerator(state, room, person.key, 'set-topic') ?? refuseInRoom(application, person.key, room);
   if (blocked) return blocked;
   if (room.topic !== '') {
     const position = state.position + 1;

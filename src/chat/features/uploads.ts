@@ -4,7 +4,6 @@
  * much of it has arrived, and which message it is attached to. The bytes are in the history.
  */
 
-import { formatBytes } from '../../lib/format';
 import { addCount } from '../../lib/multimap';
 import {
   bytes,
@@ -28,7 +27,8 @@ import { MAX_NAME_UNITS } from '../limits';
 import { isConversation } from '../names';
 import type { Person } from '../people';
 import {
-  budgetName,
+  ANONYMOUS_BUDGET,
+  budgetOf,
   notInRoom,
   refuseInRoom,
   refuseMuted,
@@ -37,7 +37,7 @@ import {
   refuseSilenced,
   roomOf,
 } from '../preconditions';
-import type { Refusal } from '../refusals';
+import { type Refusal, refuse } from '../refusals';
 import { REPLY_FIELDS } from '../replies';
 import type { Mark } from '../retention';
 import { ANONYMOUS_SHARE, maxRoomKeyUnits } from '../rooms';
@@ -48,10 +48,7 @@ import { conversationFor, refuseTarget } from './messages';
 
 /** An upload that was never posted is dropped this long after its last chunk. */
 export const UPLOAD_MS = 3_600_000;
-export const NO_UPLOAD: Refusal = {
-  code: 'no-such-file',
-  message: 'the upload was cancelled, or made no progress for an hour; send the file again',
-};
+export const NO_UPLOAD = refuse('no-upload');
 
 // ---- State --------------------------------------------------------------------------------------------------------
 
@@ -244,8 +241,7 @@ const upload = command(
     const where = room === '' ? refuseMuted(state, person.key) : destinationOf(request, room);
     const refusal = typeof where === 'object' ? where : refuseSize(request, size);
     if (refusal) return refusal;
-    if (!state.unerased.hasCapacityForFile)
-      return { code: 'list-full', message: 'too many deleted files are still being erased; try again in a minute' };
+    if (!state.unerased.hasCapacityForFile) return refuse('too-many-deleted-files');
     beginFile(application, { id, ...size, chunkBytes: state.limits.fileChunkBytes }, person);
   },
 );
@@ -379,23 +375,16 @@ function destinationOf({ application, state, person }: Request, name: string): s
 function refuseSize({ application, state, person }: Request, size: Pick<StoredFile, 'bytes' | 'previewBytes'>): Result {
   const { limits } = state;
   const files = state.table(Files);
-  if (size.bytes === 0) return { code: 'bad-file', message: 'the file is empty' };
-  if (limits.fileBytes === 0) return { code: 'file-too-large', message: 'file uploads are turned off in this chat' };
-  if (size.bytes > limits.fileBytes) {
-    const message = `the file has ${formatBytes(size.bytes)}, which is more than the ${formatBytes(limits.fileBytes)} allowed`;
-    return { code: 'file-too-large', message };
-  }
-  const over = (whose: string, used: number, quota: number, advice: string): Result => {
-    const message = `${whose} take ${formatBytes(used)} of ${formatBytes(quota)}, and this one does not fit; ${advice}`;
-    return used + chargeOf(size) > quota ? { code: 'over-quota', message } : undefined;
-  };
-  const who = person.role === 'anonymous' ? 'anonymous users' : budgetName(state, person.key);
+  if (size.bytes === 0) return refuse('empty-file');
+  if (limits.fileBytes === 0) return refuse('uploads-off');
+  if (size.bytes > limits.fileBytes) return refuse('file-too-large', size.bytes, limits.fileBytes);
   const usedBy = (account: string) => files.usedBy(account);
   const own = isExempt(state, person.key) ? 0 : totalOf(accountsOf(state, shareOf(person)), usedBy);
-  const whose = who === 'you' ? 'your files' : `the files of ${who}`;
-  const refusal =
-    over(whose, own, limits.fileQuotaPerPerson, `delete some: /search has:file from:${person.nick}`) ??
-    over('the files of this cluster', files.used, limits.fileQuota, 'an admin can raise limits.fileQuota');
+  if (own + chargeOf(size) > limits.fileQuotaPerPerson) {
+    const budget = person.role === 'anonymous' ? ANONYMOUS_BUDGET : budgetOf(state, person.key);
+    return refuse('over-quota', own, limits.fileQuotaPerPerson, person.nick, ...budget);
+  }
+  if (files.used + chargeOf(size) > limits.fileQuota) return refuse('cluster-over-quota', files.used, limits.fileQuota);
   const usage = { capacity: limits.fileQuota, used: files.used, usedBy };
-  return refusal ?? refuseTreeShare(application, person.key, 'file storage', usage, chargeOf(size));
+  return refuseTreeShare(application, person.key, 'file storage', usage, chargeOf(size));
 }

@@ -1,7 +1,9 @@
 /** The user's identity: this device's signing keys and the default nicks. `synod identity` prints the public key. */
+
 import { existsSync } from 'node:fs';
 import type { ChatLimits } from '../../chat/limits';
 import { badNick, fold, nickName } from '../../chat/names';
+import { explain } from '../../chat/refusals';
 import type { IdentityOptions } from '../../client/session/identity';
 import { identityFile, makeSigner, readOrMakeIdentity, shareIdentity } from '../../config/keys/identity';
 import { keyText, type Signer } from '../../lib/signer';
@@ -74,6 +76,6 @@ export function defaultNicks(
 /** Validates and normalizes the value of --nick. @throws ExitError */
 export function nickOf(given: string, chat: ChatLimits): string {
   const nick = nickName(given, chat);
-  if (nick === undefined) throw usageError(`--nick ${given}: ${badNick(given, chat).message}`);
+  if (nick === undefined) throw usageError(`--nick ${given}: ${explain(badNick(given, chat)).message}`);
   return nick;
 }

@@ -1,6 +1,8 @@
 /** Finds the cluster that a client command connects to: by a configuration, a key file, a link or an address. */
+
 import { existsSync } from 'node:fs';
 import { badRoom, roomName } from '../../chat/names';
+import { explain } from '../../chat/refusals';
 import { CLIENT, keyFileOf } from '../../config/keys/holders';
 import { baseLinkOf, DEFAULT_URL, joinedKeyFile } from '../../config/keys/invitation-link';
 import { type KeyFile, readClientKey, targetOfKey } from '../../config/keys/key-file';
@@ -150,6 +152,6 @@ function byKeyFile(from: string, key: KeyFile, { url }: TargetFlags, named?: rea
 /** Validates and normalizes a room's name. @param source the argument that the error names @throws ExitError */
 export function roomOf(name: string, { chat }: Limits, source = `--room ${name}`): string {
   const room = roomName(name, chat);
-  if (room === undefined) throw usageError(`${source}: ${badRoom(name, chat).message}`);
+  if (room === undefined) throw usageError(`${source}: ${explain(badRoom(name, chat)).message}`);
   return room;
 }

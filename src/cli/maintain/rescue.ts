@@ -1,6 +1,8 @@
 /** Grants admin access to an account, authorized by a server key instead of an admin's session. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Rescue } from '../../chat/features/people';
+import { explain, type Refusal } from '../../chat/refusals';
 import type { ClusterConfig } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { freshRandom } from '../../lib/machine';
@@ -14,10 +16,16 @@ import { requestFrom } from './server-requests';
 const RESCUE_MS = 10_000;
 const RETRY_MS = 200;
 
+export class RescueRefused extends ExitError {
+  constructor(readonly refusal: Refusal) {
+    super(EXIT.failure, explain(refusal).message);
+  }
+}
+
 /**
  * Sends the rescue request to all servers, because any one of them may be partitioned from the others.
  * @param wanted contains the plaintext code with which the admin will log in; only its hash is sent
- * @throws ConfigError, ExitError. If the servers refuse, their reason is the error's message
+ * @throws ConfigError, RescueRefused, ExitError
  */
 export async function rescue(config: ClusterConfig, flags: ConfigFlags, wanted: Rescue): Promise<void> {
   const { security } = serverKeys(config, flags);
@@ -28,8 +36,7 @@ export async function rescue(config: ClusterConfig, flags: ConfigFlags, wanted: 
     for (const endMs = performance.now() + RESCUE_MS; performance.now() < endMs; await sleep(RETRY_MS)) {
       const replies = await requestFrom(config, transport, ids, request, 'RescueReply');
       if (replies.some(({ isDone }) => isDone)) return;
-      if (replies[0] && replies.every(({ refusal }) => refusal !== ''))
-        throw new ExitError(EXIT.failure, replies[0].refusal);
+      if (replies[0]?.refusal && replies.every(({ refusal }) => refusal)) throw new RescueRefused(replies[0].refusal);
     }
   } finally {
     await transport.close();

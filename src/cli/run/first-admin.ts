@@ -1,12 +1,10 @@
-/** The invitation link that `synod run` prints for the first admin. None is printed once an admin exists, as others may read the log. */
-import { HAS_ADMIN } from '../../chat/events';
 import { linkOf, newCode } from '../../client/session/invitations';
 import type { ClusterConfig } from '../../config/schema';
 import type { Logger } from '../../lib/log';
 import { thisMachine } from '../../lib/machine';
 import { printLink } from '../chat/invite';
 import { targetOf } from '../chat/target';
-import { rescue } from '../maintain/rescue';
+import { RescueRefused, rescue } from '../maintain/rescue';
 
 /** Creates and prints the link. Never rejects: a failure is logged, and the chat keeps running. */
 export async function inviteFirstAdmin(config: ClusterConfig, nick: string, json: boolean, log: Logger): Promise<void> {
@@ -16,8 +14,8 @@ export async function inviteFirstAdmin(config: ClusterConfig, nick: string, json
     const text = `open this link to be ${nick}, the first admin. It works once, within a week; until then each start replaces it`;
     printLink(nick, linkOf(targetOf({ config: config.file }).baseLink, { join: code, nick }), text, { json });
   } catch (error) {
+    if (error instanceof RescueRefused && error.refusal.reason === 'has-admin') return;
     const { message } = error as Error;
-    if (message === HAS_ADMIN) return;
     log.warn(`no link for the first admin: ${message}. Get one with synod people recover NICK --server-key`);
   }
 }

@@ -1,5 +1,7 @@
 /** `connect`: checks its options and opens a chat. */
+
 import { badNick, fold, nickName } from '../../chat/names';
+import { explain } from '../../chat/refusals';
 import { identityFile, readOrMakeIdentity } from '../../config/keys/identity';
 import { targetOfKey } from '../../config/keys/key-file';
 import { identityOfToken, parseToken } from '../../config/keys/token';
@@ -74,7 +76,7 @@ function byKey({ key, nick: requested, identity }: WithKey, { chat }: Limits) {
   checkTexts({ key, nick: requested, identity: identity ?? '' });
   if (identity === '') throw badOption('identity', 'the name of a file');
   const nick = nickName(requested, chat);
-  if (nick === undefined) throw new SynodError('bad-option', `nick: ${badNick(requested, chat).message}`);
+  if (nick === undefined) throw new SynodError('bad-option', `nick: ${explain(badNick(requested, chat)).message}`);
   const otherSigner = () => readOrMakeIdentity(identityFile(fold(nick)));
   try {
     const signer = readOrMakeIdentity(identity ?? identityFile());

@@ -1,6 +1,7 @@
 /** Registers an IRC client: collects what it sends with NICK, USER and PASS, checks its password, and opens its chat session. */
 
 import { badNick, fold, isConversation, nickName } from '../../chat/names';
+import { explain } from '../../chat/refusals';
 import { ChatSession } from '../../client/session/chat-session';
 import type { ErrorEvent, WelcomeEvent } from '../../client/session/events';
 import { addTo, removeFrom } from '../../lib/multimap';
@@ -44,7 +45,7 @@ export class Registration {
     if (connection.account === '' && this.password !== '') await this.logInByPass();
     if (connection.isGone) return;
     this.password = '';
-    if (connection.account === '' && invalidNick !== '') return this.onRefused(badNick(invalidNick, names));
+    if (connection.account === '' && invalidNick !== '') return this.onRefused(explain(badNick(invalidNick, names)));
     if (connection.account === '' && connection.needsLogin)
       return this.onRefused({ code: 'no-anonymous-users', message: 'a client on another website cannot be anonymous' });
     connection.stage = 'registering';

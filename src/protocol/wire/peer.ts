@@ -7,6 +7,7 @@ import { MemberChange, Ticket } from '../../chat/cluster';
 import { Tip } from '../../chat/epochs';
 import { Rescue } from '../../chat/features/people';
 import { LogId } from '../../chat/log-id';
+import { Refusal } from '../../chat/refusals';
 import {
   bytes,
   converted,
@@ -175,7 +176,7 @@ const MembersReply = typed('MembersReply', { report: MemberReport });
 const RescueRequest = typed('RescueRequest', { rescue: Rescue });
 
 /** `refusal` is the reason why the rescue is not possible, or '' if it is. */
-const RescueReply = typed('RescueReply', { isDone: flag, refusal: text });
+const RescueReply = typed('RescueReply', { isDone: flag, refusal: optional(Refusal) });
 
 // ---- Files for a server that lacks them ---------------------------------------------------------------------------
 

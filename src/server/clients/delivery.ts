@@ -10,6 +10,7 @@ import type { PersonKey } from '../../chat/ids';
 import { isConversation } from '../../chat/names';
 import { hasNotified, storedDetails } from '../../chat/notified';
 import { detailsFor, reasonFor } from '../../chat/notify';
+import { explain } from '../../chat/refusals';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
 import { mayRead } from '../../chat/visibility';
@@ -91,7 +92,7 @@ export function messagesOf(outcomes: readonly Outcome[]): readonly ServerMessage
   const messages: ServerMessage[] = [];
   const runs: AckRun[] = [];
   for (const { firstSeq, count, firstPosition, round, refusal } of outcomes) {
-    if (refusal) messages.push({ type: 'failed', seq: firstSeq, code: refusal.code, message: refusal.message, round });
+    if (refusal) messages.push({ type: 'failed', seq: firstSeq, ...explain(refusal), round });
     else runs.push({ firstSeq, count, firstPosition, round });
   }
   return runs.length === 0 ? messages : [...messages, { type: 'acks', runs }];

@@ -3,8 +3,10 @@
  * flight and queues the rest, so uploads slow down as the cluster gets busy. Invitation trees (or people without one) take turns.
  * A lost chunk is not acknowledged, so its client resends it.
  */
+
 import { isExempt } from '../../chat/budgets';
 import { lengthOfChunk, NO_UPLOAD, uploadOf } from '../../chat/features/uploads';
+import { explain } from '../../chat/refusals';
 import { formatBytes } from '../../lib/format';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
@@ -180,7 +182,7 @@ export class Uploads {
   private answerTo(client: AssignedClient, request: ChunkRequest): ServerMessage {
     const { id } = request;
     const file = this.fileOf(client, request);
-    if (!file) return { type: 'error', id, seq: 0, ...NO_UPLOAD };
+    if (!file) return { type: 'error', id, seq: 0, ...explain(NO_UPLOAD) };
     const { bytes, chunks, chunkBytes, previewBytes } = file;
     const needed = Math.max(0, bytes - chunks * chunkBytes);
     for (const server of needed > 0 ? this.disks.keys() : []) {

@@ -10,7 +10,7 @@ import { listOwnRooms } from '../../../src/chat/features/read-markers';
 import { ownSettings, Settings } from '../../../src/chat/features/settings';
 import type { PersonKey } from '../../../src/chat/ids';
 import { ChatMachine } from '../../../src/chat/machine';
-import type { Refusal } from '../../../src/chat/refusals';
+import { explain, type Refusal } from '../../../src/chat/refusals';
 import type { Session } from '../../../src/chat/sessions';
 import type { Chunk } from '../../../src/chat/snapshot';
 import { type Random, randomInt } from '../../../src/lib/prng';
@@ -275,7 +275,7 @@ export class ModelCluster {
     for (const { session, firstSeq, count, firstPosition, refusal } of applied.outcomes) {
       const entry = this.entries.find((each) => each.session === session);
       if (!entry) continue;
-      if (refusal) this.answer(entry, { type: 'failed', seq: firstSeq, ...refusal, round });
+      if (refusal) this.answer(entry, { type: 'failed', seq: firstSeq, ...explain(refusal), round });
       else if (!entry.live || !areSaid({ session, firstSeq, count }, applied.runs)) {
         this.answer(entry, { type: 'acks', runs: [{ firstSeq, count, firstPosition, round }] });
       }
@@ -297,7 +297,7 @@ export class ModelCluster {
   }
 
   private refuse(entry: RoomEntry, refusal: Refusal & Pick<Opened, 'nick'>): void {
-    this.answer(entry, { type: 'refused', session: entry.session, ...refusal });
+    this.answer(entry, { type: 'refused', session: entry.session, nick: refusal.nick, ...explain(refusal) });
     Object.assign(entry, CLOSED);
   }
 

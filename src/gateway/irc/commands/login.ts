@@ -1,6 +1,7 @@
 /** The IRC commands for registration, login and leaving: CAP, NICK, USER, PASS, AUTHENTICATE and QUIT. */
 
 import { badNick, fold, nickName } from '../../../chat/names';
+import { explain } from '../../../chat/refusals';
 import { shorten } from '../../../chat/text';
 import { userName } from '../cache';
 import { capabilitiesOf } from '../capabilities';
@@ -70,7 +71,7 @@ async function nick(connection: Connection, { params: [wanted = ''], reply }: Ca
     connection.registration.invalidNick = name === undefined ? word : '';
     return connection.registration.maybeComplete();
   }
-  if (name === undefined) return refuse(reply, badNick(wanted, limits), word);
+  if (name === undefined) return refuse(reply, explain(badNick(wanted, limits)), word);
   if (name === connection.nick) return;
   const outcome = await connection.delivery.postExpecting({ type: 'nick', nick: name }, reply);
   if (outcome.type === 'error') refuse(reply, outcome, name);

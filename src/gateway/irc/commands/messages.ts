@@ -4,6 +4,7 @@ import { safeName } from '../../../chat/attachments';
 import type { Command } from '../../../chat/commands';
 import { type MessageKind, refuseTags } from '../../../chat/features/messages';
 import { fold, isConversation, isService } from '../../../chat/names';
+import { explain } from '../../../chat/refusals';
 import type { ErrorEvent } from '../../../client/session/events';
 import { correctionIn } from '../../../client/text/correction';
 import { MAX_LINES } from '../capabilities';
@@ -112,7 +113,11 @@ function post(
       outcome = await say({ ...command, inRoom: false });
     if (outcome.type === 'error') return refuseMessage(connection, reply, target, outcome);
     if (tagError)
-      refuse(reply, { ...tagError, message: `the message was posted without its tags: ${tagError.message}` }, target);
+      refuse(
+        reply,
+        { code: tagError.code, message: `the message was posted without its tags: ${explain(tagError).message}` },
+        target,
+      );
     const [other] =
       (roomIn(target) === undefined && kind !== 'notice' && (await connection.session.query('whois', target))) || [];
     if (other?.online && other.away !== '') reply.numeric(RPL.AWAY, target, other.away);

@@ -13,6 +13,7 @@ import {
   nicksIn,
   roomName,
 } from '../../../chat/names';
+import { explain } from '../../../chat/refusals';
 import { deferred } from '../../../lib/deferred';
 import { type Profile, whoOf } from '../cache';
 import type { Connection } from '../connection';
@@ -109,7 +110,9 @@ async function joinOne(connection: Connection, target: string, reply: Reply): Pr
   if (isGroup(group)) return joinGroup(connection, group, reply);
   const room = named && roomName(target, connection.gateway.names);
   if (!room) {
-    const why = target.startsWith('#') ? badRoom(target, connection.gateway.names).message : 'Room names begin with #';
+    const why = target.startsWith('#')
+      ? explain(badRoom(target, connection.gateway.names)).message
+      : 'Room names begin with #';
     return reply.numeric(ERR.BADCHANMASK, target, why);
   }
   const key = fold(room);
