@@ -193,8 +193,8 @@ export class Application implements Applied {
   }
 
   /** Removes a person from all their rooms. @param text the reason that others see */
-  removeEverywhere(person: EditablePerson, text: string, kind: 'leave' | 'quit' = 'leave'): void {
-    this.addEverywhere(person, { kind, text });
+  removeEverywhere(person: EditablePerson, text: string): void {
+    this.addEverywhere(person, { kind: 'quit', text });
     for (const key of [...person.rooms.keys()]) this.remove(person, this.state.editRoom(key));
   }
 

@@ -10,7 +10,7 @@ import type { Happening } from './events';
 import { type PersonKey, withoutCommand } from './ids';
 import { kindOfBot } from './names';
 import { type EditablePerson, endMembership, isBot, isWorkingBot, type Person } from './people';
-import { mayStartMessages, refuseSilenced } from './preconditions';
+import { refuseInRoom } from './preconditions';
 import type { Room } from './rooms';
 import type { ChatState } from './state';
 import { mayOwnerRead, mayRead } from './visibility';
@@ -105,10 +105,7 @@ export function watchForMuting(
   roomsOf = allRoomsOf,
 ): (by: Author, why: string) => void {
   const { state } = application;
-  const canPost = (bot: Person, key: string) => {
-    const room = state.roomsByKey.get(key) as Room;
-    return !refuseSilenced(state, room, bot.key) && mayStartMessages(state, room, bot.key);
-  };
+  const canPost = (bot: Person, room: string) => !refuseInRoom(state, state.roomsByKey.get(room) as Room, bot.key);
   const bots = accounts.filter(isWorkingBot);
   const before = new Map(bots.map((bot) => [bot, roomsOf(bot).filter((room) => canPost(bot, room))]));
   const mutedIn = (bot: Person) => before.get(bot)?.filter((room) => !canPost(bot, room)) ?? [];

@@ -198,18 +198,8 @@ export interface QueryDescription<What extends string, Row extends Fields> {
   answer(context: QueryContext): readonly ValuesOf<Row>[] | string;
   /** How many items the query scans, if that grows with the cluster. They count against the sender's rate limit. */
   scans?(context: QueryContext): number;
-  /** Set if the query names a room, and each row has the `index` of a message there. Clients then fetch and show those messages. */
-  readonly messageList?: MessageList;
-  /** Formats the result as human-readable lines of text. The messages of a `messageList` follow these lines. */
+  /** Formats the result as human-readable lines of text. */
   format(rows: readonly ValuesOf<Row>[], name: string, dateOf: DateOf): readonly string[];
-}
-
-export interface MessageList {
-  readonly title: string;
-  /** The text shown while the list is empty. */
-  readonly hint: string;
-  /** The kinds of events after which an open list is queried again. */
-  readonly changedBy: readonly string[];
 }
 
 /** Declares a read-only query. `row` has the fields of one row of its result. */

@@ -170,15 +170,10 @@ export function requireModerator(state: ChatState, room: Room, key: PersonKey, w
 }
 
 /** Returns why a person cannot add a message or another event to this room's timeline, or undefined if they can. */
-export function refuseInRoom(application: Application, key: PersonKey, room: EditableRoom): Refusal | undefined {
-  const refusal = refuseResponse(application, key, room);
-  if (refusal || mayStartMessages(application.state, room, key)) return refusal;
+export function refuseInRoom(state: ChatState, room: Room, key: PersonKey): Refusal | undefined {
+  const refusal = refuseResponse(state, room, key);
+  if (refusal || mayStartMessages(state, room, key)) return refusal;
   return refuse('announcements', room.name);
-}
-
-/** Like `refuseInRoom`, for what everybody may do in an announcements room: react, reply in a thread, and edit. */
-export function refuseResponse(application: Application, key: PersonKey, room: EditableRoom): Refusal | undefined {
-  return refuseSilenced(application.state, room, key) ?? refuseMuted(application.state, key);
 }
 
 /**
@@ -192,17 +187,16 @@ export function mayStartMessages(state: ChatState, { options, moderators }: Room
   return owner !== undefined && state.isWebhook(key) && moderates(owner.key);
 }
 
-/** Refuses a post if the room is archived, or the person is muted in it. */
-export function refuseSilenced(state: ChatState, room: Room, key: PersonKey): Refusal | undefined {
+/** Like `refuseInRoom`, for what everybody may do in an announcements room: react, reply in a thread, and edit. */
+export function refuseResponse(state: ChatState, room: Room, key: PersonKey): Refusal | undefined {
   const { name, quiet, options } = room;
-  if (quiet.length === 0 && options.length === 0) return undefined;
   if (options.includes('archived')) return refuse('archived', name);
-  if (state.isAdmin(key)) return undefined;
+  if (state.isAdmin(key)) return refuseMuted(state, key);
   if (quiet.includes(key)) return refuse('muted-in-room', name);
   const owner = ownerOf(state, key);
   if (owner && quiet.includes(owner.key) && !state.isAdmin(owner.key))
     return refuse('owner-muted-in-room', name, owner.nick);
-  return undefined;
+  return refuseMuted(state, key);
 }
 
 /** Refuses everybody who is not an admin. */

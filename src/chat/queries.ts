@@ -11,7 +11,7 @@ import {
   typed,
   type ValuesOf,
 } from '../lib/schema';
-import { type DateOf, type MessageList, numbered, type QueryContext, type QueryDescription } from './feature';
+import { type DateOf, numbered, type QueryContext, type QueryDescription } from './feature';
 import { FEATURES } from './features';
 import { GUEST_QUERIES, NOT_FOR_GUESTS } from './guest-rights';
 import { MAX_RESULT_BYTES } from './limits';
@@ -37,11 +37,6 @@ export const QueryKind = textLike(
 
 export function isQueryKind(what: unknown): what is QueryKind {
   return QUERIES.has(what as QueryKind);
-}
-
-/** How the messages of a query are listed; undefined if its rows name no messages. */
-export function messageListOf(what: QueryKind): MessageList | undefined {
-  return QUERIES.get(what)?.messageList;
 }
 
 const tables = Array.from(BY_NUMBER, ([number, { what, row }]) => {

@@ -64,7 +64,7 @@ export function forget(application: Application, person: EditablePerson, text: s
   const { state } = application;
   const { key } = person;
   for (const { id } of state.sessionsOf(key)) application.end(state.edit(id), refusal);
-  application.removeEverywhere(person, text, 'quit');
+  application.removeEverywhere(person, text);
   state.removePerson(key);
   for (const { room } of person.past) dropForgotten(state, room);
   for (const room of [...state.conversations(key)]) {

@@ -37,10 +37,10 @@ import { systemClock } from '../lib/machine';
 import { Attachments } from './attachments';
 import type { Dialog } from './dialogs/catalog';
 import { Drafts, type Pane, REPLIES_ONLY } from './drafts';
-import { MessageLists } from './message-lists';
 import { Navigation } from './navigation';
 import { sentence } from './notice-text';
 import { isAccessRevoked, OfflineCopyStore } from './offline-copy-store';
+import { Pins } from './pins';
 import { isTouch } from './screen';
 import { clientOptions, GatewaySocket, type Greeting } from './socket';
 import { load, save } from './storage';
@@ -89,7 +89,7 @@ export class Chat {
   readonly toasts = new Toasts(this.redraw);
   readonly navigation = new Navigation((room) => this.showAgain(room), this.redraw);
   readonly attachments: Attachments = new Attachments(this, (file, id) => this.client.transfers.upload(file, id));
-  readonly messageLists = new MessageLists(this);
+  readonly pins = new Pins(this);
   readonly drafts = new Drafts(this);
   /** Sends the dialogs' queries and commands. Their results bypass the model, so they produce no notice or toast. */
   readonly requests: Requests = new Requests(() => this.client, 'dialog ');
@@ -187,7 +187,7 @@ export class Chat {
 
   private onRoomSwitch({ current, connecting }: ChatModel, cause: ClientEvent | undefined): void {
     this.visible = undefined;
-    this.messageLists.shown = undefined;
+    this.pins.shown = undefined;
     const wasOnlyAssumed = connecting && cause;
     this.navigation.leave(wasOnlyAssumed || !findRoom(this.model, current.name) ? undefined : current.name);
     const { name } = this.model.current;
@@ -373,7 +373,7 @@ export class Chat {
       return hasPanel ? model : onEvent(model, event);
     }, event);
     this.attachments.onEvent(event);
-    this.messageLists.onEvent(event);
+    this.pins.onEvent(event);
     this.drafts.onEvent(event);
     if (before.connecting && !this.model.connecting) this.onFirstOnline();
     if (event.type === 'room-event' && (event.event === 'delete' || event.event === 'erased')) this.forgetCopies(event);

@@ -8,7 +8,7 @@ import type { Dialog } from './dialogs/catalog';
 import { screenSize } from './screen';
 import type { Choice } from './view/menu';
 
-const PANELS = ['thread', 'search', 'inbox', 'members', 'message-list'] as const;
+const PANELS = ['thread', 'search', 'inbox', 'members', 'pins'] as const;
 /** A panel appears beside the room on a wide screen, and replaces it on smaller ones. Only the topmost one is shown. */
 export type Panel = {
   readonly type: (typeof PANELS)[number];
@@ -123,7 +123,7 @@ export class Navigation {
     const { earlier } = this;
     const isNoted = room === undefined || (earlier.at(-1) as Left | undefined)?.room === room;
     const kept = this.layers.filter(
-      (layer) => layer.type !== 'thread' && layer.type !== 'message-list' && !('message' in layer),
+      (layer) => layer.type !== 'thread' && layer.type !== 'pins' && !('message' in layer),
     );
     this.change(kept, isNoted ? earlier : [...earlier, { type: 'left', room }]);
   }

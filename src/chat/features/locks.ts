@@ -22,15 +22,7 @@ import { PersonKey, withoutCommand } from '../ids';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../limits';
 import { findPerson, noSuchPerson } from '../nicks';
 import { isBot, type Person } from '../people';
-import {
-  mayStartMessages,
-  notInRoom,
-  refuseInRoom,
-  refuseMuted,
-  refuseSilenced,
-  requireStrictModerator,
-  roomOf,
-} from '../preconditions';
+import { mayStartMessages, notInRoom, refuseInRoom, requireStrictModerator, roomOf } from '../preconditions';
 import { type Refusal, refuse } from '../refusals';
 import { maxRoomKeyUnits, type Room } from '../rooms';
 import type { ChatState } from '../state';
@@ -208,7 +200,7 @@ const lock = command(
       refuseLease(id, leaseMs) ??
       refuseClaim(request, { name, claims }) ??
       refuseNote(why, state.limits) ??
-      refuseInRoom(application, person.key, room);
+      refuseInRoom(state, room, person.key);
     if (refusal) return refusal;
     const { time: since, round } = application;
     const whose = { person: person.key, owner: payerOf(state, person.key), id };
@@ -380,17 +372,8 @@ function announce(application: Application, { claims }: Lock, about: Claim, happ
   if (origin) application.addEvent(origin, author, { ...happening, text: showsReason ? about.why : '' });
   const others = [...new Set(claims.map(({ room }) => room))]
     .flatMap((key) => state.roomsByKey.get(key) ?? [])
-    .filter((room) => room.key !== about.room && person && postsFreely(state, person, room));
+    .filter((room) => room.key !== about.room && person?.rooms.has(room.key) && !refuseInRoom(state, room, person.key));
   for (const room of others.slice(0, MAX_OTHER_ROOMS)) application.addEvent(room, author, happening);
-}
-
-function postsFreely(state: ChatState, { key, rooms }: Person, room: Room): boolean {
-  return (
-    rooms.has(room.key) &&
-    !refuseSilenced(state, room, key) &&
-    !refuseMuted(state, key) &&
-    mayStartMessages(state, room, key)
-  );
 }
 
 /** The refusal for renewing a lease with a different duration: the sender would be wrong about when the lease expires. */

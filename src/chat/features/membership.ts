@@ -81,7 +81,7 @@ const leave = command('leave', { room: text, text: withDefault(text, '') }, (req
   if (refusal) return refusal;
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
-  const blocked = text === '' ? undefined : refuseInRoom(application, person.key, room);
+  const blocked = text === '' ? undefined : refuseInRoom(state, room, person.key);
   request.emit(room, { kind: 'leave', text: blocked ? '' : text });
   application.remove(person, room);
   removeStrayBots(application, [room.key]);
@@ -99,7 +99,7 @@ const depart = command('depart', { text }, (request, { text }): Result => {
   const refusal = refuseNote(text, state.limits);
   if (refusal) return refusal;
   if (person.role !== 'anonymous') return close.apply(request, {});
-  const isBlocked = [...person.rooms.keys()].some((key) => refuseInRoom(application, person.key, state.editRoom(key)));
+  const isBlocked = [...person.rooms.keys()].some((key) => refuseInRoom(state, state.editRoom(key), person.key));
   forget(application, person, isBlocked ? '' : text);
 });
 

@@ -71,9 +71,7 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
   }
   if (found.author !== person.number || !found.isText) return refuse('edit-not-own', found.index);
   const refusal =
-    refuseText(text, state.limits) ??
-    refuseResponse(application, person.key, state.editRoom(room.key)) ??
-    refuseCostlyEdit(request, found, text);
+    refuseText(text, state.limits) ?? refuseResponse(state, room, person.key) ?? refuseCostlyEdit(request, found, text);
   if (refusal) return refusal;
   request.emit(room, { kind: 'edit', target: found.index, text });
   const { position: latest, details = '' } = application.runs.at(-1) as EventRun;

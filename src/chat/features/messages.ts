@@ -84,7 +84,7 @@ const sendTags = command('tags', { room: text, text }, (request, { room: name, t
   if (refusal) return refusal;
   const room = key === undefined ? roomOf(state, person, name) : roomOfKey(state, key, key, person);
   if (!room) return notInRoom(name);
-  return refuseInRoom(application, person.key, room) ?? request.emit(room, { kind: 'tags', text });
+  return refuseInRoom(state, room, person.key) ?? request.emit(room, { kind: 'tags', text });
 });
 
 /** The conversations of the person, in the order of creation. */
@@ -194,7 +194,7 @@ export function applyMessages(
   const refuseAll = () =>
     refuseTags(messages.tags, state.limits) ??
     (room
-      ? (refuseTarget(room, messages.room, messages) ?? refuseSender(application, person.key, room))
+      ? (refuseTarget(room, messages.room, messages) ?? refuseSender(state, room, person.key))
       : notInRoom(messages.room));
   // Fast path: most batches are valid as a whole.
   if (room && texts.arePlain(state.limits.textBytes) && !refuseAll()) return [post(0, texts.count)];

@@ -207,7 +207,7 @@ export function expel(
   person.formerRooms = formerRooms;
   person.away = '';
   setConsumers(state, person, []);
-  application.removeEverywhere(person, why, 'quit');
+  application.removeEverywhere(person, why);
   if (person.role === 'admin') disownInvitees(state, person);
   state.setRights(person, person.role === 'admin' ? 'member' : person.role, 'removed');
   for (const table of state.tables) table.onPersonRemoved?.(person);

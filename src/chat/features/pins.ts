@@ -166,11 +166,11 @@ const unpin = command('unpin', { room: text, index: count }, (request, { room: n
 });
 
 /** The room that a command names, if the sender may change its pins. Anonymous users may not: they could evade the quota by reconnecting. */
-function roomToPinIn({ application, state, person }: Request, name: string): Room | Refusal {
+function roomToPinIn({ state, person }: Request, name: string): Room | Refusal {
   const room = roomOrConversation(state, person, name);
   if (!room) return notInRoom(name);
   if (person.role === 'anonymous') return refuse('anonymous-pin');
-  return refuseInRoom(application, person.key, state.editRoom(room.key)) ?? room;
+  return refuseInRoom(state, room, person.key) ?? room;
 }
 
 /** Refuses another pin if the room, the sender's budget or the cluster has too many. */
@@ -210,11 +210,6 @@ const list = query('pins', {
     if (!room) return isConversation(name) ? [] : noSuchRoom(name);
     const pins = state.table(Pins).of(room.key);
     return pins.map(({ index }) => ({ index })).reverse();
-  },
-  messageList: {
-    title: 'Pinned messages',
-    hint: 'To keep a message here, choose Pin in its menu.',
-    changedBy: ['pin', 'unpin'],
   },
   format: ({ length }, name) => [`${roomLabel(name)} has ${counted(length, 'pinned message')}`],
 });

@@ -39,7 +39,7 @@ const react = command(
     if (/[\t\n]/.test(emoji)) return refuse('bad-reaction');
     return (
       refuseText(emoji, state.limits, 'reaction') ??
-      refuseResponse(request.application, person.key, state.editRoom(room.key)) ??
+      refuseResponse(state, room, person.key) ??
       request.emit(room, { kind: 'reaction', target, emoji, on })
     );
   },

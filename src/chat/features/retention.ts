@@ -27,7 +27,7 @@ const retain = command(
       refuseMuted(state, person.key) ??
       (isLess ? requireStrictModerator : requireModerator)(state, room, person.key, 'set-retention') ??
       (isLess && !confirmed ? refuseDeletion(room, ageMs, application.monotonicTime) : undefined) ??
-      refuseInRoom(application, person.key, room);
+      refuseInRoom(state, room, person.key);
     if (refusal) return refusal;
     const [before, now] = [retentionText(room.retentionMs), retentionText(ageMs)];
     room.retentionMs = ageMs;

@@ -7,12 +7,12 @@ import { refuseNote } from '../text';
 
 /** An empty text removes the topic. The previous topic is erased. */
 const setTopic = command('topic', { room: text, text }, (request, { room: name, text }): Result => {
-  const { application, state, person } = request;
+  const { state, person } = request;
   const refusal = refuseNote(text, state.limits) ?? refuseMuted(state, person.key);
   if (refusal) return refusal;
   const room = roomOf(state, person, name);
   if (!room) return notInRoom(name);
-  const blocked = requireModerator(state, room, person.key, 'set-topic') ?? refuseInRoom(application, person.key, room);
+  const blocked = requireModerator(state, room, person.key, 'set-topic') ?? refuseInRoom(state, room, person.key);
   if (blocked) return blocked;
   if (room.topic !== '') {
     const position = state.position + 1;

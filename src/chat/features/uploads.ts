@@ -34,7 +34,6 @@ import {
   refuseMuted,
   refuseResponse,
   refuseRoom,
-  refuseSilenced,
   roomOf,
 } from '../preconditions';
 import { type Refusal, refuse } from '../refusals';
@@ -269,7 +268,7 @@ const share = command(
     isLink: optional(flag),
   },
   (request, sent): Result => {
-    const { application, state, person } = request;
+    const { state, person } = request;
     const found = uploadOf(state, person, sent.file);
     const file = found && isWhole(found) ? found : undefined;
     if (!file && !sent.isLink) return NO_UPLOAD;
@@ -281,7 +280,7 @@ const share = command(
     const refusal =
       refuseText(text, state.limits) ??
       refuseTarget(state.roomsByKey.get(key), sent.room, sent) ??
-      (isConversation(key) ? undefined : refuseSender(application, person.key, state.editRoom(key)));
+      (isConversation(key) ? undefined : refuseSender(state, state.editRoom(key), person.key));
     if (refusal) return refusal;
     const room = roomOfKey(state, key, key, person);
     state.edit(request.author.session).messages += 1;
@@ -368,7 +367,7 @@ function destinationOf({ application, state, person }: Request, name: string): s
     return typeof key === 'string' ? (refuseRoom(application, key, person) ?? key) : key;
   }
   const room = roomOf(state, person, name);
-  return room ? (refuseSilenced(state, room, person.key) ?? room.key) : notInRoom(name);
+  return room ? (refuseResponse(state, room, person.key) ?? room.key) : notInRoom(name);
 }
 
 /** A file counts against the quotas in full from its `upload` on, before any of its bytes have arrived. */

@@ -46,10 +46,7 @@ export const MESSAGE_COMMANDS = COMMANDS.flatMap(({ name, onMessage, action }) =
 );
 export type MessageCommand = (typeof MESSAGE_COMMANDS)[number];
 
-/** Finds a message action by its button's label. */
-export function messageCommand(title: string): MessageCommand {
-  return MESSAGE_COMMANDS.find((one) => one.title === title) as MessageCommand;
-}
+export const EDIT_COMMAND = MESSAGE_COMMANDS.find(({ name }) => name === 'edit') as MessageCommand;
 
 /** The `/help` topic that lists the admins' commands. No command may have this name. */
 export const ADMINS = 'admins';

@@ -2,7 +2,6 @@
  * Local echoes: the user's posts, shown immediately at the end of the timeline with a delivery state. An echo is removed when its
  * message arrives from the log. A refused post becomes a failed entry, which `/retry` posts again. Pure.
  */
-import type { Command } from '../../chat/commands';
 import type { AckEvent, CancelledEvent, MessageEvent, RestoredPost, SentEvent } from '../session/events';
 import { marksOf } from '../session/rooms';
 import { List } from './list';
@@ -25,10 +24,6 @@ const MAX_FAILED = 200;
 
 /** A command that posts a text, to a room or to one person. */
 export type PostCommand = RestoredPost['command'];
-
-export function isPost(command: Command): command is PostCommand {
-  return command.type === 'say' || command.type === 'direct';
-}
 
 /** The room in which a post is shown. */
 export function roomOfPost(command: PostCommand): string {

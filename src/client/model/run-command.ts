@@ -12,6 +12,7 @@ import { reviewBefore } from '../commands/people';
 import type { MessageCommand } from '../commands/table';
 import { NO_MESSAGE, UNCONFIRMED, withTargetMessage } from '../commands/target-message';
 import type { MessageEvent } from '../session/events';
+import { isPostCommand } from '../session/posts';
 import type { Query } from '../session/queries';
 import { kindOf } from '../session/rooms';
 import { withEmoji } from '../text/emoji';
@@ -21,7 +22,7 @@ import { linksIn } from '../text/links';
 import { copiedOf } from '../text/markdown';
 import { isIgnored } from '../text/relevance';
 import { leaveRoom, setDraft } from './drafts';
-import { addEcho, isPost, roomOfPost, withoutFailed } from './echoes';
+import { addEcho, roomOfPost, withoutFailed } from './echoes';
 import { andThen, type Effect, joinRoom, noEffects, sendCommand, sendQuery, type Updated } from './effects';
 import { goToPlace } from './goto';
 import { List } from './list';
@@ -134,6 +135,7 @@ export function channelConfirmation(model: ChatModel, action: Action): string {
   // A room whose members are not loaded yet may be large.
   if (
     isConversation(room) ||
+    findRoom(model, room)?.counted?.repliesOnly ||
     (people > 0 && people < LARGE_ROOM) ||
     findMentions(text, () => undefined).everyone !== 'channel'
   )
@@ -144,7 +146,7 @@ export function channelConfirmation(model: ChatModel, action: Action): string {
 
 /** Checks a post against a length limit in UTF-8 bytes. @returns an error that says how far over it is; '' if it fits */
 export function tooLong(action: Action, max: number): string {
-  if (action.type !== 'command' || !(isPost(action.command) || action.command.type === 'edit')) return '';
+  if (action.type !== 'command' || !(isPostCommand(action.command) || action.command.type === 'edit')) return '';
   const bytes = utf8Length(withEmoji(action.command.text));
   if (bytes <= max) return '';
   return `the message is ${counted(bytes - max, 'byte')} too long: shorten it to ${max} and press Enter again`;
@@ -154,7 +156,7 @@ export function tooLong(action: Action, max: number): string {
 function warnIfOffline({ model, effects }: Updated, typed: string): ChatModel {
   const { state, server } = model.connection;
   // A message needs no "will run later" notice, because it is already shown as pending in the timeline.
-  if (effects.some((effect) => effect.type === 'post' && isPost(effect.command))) return model;
+  if (effects.some((effect) => effect.type === 'post' && isPostCommand(effect.command))) return model;
   // A server without a majority still answers queries, so a query only waits if there is no server at all.
   const waits = effects.some(({ type }) => type === 'post' || type === 'invite' || (type === 'query' && server === 0));
   if (!waits || state === 'online' || state === 'slowed') return model;
@@ -270,7 +272,7 @@ function post(model: ChatModel, requested: Command): Updated {
       : requested;
   const id = nextPostId(model);
   let next: ChatModel = { ...model, posts: model.posts + 1 };
-  if (!isPost(command)) return { model: next, effects: [sendCommand(command, id)] };
+  if (!isPostCommand(command)) return { model: next, effects: [sendCommand(command, id)] };
   const name = roomOfPost(command);
   if (!isConversation(name) && !findRoom(model, name)) return noEffects(errorNotice(model, notIn(name)));
   const reply = fold(name) === model.current.key ? replyFieldsOf(model.current) : {};

@@ -114,9 +114,7 @@ export class ChatSession {
 
   /** @param name the room or person to query @returns undefined if it does not exist or the query fails */
   async query<What extends QueryKind>(what: What, name = ''): Promise<readonly RowOf<What>[] | undefined> {
-    const answer = await this.requests.withId((id) =>
-      this.client.sendQuery({ type: 'query', what, name }, { id, line: 0 }),
-    );
+    const answer = await this.sendQuery({ type: 'query', what, name });
     return answer.type === 'answer' ? (answer.rows as readonly RowOf<What>[]) : undefined;
   }
 

@@ -1,6 +1,5 @@
 /** Queries about mentions: which mentioned people are absent, and which messages belong in the user's inbox. */
 
-import { eventsOf } from '../../chat/events';
 import { findMentions } from '../../chat/mentions';
 import { fold } from '../../chat/names';
 import type { QueryKind, RowOf } from '../../chat/queries';
@@ -8,7 +7,6 @@ import { MAX_NAME_UNITS } from '../../config/client-limits';
 import type { EffectQueue } from './effects';
 import { type InboxEvent, idOf, type MessageEvent } from './events';
 import type { Queries, QueryOptions } from './queries';
-import { eventOf, withLater } from './rooms';
 import type { Sidebar } from './sidebar';
 
 /** The kinds of event after which the sender is warned of absent people. */
@@ -20,11 +18,6 @@ const WARNING_INTERVAL_MS = 5 * 60_000;
 const MAX_REMEMBERED = 1024;
 /** With this many queries pending, nobody is checked for absence, so that bulk posts cannot fill the session's queue. */
 const BUSY_QUERIES = 32;
-/** The messages of the inbox are fetched by this many parallel queries, each for a range of at most `PAGE_MESSAGES`. */
-const PARALLEL_PAGES = 4;
-const PAGE_MESSAGES = 32;
-
-type MessageAddress = Pick<MessageEvent, 'room' | 'index'>;
 
 export class Mentions {
   /** When the servers were last queried about a person's absence, keyed by room and nick. */
@@ -76,7 +69,7 @@ export class Mentions {
         const roots = followed
           .filter(({ unread, muted }) => unread > 0 && !muted)
           .map(({ room, root, unread }) => ({ room, index: root, unread }));
-        this.fetch([...notifications, ...roots], options, (find) => {
+        this.queries.fetchMessages([...notifications, ...roots], options, (find) => {
           const messages = notifications.flatMap((row) => {
             const message = find(row);
             return !message || message.deleted ? [] : { ...message, ...(row.unread && { unread: true as const }) };
@@ -99,47 +92,5 @@ export class Mentions {
     this.queries.sendQuery({ type: 'query', what, name: '' }, { origin }, ({ rows }) =>
       then(rows as readonly RowOf<What>[]),
     );
-  }
-
-  /** Fetches messages, with one query for those that are close together. If a query fails, its error is the answer. */
-  private fetch(
-    wanted: readonly MessageAddress[],
-    { origin }: QueryOptions,
-    then: (find: (one: MessageAddress) => MessageEvent | undefined) => void,
-  ): void {
-    const found = new Map<string, MessageEvent>();
-    const find = ({ room, index }: MessageAddress) => found.get(`${index} ${room}`);
-    let left = wanted.toSorted((a, b) => b.index - a.index);
-    let running = PARALLEL_PAGES;
-    let hasFailed = false;
-    const onError = (code: string, message: string) => {
-      if (!hasFailed) this.out.emitError(code, message, origin);
-      hasFailed = true;
-    };
-    const next = (): void => {
-      if (hasFailed) return;
-      if (!left[0]) {
-        running -= 1;
-        return running === 0 ? then(find) : undefined;
-      }
-      const { room, index } = left[0];
-      const near = left.filter((one) => one.room === room && one.index <= index && one.index > index - PAGE_MESSAGES);
-      left = left.filter((one) => !near.includes(one));
-      const limit = index + 1 - Math.min(...near.map((one) => one.index));
-      const id = this.queries.sendQuery(
-        { type: 'history', room, before: index + 1, limit },
-        { origin, onError },
-        (page) => {
-          const later = eventsOf(page.later);
-          for (const event of eventsOf(page.runs).map(eventOf))
-            if (event?.type === 'message') found.set(`${event.index} ${room}`, withLater(event, later));
-          // A page of long messages may end early.
-          left.push(...near.filter((one) => one.index < index && !find(one)));
-          next();
-        },
-      );
-      hasFailed ||= id === undefined;
-    };
-    for (let lane = 0; lane < PARALLEL_PAGES; lane += 1) next();
   }
 }

@@ -361,7 +361,7 @@ function joinsOf(rooms: readonly string[]): readonly Command[] {
   return rooms.map((room) => ({ type: 'join', room }));
 }
 
-function isPostCommand(command: Command): command is PostCommand {
+export function isPostCommand(command: Command): command is PostCommand {
   return command.type === 'say' || command.type === 'direct';
 }
 

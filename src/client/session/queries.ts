@@ -8,7 +8,7 @@
 
 import { changesTarget } from '../../chat/event-kinds';
 import { eventsOf } from '../../chat/events';
-import { mayHaveMore } from '../../chat/queries';
+import { mayHaveMore, type RowOf } from '../../chat/queries';
 import { MAX_THREAD_MESSAGES } from '../../chat/replies';
 import { type ClientLimits, isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
@@ -50,6 +50,11 @@ const REPLY_TYPES = {
   pushes: 'pushes',
 } as const;
 
+/** Pins and the messages of the inbox are fetched by this many parallel queries, each for a range of at most `PAGE_MESSAGES`. */
+const PARALLEL_PAGES = 4;
+const PAGE_MESSAGES = 32;
+
+type MessageAddress = Pick<MessageEvent, 'room' | 'index'>;
 type SentQuery = Extract<ClientRequest, { readonly type: keyof typeof REPLY_TYPES }>;
 type WithoutId<Full> = Full extends SentQuery ? Omit<Full, 'id'> : never;
 /** A query without its ID, which is assigned when the query is queued. */
@@ -161,31 +166,54 @@ export class Queries {
     this.sendQuery({ ...query, before, after, limit }, options);
   }
 
-  /** Sends a query that lists messages by index, such as a room's pins, then fetches each. Deleted messages are left out. */
-  listMessages(query: Extract<Query, { readonly type: 'query' }>, options: QueryOptions): void {
-    const { origin } = options;
-    this.sendQuery(query, options, ({ rows }) => {
-      const messages: MessageEvent[] = [];
-      const remaining = (rows as readonly { readonly index: number }[]).values();
-      const fetchNext = (previous?: MessageEvent): void => {
-        if (previous && !previous.deleted) messages.push(previous);
-        const { done, value: row } = remaining.next();
-        if (done) this.out.emit({ ...query, type: 'answer', rows, messages, ...idOf(origin) } as AnswerEvent);
-        else this.fetchMessage(query.name, row.index, { origin }, fetchNext);
-      };
-      fetchNext();
+  /** Fetches a room's pins with their messages, and emits them as an answer. Deleted messages are left out. */
+  pins(room: string, options: QueryOptions): void {
+    this.sendQuery({ type: 'query', what: 'pins', name: room }, options, (answer) => {
+      const rows = answer.rows as readonly RowOf<'pins'>[];
+      const wanted = rows.map(({ index }) => ({ room, index }));
+      this.fetchMessages(wanted, options, (find) => {
+        const messages = wanted.flatMap((one) => find(one) ?? []).filter(({ deleted }) => !deleted);
+        this.out.emit({ type: 'answer', what: 'pins', name: room, rows, messages, ...idOf(options.origin) });
+      });
     });
   }
 
-  /** Fetches one message, with its edits and reactions applied. */
-  private fetchMessage(room: string, index: number, options: QueryOptions, then: (found?: MessageEvent) => void): void {
-    const before = index + 1;
-    this.sendQuery({ type: 'history', room, before, limit: 1 }, options, ({ runs, later }) => {
-      const events = eventsOf(runs).map(eventOf);
-      const message = events.findLast((event) => event?.type === 'message');
-      // The message may have expired from the room's history; the server then returns a different one or none.
-      then(message?.index === index ? withLater(message, eventsOf(later)) : undefined);
-    });
+  /** Fetches messages, with one query for those that are close together. If a query fails, its error is the answer. */
+  fetchMessages(
+    wanted: readonly MessageAddress[],
+    { origin }: QueryOptions,
+    then: (find: (one: MessageAddress) => MessageEvent | undefined) => void,
+  ): void {
+    const found = new Map<string, MessageEvent>();
+    const find = ({ room, index }: MessageAddress) => found.get(`${index} ${room}`);
+    let left = wanted.toSorted((a, b) => b.index - a.index);
+    let running = PARALLEL_PAGES;
+    let hasFailed = false;
+    const onError = (code: string, message: string) => {
+      if (!hasFailed) this.out.emitError(code, message, origin);
+      hasFailed = true;
+    };
+    const next = (): void => {
+      if (hasFailed) return;
+      if (!left[0]) {
+        running -= 1;
+        return running === 0 ? then(find) : undefined;
+      }
+      const { room, index } = left[0];
+      const near = left.filter((one) => one.room === room && one.index <= index && one.index > index - PAGE_MESSAGES);
+      left = left.filter((one) => !near.includes(one));
+      const limit = index + 1 - Math.min(...near.map((one) => one.index));
+      const id = this.sendQuery({ type: 'history', room, before: index + 1, limit }, { origin, onError }, (page) => {
+        const later = eventsOf(page.later);
+        for (const event of eventsOf(page.runs).map(eventOf))
+          if (event?.type === 'message') found.set(`${event.index} ${room}`, withLater(event, later));
+        // A page of long messages may end early.
+        left.push(...near.filter((one) => one.index < index && !find(one)));
+        next();
+      });
+      hasFailed ||= id === undefined;
+    };
+    for (let lane = 0; lane < PARALLEL_PAGES; lane += 1) next();
   }
 
   /** Sends a query on the client's own behalf. @param then receives the answer or error; no event is emitted */

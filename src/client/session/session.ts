@@ -14,7 +14,6 @@
 import { type Command, toGroupCommands } from '../../chat/commands';
 import { changesTarget } from '../../chat/event-kinds';
 import { MAX_WATCHED } from '../../chat/limits';
-import { messageListOf } from '../../chat/queries';
 import { type ClientLimits, isSendableName } from '../../config/client-limits';
 import { EXIT } from '../../lib/exit';
 import type { Random } from '../../lib/prng';
@@ -313,7 +312,7 @@ export class ClientSession {
     if (query.type === 'search') search(this.queries, this.out, query, options);
     else if (query.type === 'sidebar') this.querySidebar(query, origin);
     else if (query.type === 'thread') this.queries.thread(query, options);
-    else if (query.type === 'query' && messageListOf(query.what)) this.queries.listMessages(query, options);
+    else if (query.type === 'query' && query.what === 'pins') this.queries.pins(query.name, options);
     else if (query.type === 'inbox') this.mentions.inbox(options);
     else this.queries.sendQuery(query, options);
     return this.out.take();

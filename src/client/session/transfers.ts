@@ -12,6 +12,7 @@ import type { ReplyFields } from '../../chat/replies';
 import { hexOf } from '../../lib/format';
 import { type AckEvent, type ClientEvent, type ErrorEvent, SESSION_ENDED, type UploadEvent } from './events';
 import type { QueryReply, SingleQuery } from './queries';
+import { PendingReplies } from './requests';
 
 export interface FileToSend extends ReplyFields {
   /** The destination: a room, or people such as `@bob`. '' only stores the file; a `share` command can post it within an hour. */
@@ -78,10 +79,7 @@ export class Transfers {
   /** The queue of uploads. Only the first one is being sent. */
   private uploads: readonly Upload[] = [];
   private lastUpload = Promise.resolve();
-  /** Callbacks of the pending commands and queries, by request ID. */
-  private readonly waiting = new Map<string, (event: QueryReply | AckEvent | ErrorEvent) => void>();
-  private lastId = 0;
-  private hasEnded = false;
+  private readonly replies = new PendingReplies<QueryReply | AckEvent | ErrorEvent>(ID_PREFIX);
   private interrupt = () => {};
 
   constructor(private readonly client: TransferClient) {}
@@ -114,15 +112,11 @@ export class Transfers {
     return true;
   }
 
-  /** Reads part of a file, starting at `offset`. May return fewer than `length` bytes. @throws TransferError */
-  read(file: string, offset: number, length: number, isPreview = false): Promise<Content> {
-    return this.sendQuery({ type: 'content', file, offset, length, isPreview });
-  }
-
   /** Streams the bytes in [from, to), fetching each chunk on demand. @throws TransferError */
-  async *download(file: string, from: number, to: number, isPreview = false): AsyncGenerator<Uint8Array> {
+  async *download(file: string, from: number, to: number): AsyncGenerator<Uint8Array> {
     for (let offset = from; offset < to; ) {
-      const { bytes } = await this.read(file, offset, to - offset, isPreview);
+      const query = { type: 'content', file, offset, length: to - offset, isPreview: false } as const;
+      const { bytes } = await this.sendQuery<'content'>(query);
       if (bytes.length === 0) return;
       offset += bytes.length;
       yield bytes;
@@ -131,12 +125,9 @@ export class Transfers {
 
   /** Must be called with every client event. @returns true if the event was the outcome of a transfer's internal command */
   take(event: ClientEvent): boolean {
-    if (event.type === 'ended') {
-      this.hasEnded = true;
-      for (const settle of [...this.waiting.values()]) settle(SESSION_ENDED);
-    }
+    if (event.type === 'ended') this.replies.end(SESSION_ENDED);
     if ((event.type !== 'ack' && event.type !== 'error') || !event.id?.startsWith(ID_PREFIX)) return false;
-    this.waiting.get(event.id)?.(event);
+    this.replies.settle(event.id, event);
     return true;
   }
 
@@ -221,23 +212,16 @@ export class Transfers {
 
   /** @throws TransferError */
   sendQuery<Type>(query: SingleQuery): Promise<Extract<QueryReply, { readonly type: Type }>> {
-    return this.await((id) => this.client.sendQuery(query, (answer) => this.waiting.get(id)?.(answer)));
+    return this.await((id) => this.client.sendQuery(query, (answer) => this.replies.settle(id, answer)));
   }
 
   private await<Result>(send: (id: string) => void): Promise<Result> {
-    this.lastId += 1;
-    const id = ID_PREFIX + this.lastId;
-    const result = new Promise<Result>((resolve, reject) => {
-      this.waiting.set(id, (event) => {
-        this.waiting.delete(id);
-        if (event.type === 'error') reject(new TransferError(event.code, event.message));
-        else resolve(event as Result);
-      });
+    const result = this.replies.withId(send).then((reply) => {
+      if (reply.type === 'error') throw new TransferError(reply.code, reply.message);
+      return reply as Result;
     });
     // Avoid unhandled rejections: after one chunk fails, nothing awaits the other chunks in flight.
     result.catch(() => {});
-    if (this.hasEnded) this.waiting.get(id)?.(SESSION_ENDED);
-    else send(id);
     return result;
   }
 }

@@ -4,7 +4,7 @@
  */
 import { payerOf } from '../../chat/budgets';
 import type { PersonKey } from '../../chat/ids';
-import { refuseMuted, refuseSilenced, roomOrConversation } from '../../chat/preconditions';
+import { refuseResponse, roomOrConversation } from '../../chat/preconditions';
 import { listenersOf } from '../../chat/rooms';
 import { MAX_TYPING, type Typing } from '../../protocol/wire/peer';
 import type { ServerContext } from '../context';
@@ -27,8 +27,8 @@ export class TypingUpdates {
   onClient({ person: key }: AssignedClient, name: string, on: boolean): void {
     const { chat } = this.context;
     const person = chat.people.get(key);
-    const room = person && !refuseMuted(chat, key) && roomOrConversation(chat, person, name);
-    if (!room || room.members.length > MAX_LISTENERS || refuseSilenced(chat, room, key)) return;
+    const room = person && roomOrConversation(chat, person, name);
+    if (!room || room.members.length > MAX_LISTENERS || refuseResponse(chat, room, key)) return;
     const payer = payerOf(chat, key);
     const others = [...this.waiting].flatMap(([other, typing]) => (other === payer ? [] : typing));
     if (others.length >= MAX_TYPING || others.filter((one) => one.room === room.key).length >= MAX_IN_ROOM) return;

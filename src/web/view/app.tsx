@@ -26,9 +26,9 @@ import { Header } from './header';
 import { Inbox } from './inbox';
 import { lazy } from './lazy';
 import { Members } from './members';
-import { MessageListView } from './message-list';
 import { Overlays } from './overlays';
 import { closePanel } from './panel';
+import { PinsView } from './pins';
 import { Search } from './search';
 import { goTo, listedRooms, Sidebar } from './sidebar';
 import { ThreadView } from './thread';
@@ -164,8 +164,8 @@ function panelOf(chat: Chat, notices: ComponentChildren) {
       return <Search chat={chat} />;
     case 'inbox':
       return <Inbox chat={chat} />;
-    case 'message-list':
-      return chat.messageLists.shown && <MessageListView chat={chat} list={chat.messageLists.shown} />;
+    case 'pins':
+      return chat.pins.shown && <PinsView chat={chat} list={chat.pins.shown} />;
     case 'members':
       return <Members chat={chat} />;
     case undefined:

@@ -3,7 +3,7 @@
 import { fold, isConversation } from '../../../chat/names';
 import { type Action, post as postCommand, say, sendQuery } from '../../commands/actions';
 import { isCommand } from '../../commands/input';
-import { MESSAGE_COMMANDS, messageCommand } from '../../commands/table';
+import { EDIT_COMMAND, MESSAGE_COMMANDS } from '../../commands/table';
 import { addOutsiders, countsOf } from '../../model/attention';
 import { cancelCompletion, complete } from '../../model/completion';
 import { keepOrphanedDraft } from '../../model/drafts';
@@ -269,7 +269,7 @@ function editLastMessage(state: WindowState): WindowUpdated | undefined {
   const wasMessage = !isCommand(last) || /^\/(edit|reply|me)\s/.test(last);
   const isReady = current.draft === '' && current.echoes.length === 0 && current.failed.length === 0;
   if (!isReady || !wasMessage || !lastMessageOf(current, person)) return undefined;
-  return withChat(state, beginCommand(pick(chat, undefined), messageCommand('Edit')));
+  return withChat(state, beginCommand(pick(chat, undefined), EDIT_COMMAND));
 }
 
 /** Enter: submits the draft and adds it to the input history. Without a draft, loads a gap or opens the selected thread. */

@@ -329,7 +329,7 @@ const SESSION_QUERIES = [
 ];
 
 const PUBLIC_QUERIES = [...QUERIES.values()].filter(({ isForGateways }) => !isForGateways);
-const QUERY_OPERATIONS = PUBLIC_QUERIES.map(({ what, row, messageList, maxRows }): Operation => {
+const QUERY_OPERATIONS = PUBLIC_QUERIES.map(({ what, row, maxRows }): Operation => {
   // Every query takes its subject in the parameter `name`. Also accept the `--json` client's alias for it, such as `room`.
   const [subject = 'name'] = Object.keys(JSON_FORMS.find(({ type }) => type === what)?.fields ?? {});
   const names = subject === 'name' ? subject : `${subject} (or name)`;
@@ -340,7 +340,7 @@ const QUERY_OPERATIONS = PUBLIC_QUERIES.map(({ what, row, messageList, maxRows }
     fields: { [subject]: optional(text), name: optional(text) },
     result: objectOf({
       rows: listOf(record(row)),
-      ...(messageList && { messages: MESSAGES }),
+      ...(what === 'pins' && { messages: MESSAGES }),
       ...(maxRows && { more: optional(flag) }),
     }),
     async run(caller, values) {

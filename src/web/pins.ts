@@ -1,14 +1,12 @@
-/** The state of the panel that lists selected messages of the current room, such as the pinned ones. */
+/** The state of the panel that lists the pinned messages of the current room. */
 
 import { fold } from '../chat/names';
-import { messageListOf, type QueryKind } from '../chat/queries';
 import { changeList, isExpired } from '../client/model/message-changes';
 import type { ClientEvent, MessageEvent } from '../client/session/events';
 import { changesText } from '../client/session/rooms';
 import type { Chat } from './chat';
 
 export interface ShownList {
-  readonly what: QueryKind;
   /** The listed messages; undefined until the servers have responded. */
   messages: readonly MessageEvent[] | undefined;
   /** Why the last query failed. */
@@ -18,37 +16,37 @@ export interface ShownList {
   isStale?: boolean;
 }
 
-export class MessageLists {
+export class Pins {
   /** The list in the panel. Cleared when the user switches rooms. */
   shown: ShownList | undefined;
 
   constructor(private readonly chat: Chat) {}
 
   /** Opens the panel. @param messages shown until the servers respond */
-  open(what: QueryKind, messages?: readonly MessageEvent[]): void {
-    this.shown = { what, messages };
-    this.chat.navigation.open({ type: 'message-list' });
+  open(messages?: readonly MessageEvent[]): void {
+    this.shown = { messages };
+    this.chat.navigation.open({ type: 'pins' });
     void this.load(this.shown);
   }
 
   onEvent(event: ClientEvent): void {
     const { shown, chat } = this;
-    // The response to a slash command such as /pins opens the panel.
+    // The response to /pins opens the panel.
     if (event.type === 'answer' && event.messages && fold(event.name) === chat.model.current.key)
-      return this.open(event.what, event.messages);
+      return this.open(event.messages);
     if (event.type === 'sidebar' && shown) shown.messages &&= shown.messages.filter((one) => !isExpired(one, event));
     if (event.type !== 'room-event' || !shown) return;
     shown.messages &&= changeList(shown.messages, event).filter(({ deleted }) => !deleted);
     if (fold(event.room) !== chat.model.current.key) return;
-    const isChanged = messageListOf(shown.what)?.changedBy.includes(event.event);
+    const isChanged = event.event === 'pin' || event.event === 'unpin';
     if (shown.isLoading) shown.isStale ||= isChanged || changesText(event);
-    else if (isChanged && chat.navigation.has('message-list')) void this.load(shown);
+    else if (isChanged && chat.navigation.has('pins')) void this.load(shown);
   }
 
   private async load(list: ShownList): Promise<void> {
     const { chat } = this;
     Object.assign(list, { isLoading: true, isStale: false });
-    const answer = await chat.requests.sendQuery({ type: 'query', what: list.what, name: chat.model.current.name });
+    const answer = await chat.requests.sendQuery({ type: 'query', what: 'pins', name: chat.model.current.name });
     if (list !== this.shown) return;
     if (list.isStale) return this.load(list);
     list.isLoading = false;

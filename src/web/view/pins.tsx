@@ -1,22 +1,20 @@
-/** The panel that lists selected messages, such as the pinned ones. A click on a message shows it in the room. */
+/** The panel that lists the pinned messages. A click on a message shows it in the room. */
 
-import { messageListOf, type QueryKind } from '../../chat/queries';
 import { withoutIgnored } from '../../client/text/relevance';
 import type { Chat } from '../chat';
-import type { ShownList } from '../message-lists';
+import type { ShownList } from '../pins';
 import { focusSoon } from './focus';
 import { Empty, MessageCard, Panel } from './panel';
 
-export function showMessageList(chat: Chat, what: QueryKind): void {
-  chat.messageLists.open(what);
+export function showPins(chat: Chat): void {
+  chat.pins.open();
   focusSoon('.panel h2');
 }
 
-export function MessageListView({ chat, list: { what, messages, error } }: { chat: Chat; list: ShownList }) {
-  const { title = '', hint } = messageListOf(what) ?? {};
+export function PinsView({ chat, list: { messages, error } }: { chat: Chat; list: ShownList }) {
   const cards = withoutIgnored(chat.model.settings.ignored, messages ?? []);
   return (
-    <Panel chat={chat} title={title}>
+    <Panel chat={chat} title="Pinned messages">
       <div class="cards">
         {error && (
           <Empty icon="alert" title="The list could not be loaded">
@@ -25,7 +23,7 @@ export function MessageListView({ chat, list: { what, messages, error } }: { cha
         )}
         {!error && messages && cards.length === 0 && (
           <Empty icon="thread" title="Nothing here yet">
-            {hint}
+            To keep a message here, choose Pin in its menu.
           </Empty>
         )}
         <ul>
