@@ -60,7 +60,7 @@ test('a webhook is told the outcomes of its posts, and nothing else', () => {
     'welcome',
     'page',
     'acks',
-    ...new Array(6).fill('not-allowed'),
+    ...new Array(5).fill('not-allowed'),
   ]);
   expect(server.toldTo(PROGRAM, 'page')).toMatchObject([{ live: true, runs: [] }]);
 });
@@ -70,7 +70,7 @@ test('a bot gets nothing of a room that it is not in', () => {
   talk(server);
   for (const query of queriesAbout('garden')) server.request(PROGRAM, query);
   server.request(PROGRAM, searchRequest('tulip'));
-  expect([server.toldTo(PROGRAM, 'error').length, server.toldTo(PROGRAM, 'typing')]).toEqual([5, []]);
+  expect([server.toldTo(PROGRAM, 'error').length, server.toldTo(PROGRAM, 'typing')]).toEqual([4, []]);
   expect(textsTo(server)).toEqual(['tulip before', 'tulip after', 'tulip after', 'tulip before']);
 });
 
