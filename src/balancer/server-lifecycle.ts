@@ -138,7 +138,6 @@ export class ServerLifecycle {
   }
 
   private beat(server: ConnectedServer): void {
-    const [connected, needed] = [this.servers.all().length, this.startup.needed()];
-    this.out.toServer(server.peer, { type: 'beat', instance: server.balancer, connected, needed });
+    this.out.toServer(server.peer, { type: 'beat', instance: server.balancer });
   }
 }

@@ -97,12 +97,12 @@ export function nickName(text: string, limits: ChatLimits): string | undefined {
 
 /** Says why a name is not valid for a room. */
 export function badRoom(text: string, limits: ChatLimits): Refusal {
-  return refuse('bad-room', ...(validateRoom(text, limits).problem as NameProblem));
+  return refuse('bad-room', ...(validateRoom(text, limits).problem ?? ['other']));
 }
 
 /** Says why a nick is not valid. */
 export function badNick(text: string, limits: ChatLimits): Refusal {
-  return refuse('bad-nick', ...(validateNick(text, limits).problem as NameProblem));
+  return refuse('bad-nick', ...(validateNick(text, limits).problem ?? ['other']));
 }
 
 /** Case-folds a name for comparison, in every script. `ß` equals `ss`. */

@@ -3,7 +3,9 @@
  * again. Outcomes that the client has acknowledged are dropped; of the others, only the latest are kept. A duplicate whose
  * outcome was dropped gets no reply, as no client waits for it. (Ongaro's dissertation, section 6.3.)
  */
+
 import { invariant } from '../lib/assert';
+import { lowest } from '../lib/binary-search';
 import { converted, count, listOf, record } from '../lib/schema';
 import { Outcome } from './events';
 
@@ -69,13 +71,7 @@ export class OutcomeList {
 
   /** Binary search for the first run that ends at or after this sequence number. */
   private indexOf(seq: number): number {
-    let [low, high] = [this.first, this.runs.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (endOf(this.runs[middle] as Outcome) < seq) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return this.first + lowest(this.size, (at) => endOf(this.runs[this.first + at] as Outcome) >= seq);
   }
 }
 

@@ -47,7 +47,7 @@ export type Budget = readonly [kind: 'own' | 'with-bots' | 'owner' | 'anonymous'
 
 /** The rule that a username or a room name breaks. */
 export type NameProblem =
-  | [rule: 'empty' | 'start' | 'accent' | 'scripts' | 'digits']
+  | [rule: 'empty' | 'start' | 'accent' | 'scripts' | 'digits' | 'other']
   | [rule: 'length', max: number]
   | [rule: 'character', codePoint: number]
   | [rule: 'service', name: string];
@@ -457,6 +457,7 @@ function nameRule([rule, detail]: NameProblem): string {
     digits: 'cannot mix digits of different scripts',
     length: `can have at most ${detail} characters`,
     service: `must not look like ${detail}, to which IRC programs send passwords`,
+    other: 'is not valid',
   }[rule];
 }
 

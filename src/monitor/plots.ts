@@ -1,5 +1,5 @@
 /** The sparklines of `synod status --watch`: posts per second, commit latency, and the lag of each server. */
-import type { Traffic } from '../protocol/wire/peer';
+import type { ServerStatus } from '../protocol/wire/peer';
 
 const BARS = '▁▂▃▄▅▆▇█';
 /** How many samples are kept. */
@@ -10,7 +10,7 @@ const FIGURES_COLUMNS = 30;
 /** One sample of the cluster's status. */
 export interface StatusSample {
   /** The leader's traffic counters; undefined if there is no leader, or it did not report them. */
-  readonly traffic: (Traffic & { readonly server: number }) | undefined;
+  readonly traffic: Pick<ServerStatus, 'id' | 'uptimeMs' | 'posts' | 'rounds' | 'agreeUs'> | undefined;
   /** How many rounds each server is behind; undefined if it did not answer. */
   readonly lags: ReadonlyMap<number, number | undefined>;
 }
@@ -52,7 +52,7 @@ export class Plots {
 
 /** The rates between two samples. Empty if the leader changed or restarted, since its counters are then not comparable. */
 function ratesBetween(before: StatusSample['traffic'], now: StatusSample['traffic']): Rates {
-  if (!before || now?.server !== before.server || now.uptimeMs <= before.uptimeMs) return {};
+  if (!before || now?.id !== before.id || now.uptimeMs <= before.uptimeMs) return {};
   const [posts, rounds] = [now.posts - before.posts, now.rounds - before.rounds];
   if (posts < 0 || rounds < 0) return {};
   return {

@@ -18,18 +18,6 @@ describe('registration', () => {
     expect(world.logs).toEqual([`refused a server that claims to be server ${id}: ${REFUSAL_TEXTS[reason]}`]);
   });
 
-  test('answers each beat with how many servers are connected and needed', () => {
-    const world = new World();
-    const first = world.startServer(1);
-    expect(lastOf(first, 'beat')).toMatchObject({ connected: 1, needed: 3 });
-    world.startServer(2);
-    world.beat(first);
-    expect(lastOf(first, 'beat')).toMatchObject({ connected: 2, needed: 3 });
-    world.startServer(3);
-    world.beat(first);
-    expect(lastOf(first, 'beat')).toMatchObject({ connected: 3, needed: 2 });
-  });
-
   test('refuses a second server with the id of a living one, which is not disturbed', () => {
     const world = World.open();
     const holder = world.server(1);

@@ -147,7 +147,6 @@ const QUERIES = `
   place              R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   pins               R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   names              R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
-  options            R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   invited            R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   rooms              R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   room-directory     R..     RP.    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
@@ -631,7 +630,6 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'cluster':
       return runQuery({ type: kind, id: 1, room, position: 0, time: 0 }).length > 0;
     case 'names':
-    case 'options':
     case 'invited':
     case 'absent':
     case 'guests':
@@ -712,7 +710,7 @@ describe('the query', () => {
     const queries = FEATURES.flatMap((one): readonly { what: string }[] => one.queries).map(({ what }) => what);
     const requests = ClientRequest.members
       .map(({ type }) => type)
-      .filter((type) => !/^(greet|open|open-with-passkey|submit|query)$/.test(type));
+      .filter((type) => !/^(greet|open|submit|query)$/.test(type));
     expect(namesIn(QUERIES)).toEqual(new Set([...queries, ...requests, 'deliver']));
   });
 

@@ -114,7 +114,7 @@ describe('a bot', () => {
         .map((room) => world.state.nameFor(key, room));
     expect(readable()).toEqual(['lobby', '@bob']);
     expect(mayRead(world.state, key, AUDIT_ROOM)).toBe(false);
-    for (const what of ['names', 'options', 'invited', 'absent'] as const)
+    for (const what of ['names', 'settings', 'invited', 'absent'] as const)
       expect(runQuery(world.state, key, what, 'garden')).toBeUndefined();
     expect([runQuery(world.state, key, 'rooms', 'garden'), runQuery(world.state, key, 'similar', 'gardn')]).toEqual([
       [],

@@ -209,6 +209,6 @@ test('the deepest and the fullest entry that a server can make of them is decode
   const messages = new Array(128).fill({ room: 'a', index: 1, position: 1, author: 1, isText: true, isDeleted: false });
   const entry: Entry = { type: 'resolved', resolved: [], group: groupOf(BOB, 1, 0, commands), messages, erasedAt: 0 };
   expect(decodeBatch(encodeBatch({ time: 0, monotonicTime: 0 }, [encodeEntry(entry)]))).toMatchObject({
-    passedOver: 0,
+    entries: [{ type: 'resolved' }],
   });
 });

@@ -60,7 +60,7 @@ class Crowd {
     const wanted = Array.from({ length: randomInt(this.random, 1, 7) }, () => this.entry());
     // Only what a server would decode is valid.
     const batch = decodeBatch(encodeBatch({ time: 0, monotonicTime: 0 }, wanted.map(encodeEntry)));
-    expect(batch).toMatchObject({ passedOver: 0 });
+    expect(batch).toHaveProperty('entries.length', wanted.length);
     const before = world.runs.length;
     const { opened, work } = world.apply(...wanted);
     this.history.append(world.runs.slice(before));

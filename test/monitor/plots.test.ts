@@ -2,7 +2,7 @@ import { Plots, type StatusSample } from '../../src/monitor/plots';
 
 function sample(second: number, posts: number, rounds: number, lag?: number, server = 1): StatusSample {
   return {
-    traffic: { server, uptimeMs: 1000 * second, posts, rounds, agreeUs: 2500 * rounds },
+    traffic: { id: server, uptimeMs: 1000 * second, posts, rounds, agreeUs: 2500 * rounds },
     lags: new Map([[3, lag]]),
   };
 }

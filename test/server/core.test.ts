@@ -479,7 +479,7 @@ describe('a server with a budget of one query per tick', () => {
 
 test('a server that does not hear the balancer says that it cannot serve, until it hears it again', () => {
   const server = new ServerHarness();
-  const hear = () => server.core.onBalancer({ type: 'beat', instance: 'b', connected: 1, needed: 1 });
+  const hear = () => server.core.onBalancer({ type: 'beat', instance: 'b' });
   const says = () => {
     const beats = server.effects.flatMap((effect) => {
       return effect.type === 'toBalancer' && effect.frame.type === 'beat' ? [effect.frame.serving] : [];

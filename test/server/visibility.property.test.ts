@@ -273,9 +273,7 @@ class Scene {
   /** Every request that a client can send in a session, about every room, and every query about every room and account. */
   private requests(): readonly ClientRequest[] {
     const { rooms } = this.model;
-    const described = ClientRequest.members.filter(
-      ({ type }) => !/^(greet|open|open-with-passkey|submit|query|chunk)$/.test(type),
-    );
+    const described = ClientRequest.members.filter(({ type }) => !/^(greet|open|submit|query|chunk)$/.test(type));
     const others = [...rooms, { name: '', file: idOfSecret(code('none')) }].flatMap(({ name: room, file }) =>
       described.map((one) => ({
         ...plainValueOf(one, { room, file, text: 'needle', limit: 4, length: 100 }),

@@ -212,13 +212,6 @@ function letBotIn({ application, state, person }: Request, bot: Person, room: Ro
   return refuseBotMembership(state, bot.key) ?? application.enter(state.editPerson(bot.key), state.editRoom(room.key));
 }
 
-/** Lists the options that are turned on in a room. */
-const options = query('options', {
-  row: { name: RoomOption },
-  answer: (context) => readableRoom(context)?.options.map((name) => ({ name })) ?? noSuchRoom(context.name),
-  format: (rows, room) => listed(`options of ${roomLabel(room)}`, rows, ({ name }) => name),
-});
-
 /** Lists the people who may join an invite-only room and are not in it yet. */
 const invited = query('invited', {
   row: MEMBER_ROW,
@@ -306,7 +299,7 @@ export const roomOptions = feature({
     // The text of an `invitation` is the name of the room.
     messageKind('invitation', 'posted', {}),
   ],
-  queries: [options, invited, settings],
+  queries: [invited, settings],
 });
 
 /** Resolves the room and the person that a command names. Refuses unless the sender may moderate that room. */

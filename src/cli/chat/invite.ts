@@ -67,9 +67,9 @@ function qrCode(text: string, columns: number): string {
 
 /** Also invites `nick` to the room if it is private. The invitation link is already valid, so a failure is only a warning. */
 async function inviteToRoom({ session, inTime }: UserSession, nick: string, room: string): Promise<void> {
-  const options = await inTime(session.query('options', room));
-  if (!options) return tell(`#${room} was not found: ${nick} will create it, unless it exists and is private`);
-  if (!options.some(({ name }) => name === 'invite-only')) return;
+  const [settings] = (await inTime(session.query('settings', room))) ?? [];
+  if (!settings) return tell(`#${room} was not found: ${nick} will create it, unless it exists and is private`);
+  if (!settings.options.includes('invite-only')) return;
   const outcome = await inTime(session.post({ type: 'invite-to-room', room, nick }));
   if (outcome.type === 'error') tell(`${nick} cannot join #${room} without an /invite: ${outcome.message}`);
 }

@@ -63,7 +63,7 @@ export async function status(flags: StatusFlags): Promise<number> {
     do {
       const report = await fetchReport(config, transport, keys);
       const problems = problemsOf(report, config.limits.server.servingLagRounds);
-      const rates = plots?.add(await sampleOf(report, config, transport));
+      const rates = plots?.add(sampleOf(report));
       if (flags.json) print(JSON.stringify({ ...report, problems, ...rates }));
       else if (flags.check) print(checkLine(report, problems));
       else printSections([showReport(report), plots?.lines(process.stdout.columns || 80) ?? [], problems], flags);
@@ -231,13 +231,11 @@ function showBalancer(balancer: BalancerReport): string {
 }
 
 /** Takes one sample for the plots of --watch: each server's lag, and the leader's traffic counters. */
-async function sampleOf({ leader, servers }: ClusterReport, config: ClusterConfig, transport: Transport) {
+function sampleOf({ leader, servers }: ClusterReport) {
   const answered = servers.filter((server) => 'pid' in server);
   const max = Math.max(...answered.map(({ committed }) => committed));
   const lags = new Map(servers.map((server) => [server.id, 'pid' in server ? max - server.committed : undefined]));
-  const ids = answered.some(({ id }) => id === leader) ? [leader] : [];
-  const [reply] = await requestFrom(config, transport, ids, { type: 'TrafficRequest' }, 'TrafficReply');
-  return { lags, traffic: reply && { server: leader, ...reply.traffic } };
+  return { lags, traffic: answered.find(({ id }) => id === leader) };
 }
 
 // ---- problems -------------------------------------------------------------------------------------------------------

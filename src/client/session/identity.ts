@@ -92,7 +92,8 @@ export class Identity {
     const proof = proofOf(signer, { nonce, balancer: balancerKey(), cluster, session });
     const isNew = logId === '';
     const signed = (signature: Uint8Array): OpenRequest => ({
-      ...(passkey && isNew ? { type: 'open-with-passkey', passkey } : { type: 'open' }),
+      type: 'open',
+      passkey: isNew ? passkey : undefined,
       key: signer.key,
       salt,
       signature,

@@ -125,18 +125,17 @@ export class WebConnection implements Handler {
   private filterRequest(payload: Uint8Array, line: string): Uint8Array | undefined {
     const request = this.codec.decodeRequest(payload);
     if ('bad' in request) return undefined;
-    if (request.type !== 'open' && request.type !== 'open-with-passkey')
-      return this.isAdmitted || request.type === 'greet' ? payload : undefined;
+    if (request.type !== 'open') return this.isAdmitted || request.type === 'greet' ? payload : undefined;
     const { throttle, machine } = this.gateway;
     this.key ||= keyText(request.key);
     if (this.key !== keyText(request.key)) return undefined;
     // Only a plain login is exempt for a known device. Otherwise a member could guess other people's codes without limit.
-    const exempt = request.type === 'open' && request.code === '' ? this.key : '';
+    const exempt = !request.passkey && request.code === '' ? this.key : '';
     this.throttledLine = throttle.mayTry(exempt, this.address, machine.clock.monotonicMs()) ? undefined : line;
     if (this.throttledLine) return undefined;
     this.isOpening = true;
     // Without a code, clear the nick, so that this request cannot register a new person in an open cluster.
-    const nick = request.type === 'open' && hashOfCode(request.code) !== '' ? request.nick : '';
+    const nick = !request.passkey && hashOfCode(request.code) !== '' ? request.nick : '';
     return this.codec.encodeRequest({ ...request, nick, named: false, anonymous: false, visit: undefined });
   }
 

@@ -20,7 +20,6 @@ const MEMBERS_KIND = Entry.members.findIndex(({ type }) => type === 'members');
 export interface DecodedBatch extends Batch {
   /** The encoded size in bytes of each entry. */
   readonly sizes: readonly number[];
-  readonly passedOver: number;
 }
 
 /** Encodes an entry. A client encodes its group of commands once, and servers forward those of plain posts unchanged. */
@@ -75,7 +74,6 @@ export function decodeBatch(bytes: Uint8Array, isWanted?: (start: number) => boo
   if (!isCount(time) || !isCount(monotonicTime)) return { bad: 'time is not a whole number of milliseconds' };
   const entries: Entry[] = [];
   const sizes: number[] = [];
-  let passedOver = 0;
   let at = TIMES_BYTES;
   while (at < bytes.length) {
     const start = at + LENGTH_BYTES;
@@ -84,11 +82,9 @@ export function decodeBatch(bytes: Uint8Array, isWanted?: (start: number) => boo
     at = end;
     if (isWanted && !isWanted(start)) continue;
     const entry = decodeEntry(bytes.subarray(start, end));
-    if ('bad' in entry) passedOver += 1;
-    else {
-      entries.push(entry);
-      sizes.push(end - start);
-    }
+    if ('bad' in entry) continue;
+    entries.push(entry);
+    sizes.push(end - start);
   }
-  return { time, monotonicTime, entries, sizes, passedOver };
+  return { time, monotonicTime, entries, sizes };
 }

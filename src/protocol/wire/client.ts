@@ -67,7 +67,11 @@ export const SERVER_STATES = [
 
 // ---- From a client ------------------------------------------------------------------------------------------------
 
-const OPEN_FIELDS = {
+/** What a passkey has signed. `id`: the hash of its credential ID. `time`: the timestamp in the challenge (proof.ts). */
+const PasskeyProof = record({ id: Name, time: count, clientData: bytes, authenticatorData: bytes, signature: bytes });
+export type PasskeyProof = Of<typeof PasskeyProof>;
+
+const OpenRequest = typed('open', {
   /** The device's Ed25519 public key. */
   key: bytesOf(KEY_BYTES),
   /** Chosen by the client. The session's id is derived from the key and this salt (proof.ts). */
@@ -94,19 +98,18 @@ const OPEN_FIELDS = {
   logId: LogId,
   resume: flag,
   visit: optional(Visit),
-};
+  /** Set for a new device for which a passkey vouches. */
+  passkey: optional(PasskeyProof),
+});
+export type OpenRequest = Of<typeof OpenRequest>;
 
 const CONTENT_FIELDS = { id: count, file: FileId, isPreview: flag, offset: count, length: count };
-
-/** What a passkey has signed. `id`: the hash of its credential ID. `time`: the timestamp in the challenge (proof.ts). */
-const PasskeyProof = record({ id: Name, time: count, clientData: bytes, authenticatorData: bytes, signature: bytes });
-export type PasskeyProof = Of<typeof PasskeyProof>;
 
 /** A response echoes the `id` of its request. Add new requests at the end, because the type is encoded as an index. */
 export const ClientRequest = union(
   /** Requests a `challenge`, the first step of opening a session. */
   typed('greet', {}),
-  typed('open', OPEN_FIELDS),
+  OpenRequest,
   /** Submits commands. `group` is an encoded list of this session's commands (batch.ts), and is logged with what the server looks up for it. */
   typed('submit', { group: bytes }),
   /** Requests the person's events after a position. Also subscribes to the presence of the comma-separated `watched` nicks. */
@@ -132,13 +135,10 @@ export const ClientRequest = union(
   /** Replies in the thread of message `index`: the first after the index `after`, or else the last before `before` (0: the end). */
   typed('thread', { id: count, room: text, index: count, before: count, after: count, limit: count }),
   SidebarRequest,
-  /** Like `open`, for a new device for which a passkey vouches. */
-  typed('open-with-passkey', { ...OPEN_FIELDS, passkey: PasskeyProof }),
   /** Like `content`, but for the person whose ticket this is (ticket.ts). It needs no session. */
   typed('download', { ...CONTENT_FIELDS, ticket: text }),
 );
 export type ClientRequest = Of<typeof ClientRequest>;
-export type OpenRequest = Extract<ClientRequest, { readonly type: 'open' | 'open-with-passkey' }>;
 
 // ---- The state of the servers -------------------------------------------------------------------------------------
 
@@ -222,7 +222,7 @@ export const ServerMessage = union(
     message: text,
   }),
   typed('acks', { runs: listOf(AckRun) }),
-  typed('failed', { seq: count, code: text, message: text, round: count }),
+  typed('failed', { seq: count, code: text, message: text }),
   /**
    * Committed events, in order of position. The session's own messages come back here with the sequence number of their command,
    * which is their only acknowledgement. `epoch` is the epoch of the last event.

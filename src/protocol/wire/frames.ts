@@ -197,7 +197,7 @@ export const ToServer = union(
    * The balancer's heartbeat. `instance` changes when the balancer restarts or the server registers again. A change tells the
    * server that its earlier client assignments are no longer valid.
    */
-  typed('beat', { instance: Instance, connected: count, needed: count }),
+  typed('beat', { instance: Instance }),
   typed('assign', { assignment: Assignment }),
   typed('gone', { assignment: Assignment }),
   typed('refused', { reason: RefuseReason }),

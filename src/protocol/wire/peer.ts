@@ -65,6 +65,10 @@ export const ServerStatus = record({
   files: count,
   fileBytes: count,
   fileQuota: count,
+  /** Counters since the server started. `agreeUs` is the total time that it took to agree on the counted rounds. */
+  posts: count,
+  rounds: count,
+  agreeUs: count,
 });
 export type ServerStatus = Of<typeof ServerStatus>;
 
@@ -93,15 +97,7 @@ const StateDigest = typed('StateDigest', {
 });
 export type StateDigest = Of<typeof StateDigest>;
 
-// ---- For `synod status --watch` and `synod doctor` ----------------------------------------------------------------
-
-/** A server's counters since it started. `agreeUs` is the total time that it took to agree on the counted rounds. */
-const Traffic = record({ uptimeMs: count, posts: count, rounds: count, agreeUs: count });
-export type Traffic = Of<typeof Traffic>;
-
-const TrafficRequest = typed('TrafficRequest', {});
-
-const TrafficReply = typed('TrafficReply', { traffic: Traffic });
+// ---- For `synod doctor` -------------------------------------------------------------------------------------------
 
 /** Printable ASCII without spaces, so it is safe to write to a terminal. */
 const word = textLike(/^[!-~]{0,300}$/, 'a word');
@@ -175,7 +171,6 @@ const MembersReply = typed('MembersReply', { report: MemberReport });
 /** Asks a server to give somebody admin access when all admins are locked out. Only holders of a server's key can send it. */
 const RescueRequest = typed('RescueRequest', { rescue: Rescue });
 
-/** `refusal` is the reason why the rescue is not possible, or '' if it is. */
 const RescueReply = typed('RescueReply', { isDone: flag, refusal: optional(Refusal) });
 
 // ---- Files for a server that lacks them ---------------------------------------------------------------------------
@@ -250,8 +245,6 @@ export const PeerMessage = union(
   FetchChunk,
   FileChunk,
   StateDigest,
-  TrafficRequest,
-  TrafficReply,
   CheckupRequest,
   CheckupReply,
   MembersRequest,

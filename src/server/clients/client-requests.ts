@@ -100,7 +100,7 @@ export class ClientRequests {
     }
     if ('bad' in request) this.sendError(client, 0, 'bad-request', request.bad);
     else if (request.type === 'greet') this.openings.onGreet(client);
-    else if (request.type === 'open' || request.type === 'open-with-passkey') this.openings.onOpen(client, request);
+    else if (request.type === 'open') this.openings.onOpen(client, request);
     else if (request.type === 'cluster') this.onClusterQuery(client, request);
     else if (request.type === 'content' || request.type === 'download') this.onContent(client, request);
     else if (request.type === 'query' && request.what === 'branding' && client.session === '')
@@ -134,10 +134,7 @@ export class ClientRequests {
 
   private onOpened(
     client: AssignedClient,
-    request: Exclude<
-      ClientRequest,
-      RequestOf<'greet' | 'open' | 'open-with-passkey' | 'cluster' | 'content' | 'download'>
-    >,
+    request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content' | 'download'>>,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
     const id = 'id' in request ? request.id : 0;

@@ -92,7 +92,7 @@ export function messagesOf(outcomes: readonly Outcome[]): readonly ServerMessage
   const messages: ServerMessage[] = [];
   const runs: AckRun[] = [];
   for (const { firstSeq, count, firstPosition, round, refusal } of outcomes) {
-    if (refusal) messages.push({ type: 'failed', seq: firstSeq, ...explain(refusal), round });
+    if (refusal) messages.push({ type: 'failed', seq: firstSeq, ...explain(refusal) });
     else runs.push({ firstSeq, count, firstPosition, round });
   }
   return runs.length === 0 ? messages : [...messages, { type: 'acks', runs }];

@@ -86,7 +86,7 @@ export class Openings {
   private open(client: AssignedClient, request: OpenRequest): void {
     const { options, clients } = this.context;
     const session = sessionOf(request.key, request.salt);
-    const passkey = request.type === 'open' ? undefined : request.passkey;
+    const { passkey } = request;
     const refusal = this.refuse(client, request, session) ?? (passkey && this.refusePasskey(request.key, passkey));
     if (refusal) return this.context.sendTo(client, { type: 'refused', session, nick: request.nick, ...refusal });
     // Ignore the request while the client's previous `open` is still uncommitted.

@@ -7,8 +7,6 @@ type Message = PeerEnvelope['message'];
 const TOOL_MESSAGES = [
   'StatusRequest',
   'StatusReply',
-  'TrafficRequest',
-  'TrafficReply',
   'CheckupRequest',
   'CheckupReply',
   'MembersRequest',
@@ -30,19 +28,10 @@ export class ToolRequests {
   constructor(private readonly checkHost: () => Promise<Checkup> | undefined) {}
 
   /** @returns the reply; undefined if the message is not a tool's request */
-  answer(
-    request: Message,
-    core: Pick<ServerCore, 'status' | 'counters' | 'memberReport' | 'rescueReport'>,
-  ): Message | undefined {
+  answer(request: Message, core: Pick<ServerCore, 'status' | 'memberReport' | 'rescueReport'>): Message | undefined {
     switch (request.type) {
       case 'StatusRequest':
         return { type: 'StatusReply', status: core.status() };
-      case 'TrafficRequest': {
-        const { posts, agreements } = core.counters;
-        const agreeUs = Math.round(1000 * agreements.sumMs);
-        const traffic = { uptimeMs: core.status().uptimeMs, posts, rounds: agreements.count, agreeUs };
-        return { type: 'TrafficReply', traffic };
-      }
       case 'CheckupRequest':
         if (request.begin && !this.isChecking) void this.check();
         return { type: 'CheckupReply', checkup: this.checkup };

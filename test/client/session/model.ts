@@ -275,7 +275,7 @@ export class ModelCluster {
     for (const { session, firstSeq, count, firstPosition, refusal } of applied.outcomes) {
       const entry = this.entries.find((each) => each.session === session);
       if (!entry) continue;
-      if (refusal) this.answer(entry, { type: 'failed', seq: firstSeq, ...explain(refusal), round });
+      if (refusal) this.answer(entry, { type: 'failed', seq: firstSeq, ...explain(refusal) });
       else if (!entry.live || !areSaid({ session, firstSeq, count }, applied.runs)) {
         this.answer(entry, { type: 'acks', runs: [{ firstSeq, count, firstPosition, round }] });
       }

@@ -154,7 +154,7 @@ describe('posting', () => {
   test('a refused post gives an error with its id, and the next ones are posted', () => {
     const script = new Script().online().post('a', 'b');
     script.look();
-    const failed = script.says({ type: 'failed', seq: 1, code: 'not-in-room', message: 'no', round: 3 }).look();
+    const failed = script.says({ type: 'failed', seq: 1, code: 'not-in-room', message: 'no' }).look();
     expect(eventsIn(failed, 'error')).toEqual([{ type: 'error', code: 'not-in-room', message: 'no', id: 'a' }]);
     expect(eventsIn(script.acks(2, 1, 8).look(), 'ack')).toMatchObject([{ id: 'b', seq: 2 }]);
   });
@@ -172,7 +172,7 @@ describe('posting', () => {
       const resent = script.says(error).look();
       expect(groupsIn(resent)).toEqual([{ session: SESSION, firstSeq: 1, texts: ['pushed', 'a'] }]);
       expect(eventsIn(resent, 'error')).toEqual([]);
-      script.says({ type: 'failed', seq: 1, code: 'not-allowed', message: 'no', round: 3 }).acks(2, 1, 8);
+      script.says({ type: 'failed', seq: 1, code: 'not-allowed', message: 'no' }).acks(2, 1, 8);
       expect(eventsIn(script.look(), 'error')).toMatchObject([
         { id: 'pin', message: expect.stringContaining('upgraded') },
       ]);
@@ -217,7 +217,7 @@ describe('posting', () => {
   test('only messages count as posts, also after giving up', () => {
     const script = new Script().online().command({ type: 'join', room: 'one' }).post('a', 'b', 'c');
     expect(script.session.unconfirmedMessages).toBe(3);
-    script.acks(1, 2, 5).says({ type: 'failed', seq: 3, code: 'not-in-room', message: 'no', round: 3 });
+    script.acks(1, 2, 5).says({ type: 'failed', seq: 3, code: 'not-in-room', message: 'no' });
     script.did(script.session.close(script.nowMs));
     expect(script.session.unconfirmedMessages).toBe(1);
     script.did(script.session.giveUp(script.nowMs));

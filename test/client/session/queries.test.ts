@@ -52,7 +52,7 @@ describe('queries', () => {
     const script = new Script().online();
     script.command({ type: 'nick', nick: 'root' }).flush();
     names(script).look();
-    script.says({ type: 'failed', seq: 1, code: 'nick-in-use', message: 'root is here already', round: 1 });
+    script.says({ type: 'failed', seq: 1, code: 'nick-in-use', message: 'root is here already' });
     expect(requestsIn(script.look(), 'query')).toHaveLength(1);
   });
 

@@ -66,7 +66,7 @@ test('a marker emits nothing, is no post, and no query waits for it', () => {
   script.look();
   expect([script.session.unconfirmedMessages, script.session.unconfirmed]).toEqual([0, 1]);
   expect(requestsIn(script.sendQuery({ type: 'query', what: 'names', name: 'lobby' }).look(), 'query')).toHaveLength(1);
-  script.says({ type: 'failed', seq: 1, code: 'not-in-room', message: 'no', round: 1 });
+  script.says({ type: 'failed', seq: 1, code: 'not-in-room', message: 'no' });
   expect(script.look().filter(({ type }) => type === 'event')).toEqual([]);
   expect(script.session.unconfirmed).toBe(0);
 });
@@ -175,7 +175,7 @@ test('the markers that the servers know come as an event', () => {
 test('whoever posts a marker with an id gets its outcome', () => {
   const script = online();
   for (const id of ['first', '', 'third']) script.command({ type: 'read', room: 'lobby', index: 1 }, id);
-  script.flush().acks(1, 2, 0).says({ type: 'failed', seq: 3, code: 'no-such-message', message: 'no', round: 1 });
+  script.flush().acks(1, 2, 0).says({ type: 'failed', seq: 3, code: 'no-such-message', message: 'no' });
   const effects = script.look();
   const outcomes = [...eventsIn(effects, 'ack'), ...eventsIn(effects, 'error')];
   expect(outcomes.map(({ id }) => id)).toEqual(['first', 'third']);

@@ -323,7 +323,7 @@ describe('resuming', () => {
     const script = new Script().online().post('old');
     script.refused('session-gone').post('new');
     script.look();
-    script.acks(1, 1, 9).says({ type: 'failed', seq: 1, code: 'session-gone', message: '', round: 2 });
+    script.acks(1, 1, 9).says({ type: 'failed', seq: 1, code: 'session-gone', message: '' });
     script.refused('session-gone').refused('nick-in-use').welcome({ session: SESSION });
     const late = script.look();
     expect(groupsIn(late)).toEqual([]);
@@ -336,7 +336,7 @@ describe('resuming', () => {
   test('a command refused because the session is gone starts a new session', () => {
     const script = new Script().online().post('a', 'b');
     script.look();
-    const failed = { type: 'failed', code: 'session-gone', message: 'the session has ended', round: 2 } as const;
+    const failed = { type: 'failed', code: 'session-gone', message: 'the session has ended' } as const;
     const gone = script
       .says({ ...failed, seq: 1 })
       .says({ ...failed, seq: 2 })

@@ -283,6 +283,6 @@ describe('a window that was not told which room to open', () => {
 });
 
 test('an empty list says that it is empty', () => {
-  const story = Story.online().hear({ type: 'answer', what: 'options', name: 'lobby', rows: [] });
-  expect(rows(story).at(-1)).toBe('09:10 -- options of #lobby: none');
+  const story = Story.online().hear({ type: 'answer', what: 'invited', name: 'lobby', rows: [] });
+  expect(rows(story).at(-1)).toBe('09:10 -- invited into #lobby: none');
 });

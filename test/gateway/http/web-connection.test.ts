@@ -108,7 +108,7 @@ test('codes and passkeys are limited even for a known device, which can still lo
   const passkey = { time: 0, clientData: Buffer.of(), signature: Buffer.of(), authenticatorData: Buffer.of(), id: '' };
   for (let count = 0; count < 150; count += 1) {
     send(codec.encodeRequest({ ...OPEN, code: 'guess' }));
-    send(codec.encodeRequest({ ...OPEN, type: 'open-with-passkey', passkey }));
+    send(codec.encodeRequest({ ...OPEN, passkey }));
   }
   send(codec.encodeRequest(OPEN));
   expect(requests()).toHaveLength(201);

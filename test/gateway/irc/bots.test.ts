@@ -271,6 +271,12 @@ test('nobody is NickServ, and whoever writes to it is told how to log in', () =>
     expect(await ann.does('PRIVMSG nickserv :IDENTIFY sesame')).toEqual([expect.stringMatching(/ 401 .* PASS name:/)]);
   }));
 
+test('a nick with a space is refused as not valid', () =>
+  withGateway(async (gateway) => {
+    const lines = await gateway.client().does('NICK :a b', 'USER ann 0 * :ann');
+    expect(lines).toEqual([expect.stringMatching(/ 432 .*is not valid/)]);
+  }));
+
 describe('a login', () => {
   const user = 'USER bot 0 * :bot';
 

@@ -31,7 +31,6 @@ function decodeEntry(bytes: Uint8Array): Entry | { readonly bad: string } {
   const batch = decodeBatch(encodeBatch(AT, [bytes]));
   if ('bad' in batch) return batch;
   const [entry] = batch.entries;
-  expect(batch.passedOver).toBe(entry ? 0 : 1);
   return entry ?? { bad: 'passed over' };
 }
 
@@ -130,7 +129,7 @@ describe('batches', () => {
       fc.property(batches, (batch) => {
         const encoded = batch.entries.map(encodeEntry);
         const sizes = encoded.map(({ length }) => length);
-        expect(decodeBatch(encodeBatch(batch, encoded))).toEqual({ ...batch, sizes, passedOver: 0 });
+        expect(decodeBatch(encodeBatch(batch, encoded))).toEqual({ ...batch, sizes });
       }),
       { numRuns: 300 },
     );
@@ -156,7 +155,7 @@ describe('batches', () => {
       const commands = good.map(encodeEntry);
       commands.splice(place, 0, ...bad.map((bytes) => Buffer.from(bytes)));
       const sizes = good.map((entry) => encodeEntry(entry).length);
-      expect(decodeBatch(encodeBatch(AT, commands))).toEqual({ ...AT, entries: good, sizes, passedOver: bad.length });
+      expect(decodeBatch(encodeBatch(AT, commands))).toEqual({ ...AT, entries: good, sizes });
     }
   });
 
@@ -185,7 +184,7 @@ describe('batches', () => {
         const batch = decodeBatch(bytes);
         if ('bad' in batch) return;
         const again = decodeBatch(encodeBatch(batch, batch.entries.map(encodeEntry)));
-        expect(again).toEqual({ ...batch, passedOver: 0 });
+        expect(again).toEqual(batch);
       }),
       { numRuns: 400 },
     );

@@ -7,8 +7,7 @@ import { ServerHarness } from '../harness';
 function withTwo() {
   const server = new ServerHarness({}, undefined, undefined, ['balancer 1', 'balancer 2']);
   const { core } = server;
-  const beat = (at: number, instance = 'first') =>
-    core.onBalancer({ type: 'beat', instance, connected: 1, needed: 1 }, at);
+  const beat = (at: number, instance = 'first') => core.onBalancer({ type: 'beat', instance }, at);
   for (const at of [0, 1]) {
     beat(at);
     core.onBalancer({ type: 'assign', assignment: 7 }, at);
@@ -49,7 +48,7 @@ test('the clients of a silent one are given up, and it is told if it returns', (
 
 test('the end of an assignment is repeated in case it was lost, but not to a restarted balancer', () => {
   const server = new ServerHarness();
-  const beat = (instance: string) => server.core.onBalancer({ type: 'beat', instance, connected: 1, needed: 1 }, 0);
+  const beat = (instance: string) => server.core.onBalancer({ type: 'beat', instance }, 0);
   const unassign = { type: 'toBalancer', frame: { type: 'unassign', assignment: 7 } };
   server.enter(7, 1, 'alice');
   server.assign(8);
@@ -63,7 +62,7 @@ test('one that has never answered is told to send no clients, until it answers',
   const lastBeat = () => server.effects.findLast((effect) => effect.type === 'toBalancer' && effect.balancer === 1);
   server.pass(3000, 100);
   expect(lastBeat()).toMatchObject({ frame: { serving: false } });
-  server.core.onBalancer({ type: 'beat', instance: 'first', connected: 1, needed: 1 }, 1);
+  server.core.onBalancer({ type: 'beat', instance: 'first' }, 1);
   server.pass(10);
   expect(lastBeat()).toMatchObject({ frame: { serving: true } });
 });

@@ -19,10 +19,7 @@ function outcomeOf(shown: PasskeyProof | string, registered = addPasskey(PASSKEY
   server.pass(10);
   server.submit(1, 1, 1, [registered]);
   const open = openRequest(DEVICE, server.nonce(2), { nick: 'stranger' });
-  server.request(
-    2,
-    typeof shown === 'string' ? { ...open, code: shown } : { ...open, type: 'open-with-passkey', passkey: shown },
-  );
+  server.request(2, typeof shown === 'string' ? { ...open, code: shown } : { ...open, passkey: shown });
   server.pass(20);
   return server.toldTo(2, 'welcome')[0]?.nick ?? server.toldTo(2, 'refused')[0]?.code;
 }

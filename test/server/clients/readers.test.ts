@@ -44,7 +44,7 @@ test('whoever has left a private room, even if invited again, learns nothing new
     SEARCH,
     { type: 'place', id: 1, room, time: 0, position: 0 },
     { type: 'place', id: 1, room, time: 0, position: 9 },
-    ...(['names', 'options', 'invited'] as const).map((what) => ({ type: 'query', id: 1, what, name: room }) as const),
+    ...(['names', 'settings', 'invited'] as const).map((what) => ({ type: 'query', id: 1, what, name: room }) as const),
   ];
   for (const query of queries) expect(answerTo(server, query)).toMatchObject({ type: 'error' });
   expect(answerTo(server, { type: 'query', id: 1, what: 'rooms', name: room })).toMatchObject({ rows: [] });

@@ -79,7 +79,7 @@ test('a disk that is nearly full refuses a file before its first byte, and takes
 /** Person 1 has begun a long file, and person 2 another. The disk syncs only in `step`. */
 function longUploads({ chunkBytes = 64, limits = {} } = {}) {
   const server = uploading([1, 2], { ...LIMITS.chat, fileChunkBytes: chunkBytes, fileBytes: 1000 * CHUNK }, limits);
-  server.core.onBalancer({ type: 'beat', instance: 'b', connected: 1, needed: 1 });
+  server.core.onBalancer({ type: 'beat', instance: 'b' });
   for (const who of [1, 2])
     server.submit(who, who, 3, [
       {

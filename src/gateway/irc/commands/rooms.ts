@@ -302,9 +302,9 @@ function commandOf(letter: string, on: boolean, room: string, who: string): Mode
 }
 
 async function showModes(connection: Connection, target: string, reply: Reply): Promise<void> {
-  const found = await connection.session.query('options', roomIn(target) ?? '');
+  const [found] = (await connection.session.query('settings', roomIn(target) ?? '')) ?? [];
   if (!found) return reply.numeric(ERR.NOSUCHCHANNEL, target, 'There is no such room');
-  const set = MODES.filter(({ option }) => found.some(({ name }) => name === option));
+  const set = MODES.filter(({ option }) => found.options.includes(option));
   // Two modes are always set: only members post (+n), and moderators set the topic (+t).
   reply.numeric(RPL.CHANNELMODEIS, target, `+n${set.map(({ mode }) => mode).join('')}t`);
 }
