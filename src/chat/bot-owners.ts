@@ -39,7 +39,7 @@ export function removeStrayBots(application: Application, rooms: Iterable<string
 
 /**
  * Called when a bot gets a new token. Drops the bot's past memberships in rooms that its owner cannot read. A bot stays in its
- * rooms while its token is revoked, so the owner could otherwise use the new token to replay events from that period.
+ * rooms while its token is revoked, so the owner could otherwise use the new token to learn the rooms' names from that period.
  */
 export function forgetHiddenPast(state: ChatState, bot: EditablePerson): void {
   if (!state.isAdmin(bot.inviter)) bot.past = bot.past.filter(({ room }) => mayRead(state, bot.inviter, room));

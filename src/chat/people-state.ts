@@ -302,10 +302,15 @@ export abstract class PeopleState extends LogState {
   /**
    * The current nick of an event's author; undefined if it is unchanged. If the author was an anonymous user whose account was
    * deleted, and somebody else now has the nick, the result is prefixed with `_` to tell the two apart.
+   * @param isVisible whether the reader may see a person. Hidden people are treated like deleted ones
    */
-  nickNow({ nick, author }: Pick<ChatEvent, 'nick' | 'author'>): string | undefined {
-    const now = this.people.get(this.numberTable.get(author) ?? '')?.nick;
-    if (now === undefined) return author > 0 && this.nicks.holderOf(nick) ? `_${nick}` : undefined;
+  nickNow(
+    { nick, author }: Pick<ChatEvent, 'nick' | 'author'>,
+    isVisible = (_: PersonKey) => true,
+  ): string | undefined {
+    const visibleNick = (key = '') => (isVisible(key) ? this.people.get(key)?.nick : undefined);
+    const now = visibleNick(this.numberTable.get(author));
+    if (now === undefined) return author > 0 && visibleNick(this.nicks.holderOf(nick)) ? `_${nick}` : undefined;
     return fold(now) === fold(nick) ? undefined : now;
   }
 

@@ -30,7 +30,7 @@ const FormerName = record({
   /** Whether the former name still resolves to the room. */
   isHeld: flag,
 });
-/** How many earlier names a room keeps. */
+/** How many of its latest former names a room keeps. It also keeps its first name. */
 export const MAX_FORMER_NAMES = 8;
 
 const facts = {
@@ -72,7 +72,7 @@ const RoomFields = record({
   /** Who was invited while the room is invite-only, and has not joined since. */
   invited: listOf(PersonKey),
   /** The room's former names, oldest first. */
-  formerNames: listOf(FormerName, MAX_FORMER_NAMES),
+  formerNames: listOf(FormerName, 1 + MAX_FORMER_NAMES),
 });
 
 export interface Room extends Of<typeof RoomFields> {
@@ -207,4 +207,15 @@ export function partnersIn(key: string, person: PersonKey): readonly PersonKey[]
 /** The people who receive the events of a room or conversation. */
 export function listenersOf({ key, members }: Room): readonly PersonKey[] {
   return isConversation(key) ? [...new Set(conversationOf(key))] : members;
+}
+
+/**
+ * A room's former names, with its present one added. The first name stands in for those that are dropped, because an old event
+ * must never appear under a later name, which its reader may not be allowed to know.
+ */
+export function withNameEnded({ name, formerNames }: Room, until: number, isHeld: boolean): Room['formerNames'] {
+  const all = [...formerNames, { name, until, isHeld }];
+  const [first, dropped] = [all[0], all.at(-MAX_FORMER_NAMES - 1)];
+  if (!first || !dropped) return all;
+  return [{ name: first.name, until: dropped.until, isHeld: false }, ...all.slice(-MAX_FORMER_NAMES)];
 }

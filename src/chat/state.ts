@@ -17,11 +17,11 @@ import {
   type EditableRoom,
   editableRoom,
   listenersOf,
-  MAX_FORMER_NAMES,
   namesOf,
   partnersIn,
   type Room,
   type RoomOption,
+  withNameEnded,
 } from './rooms';
 import type { Table, TableFormat } from './table';
 
@@ -139,8 +139,7 @@ export class ChatState extends PeopleState {
   renameRoom(room: EditableRoom, name: string): void {
     this.releaseName(name);
     this.unindexRoom(room);
-    const former = { name: room.name, until: this.position, isHeld: fold(room.name) !== fold(name) };
-    room.formerNames = [...room.formerNames, former].slice(-MAX_FORMER_NAMES);
+    room.formerNames = withNameEnded(room, this.position, fold(room.name) !== fold(name));
     room.name = name;
     this.indexRoom(room);
   }
@@ -167,8 +166,7 @@ export class ChatState extends PeopleState {
    */
   markDeleted(room: EditableRoom): void {
     this.unindexRoom(room);
-    const last = { name: room.name, until: this.position, isHeld: true };
-    const names = [...room.formerNames, last].slice(-MAX_FORMER_NAMES);
+    const names = withNameEnded(room, this.position, true);
     room.formerNames = room.options.includes('invite-only') ? names : names.map((one) => ({ ...one, isHeld: false }));
     room.isDeleted = true;
     for (const table of this.tables) table.onRoomDeleted?.(room.key);

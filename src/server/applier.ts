@@ -104,11 +104,12 @@ export class Applier {
     this.profiles.onApplied();
     this.pushes.onApplied(result);
     for (const person of result.newLevels) this.sendLevels(person);
-    sendChangedSettings(this.context, result);
     this.chargeRateLimits(batch, result);
     for (const session of result.stale) this.context.pending.forget(session);
     for (const gap of result.gaps) this.onGap(gap);
     for (const closed of result.closed) this.onClosed(closed);
+    // Settings have names of rooms and people, so they must not reach a session that this round has ended.
+    sendChangedSettings(this.context, result);
     return result;
   }
 

@@ -1,55 +1,98 @@
 /**
- * Nobody reads what they may not. Random commands change rooms, people and bots. After each, a new secret is posted in every room,
- * and every device that ever got in tries every request and every query. A small model says which secrets it may find.
+ * Nobody gets a text or a name that they may not read now. Every text, and every name that can be hidden, is a unique marker: a secret.
+ * Commands change rooms, people and bots. After each, new secrets are written, and every device that ever got in tries every request
+ * and every query. All that the server sends is searched for secrets, and a small model says which ones each account may find.
  *
- * The requests come from the protocol's description and the queries from those of the features, so a new one is covered by itself.
- * Threads, the inbox, event streams, consumers and IRC are made of these requests.
+ * Requests, queries and commands are taken from their descriptions, so a new one is covered by itself. Gateways build event streams,
+ * consumers, IRC and Slack's API from these requests, in the session of each reader.
  */
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import { idOfSecret } from '../../src/chat/attachments';
-import type { Command } from '../../src/chat/commands';
+import { type Command, GroupCommand } from '../../src/chat/commands';
 import { QUERIES } from '../../src/chat/queries';
+import { MAX_FORMER_NAMES } from '../../src/chat/rooms';
 import type { Schema } from '../../src/lib/schema';
 import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/client';
 import { subscribing, VAPID } from '../chat/subscribing';
 import { code } from '../chat/world';
+import { valuesOf } from '../lib/values';
 import { personKey } from '../people';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 
 /** Ann is an admin, stays in all rooms, and posts the secrets. Mal has invited Ivy. */
 const PEOPLE = ['ann', 'bea', 'mal', 'ivy'] as const;
 const BOTS = ['helper', 'robot', 'alerts'] as const;
+/** Members who only write. The neighbour is in the first room, the leaver has left both, and the absentee is offline and in none. */
+const WRITERS = ['neighbour', 'leaver', 'absentee'];
 const GATEWAY = 99;
 const SECRET = /secret\d+x/g;
 
 interface Room {
   name: string;
   isPrivate: boolean;
+  isDeleted: boolean;
   readonly members: Set<string>;
   /** The bots that were ever added. */
   readonly bots: Set<string>;
-  /** Its messages, topics, files and names. */
-  readonly secrets: Set<string>;
+  readonly names: Set<string>;
+  /** The ID of the latest file, and the latest text of the first message. */
   file: string;
+  edited: string;
 }
+
+/** Whether an account may find a secret now. */
+type Rule = (nick: string) => boolean;
 
 /** Who may read what. It learns only from commands that were carried out, and never looks at the server's state. */
 class Model {
   readonly rooms: Room[] = [];
+  /** The two rooms of the beginning, even after their deletion. */
+  readonly firstRooms: Room[] = [];
   readonly admins = new Set(['ann']);
   readonly guests = new Set<string>();
   readonly owners = new Map<string, string>();
   /** The rooms that a recovery gives back to somebody who was removed. */
   readonly removed = new Map<string, { room: Room; wasPrivate: boolean }[]>();
-  /** What each person has been allowed to read at some time. */
+  readonly rules = new Map<string, Rule>();
+  /** The names that rooms had while each person was allowed to read them. */
   readonly known = new Map<string, Set<string>>(PEOPLE.map((nick) => [nick, new Set()]));
 
   mayRead(nick: string, room: Room): boolean {
+    if (room.isDeleted) return false;
     const owner = this.owners.get(nick);
     if (owner === undefined)
       return !this.removed.has(nick) && ((!room.isPrivate && !this.guests.has(nick)) || room.members.has(nick));
     return nick !== 'alerts' && room.bots.has(nick) && (this.admins.has(owner) || this.mayRead(owner, room));
+  }
+
+  newSecret(rule: Rule): string {
+    const secret = `secret${this.rules.size}x`;
+    this.rules.set(secret, rule);
+    return secret;
+  }
+
+  newText(room: Room): string {
+    return this.newSecret((nick) => this.mayRead(nick, room));
+  }
+
+  /** Admins find the names of all rooms in the audit room. */
+  newName(room: Room): string {
+    const name = this.newSecret((nick) => this.admins.has(nick) || this.mayRead(nick, room));
+    room.names.add(name);
+    return name;
+  }
+
+  /** A username, display name, title or away text. The invitee has not joined the chat yet, and has a place in the second room. */
+  newFactAbout(who: 'neighbour' | 'leaver' | 'absentee' | 'invitee'): string {
+    const [first, second] = this.firstRooms as [Room, Room];
+    const rules: Record<typeof who, Rule> = {
+      neighbour: (nick) => !this.guests.has(nick) || this.mayRead(nick, first),
+      leaver: (nick) => !this.guests.has(nick),
+      absentee: (nick) => !this.guests.has(nick) && !this.owners.has(nick),
+      invitee: (nick) => this.admins.has(nick) || this.mayRead(nick, second),
+    };
+    return this.newSecret((nick) => nick !== 'alerts' && !this.removed.has(nick) && rules[who](nick));
   }
 
   /** Whoever owns a bot learns what it reads. */
@@ -62,7 +105,7 @@ class Model {
   learn(): void {
     for (const [nick, known] of this.known) {
       for (const room of this.rooms) {
-        if (this.admins.has(nick) || this.mayRead(nick, room)) for (const secret of room.secrets) known.add(secret);
+        if (this.admins.has(nick) || this.mayRead(nick, room)) for (const secret of room.names) known.add(secret);
       }
     }
   }
@@ -118,8 +161,16 @@ const ACTS = {
     s.does('ann', { type: 'set-room-option', room: room.name, option: 'invite-only', on }) &&
     Object.assign(room, { isPrivate: on }),
   rename: (s, _, room) => {
-    const name = s.newSecret(room);
+    const name = s.model.newName(room);
     return s.does('ann', { type: 'rename-room', room: room.name, name }) && Object.assign(room, { name });
+  },
+  recreate: (s, _, room) => {
+    s.must('ann', { type: 'delete-room', room: room.name, confirmed: true });
+    room.isDeleted = true;
+    const next = s.createRoom(room.name, ['ann'], true);
+    next.names.add(room.name);
+    s.model.rules.set(room.name, (nick) => s.model.admins.has(nick) || s.model.mayRead(nick, next));
+    s.model.rooms[s.model.rooms.indexOf(room)] = next;
   },
   role: (s, { person, on }) =>
     s.does('ann', { type: 'role', who: person, role: on ? 'admin' : 'member' }) && [
@@ -154,7 +205,9 @@ class Scene {
   });
   private readonly devices: Device[] = [];
   private readonly gateway: Device = { number: GATEWAY, nick: '', sent: 0 };
-  private made = 0;
+  /** For each refusal, the secrets in the command that it refuses. */
+  private readonly refused = new WeakMap<ServerMessage, readonly string[]>();
+  private readonly nicks: Record<'leaver' | 'absentee' | 'invitee', string>;
 
   /** Two public rooms with everybody and all bots in them. Mal has left the first. */
   constructor() {
@@ -162,27 +215,65 @@ class Scene {
     server.assign(GATEWAY);
     server.open(GATEWAY, GATEWAY, '', { visit: 'reading' });
     this.sends(this.gateway, { type: 'send-pushes', vapid: VAPID, position: 0 });
-    for (const nick of ['ann', 'bea', 'mal']) this.open(nick, '');
+    for (const nick of ['ann', 'bea', 'mal', ...WRITERS]) this.open(nick, '');
     this.letsIn('mal', 'ivy', (code) => ({ type: 'invite-person', nick: 'ivy', code }));
-    for (const name of ['first', 'second']) {
-      const room: Room = {
-        name,
-        isPrivate: false,
-        members: new Set(PEOPLE),
-        bots: new Set(),
-        secrets: new Set(),
-        file: '',
-      };
-      model.rooms.push(room);
-      for (const nick of PEOPLE) this.does(nick, { type: 'join', room: name });
-    }
-    const [first, second] = model.rooms as [Room, Room];
+    const first = this.createRoom('first', [...PEOPLE, 'leaver', 'neighbour']);
+    const second = this.createRoom('second', [...PEOPLE, 'leaver']);
+    model.rooms.push(first, second);
+    model.firstRooms.push(first, second);
+    const leaver = model.newFactAbout('leaver');
+    const absentee = model.newFactAbout('absentee');
+    const invitee = model.newFactAbout('invitee');
+    this.nicks = { leaver, absentee, invitee };
+    this.must('ivy', { type: 'ignore', nick: 'leaver', on: true });
+    for (const { name } of model.rooms) this.must('leaver', { type: 'leave', room: name, text: '' });
+    this.must('leaver', { type: 'nick', nick: leaver });
+    this.must('absentee', { type: 'nick', nick: absentee }, { type: 'close' });
+    this.must(
+      'ann',
+      { type: 'invite-person', nick: invitee, code: code(invitee) },
+      { type: 'add-to-room', room: second.name, nick: invitee },
+    );
     for (const bot of BOTS) {
       const owner = bot === 'robot' ? 'bea' : 'mal';
       this.giveToken(owner, bot, first);
       if (this.does(owner, { type: 'invite-to-room', room: second.name, nick: bot })) second.bots.add(bot);
     }
     ACTS.leave(this, { act: 'leave', person: 'mal', bot: 'helper', on: true }, first);
+    this.checkUpdates();
+  }
+
+  /** Creates a room in which each member has left traces: a reply, a lock, and their own settings. */
+  createRoom(name: string, members: readonly string[], isPrivate = false): Room {
+    const lists = { members: new Set(members), bots: new Set<string>(), names: new Set<string>() };
+    const room: Room = { name, isPrivate, isDeleted: false, ...lists, file: '', edited: '' };
+    this.must(
+      'ann',
+      { type: 'join', room: name, create: true },
+      { type: 'set-room-option', room: name, option: 'invite-only', on: isPrivate },
+      say(this.model.newText(room), name),
+      { type: 'pin', room: name, index: 1 },
+    );
+    for (const nick of members) {
+      const text = this.model.newText(room);
+      this.must(
+        nick,
+        { type: 'join', room: name },
+        { type: 'say', room: name, text: `needle ${text}`, kind: 'message', target: 1 },
+        { type: 'read', room: name, index: 1 },
+        { type: 'level', room: name, level: 'all' },
+        { type: 'favourite', room: name, on: true },
+      );
+      const lock = `lock-${this.model.rules.size}`;
+      if (nick !== 'leaver')
+        this.must(nick, { type: 'lock', name: lock, room: name, text, claim: '', leaseMs: 0, wait: true });
+    }
+    return room;
+  }
+
+  must(nick: string, ...commands: readonly Command[]): void {
+    for (const command of commands)
+      if (!this.does(nick, command)) throw new Error(`${command.type} was refused to ${nick}`);
   }
 
   /** @returns whether the latest device of this account had the command carried out */
@@ -206,32 +297,54 @@ class Scene {
     room?.bots.add(nick);
   }
 
-  newSecret(room: Room): string {
-    this.made += 1;
-    room.secrets.add(`secret${this.made}x`);
-    return `secret${this.made}x`;
-  }
-
+  /** Takes a step, writes new secrets, and checks what the server sends unasked. */
   async take({ room, ...step }: Step): Promise<void> {
-    const { model, server } = this;
+    const { model } = this;
     await ACTS[step.act](this, step, model.rooms[room] as Room);
     model.learn();
     for (const one of model.rooms) this.postSecrets(one);
-    model.learn();
-    this.check(server.told.splice(0), '');
+    for (const who of ['neighbour', 'leaver'] as const) {
+      const text = model.newFactAbout(who);
+      this.must(who, { type: 'set-profile', who: '', name: text, title: text }, { type: 'away', text });
+    }
+    for (const who of ['absentee', 'invitee'] as const)
+      this.must('ann', { type: 'set-profile', who: this.nicks[who], name: model.newFactAbout(who) });
+    this.checkUpdates();
+  }
+
+  /** Sends every request from every device of these accounts. */
+  async checkAnswers(nicks: readonly string[]): Promise<void> {
+    const { server } = this;
     const requests = this.requests();
-    for (const device of this.devices) {
-      const { number } = device;
+    for (const device of this.devices.filter(({ nick }) => nicks.includes(nick))) {
       // Without a session all queries get the same refusal, so the requests are enough.
       for (const request of this.hasSession(device) ? requests : requests.filter(({ type }) => type !== 'query')) {
-        server.request(number, request);
+        server.request(device.number, request);
         if (server.files.length > 0) await server.work();
         const told = server.told.splice(0);
-        this.check(told, 'name' in request ? request.name : 'room' in request ? request.room : '');
-        if (request.type === 'history') this.checkIsGiven(number, request.room, told);
+        this.check(told, request);
+        this.checkIsGiven(device, request, told);
       }
     }
-    server.effects.length = 0;
+    this.checkUpdates();
+  }
+
+  /** Sends every command that names a room, from an account that may not read the room. */
+  checkRefusals(nick: string, room: string): void {
+    for (const schema of GroupCommand.members.filter(({ type }) => type !== 'messages')) {
+      const [sample] = fc.sample(valuesOf(schema), { seed: 1, numRuns: 1 });
+      if (!sample || !('room' in sample)) continue;
+      const valid = { room, who: 'ann', nick: 'ann', name: 'name', text: 'text', index: 1, create: false };
+      this.does(nick, { ...sample, ...valid } as unknown as Command);
+      this.check(this.server.told.splice(0));
+    }
+  }
+
+  /** Waits for the batches of presence, profiles and typing. */
+  private checkUpdates(): void {
+    this.server.pass(600, 100);
+    this.check(this.server.told.splice(0));
+    this.server.effects.length = 0;
   }
 
   /** Does what the gateway that sends pushes does. */
@@ -243,9 +356,7 @@ class Scene {
       const { notifications = [], pushes = [] } = server.toldTo(GATEWAY, 'pushes').at(-1) ?? {};
       for (const notification of notifications) this.sends(gateway, { type: 'add-notification', ...notification });
       for (const { subscription, nick, message, ended } of pushes) {
-        const isOpen = (secret: string) =>
-          model.rooms.some((room) => room.secrets.has(secret) && model.mayRead(nick, room));
-        expect(secretsIn(message).filter((secret) => !isOpen(secret))).toEqual([]);
+        expect(secretsIn(message).filter((secret) => !model.rules.get(secret)?.(nick))).toEqual([]);
         expect(secretsIn(ended).filter((secret) => !model.mayKnow(nick, secret))).toEqual([]);
         const positions = { shown: message[0]?.position ?? 0, ended: ended.map(({ position }) => position) };
         this.sends(gateway, { type: 'pushed', subscription, result: 'done', ...positions });
@@ -255,68 +366,78 @@ class Scene {
   }
 
   private postSecrets(room: Room): void {
-    const content = this.newSecret(room);
+    const { model } = this;
+    const content = model.newText(room);
     const secret = code(content);
     room.file = idOfSecret(secret);
     this.does('ann', { type: 'upload', secret, room: room.name, bytes: content.length, previewBytes: 0 });
     this.server.request(1, { type: 'chunk', id: 1, file: room.file, index: 1, bytes: Buffer.from(content) });
     this.server.pass(10);
-    const commands: Command[] = [
-      { type: 'share', room: room.name, file: room.file, name: this.newSecret(room), text: '' },
-      say(`bea mal ivy needle ${this.newSecret(room)}`, room.name),
-      { type: 'topic', room: room.name, text: this.newSecret(room) },
-      { type: 'pin', room: room.name, index: 1 },
-    ];
-    for (const command of commands) expect(this.does('ann', command)).toBe(true);
+    room.edited = model.newText(room);
+    this.must(
+      'ann',
+      { type: 'share', room: room.name, file: room.file, name: model.newText(room), text: '' },
+      say(`@bea @mal @ivy needle ${model.newText(room)}`, room.name),
+      { type: 'topic', room: room.name, text: model.newText(room) },
+      { type: 'edit', room: room.name, index: 1, text: room.edited },
+    );
+    this.server.request(1, { type: 'typing', room: room.name, on: true });
   }
 
   /** Every request that a client can send in a session, about every room, and every query about every room and account. */
   private requests(): readonly ClientRequest[] {
     const { rooms } = this.model;
     const described = ClientRequest.members.filter(({ type }) => !/^(greet|open|submit|query|chunk)$/.test(type));
+    const { leaver } = this.nicks;
+    const given = { text: 'needle', index: 1, limit: 20, length: 100, watch: true, watched: `neighbour,${leaver}` };
     const others = [...rooms, { name: '', file: idOfSecret(code('none')) }].flatMap(({ name: room, file }) =>
       described.map((one) => ({
-        ...plainValueOf(one, { room, file, text: 'needle', limit: 4, length: 100 }),
+        ...plainValueOf(one, { ...given, room, file }),
         type: one.type,
       })),
     );
-    const names = ['', ...rooms.map(({ name }) => name), 'secret', 'ann', 'mal', 'helper'];
+    const names = ['', ...rooms.flatMap(({ name }) => [name, `#${name}`]), 'secret', 'neighbour', leaver];
     const queries = [...QUERIES.keys()].flatMap((what) => names.map((name) => ({ type: 'query', id: 1, what, name })));
     const distinct = new Map(others.map((one) => [JSON.stringify(one), one]));
     return [...distinct.values(), ...queries] as ClientRequest[];
   }
 
-  /** What is delivered or replayed may be from when its reader was in the room. Everything else needs the right to read it now. */
-  private check(told: ServerHarness['told'], requested: string): void {
+  private check(told: ServerHarness['told'], request?: ClientRequest): void {
     const { model, devices } = this;
+    const roomNames = model.rooms.map(({ name }) => name);
     for (const { assignments, message } of told) {
       // A refusal may repeat the name that was asked for.
-      const repeated =
-        message.type === 'failed' ? model.rooms.map(({ name }) => name) : message.type === 'error' ? [requested] : [];
+      const repeated = message.type === 'error' ? secretsIn(request) : (this.refused.get(message) ?? []);
       const secrets = secretsIn(message).filter((secret) => !repeated.includes(secret));
       for (const device of secrets.length > 0 ? devices.filter(({ number }) => assignments.includes(number)) : []) {
         const { nick } = device;
-        const isCurrent = device === devices.findLast((one) => one.nick === nick);
-        const isPast = message.type === 'deliver' || message.type === 'page';
-        const mayFind = (secret: string, room = model.rooms.find((one) => one.secrets.has(secret)) as Room) => {
+        const mayFind = (secret: string) => {
           // A webhook is told the name of its room.
-          if (message.type === 'welcome' && nick === 'alerts') return secret === room.name;
-          return isCurrent && (isPast ? model.mayKnow(nick, secret) : model.mayRead(nick, room));
+          if (message.type === 'welcome' && nick === 'alerts') return roomNames.includes(secret);
+          // The event that removes somebody from a room has the name under which they knew the room.
+          const isKnownName = (message.type === 'deliver' || message.type === 'page') && model.mayKnow(nick, secret);
+          return this.isCurrent(device) && (isKnownName || model.rules.get(secret)?.(nick));
         };
         const leaked = secrets.filter((secret) => !mayFind(secret));
-        if (leaked.length > 0) throw new Error(`${nick} has read ${leaked} in a message of the type ${message.type}`);
+        if (leaked.length > 0)
+          throw new Error(`${nick} has read ${leaked} in ${'what' in message ? message.what : message.type}`);
       }
     }
   }
 
-  /** The model is not too generous either: people get the history of all rooms that it allows. */
-  private checkIsGiven(number: number, name: string, told: ServerHarness['told']): void {
-    const { model, devices } = this;
-    const room = model.rooms.find((one) => one.name === name);
-    const nick = PEOPLE.find((one) => devices.findLast((device) => device.nick === one)?.number === number);
-    if (!room || !nick) return;
-    const isGiven = told.some(({ message }) => message.type === 'history' && secretsIn(message).length > 0);
-    expect([nick, name, isGiven]).toEqual([nick, name, model.mayRead(nick, room)]);
+  /** The server withholds nothing either: people get the history of each room that they may read, and a replay of their own rooms. */
+  private checkIsGiven(device: Device, request: ClientRequest, told: ServerHarness['told']): void {
+    const { nick } = device;
+    if (this.model.owners.has(nick) || !this.isCurrent(device)) return;
+    for (const room of this.model.rooms.filter((one) => this.model.mayRead(nick, one))) {
+      const isDue =
+        request.type === 'read' ? room.members.has(nick) : request.type === 'history' && request.room === room.name;
+      if (isDue) expect(secretsIn(told)).toContain(room.edited);
+    }
+  }
+
+  private isCurrent(device: Device): boolean {
+    return device === this.devices.findLast(({ nick }) => nick === device.nick);
   }
 
   private hasSession({ number }: Device): boolean {
@@ -328,12 +449,14 @@ class Scene {
     const { server, devices } = this;
     const device = { number: devices.length + 1, nick, sent: 0 };
     // What earlier devices have got so far is judged while they are still current.
-    this.check(server.told.splice(0), '');
+    this.check(server.told.splice(0));
     devices.push(device);
     server.assign(device.number);
     server.open(device.number, device.number, nick, { code: secret });
     server.pass(20);
+    if (WRITERS.includes(nick)) return;
     server.request(device.number, { type: 'read', after: server.core.status().position });
+    server.request(device.number, { type: 'query', id: 1, what: 'profiles', name: '' });
     this.sends(device, subscribing(nick));
     // A consumer keeps an account's past memberships, so that it can replay them.
     this.sends(device, { type: 'add-consumer', name: 'main' });
@@ -346,9 +469,11 @@ class Scene {
     server.submit(device.number, device.number, device.sent, [command], device.sent - 1);
     server.pass(20);
     const isRefusal = ({ type }: ServerMessage) => type === 'failed' || type === 'error';
-    return !server.told
+    const refusal = server.told
       .slice(from)
-      .some(({ assignments, message }) => assignments.includes(device.number) && isRefusal(message));
+      .find(({ assignments, message }) => assignments.includes(device.number) && isRefusal(message));
+    if (refusal) this.refused.set(refusal.message, secretsIn(command));
+    return !refusal;
   }
 }
 
@@ -387,21 +512,35 @@ const step: fc.Arbitrary<Step> = fc.record({
 test('whatever happens to rooms, people and bots, every read path gives each account only what it may read', async () => {
   const property = fc.asyncProperty(fc.noBias(fc.array(step, { maxLength: 24, size: 'max' })), async (steps) => {
     const scene = new Scene();
-    for (const one of steps) await scene.take(one);
+    for (const one of steps) {
+      await scene.take(one);
+      await scene.checkAnswers(['bea', 'mal', 'ivy', ...BOTS]);
+    }
     await scene.checkPushes();
   });
   await fc.assert(property, { numRuns: 5 });
 });
 
-test('a guest reads a public room only while they are in it', async () => {
+test.each<[string, Step['person'] | Step['bot'], Step['act'][]]>([
+  ['a member who was kicked from a private room', 'ivy', ['privacy', 'kick']],
+  ['a member who left a room that then became private', 'ivy', ['leave', 'privacy']],
+  ['a member who left a public room and then became a guest', 'ivy', ['leave', 'makeGuest']],
+  ['a guest who was kicked from a public room', 'ivy', ['makeGuest', 'kick', 'join']],
+  ['a member of a deleted room whose name was reused', 'ivy', ['recreate']],
+  ['a member who was recovered after their room became private', 'ivy', ['remove', 'privacy', 'recover']],
+  [
+    'a kicked member whose room was renamed many times',
+    'ivy',
+    ['privacy', 'kick', ...new Array(MAX_FORMER_NAMES + 1).fill('rename')],
+  ],
+  ['a bot whose owner lost access', 'helper', ['push', 'privacy']],
+  ['a bot that got a new token after its owner lost access', 'helper', ['recover', 'privacy', 'rename', 'renew']],
+])('%s gets no text and no later name of the room, and no hidden person', async (_, nick, acts) => {
   const scene = new Scene();
-  for (const act of ['makeGuest', 'kick', 'join', 'push', 'add'] as const)
-    await scene.take({ act, person: 'ivy', bot: 'helper', room: 0, on: true });
-  expect([...scene.model.guests]).toEqual(['ivy']);
-});
-
-test('a bot whose token had ended does not replay what was said after its room became private', async () => {
-  const scene = new Scene();
-  for (const act of ['recover', 'privacy', 'renew'] as const)
-    await scene.take({ act, person: 'mal', bot: 'helper', room: 0, on: true });
+  const person = nick === 'ivy' ? nick : 'mal';
+  for (const act of [...acts, 'rename'] as const) await scene.take({ act, person, bot: 'helper', room: 0, on: true });
+  expect(scene.model.rooms.map((room) => scene.model.mayRead(nick, room))).toEqual([false, true]);
+  await scene.checkAnswers([nick]);
+  await scene.checkPushes();
+  scene.checkRefusals(nick, 'first');
 });

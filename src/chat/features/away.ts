@@ -10,7 +10,7 @@ import { fold, maskOf, matches } from '../names';
 import { type Person, PersonState } from '../people';
 import { refuseMuted } from '../preconditions';
 import { refuseNote, withReason } from '../text';
-import { mayRead, maySee, visiblePerson } from '../visibility';
+import { mayList, mayRead, maySee, visiblePerson } from '../visibility';
 import { formatPerson, PERSON_ROW, personRow } from './membership';
 import { formatProfile, formatProfiles, PROFILE_ROW, Profiles, profileRow } from './profiles';
 
@@ -83,23 +83,15 @@ const whois = query('whois', {
     ]),
 });
 
-/**
- * Lists everybody whose nick or display name contains `name`, sorted by nick, with an exact match first. Anonymous users and bots see only people
- * who are online. Admins also see people who have not joined yet or were removed.
- */
+/** Lists the people whose nick or display name contains `name`, sorted by nick, with an exact match first. */
 const directory = query('directory', {
   row: { ...PERSON_ROW, state: PersonState },
   maxRows: DIRECTORY_ROWS,
   answer: ({ state, person: viewer, name }) => {
-    const [part, role] = [fold(name.slice(0, MAX_NAME_UNITS)), state.people.get(viewer)?.role];
-    const isListed = (key: PersonKey) =>
-      role === 'admin' ||
-      (role === 'member' || role === 'guest'
-        ? state.people.get(key)?.state === 'active' && maySee(state, viewer, key)
-        : state.isOnline(key));
+    const part = fold(name.slice(0, MAX_NAME_UNITS));
     const found = state.nicks
       .holdersWith(part, state.table(Profiles).namedLike(name))
-      .filter(({ key }) => isListed(key));
+      .filter(({ key }) => mayList(state, viewer, key));
     return firstOf(
       found,
       DIRECTORY_ROWS,

@@ -428,8 +428,8 @@ function mayEnd({ state, person: { key } }: Request, claim: Claim): boolean {
 }
 
 /**
- * One holder or waiter of a lock. The `claim` ID is shown only to that person. `room` and `text` (the reason) are also shown
- * to anybody who may read the room where the lock was requested.
+ * One holder or waiter of a lock. The `claim` ID is shown only to that person. `room` and `text` (the reason) are shown only
+ * to those who may read the room where the lock was requested.
  */
 const CLAIM_ROW = {
   name: text,
@@ -449,9 +449,9 @@ const list = query('locks', {
   abridged: 'text',
   advice: 'name a lock',
   answer: ({ state, person, name }) => {
-    const isSeen = (claim: Claim) =>
-      claim.person === person || (claim.room !== '' && mayRead(state, person, claim.room));
-    const isListed = ({ claims }: Lock) => state.isAdmin(person) || claims.some(isSeen);
+    const isSeen = (claim: Claim) => mayRead(state, person, claim.room);
+    const isListed = ({ claims }: Lock) =>
+      state.isAdmin(person) || claims.some((claim) => claim.person === person || isSeen(claim));
     const all = name === '' ? state.table(Locks).rows().filter(isListed) : [lockNamed(state, name)];
     return all
       .flatMap((one) => one.claims.map((claim) => ({ name: one.name, claim })))

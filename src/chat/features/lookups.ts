@@ -9,7 +9,7 @@ import { isBot, type Person, wasMember } from '../people';
 import { noSuchRoom } from '../preconditions';
 import { conversationKey, conversationNumber, listenersOf, newRoom, partnersIn } from '../rooms';
 import type { ChatState } from '../state';
-import { mayRead } from '../visibility';
+import { areTogether, mayList, mayRead } from '../visibility';
 import { formatProfiles, PROFILE_ROW, profileRow } from './profiles';
 
 /**
@@ -109,9 +109,9 @@ function mayLookUp(context: QueryContext, other: Person): boolean {
   if (isNearby(context, other)) return true;
   if (other.state !== 'active' || other.key === HOST_ADMIN) return false;
   return (
-    ['admin', 'member'].includes(state.people.get(person)?.role ?? '') ||
+    mayList(state, person, other.key) ||
     other.past.some(({ room }) => isOwnRoom(context, room)) ||
-    state.partnersOf(person).has(other.key)
+    areTogether(state, person, other.key)
   );
 }
 

@@ -13,7 +13,7 @@ import type { Action } from '../refusal-texts';
 import { type Refusal, refuse } from '../refusals';
 import { endOf } from '../retention';
 import { type EditableRoom, namesOf } from '../rooms';
-import { mayRead, maySee } from '../visibility';
+import { mayList, mayRead } from '../visibility';
 
 const MAX_SUGGESTED = 3;
 
@@ -80,7 +80,7 @@ const similar = query('similar', {
     const requested = fold(name.slice(0, MAX_NAME_UNITS));
     const people = [...state.people.values()]
       .filter((one) => one.state !== 'removed' && one.key !== person && one.key !== HOST_ADMIN)
-      .filter(({ key, nick }) => isLike(requested, fold(nick)) && maySee(state, person, key))
+      .filter(({ key, nick }) => isLike(requested, fold(nick)) && mayList(state, person, key))
       .map(({ nick }) => `@${nick}`);
     const rooms = [...state.roomsByKey.values()]
       .filter((room) => namesOf(room).some((one) => isLike(requested, one)) && mayRead(state, person, room.key))

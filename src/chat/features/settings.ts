@@ -29,7 +29,7 @@ import { conversationOf, maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
 import { refuseNote } from '../text';
-import { maySee } from '../visibility';
+import { visibleAuthor, visiblePerson } from '../visibility';
 import { Pushes } from './push';
 
 export const MAX_FAVOURITES = 64;
@@ -190,12 +190,15 @@ const keyword = command('keyword', { text, on }, (request, { text: word, on }): 
   return save(request, { keywords: on ? [...others, word] : others });
 });
 
+/** What a guest's list shows for an ignored person whom the guest no longer sees. No real nick begins with `_`. */
+const hiddenNick = (number: number) => `_${number}`;
+
 const ignore = command('ignore', { nick: text, on }, (request, { nick, on }): Result => {
   const { state, person } = request;
-  const other = state.personNamed(nick);
   const { ignored } = state.table(Settings).of(person.key);
-  if (!other || !(ignored.includes(other.number) || maySee(state, person.key, other.key)))
-    return refuse('no-such-nick', nick);
+  const hidden = ignored.find((number) => nick === hiddenNick(number));
+  const other = hidden ? state.personNumbered(hidden) : visiblePerson(state, person.key, nick);
+  if (!other) return refuse('no-such-nick', nick);
   if (other.key === person.key) return refuse('ignoring-self');
   // Anonymous users whose accounts were deleted must not fill the list.
   const others = ignored.filter((one) => one !== other.number && state.personNumbered(one));
@@ -243,7 +246,7 @@ export function ownSettings(state: ChatState, key: PersonKey): OwnSettings {
     favourites: favourites.map((room) => state.nameFor(key, room)),
     ignored: ignored
       .flatMap((one) => state.personNumbered(one) ?? [])
-      .map(({ number, nick }) => ({ person: number, nick })),
+      .map(({ number }) => ({ person: number, nick: visibleAuthor(state, key, number)?.nick ?? hiddenNick(number) })),
     keywords,
     pausedUntil: pausedUntil > state.time ? pausedUntil : 0,
     quietHours,

@@ -277,11 +277,13 @@ export class Rooms {
     if (event.kind === 'entry') return this.showSyntheticJoin(event);
     const shown = this.options.isOnSharedConnection ? sharedEventOf(event) : eventOf(event);
     if (!shown || (event.kind === 'tags' && !this.options.tags)) return;
+    // Other events do not prove that the messages before them were shown: a replay omits those of a room that was lost.
+    const index = shown.type === 'message' || event.kind === 'join' ? event.index : (this.shown.get(event.room) ?? 0);
     // Direct conversations are not tracked, because strangers could start any number of them and grow this map without bound.
-    if (!isConversation(event.room)) this.shown.set(event.room, event.index);
+    if (!isConversation(event.room)) this.shown.set(event.room, index);
     // Forget the old name, because another room may reuse it.
     if (event.kind === 'renamed' || event.kind === 'room-deleted') this.shown.delete(event.room);
-    if (event.kind === 'renamed') this.shown.set(event.text, event.index);
+    if (event.kind === 'renamed') this.shown.set(event.text, index);
     this.time = Math.max(this.time, event.time);
     this.out.emit(later && shown.type === 'message' ? { ...withLater(shown, later), earlier: true } : shown);
   }

@@ -61,8 +61,8 @@ export class GatewayCache {
   /** The highest user count that this gateway has reported in LUSERS. */
   maxUsers = 0;
   private readonly awayTexts = new Map<string, string>();
-  /** Who set the topic of each room, and when, by case-folded room name. */
-  readonly topicChanges = new Map<string, Pick<RoomEvent, 'nick' | 'time'>>();
+  /** The last topic change seen under each case-folded room name. The name may have passed to another room since. */
+  readonly topicChanges = new Map<string, Pick<RoomEvent, 'nick' | 'time' | 'text'>>();
   /** The members of each room, by case-folded room name and nick. The value is the log position of the join; 0 if unknown. */
   private readonly members = new Map<string, Map<string, number>>();
   /** The join events already applied to `members`. */
@@ -164,7 +164,7 @@ export class GatewayCache {
       case 'nick':
         return this.rename(nick, text, members);
       case 'topic':
-        return setBounded(this.topicChanges, fold(room), { nick, time });
+        return setBounded(this.topicChanges, fold(room), { nick, time, text });
       case 'online':
       case 'offline':
       case 'away':

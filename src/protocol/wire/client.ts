@@ -229,7 +229,7 @@ export const ServerMessage = union(
    */
   typed('deliver', { epoch: Name, runs: WireRuns }),
   /**
-   * The answer to `read`: all events of the person's rooms in (after, through]. `live`: later events will come as `deliver`. `epoch`
+   * The answer to `read`: the events that pass `mayReplay` in (after, through]. `live`: later events will come as `deliver`. `epoch`
    * is that of `through`.
    */
   typed('page', { after: count, through: count, live: flag, epoch: Name, runs: WireRuns }),

@@ -17,7 +17,7 @@ import type { Room } from '../../chat/rooms';
 import { withoutErased } from '../../chat/scrub';
 import { refuseQuery } from '../../chat/search-query';
 import { utf8Length } from '../../chat/text';
-import { mayRead, missedRanges } from '../../chat/visibility';
+import { mayRead, mayReplay, maySee, missedRanges, visiblePerson } from '../../chat/visibility';
 import { unreachable } from '../../lib/assert';
 import { NO_BALLOT } from '../../paxos/ballot';
 import { decodeGroup } from '../../protocol/wire/batch';
@@ -290,7 +290,8 @@ export class ClientRequests {
   /** Sends a page of missed events. @returns the approximate size of the response in bytes */
   private sendMissed(client: AssignedClient, after: number, missed: Missed): number {
     const { chat } = this.context;
-    const events = this.shown(missed.events.filter((event) => chat.keeps(event)).map(runOf));
+    const allowed = missed.events.filter((event) => chat.keeps(event) && mayReplay(chat, client.person, event));
+    const events = this.shown(allowed.map(runOf));
     const runs = this.fitting(events);
     // If some events did not fit, the page ends at the last one that did, and the next page continues from there.
     const through = runs.length < events.length ? (runs.at(-1)?.position ?? after) : missed.through;
@@ -312,13 +313,13 @@ export class ClientRequests {
     const key = this.readable(client, id, room);
     if (key === undefined) return done(0);
     const size = Math.min(Math.max(limit, 1), this.context.options.limits.server.pageEvents);
-    const reading = () => readPageWithThreads(this.roomView(key), before || Number.POSITIVE_INFINITY, size);
+    const reading = () => readPageWithThreads(this.roomView(client, key), before || Number.POSITIVE_INFINITY, size);
     this.read(client, id, done, reading, (page) => {
       // Limit other events to half the page, to leave room for messages. A page without any would look like the room's beginning.
       const all = this.shown(page.runs);
       const others = all.filter((run) => !isMessage(run));
       const runs = thinned(all, this.fitting(others.toReversed(), 1 / 2).length);
-      if (this.readable(client, id, room) === undefined) return 0;
+      if (this.readable(client, id, room, key) === undefined) return 0;
       // Keep the newest runs that fit. The client can request the older ones as the next page.
       const fitting = this.fitting(runs.toReversed()).toReversed();
       const cut = fitting.length < runs.length;
@@ -335,9 +336,9 @@ export class ClientRequests {
     if (key === undefined) return done(0);
     const index = request.index || (this.context.chat.roomsByKey.get(key) as Room).messages;
     const limit = Math.min(Math.max(request.limit, 1), MAX_THREAD_MESSAGES);
-    const reading = () => readThread(this.roomView(key), { ...request, index, limit });
+    const reading = () => readThread(this.roomView(client, key), { ...request, index, limit });
     this.read(client, id, done, reading, ({ root, first, replies, hasNext, hasPrevious }) => {
-      if (this.readable(client, id, room) === undefined) return 0;
+      if (this.readable(client, id, room, key) === undefined) return 0;
       let later = 0;
       const kept = replies.slice(0, this.fitting(replies.flat().filter(isMessage)).length).filter(({ length }, at) => {
         later += length - 1;
@@ -353,10 +354,11 @@ export class ClientRequests {
     });
   }
 
-  private roomView(room: string): RoomView {
+  private roomView({ person }: AssignedClient, room: string): RoomView {
     const { chat, history } = this.context;
     const floors = { floor: chat.floorOf(room), floorIndex: chat.roomsByKey.get(room)?.floor.index ?? 0 };
-    return { history, room, ...floors, shown: (runs) => this.shown(runs), nickNow: (run) => chat.nickNow(run) };
+    const nickNow = (run: EventRun) => chat.nickNow(run, (key) => maySee(chat, person, key));
+    return { history, room, ...floors, shown: (runs) => this.shown(runs), nickNow };
   }
 
   private onSearch(client: AssignedClient, request: RequestOf<'search'>, done: Done): void {
@@ -375,7 +377,7 @@ export class ClientRequests {
       const { chat } = this.context;
       requestedAtMs = this.context.nowMs();
       const rooms = room === '' ? searchedRooms(chat, person) : [room];
-      const author = chat.people.get(chat.nicks.holderOf(query.from) ?? '')?.number ?? 0;
+      const author = visiblePerson(chat, person, query.from)?.number ?? 0;
       const limit = Math.min(Math.max(query.limit, 1), MAX_FOUND);
       return { ...query, type: 'find', rooms, author, named, before: query.before || position + 1, limit };
     };
@@ -483,10 +485,11 @@ export class ClientRequests {
   /**
    * Resolves a room name to its key. If the client may not read the room, sends it an error and returns undefined. A read takes
    * time and may find messages posted after the reader left the room, so call this again before sending the result.
+   * @param key for that second call, the result of the first: the name may have passed to another room since
    */
-  private readable(client: AssignedClient, id: number, name: string): string | undefined {
+  private readable(client: AssignedClient, id: number, name: string, key?: string): string | undefined {
     const { chat } = this.context;
-    const room = chat.resolveRoom(client.person, name);
+    const room = key ?? chat.resolveRoom(client.person, name);
     if (room !== undefined && mayRead(chat, client.person, room)) return room;
     this.sendError(client, id, 'no-such-room', `there is no room or direct message ${name}`);
     return undefined;

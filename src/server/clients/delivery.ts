@@ -10,10 +10,11 @@ import type { PersonKey } from '../../chat/ids';
 import { isConversation } from '../../chat/names';
 import { hasNotified, storedDetails } from '../../chat/notified';
 import { detailsFor, reasonFor } from '../../chat/notify';
+import type { Person } from '../../chat/people';
 import { explain } from '../../chat/refusals';
 import { conversationNumber } from '../../chat/rooms';
 import type { ChatState } from '../../chat/state';
-import { mayRead } from '../../chat/visibility';
+import { hasAccess, maySee, visibleAuthor } from '../../chat/visibility';
 import { pushTo } from '../../lib/multimap';
 import type { AckRun, ServerMessage, WireRun } from '../../protocol/wire/client';
 import type { AssignedClient, AssignedClients } from './assigned';
@@ -40,7 +41,8 @@ export function deliveriesOf(applied: Applied, chat: ChatState, clients: Assigne
   const isSplit = applied.runs.length > MAX_UNSPLIT_RUNS || applied.runs.some(hasNotified);
   return (isSplit ? splitByReason(shared, chat) : shared).map(({ clients, runs }) => ({
     clients,
-    runs: runs.map((run) => viewOf(run, clients[0]?.person ?? '', chat)),
+    // All recipients saw the author when the event happened, even if the author left later in the round.
+    runs: runs.map((run) => viewOf(run, clients[0]?.person ?? '', chat, chat.personNumbered(run.author))),
   }));
 }
 
@@ -99,9 +101,15 @@ export function messagesOf(outcomes: readonly Outcome[]): readonly ServerMessage
 }
 
 /** Events as `reader` sees them: a room has its name at the time, and a direct conversation is named after the other members. */
-export function viewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireRun {
+export function viewOf(
+  run: EventRun,
+  reader: PersonKey,
+  chat: ChatState,
+  writer = visibleAuthor(chat, reader, run.author),
+): WireRun {
   const room = chat.nameFor(reader, run.room, run.position);
-  const details = withDisplayName(run, hasNotified(run) ? detailsFor(run, chat.people.get(reader)) : run.details, chat);
+  const stored = hasNotified(run) ? detailsFor(run, chat.people.get(reader)) : run.details;
+  const details = writer ? withDisplayName(run, stored, writer, chat) : stored;
   // A room's display name usually equals its key, so the events can be sent without a copy.
   if (room === run.room && details === run.details) return run;
   const { kind, position, round, time, index, session, nick, author, seq, texts, target } = run;
@@ -110,16 +118,20 @@ export function viewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireR
 }
 
 /** Adds the author's current display name to the details of a message or a join. The history does not store it (ADR 57). */
-function withDisplayName(run: EventRun, details: string | undefined, chat: ChatState): string | undefined {
-  const author = chat.personNumbered(run.author);
-  const isNamed = author && (isPostedMessage(run) || (run.kind === 'join' && run.nick === author.nick));
+function withDisplayName(
+  run: EventRun,
+  details: string | undefined,
+  author: Person,
+  chat: ChatState,
+): string | undefined {
+  const isNamed = isPostedMessage(run) || (run.kind === 'join' && run.nick === author.nick);
   const displayName = isNamed && chat.table(Profiles).displayNameOf(author);
   return displayName ? JSON.stringify({ ...storedDetails({ details }), displayName }) : details;
 }
 
 /** Like `viewOf`, but with the current names of the room and the author. For events read from the history. */
 export function presentViewOf(run: EventRun, reader: PersonKey, chat: ChatState): WireRun {
-  const nickNow = ALL_MESSAGE_KINDS.has(run.kind) ? chat.nickNow(run) : undefined;
+  const nickNow = ALL_MESSAGE_KINDS.has(run.kind) ? chat.nickNow(run, (key) => maySee(chat, reader, key)) : undefined;
   return { ...viewOf(run, reader, chat), room: chat.nameFor(reader, run.room), nickNow };
 }
 
@@ -176,9 +188,9 @@ function stretchesOf(audiences: Applied['audiences']): readonly Stretch[] {
   return stretches;
 }
 
-/** The clients to deliver an event to. Includes accounts removed later in the same round, so that their posts are confirmed. */
+/** The clients of those who are in the room as an event happens. Includes accounts deleted later in the round, to confirm their posts. */
 function readersOf(
-  { room, position }: EventRun,
+  { room }: EventRun,
   audience: readonly PersonKey[],
   chat: ChatState,
   clients: AssignedClients,
@@ -188,7 +200,7 @@ function readersOf(
     clients.size < audience.length && audience === chat.roomsByKey.get(room)?.members
       ? [...clients.all()].filter(({ live, person }) => live && chat.people.get(person)?.rooms.has(room))
       : liveOf(audience, clients);
-  return listeners.filter(({ person }) => mayRead(chat, person, room, position) || !chat.people.has(person));
+  return listeners.filter(({ person }) => hasAccess(chat, person) || !chat.people.has(person));
 }
 
 function liveOf(audience: readonly PersonKey[], clients: AssignedClients): readonly AssignedClient[] {

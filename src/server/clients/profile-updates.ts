@@ -2,8 +2,9 @@
 
 import { Profiles, profileRow } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
-import type { Person } from '../../chat/people';
-import { maySee } from '../../chat/visibility';
+import type { Person, Role } from '../../chat/people';
+import { areTogether, mayList } from '../../chat/visibility';
+import { pushTo } from '../../lib/multimap';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
 
@@ -30,19 +31,26 @@ export class ProfileUpdates {
     for (const key of this.changed) if (!chat.people.has(key)) this.changed.delete(key);
     const people = [...this.changed].slice(0, MAX_AT_ONCE).flatMap((key) => chat.people.get(key) ?? []);
     for (const { key } of people) this.changed.delete(key);
-    const watchers = [...clients.all()].filter(({ watchesProfiles }) => watchesProfiles);
-    // Only admins may list invitees, so the others must not be told of one who is in no room yet.
-    const isUnlisted = ({ state, until, rooms }: Person) => state === 'invited' && until > 0 && rooms.size === 0;
-    const rows = people.map((one) => ({ key: one.key, forAdmins: isUnlisted(one), row: profileRow(chat, one) }));
-    const send = (to: readonly AssignedClient[]) => {
-      const viewer = to[0]?.person ?? '';
-      const visible = rows
-        .filter(({ key, forAdmins }) => (forAdmins ? chat.isAdmin(viewer) : maySee(chat, viewer, key)))
-        .map(({ row }) => row);
-      if (visible.length > 0) sendToAll(to, { type: 'answer', id: 0, what: 'profiles', rows: visible });
+    const byRole = new Map<Role | undefined, AssignedClient[]>();
+    for (const client of clients.all())
+      if (client.watchesProfiles && client.person !== '') pushTo(byRole, chat.people.get(client.person)?.role, client);
+    const all = people.map((person) => ({ person, row: profileRow(chat, person) }));
+    const send = (to: readonly AssignedClient[], some: typeof all) => {
+      if (some.length > 0) sendToAll(to, { type: 'answer', id: 0, what: 'profiles', rows: some.map(({ row }) => row) });
     };
-    send(watchers.filter(({ person }) => chat.isAdmin(person)));
-    send(watchers.filter(({ person }) => !chat.isAdmin(person) && !chat.isGuest(person)));
-    for (const client of watchers) if (chat.isGuest(client.person)) send([client]);
+    for (const [role, watchers] of byRole) {
+      // Members may have cached any author's profile, also that of a removed or imported person. Only invitees are hidden from them.
+      const isForAll = ({ key, state, until }: Person) =>
+        role === 'member'
+          ? state !== 'invited' || until === 0
+          : role !== 'guest' && mayList(chat, watchers[0]?.person ?? '', key);
+      const common = all.filter(({ person }) => isForAll(person));
+      const others = all.filter(({ person }) => !isForAll(person));
+      send(watchers, common);
+      for (const client of watchers) {
+        const nearby = others.filter(({ person }) => areTogether(chat, client.person, person.key));
+        send([client], nearby);
+      }
+    }
   }
 }

@@ -88,3 +88,10 @@ test('what another client of the person joins is shown only if this one was told
     .look();
   expect(shownIn(script.deliver(ownJoin(9, 2, 'lobby', other), message(10, 3)).look())).toEqual([]);
 });
+
+test('a client that returns to a room shows the messages that the replay of its kick left out', () => {
+  const script = new Script({ history: 5 }).assigned(1);
+  script.welcome({ position: 10, rooms: ROOMS }).page({ after: 10, through: 10, live: true });
+  script.deliver(message(11, 6), { ...ownJoin(13, 7), kind: 'kick', details: '{"by":"bob"}' }, ownJoin(14, 7));
+  expect(answer(script, message(11, 6), message(12, 7))).toEqual(['earlier lobby 7', 'join lobby 7']);
+});

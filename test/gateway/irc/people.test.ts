@@ -71,3 +71,35 @@ test('the display name is the real name, and SETNAME changes it', () =>
     for (const line of [`WHO ${room}`, 'WHO bob*', `WHOIS bob${runs}`])
       expect((await ann.does(line)).join()).toContain(name);
   }));
+
+test('the real name of an anonymous user reaches a member who monitors them, but no guest', () =>
+  withGateway((gateway, enter) =>
+    withAdmin(async (does) => {
+      const login = await register(gateway, enter('bob'));
+      const [ann, bob] = [gateway.client(), gateway.client()];
+      await ann.does(...enter('ann').slice(0, 2));
+      await bob.does(...login, 'CAP REQ :setname extended-monitor', 'CAP END', ...enter('bob'), `MONITOR + ann${runs}`);
+      await ann.does('SETNAME :First');
+      await bob.gets('First');
+      await does({ type: 'make-guest', who: `bob${runs}`, until: 0 });
+      // Once this command is confirmed, Bob's server knows his new role.
+      await bob.does('AWAY :out');
+      await ann.does('SETNAME :Second');
+      await bob.does(`ISON ann${runs}`);
+      expect(bob.lines.join()).not.toContain('Second');
+    }),
+  ));
+
+test('a room that reuses a name does not show who set the topic of the earlier room', () =>
+  withGateway((gateway, enter, room) =>
+    withAdmin(async (does) => {
+      const [ann, bob] = [gateway.client(), gateway.client()];
+      await ann.does(...enter('ann'), `TOPIC ${room} :old`);
+      expect((await ann.does(`TOPIC ${room}`, `PART ${room}`)).join()).toContain(' 333 ');
+      await does({ type: 'join', room });
+      await does({ type: 'delete-room', room, confirmed: true });
+      await does({ type: 'join', room });
+      await does({ type: 'topic', room, text: 'new' });
+      expect((await bob.does(...enter('bob'))).join()).not.toContain(' 333 ');
+    }),
+  ));

@@ -1,8 +1,10 @@
 /** Whatever a client asks, it gets only messages that it may read and that the room still keeps. */
 
+import { OPEN_TO_ALL } from '../../../src/chat/access';
 import type { Command } from '../../../src/chat/commands';
 import { eventsOf } from '../../../src/chat/events';
 import type { ClientRequest } from '../../../src/protocol/wire/client';
+import { personKey } from '../../people';
 import { searchRequest } from '../../store/search/in-memory';
 import { ServerHarness, say } from '../harness';
 
@@ -10,6 +12,9 @@ const [ALICE, BOB] = [1, 2];
 const room = 'lobby';
 const PRIVATE: Command = { type: 'set-room-option', room, option: 'invite-only', on: true };
 const KICK: Command = { type: 'kick', room, who: 'bob', text: '' };
+const RENAME: Command = { type: 'rename-room', room, name: 'hall' };
+const REPLAY: ClientRequest = { type: 'read', after: 0 };
+const THREAD: ClientRequest = { type: 'thread', id: 1, room, index: 1, before: 0, after: 0, limit: 100 };
 const HISTORY: ClientRequest = { type: 'history', id: 1, room, before: 0, limit: 100 };
 const SEARCH: ClientRequest = searchRequest('line', { room });
 
@@ -48,12 +53,38 @@ test('whoever has left a private room, even if invited again, learns nothing new
   ];
   for (const query of queries) expect(answerTo(server, query)).toMatchObject({ type: 'error' });
   expect(answerTo(server, { type: 'query', id: 1, what: 'rooms', name: room })).toMatchObject({ rows: [] });
-  expect(messagesFor(server, { type: 'read', after: 0 })).toEqual([1]);
+  expect(messagesFor(server, { type: 'read', after: 0 })).toEqual([]);
   server.request(ALICE, { type: 'query', id: 1, what: 'invited', name: room });
   expect(server.toldTo(ALICE, 'answer')).toMatchObject([{ rows: [{ name: 'bob' }] }]);
 });
 
-test.each([HISTORY, SEARCH])('whoever is kicked while the disk is read gets no answer to $type', async (query) => {
+test.each<[string, number, Command]>([
+  ['kick', ALICE, { type: 'kick', room, who: 'rob', text: 'bye' }],
+  ['leave', BOB, { type: 'leave', room, text: 'bye' }],
+])('after a %s, a replay has only what the client needs to follow its membership', (kind, sender, command) => {
+  const server = withTwo();
+  server.enter(3, 3, 'carol');
+  server.submit(BOB, BOB, 2, [say('line 1'), say('line 2'), { type: 'nick', nick: 'rob' }]);
+  server.submit(ALICE, ALICE, 2, [PRIVATE, { ...KICK, who: 'carol' } as Command, RENAME]);
+  server.submit(sender, sender, 5, [command]);
+  server.request(BOB, REPLAY);
+  const events = eventsOf(server.toldTo(BOB, 'page').at(-1)?.runs ?? []);
+  expect(events.map((one) => `${one.kind} ${one.room} ${one.text}`)).toEqual([
+    'join lobby ',
+    'nick lobby rob',
+    'renamed lobby hall',
+    `${kind} hall bye`,
+  ]);
+});
+
+test('a member who has left a public room still gets its messages in a replay', () => {
+  const server = withTwo();
+  server.submit(ALICE, ALICE, 2, [say('line 1'), KICK, say('line 2')]);
+  expect(messagesFor(server, REPLAY)).toEqual([1]);
+});
+
+/** Alice sends these commands while the server reads the disk to answer Bob. */
+async function duringRead(query: ClientRequest, commands: readonly Command[]): Promise<ServerHarness> {
   const server = withTwo({ snapshotBytes: 4000 });
   server.submit(ALICE, ALICE, 2, [PRIVATE]);
   for (let seq = 3; seq < 13; seq += 1) {
@@ -62,13 +93,44 @@ test.each([HISTORY, SEARCH])('whoever is kicked while the disk is read gets no a
     await server.work();
   }
   expect(answerTo(server, query)).toBeUndefined();
-  server.submit(ALICE, ALICE, 13, [KICK]);
+  server.submit(ALICE, ALICE, 13, commands);
   // A search waits for the index, which reads one segment after the other.
   for (let step = 0; step < 20; step += 1) {
     server.pass(20);
     await server.work();
   }
-  expect(server.toldTo(BOB, 'error')).toMatchObject([{ code: 'no-such-room' }]);
+  return server;
+}
+
+test.each([HISTORY, THREAD, SEARCH])(
+  'whoever is kicked while the disk is read gets no answer to $type',
+  async (query) => {
+    const server = await duringRead(query, [KICK]);
+    expect(server.toldTo(BOB, 'error')).toMatchObject([{ code: 'no-such-room' }]);
+  },
+);
+
+test.each([HISTORY, THREAD, SEARCH, REPLAY])(
+  'whoever is kicked during a $type gets no message, even if a public room takes the name',
+  async (query) => {
+    const server = await duringRead(query, [KICK, RENAME, { type: 'join', room, create: true }]);
+    const answers = (['history', 'thread', 'found', 'page'] as const).flatMap((type) => server.toldTo(BOB, type));
+    expect(answers.length + server.toldTo(BOB, 'error').length).toBe(1);
+    expect(answers.flatMap(({ runs }) => runs.map(({ kind }) => kind))).not.toContain('message');
+  },
+);
+
+test('a guest finds a former member only by the username in their messages, and can stop ignoring them', () => {
+  const server = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(ALICE) });
+  for (const [at, nick] of ['alice', 'bob', 'carol'].entries()) server.enter(at + 1, at + 1, nick);
+  server.submit(ALICE, ALICE, 2, [{ type: 'make-guest', who: 'bob', until: 0 }]);
+  server.submit(BOB, BOB, 2, [{ type: 'ignore', nick: 'carol', on: true }]);
+  server.submit(3, 3, 2, [say('line 1'), { type: 'leave', room, text: '' }, { type: 'nick', nick: 'dora' }]);
+  expect(['carol', 'dora'].map((from) => messagesFor(server, searchRequest('line', { from })))).toEqual([[1], []]);
+  const settings = () => answerTo(server, { type: 'query', id: 1, what: 'own-settings', name: '' });
+  const nick = /"nick":"(_\d+)"/.exec(JSON.stringify(settings()))?.[1] ?? '';
+  server.submit(BOB, BOB, 3, [{ type: 'ignore', nick, on: false }]);
+  expect(settings()).toMatchObject({ rows: [{ ignored: [] }] });
 });
 
 test('messages beyond a limit are gone for every query, also if other rooms had events between them', () => {

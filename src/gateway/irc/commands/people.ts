@@ -143,7 +143,9 @@ async function setName(connection: Connection, { params: [name = ''], reply }: C
   for (const other of gateway.connections) {
     if (other === connection || !other.isRegistered || other.output.isFull || !other.capabilities.has('setname'))
       continue;
-    if (other.presence.follows(nick)) other.write(answer);
+    if (cache.isInOneOf(nick, other.rooms.keys())) other.write(answer);
+    // A client may monitor any nick, so only the servers know whether it may see this person.
+    else if (other.presence.follows(nick)) void findOnline(other, nick).then((found) => found && other.write(answer));
   }
 }
 

@@ -84,7 +84,8 @@ async function fetchMembers(connection: Connection, room: string, reply: Reply):
 function sendTopic(connection: Connection, target: string, text: string, reply: Reply): void {
   reply.numeric(RPL.TOPIC, target, text);
   const change = connection.cache.topicChanges.get(fold(target.slice(1)));
-  if (change) reply.numeric(RPL.TOPICWHOTIME, target, change.nick, String(Math.floor(change.time / 1000)));
+  if (change?.text === text)
+    reply.numeric(RPL.TOPICWHOTIME, target, change.nick, String(Math.floor(change.time / 1000)));
 }
 
 function sendNames(connection: Connection, target: string, rows: readonly MemberRow[], reply: Reply): void {
