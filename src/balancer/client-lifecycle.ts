@@ -159,7 +159,7 @@ export class ClientLifecycle {
 
   private refusalOf(hello: Hello, known: Client | undefined): string | undefined {
     if (!isSupportedVersion(hello.version)) {
-      return `this cluster speaks protocol version ${SUPPORTED_VERSIONS}, not ${hello.version}`;
+      return `this cluster speaks protocol version ${SUPPORTED_VERSIONS}, not ${hello.version}; reload the web app, or update synod`;
     }
     if (hello.cluster !== '' && hello.cluster !== this.cluster) {
       return `this is cluster ${this.cluster}, not ${hello.cluster}`;

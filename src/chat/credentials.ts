@@ -6,7 +6,7 @@ import { refuseOtherSignIn } from './identity-state';
 import { isPasskey, type PersonKey, recoveryCodeKey } from './ids';
 import { type JoinLink, JoinLinks } from './join-link-table';
 import { fold } from './names';
-import { hasDevice, type Person } from './people';
+import { hasDevice, type Person, refuseNewKey } from './people';
 import { type Refusal, refuse } from './refusals';
 import { ownerOfCredential } from './sign-in';
 import type { ChatState } from './state';
@@ -28,23 +28,25 @@ export type Identity =
 /** Who opens this session, or why their key and code do not let them in. */
 export function identify(state: ChatState, open: Open): Identity | Refusal {
   const owner = state.people.get(state.personOf(open.key));
+  // No code brings a revoked key back.
+  if (owner && !hasDevice(owner, open.key))
+    return open.code === '' ? refuseRevoked(state, owner, open) : refuse('wrong-code');
   const link = state.table(JoinLinks).get(open.code);
   if (link) return identifyByJoinLink(state, open, link, owner);
   const credential = isPasskey(open.code) ? open.code : recoveryCodeKey(open.code);
   const holder = ownerOfCredential(state, credential);
   if (holder && owner && owner !== holder) return otherPerson(owner);
-  if (holder && !hasDevice(holder, open.key)) {
-    // A passkey signs for one device key. Refusing a revoked key is what makes that signature count only once.
-    if (owner && isPasskey(credential)) return refuseRevoked(state, owner, open);
-    return refuseOtherSignIn(state, holder.role) ?? { kind: 'known', person: holder, credential };
-  }
+  if (holder && !owner)
+    return (
+      refuseOtherSignIn(state, holder.role) ?? refuseNewKey(holder) ?? { kind: 'known', person: holder, credential }
+    );
   const invited = state.invitedBy(open.code, state.monotonicTime);
   if (owner && invited && owner !== invited) return otherPerson(owner);
   // A device that is already registered may send its used code again, for example in a retry.
-  const person = invited ?? (owner && hasDevice(owner, open.key) ? owner : undefined);
-  if (person) return owner && !mayStay(state.access, owner) ? NO_ANONYMOUS_USERS : { kind: 'known', person };
+  if (owner) return mayStay(state.access, owner) ? { kind: 'known', person: owner } : NO_ANONYMOUS_USERS;
+  // The key of a password or token was counted when that was created.
+  if (invited) return (invited.code === open.code && refuseNewKey(invited)) || { kind: 'known', person: invited };
   if (open.code !== '') return refuse('wrong-code');
-  if (owner) return refuseRevoked(state, owner, open);
   const refusal = refuseUnknownDevice(state, open);
   if (refusal) return refusal;
   return onlyReads(state, open)
@@ -52,7 +54,7 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
     : { kind: 'new', role: isAnonymous(open) ? 'anonymous' : 'member' };
 }
 
-/** A join link only creates people. It adds nothing to a device that has, or had, an account. */
+/** A join link only creates people. It adds nothing to a device that has an account. */
 function identifyByJoinLink(state: ChatState, open: Open, link: JoinLink, owner?: Person): Identity | Refusal {
   if (owner) return isRequestedPerson(state, owner, open) ? identify(state, { ...open, code: '' }) : otherPerson(owner);
   const status = state.table(JoinLinks).statusOf(link);

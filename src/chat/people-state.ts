@@ -149,7 +149,6 @@ export abstract class PeopleState extends LogState {
   /** Adds a device. The first device makes an invited person active. */
   addDevice(person: EditablePerson, device: Device): void {
     person.devices = [...person.devices, device];
-    person.revoked = person.revoked.filter((key) => key !== device.key);
     this.deviceTable.set(device.key, person.key);
     person.until = 0;
     this.setRights(person, person.role, 'active');
@@ -175,7 +174,7 @@ export abstract class PeopleState extends LogState {
     this.edited.notes.push(...keys);
   }
 
-  /** Keeps only the newest `kept` revoked keys. The others count as unknown devices from now on. */
+  /** Keeps only the newest `kept` revoked tokens. Only for accounts that no link or sign-in can add a key to, such as bots. */
   trimRevoked(person: EditablePerson, kept: number): void {
     for (const key of person.revoked.slice(0, -kept)) this.deviceTable.delete(key);
     person.revoked = person.revoked.slice(-kept);

@@ -71,6 +71,8 @@ const facts = {
   number: count,
   /** How many messages the person posted in sessions that have ended. */
   messages: count,
+  /** The most keys that `devices` and `revoked` may have together. A recovery raises it. */
+  keyLimit: count,
 };
 
 /** The fields of a person that are not lists. */
@@ -81,10 +83,7 @@ const PersonFields = record({
   // These lists are replaced, never changed in place.
   /** The person's devices, in the order in which they were added. */
   devices: listOf(Device),
-  /**
-   * The keys of removed devices, newest last. Kept so that those devices cannot sign up again. Account recovery trims the
-   * list.
-   */
+  /** The keys of removed devices, newest last. None of them is ever accepted again (ADR 55). */
   revoked: listOf(PersonKey),
   /** The rooms that the person is in, by key, in the order of joining, each with the position of the join. */
   rooms: converted(
@@ -121,8 +120,10 @@ export const ONGOING = Number.MAX_SAFE_INTEGER;
 export const ANONYMOUS_MS = 60_000;
 /** How many devices a person may have. */
 export const MAX_DEVICES = 64;
-/** How many devices a person may ever have had, including removed ones. */
-export const MAX_DEVICES_EVER = 1024;
+/** How many devices a person may add until an admin has to recover the account: one a day for over five years. */
+export const DEVICE_ALLOWANCE = 2048;
+/** How many devices a person may ever have had, however often the account is recovered. */
+export const MAX_DEVICES_EVER = 8192;
 /** How many ended memberships are kept for a person. */
 const MAX_PAST = 256;
 /** How many earlier nicks are kept. */
@@ -136,7 +137,16 @@ export const NO_CODE = { code: '', codeUntil: 0, codeBy: '' };
 /** Creates a member who is invited and has no device yet. */
 export function newPerson(key: PersonKey, nick: string): Person {
   const lists = { devices: [], revoked: [], rooms: new Map(), past: [], formerNicks: [], formerRooms: [], levels: [] };
-  const unset = { ...NO_CODE, until: 0, away: '', muted: '', inviter: '', number: 0, messages: 0 };
+  const unset = {
+    ...NO_CODE,
+    until: 0,
+    away: '',
+    muted: '',
+    inviter: '',
+    number: 0,
+    messages: 0,
+    keyLimit: DEVICE_ALLOWANCE,
+  };
   return { key, nick, role: 'member', state: 'invited', cameAs: 'chat', ...unset, ...lists, consumers: [] };
 }
 
@@ -148,6 +158,7 @@ export function editablePerson(person: Person, edition: number, rooms = new Map(
     key,
     number,
     messages: person.messages,
+    keyLimit: person.keyLimit,
     nick,
     role,
     state,
@@ -195,12 +206,22 @@ export function endMembership(person: EditablePerson, room: string, position: nu
 }
 
 /** Refuses one more device if the person may not have it. @param promised how many devices may still join with an unused code */
-export function refuseDevice({ role, devices, revoked }: Person, promised = 0): Refusal | undefined {
+export function refuseDevice(person: Person, promised = 0): Refusal | undefined {
+  const { role, devices } = person;
   if (role === 'anonymous') return refuse('anonymous-device');
   if (isBot({ role })) return refuse('bot-device');
   if (devices.length + promised >= MAX_DEVICES) return refuse('too-many-devices', MAX_DEVICES);
-  if (devices.length + promised + revoked.length < MAX_DEVICES_EVER) return undefined;
-  return refuse('too-many-devices-ever', MAX_DEVICES_EVER);
+  return refuseNewKey(person, promised);
+}
+
+/** Revoked keys are never dropped, so their number is bounded where a key is added. Revoking one is then always possible. */
+export function refuseNewKey({ devices, revoked, keyLimit }: Person, promised = 0): Refusal | undefined {
+  if (devices.length + promised + revoked.length < keyLimit) return undefined;
+  return refuse(keyLimit < MAX_DEVICES_EVER ? 'device-allowance-used' : 'too-many-devices-ever', keyLimit);
+}
+
+export function renewDeviceAllowance(person: EditablePerson): void {
+  person.keyLimit = Math.min(person.revoked.length + DEVICE_ALLOWANCE, MAX_DEVICES_EVER);
 }
 
 export function hasDevice({ devices }: Person, key: PersonKey): boolean {

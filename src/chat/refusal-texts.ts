@@ -387,7 +387,8 @@ export const REFUSAL_TEXTS = {
     'anonymous-device': () => 'an anonymous user has only one device; ask somebody for an invitation',
     'bot-device': () => 'a bot cannot add devices; its owner can renew its token',
     'too-many-devices': (max: number) => `you have ${max} devices, the most allowed; remove one first`,
-    'too-many-devices-ever': (max: number) =>
+    'too-many-devices-ever': (max: number) => `you have had ${max} devices, the most allowed; ask for a new account`,
+    'device-allowance-used': (max: number) =>
       `you have had ${max} devices, the most allowed; ask an admin to recover your account`,
     'too-many-passkeys': (max: number) => `you have ${max} passkeys, the most allowed; remove one first`,
   },

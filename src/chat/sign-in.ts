@@ -6,22 +6,14 @@
 import type { Application } from './application';
 import { Identities, refuseOtherSignIn, signInRules } from './identity-state';
 import { isPasskey, isRecoveryCode, type PersonKey, withoutCommand } from './ids';
-import {
-  type Device,
-  type EditablePerson,
-  freeDeviceName,
-  hasDevice,
-  MAX_DEVICES,
-  MAX_DEVICES_EVER,
-  type Person,
-} from './people';
+import { type Device, type EditablePerson, freeDeviceName, hasDevice, MAX_DEVICES, type Person } from './people';
 import { type Refusal, refuse } from './refusals';
 import type { ChatState } from './state';
 
 /** How many offline devices of one name a sign-in keeps. A browser that is cleared every day leaves one behind each time. */
 export const MAX_NAMESAKES = 16;
 
-/** Adds an unknown device for which a sign-in has vouched. It never refuses, because the person may have no other way in. */
+/** Adds an unknown device for which a sign-in has vouched. It evicts another if necessary, because the person may have no other way in. */
 export function addSignedInDevice(
   application: Application,
   person: EditablePerson,
@@ -34,7 +26,6 @@ export function addSignedInDevice(
     state.revokeDevices(person, [stale]);
     endSessionsOf(application, person, stale, refuse('device-evicted'));
   }
-  state.trimRevoked(person, MAX_DEVICES_EVER / 2);
   state.addDevice(person, { key, name: freeDeviceName(person, name), since: time, lastUse: time });
 }
 

@@ -150,7 +150,9 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
   botCommands(program);
   program
     .command('identity')
-    .description('print your public key, which identifies you in every cluster')
+    .description('print your public key; with --config or --key, the one that you use in that chat')
+    .option('-c, --config <file>', 'the configuration of the chat')
+    .option('--key <file>', KEY)
     .option('--identity <file>', IDENTITY)
     .action(async (flags) => printLine((await import('./chat/identity')).identity(flags)));
 }
@@ -199,10 +201,9 @@ function botCommands(program: Command): void {
     add('remove <nick>', `revoke its ${secret}; its messages stay`).action(async (nick, flags) =>
       (await load()).remove(nick, flags),
     );
-    add(
-      'take-over <nick>',
-      `for admins: become its owner and keep its ${secret}${kind === 'webhook' ? ', even if it stopped when its owner was removed' : ''}`,
-    ).action(async (nick, flags) => (await load()).takeOver(nick, flags));
+    add('take-over <nick>', `for admins: become its owner and keep its ${secret}`).action(async (nick, flags) =>
+      (await load()).takeOver(nick, flags),
+    );
     add('budget <nick>', "for admins: give it rates and quotas of its own, or let it share its owner's")
       .addArgument(new Argument('<budget>').choices(['own', 'owner']))
       .action(async (nick, budget, flags) => (await load()).setBudget(nick, budget, flags));

@@ -43,7 +43,7 @@ import { isAccessRevoked, OfflineCopyStore } from './offline-copy-store';
 import { Pins } from './pins';
 import { isTouch } from './screen';
 import { clientOptions, GatewaySocket, type Greeting } from './socket';
-import { load, save } from './storage';
+import { DRAFTS, load, save } from './storage';
 import { Toasts } from './toasts';
 import { focusInput } from './view/focus';
 
@@ -112,7 +112,7 @@ export class Chat {
       greeting: [],
       preferences: savedPreferences(),
       preferenceNames: ['joins', 'notify'] as const,
-      drafts: load<[]>('drafts') ?? [],
+      drafts: load<[]>(DRAFTS) ?? [],
       textBytes: options.greeting.limits.textBytes,
     };
     const { model, effects } = opening(initial, systemClock.wallMs());
@@ -353,7 +353,7 @@ export class Chat {
     const text = JSON.stringify([drafts, name]);
     if (text === this.savedDrafts || this.ending) return;
     this.savedDrafts = text;
-    save('drafts', drafts);
+    save(DRAFTS, drafts);
     if (!isConversation(name)) save('room', name || undefined);
   }
 

@@ -8,7 +8,7 @@ import { Chat } from './chat';
 import { setFileCookie } from './file-cookie';
 import { GatewayCheck, NO_WEBSOCKETS } from './gateway-check';
 import { GatewaySocket, type Greeting } from './socket';
-import { deviceKey, load, save, takeOutboxes } from './storage';
+import { convertOldState, deviceKey, isKeyNew, load, save, takeOutboxes } from './storage';
 import { App } from './view/app';
 import { lazy } from './view/lazy';
 import { Ending, Joining, Waiting } from './view/welcome';
@@ -18,6 +18,8 @@ const PAUSE_FACTOR = 2;
 
 const ProviderAnswer = lazy(async () => (await import('./sign-in/signed-out')).ProviderAnswer);
 const JoinTeam = lazy(async () => (await import('./sign-in/join-team')).JoinTeam);
+
+const wasHere = load('greeting') !== undefined;
 
 async function start(getKey = deviceKey): Promise<void> {
   const greeted = deferred<Greeting>();
@@ -29,6 +31,7 @@ async function start(getKey = deviceKey): Promise<void> {
   });
   try {
     const signer = await getKey();
+    convertOldState();
     // A tab that was still open with a replaced key may have saved posts of another person.
     const outboxes = (await takeOutboxes()).filter(({ saved }) => !saved || saved.device === keyText(signer.key));
     await setFileCookie(signer);
@@ -41,6 +44,12 @@ async function start(getKey = deviceKey): Promise<void> {
     socket.close();
     render(<Ending text={(error as Error).message} />, document.body);
   }
+}
+
+/** A browser that was here before may have a revoked key, and data of another person. */
+async function keyForLink() {
+  const signer = await deviceKey();
+  return isKeyNew && !wasHere ? signer : (await import('./sign-in/attempt')).keyForSignIn();
 }
 
 /** Returns a function that schedules `draw`. All calls before it runs are coalesced into one render. */
@@ -69,8 +78,7 @@ queueMicrotask(() => {
   const nick = link.get('nick') ?? '';
   const onJoin = () => {
     render(null, document.body);
-    // A browser that was here before may have a revoked key, and data of another person.
-    void start(load('greeting') ? async () => (await import('./sign-in/attempt')).keyForSignIn() : deviceKey);
+    void start(keyForLink);
   };
   render(<Joining nick={nick} onJoin={onJoin} />, document.body);
 });

@@ -5,7 +5,7 @@ import { type OfflineCopy, offlineCopyOf, withOfflineCopy, withoutOfflineCopy } 
 import { load, save } from './storage';
 
 /** The storage key. Increment its number when `OfflineCopy` changes, because a new version may find data saved by an old one. */
-const NAME = 'last seen 2';
+const NAME = 'last seen 3';
 /** The offline copy is shown only if connecting takes longer than this. Milliseconds. */
 const SHOW_AFTER_MS = 1000;
 const SAVE_AFTER_MS = 5000;

@@ -1,11 +1,18 @@
 /** Browser storage for this device's key, unconfirmed posts, drafts and preferences. */
+import { type Drafts, mergeDrafts } from '../client/model/drafts';
+import { fromOldDrafts, fromOldOutbox } from '../client/model/old-drafts';
 import type { DeviceKey } from '../client/session/identity';
 import { type Outbox, SavedSession } from '../client/session/saved-session';
 import { fromRow, toRow } from '../lib/schema';
 
-const OUTBOX = 'outbox ';
+/** Increment the number in a storage key when the format of its value changes. */
+const OUTBOX = 'outbox 2 ';
+export const DRAFTS = 'drafts 2';
 const NOT_SAVED =
   'your unsent messages cannot be saved, because browser storage is full or disabled: keep this tab open until they are sent';
+
+/** Whether this page has created the browser's key. */
+export let isKeyNew = false;
 
 /**
  * This browser's key, created on first use. Scripts can sign with it, but not export it.
@@ -44,6 +51,7 @@ async function loadOrCreateKeyPair(replace: boolean): Promise<CryptoKeyPair> {
     transaction.oncomplete = resolve;
     transaction.onabort = () => reject(transaction.error);
   });
+  isKeyNew = true;
   return pair;
 }
 
@@ -72,6 +80,15 @@ export function save(name: string, value: unknown): string {
   } catch {
     return NOT_SAVED;
   }
+}
+
+/** Keeps the drafts and unsent texts that release 0.3.0 saved, and deletes its sessions and its offline copy. */
+export function convertOldState(): void {
+  const outboxes = Object.keys(localStorage).filter((name) => /^outbox \S+$/.test(name));
+  const old = [...outboxes.flatMap((name) => load(name, fromOldOutbox) ?? []), ...fromOldDrafts(load('drafts') ?? [])];
+  save('last seen 2', undefined);
+  if (old.length > 0 && save(DRAFTS, mergeDrafts([...old, ...(load<Drafts>(DRAFTS) ?? [])])) !== '') return;
+  for (const name of [...outboxes, 'drafts']) save(name, undefined);
 }
 
 /** Locks and returns the outboxes (stores of unconfirmed posts) that closed tabs left behind, followed by a new empty one. */

@@ -77,7 +77,11 @@ describe('an assignment', () => {
 
 describe('a hello is refused', () => {
   test.each([
-    ['of another version', { version: 99 }, `this cluster speaks protocol version ${SUPPORTED_VERSIONS}, not 99`],
+    [
+      'of another version',
+      { version: 99 },
+      `this cluster speaks protocol version ${SUPPORTED_VERSIONS}, not 99; reload the web app, or update synod`,
+    ],
     ['to another cluster', { cluster: 'other' }, 'this is cluster test, not other'],
   ])('%s', (_, fields, reason) => {
     const world = World.open();

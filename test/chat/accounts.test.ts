@@ -3,7 +3,7 @@
 import type { Command, Entry } from '../../src/chat/commands';
 import { LINK_MS } from '../../src/chat/features/invitations';
 import { auditedMessages } from '../../src/chat/features/people';
-import { MAX_DEVICES_EVER, newPerson } from '../../src/chat/people';
+import { DEVICE_ALLOWANCE, newPerson } from '../../src/chat/people';
 import { keyFor } from '../people';
 import { listMembers, runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';
@@ -254,7 +254,7 @@ test('undoing a removal lets nobody into a room that was made private meanwhile'
 
 test('after a recovery one can add devices, however many the finder has added and removed', () => {
   const world = team();
-  for (let number = 0; number < MAX_DEVICES_EVER; number += 1) {
+  for (let number = 0; number < DEVICE_ALLOWANCE; number += 1) {
     const device = id(0x100 + number);
     world.does(BOB, { type: 'invite', code: code(`${number}`) });
     world.open(device, '', { code: code(`${number}`), device: 'one more' });

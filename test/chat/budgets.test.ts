@@ -383,7 +383,7 @@ describe('a webhook', () => {
   const noticesOf = (done: ReturnType<Team['does']>) => told(done).filter((one) => one.startsWith('notice lobby'));
 
   test.each<[string, Command]>([
-    ['its owner, mal, was removed. An admin can restore it with /webhook take-over pager', remove('mal')],
+    ['its owner, mal, was removed. An admin can restore it with /webhook renew pager', remove('mal')],
     ['its owner, mal, was removed. An admin', { type: 'erase-person', who: 'mal', confirmed: true }],
     ['its owner, mal, had their account recovered. An admin', { type: 'recover', nick: 'mal', code: code('new') }],
     ['alice removed it', { type: 'remove-bot', nick: 'pager' }],
@@ -432,13 +432,13 @@ describe('a webhook', () => {
     expect([noticesOf(team.does('alice', remove('mal'))), team.tries('pager', say('', 'alert'))]).toEqual([[], 'ok']);
   });
 
-  test('that has ended with its owner works again with the same URL when an admin takes it over', () => {
+  test('that has ended with its owner cannot be taken over, as its URL is revoked', () => {
     const team = withPager();
     team.does('alice', remove('mal'));
     expect([team.knock('pager'), team.tries('alice', takeOver), team.knock('pager')]).toEqual([
       'device-removed',
-      'ok',
-      'in',
+      'no-such-device',
+      'device-removed',
     ]);
     expect(brokenPromises(team.world.state)).toEqual([]);
   });

@@ -3,7 +3,7 @@
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import type { SessionId } from '../../src/chat/ids';
-import { MAX_DEVICES_EVER } from '../../src/chat/people';
+import { DEVICE_ALLOWANCE } from '../../src/chat/people';
 import { keyFor } from '../people';
 import { listDevices, listMembers } from './queries';
 import { ALICE, BOB, code, id, restored, say, told, verdicts, World } from './world';
@@ -116,7 +116,7 @@ describe('a device with a code', () => {
 });
 
 describe('a removed device', () => {
-  test('loses its sessions, is told why, and needs a code to come back', () => {
+  test('loses its sessions, is told why, and needs a new key to come back', () => {
     const world = withPhone();
     world.open(id(5), '', { key: keyFor(PHONE) });
     const { closed, events } = world.does(ALICE, remove('phone'));
@@ -128,8 +128,8 @@ describe('a removed device', () => {
     expect(refused(world, PHONE, { resume: true })).toBe('device-removed');
     expect(refused(world, PHONE)).toBe('device-removed');
     world.does(ALICE, invite());
-    expect(refused(world, PHONE, { code: CODE })).toBeUndefined();
-    expect(told(world.say(PHONE, 'lobby', 'again'))).toEqual(['message lobby alice: again']);
+    expect([PHONE, TABLET].map((one) => refused(world, one, { code: CODE }))).toEqual(['bad-code', undefined]);
+    expect(told(world.say(TABLET, 'lobby', 'again'))).toEqual(['message lobby alice: again']);
   });
 
   test('can still be used by somebody with another nick, who gets another key', () => {
@@ -178,7 +178,7 @@ describe('a removed device', () => {
   test('stays out however many follow it, and a person can have had only so many', () => {
     const world = withPhone().governedBy(PHONE);
     world.does(ALICE, remove('phone'));
-    for (let number = 3; number <= MAX_DEVICES_EVER; number += 1) {
+    for (let number = 3; number <= DEVICE_ALLOWANCE; number += 1) {
       world.does(ALICE, invite());
       world.open(id(1000 + number), '', { device: 'other', code: CODE });
       world.does(ALICE, remove('other'));
@@ -196,7 +196,7 @@ describe('a removed device', () => {
     world.does(ALICE, remove('phone'));
     world.does(BOB, invite(), link('eve'));
     const ways = [{ code: CODE }, { code: code('eve') }, { anonymous: true }].map((how) => refused(world, PHONE, how));
-    expect(ways).toEqual(['other-person', 'other-person', 'device-removed']);
+    expect(ways).toEqual(['bad-code', 'bad-code', 'device-removed']);
     expect(refused(world, TABLET, { code: code('thief') })).toBe('bad-code');
   });
 });

@@ -76,7 +76,7 @@ test('a link neither takes over an invited account, nor restores a removed one, 
   expect(world.knock(id(1), 'eve', LINK)).toBe('nick-in-use');
   expect(world.knock(id(2), 'tom', { ...LINK, key: keyFor(BOB), named: true })).toBe('other-person');
   world.does(ALICE, { type: 'remove-person', who: 'bob', text: '' });
-  expect(world.knock(BOB, 'bob', LINK)).toBe('removed');
+  expect(world.knock(BOB, 'bob', LINK)).toBe('bad-code');
 });
 
 test('newcomers start in its rooms, except those that were since deleted or made private', () => {

@@ -2,7 +2,7 @@
 import { MAX_PASSKEYS, Passkeys } from '../../src/chat/features/passkeys';
 import { IdentityProvider, signInRules } from '../../src/chat/identity-state';
 import { passkeyKey } from '../../src/chat/ids';
-import { MAX_DEVICES, MAX_DEVICES_EVER } from '../../src/chat/people';
+import { DEVICE_ALLOWANCE, MAX_DEVICES, MAX_DEVICES_EVER } from '../../src/chat/people';
 import { answerQuery } from '../../src/chat/queries';
 import { MAX_NAMESAKES } from '../../src/chat/sign-in';
 import { isMadePassword, newCode } from '../../src/client/session/invitations';
@@ -10,7 +10,7 @@ import { parseToken } from '../../src/config/keys/token';
 import { addPasskey } from '../passkey';
 import { keyFor } from '../people';
 import { listDevices } from './queries';
-import { ALICE, audited, BOB, code, id, verdicts, World } from './world';
+import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
 
 const BY_PASSKEY = { code: passkeyKey(addPasskey(1).id), device: 'browser' };
 const BY_CODE = { code: code('paper'), device: 'browser' };
@@ -47,7 +47,7 @@ test("a passkey's proof does not bring a removed device back", () => {
   const world = prepared();
   expect(world.knock(id(1), '', BY_PASSKEY)).toBe('in');
   world.does(BOB, { type: 'remove-device', device: 'browser' });
-  expect([1, 2].map((number) => world.knock(id(number), '', BY_PASSKEY))).toEqual(['device-removed', 'in']);
+  expect([1, 2].map((number) => world.knock(id(number), '', BY_PASSKEY))).toEqual(['bad-code', 'in']);
 });
 
 test("nobody can register another person's credentials, or use them on their own device", () => {
@@ -87,9 +87,9 @@ test('passkeys are limited', () => {
 });
 
 test.each([
-  ['one name', MAX_DEVICES_EVER + 1, () => 'browser', 3 + MAX_NAMESAKES],
+  ['one name', 5 * 365, () => 'browser', 3 + MAX_NAMESAKES],
   ['many names', 2 * MAX_DEVICES, (day: number) => `browser-${day}`, MAX_DEVICES],
-])('daily sign-ins on devices of %s never fill the account', (_, days, nameOf, kept) => {
+])('daily sign-ins on devices of %s do not fill the account', (_, days, nameOf, kept) => {
   const world = prepared();
   for (let day = 0; day < days; day += 1) {
     const session = id(0x100 + day);
@@ -101,4 +101,30 @@ test.each([
   expect(verdicts(world.does(BOB, { type: 'invite', code: code('phone') }))).toEqual([
     kept < MAX_DEVICES ? 'ok' : 'too-many-devices',
   ]);
+});
+
+test("a thief's sign-ins and recovery codes neither push a revoked key out nor prevent a recovery", () => {
+  const world = prepared();
+  world.knock(id(1), '', BY_PASSKEY);
+  world.does(BOB, { type: 'remove-device', device: 'browser' });
+  for (let at = 0; at < DEVICE_ALLOWANCE; at += 1) world.does(BOB, { type: 'add-recovery-code', code: code(`${at}`) });
+  expect(world.knock(id(2), '', BY_PASSKEY)).toBe('too-many-devices');
+  world.does(ALICE, { type: 'recover', nick: 'bob', code: code('link') });
+  expect(restored(world.state).personOf(keyFor(id(1)))).toBe(keyFor(BOB));
+  expect(world.knock(id(1), 'stranger')).toBe('device-removed');
+  const withLink = [id(1), BOB, id(2)].map((one) => world.knock(one, '', { code: code('link') }));
+  expect(withLink).toEqual(['bad-code', 'bad-code', 'in']);
+});
+
+test('an account that has had the most devices ever can be locked out, but gets no new device', () => {
+  const world = prepared();
+  world.state.editPerson(keyFor(BOB)).revoked = Array.from({ length: MAX_DEVICES_EVER - 3 }, (_, at) =>
+    passkeyKey(code(`${at}`)),
+  );
+  world.does(ALICE, { type: 'recover', nick: 'bob', code: code('link') });
+  expect([world.knock(BOB, ''), world.knock(id(1), '', { code: code('link') })]).toEqual([
+    'device-removed',
+    'too-many-devices',
+  ]);
+  expect(restored(world.state).fullDigest()).toBe(world.state.fullDigest());
 });

@@ -165,7 +165,7 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     ['a person twice', field([2, 2, 0], keyFor(ALICE)), 'the snapshot has a person twice'],
     ['a nick twice', field([2, 2, 1], 'ALICE'), 'the snapshot has a nick twice'],
     ['a nick that is none', field([1, 2, 1], 7), 'nick: not a text'],
-    ['a device twice', field([2, 2, 15], [keyFor(ALICE)]), 'the snapshot has a device twice'],
+    ['a device twice', field([2, 2, 16], [keyFor(ALICE)]), 'the snapshot has a device twice'],
     [
       'a code twice',
       (chunks) => {
@@ -173,9 +173,9 @@ describe('a snapshot is refused, with the reason, if it has', () => {
       },
       'the snapshot has a code for a device twice',
     ],
-    ['half a membership', field([1, 2, 16], ['lobby']), 'rooms: not a list of at most 262144'],
-    ['a membership of a wrong kind', field([1, 2, 16], [1, 2]), 'room: not a text'],
-    ['a room that is nowhere', field([1, 2, 16], ['attic', 1]), 'alice is in attic, which does not exist'],
+    ['half a membership', field([1, 2, 17], ['lobby']), 'rooms: not a list of at most 262144'],
+    ['a membership of a wrong kind', field([1, 2, 17], [1, 2]), 'room: not a text'],
+    ['a room that is nowhere', field([1, 2, 17], ['attic', 1]), 'alice is in attic, which does not exist'],
     ['a session twice', field([4, 2, 0], ALICE), 'the snapshot has a session twice'],
     [
       'a session of nobody',

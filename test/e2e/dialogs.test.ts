@@ -36,6 +36,12 @@ async function confirm(page: Page, name: string, prompt: RegExp): Promise<void> 
   await page.getByRole('alertdialog', { name: prompt }).getByRole('button').last().click();
 }
 
+/** Chooses the private room that is open, which must not be preselected. */
+async function choosePrivateRoom(page: Page, label: string): Promise<void> {
+  expect(await page.getByLabel(label).inputValue()).toBe('');
+  await page.getByLabel(label).selectOption('launch-plan');
+}
+
 async function close(page: Page): Promise<void> {
   await press(page, 'Close');
   await page.locator('.dialog').waitFor({ state: 'detached' });
@@ -60,6 +66,7 @@ testPage(
     await submit(olga, 'Name', 'launch plan');
     await sees(olga, 'launch-plan', 'h1');
     await press(olga, 'Invite people');
+    await choosePrivateRoom(olga, 'Their first room');
     await submit(olga, 'Their username or full name', 'bob');
     const link = await field(olga, 'Link').inputValue();
     await inspect(olga, 'invitation');
@@ -89,12 +96,14 @@ testPage(
 
     // Addresses and tokens work until they are renewed or removed.
     await openSettings(olga, 'Bots and webhooks');
+    await choosePrivateRoom(olga, 'Room of the webhook');
     await submit(olga, /^New webhook/, 'alerts');
     const webhook = await field(olga, 'URL').inputValue();
     const post = async () => (await fetch(webhook, { method: 'POST', body: 'the disk is full' })).ok;
     expect(await post()).toBe(true);
     await sees(bob, 'the disk is full');
     await press(olga, 'Done');
+    await choosePrivateRoom(olga, 'Room of the bot');
     await submit(olga, /^New bot/, 'deployer');
     const headers = { authorization: `Bearer ${await field(olga, 'Token').inputValue()}` };
     expect(await (await fetch(`http://127.0.0.1:${ports.web}/api/me`, { headers })).text()).toContain('deployer');

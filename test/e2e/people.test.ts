@@ -1,6 +1,6 @@
 /** People on a cluster from a plain `synod init`: how they come in, lose a device and leave, and what admins do. */
 
-import { cpSync, symlinkSync } from 'node:fs';
+import { copyFileSync, cpSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../protocol/transport/until';
@@ -124,7 +124,7 @@ test('a link is all that a new machine needs, and only once', async () => {
   expect(await refusalOf(cluster.client('hugo', link, ...device('second')))).toMatchObject({ code: 'bad-code' });
 });
 
-test('who has lost their only device gets everything back, and the finder is out', async () => {
+test('a recovery gives everything back on the same device, and a copy of its old key stays out', async () => {
   const lost = await newcomer('bob', 'board');
   await says(lost, 'hello', 'board');
   await says(ann, 'between us', '@bob');
@@ -134,11 +134,14 @@ test('who has lost their only device gets everything back, and the finder is out
   const told = 'ann has recovered the account of bob';
   expect(await refusalOf(lost)).toMatchObject({ code: 'device-removed', message: expect.stringContaining(told) });
   expect(JSON.stringify(lost.events)).not.toContain('after the loss');
-  expect(await refusalOf(cluster.client('bob', ...device('bob')))).toMatchObject({ code: 'device-removed' });
+  copyFileSync(path.join(cluster.folder, 'bob.pem'), path.join(cluster.folder, 'copy.pem'));
   expect(isLoggedIn(await logIn('bob', password))).toBe(false);
 
-  const fresh = cluster.client('bob', String(link), '--room', 'board', ...device('new phone'));
+  const fresh = cluster.client('bob', String(link), '--room', 'board', ...device('bob'));
   await fresh.joined('board');
+  expect(await refusalOf(cluster.client('bob', ...device('copy')))).toMatchObject({ code: 'device-removed' });
+  // A wrong code leaves the new key in place.
+  await run('chat', '--join', 'WRONG234', '--room', 'board', ...device('bob'));
   const welcomeOf = ({ events }: JsonClient) => events.find(({ type }) => type === 'welcome');
   expect(welcomeOf(fresh)).toMatchObject({ person: welcomeOf(lost)?.person, rooms: ['board', '@ann'] });
   const historyOf = async (room: string) => {

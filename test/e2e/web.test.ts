@@ -4,6 +4,7 @@ import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { brotliCompressSync, constants, gzipSync } from 'node:zlib';
 import type { Page } from 'playwright-core';
+import { OLD_OUTBOX } from '../client/session/left-behind';
 import { firstLoad, firstLoadBytes } from '../harness/first-load';
 import { until } from '../protocol/transport/until';
 import {
@@ -236,6 +237,13 @@ testPage('nothing is lost to a silent network, closed tabs or a full storage', a
 
   // An outbox that is still there would make room for the next one.
   await until('no outbox is left', () => three.evaluate(`!Object.keys(localStorage).join().includes('outbox ')`));
+
+  // The unsent texts and drafts of release 0.3.0 become drafts, and its offline copy is deleted.
+  const old = { 'outbox id': OLD_OUTBOX, drafts: '[{"name":"lobby","text":"old draft"}]', 'last seen 2': '{}' };
+  await three.evaluate(`void Object.assign(localStorage, ${JSON.stringify(old)})`);
+  await three.reload();
+  expect(await three.inputValue('.room textarea')).toMatch(/^unsent\nold draft/);
+  expect(await stored(three)).not.toMatch(/outbox id|last seen 2/);
   // The storage is cleared first, because the page deletes an offline copy that it cannot update, which also makes room.
   await three.evaluate(
     `localStorage.clear();

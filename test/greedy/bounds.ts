@@ -42,7 +42,7 @@ function boundsOf(limits: ChatLimits): Readonly<Record<string, number>> {
     'people.inviter': KEY,
     'people.devices': 64,
     'people.devices.name': 64,
-    'people.revoked': 1024,
+    'people.revoked': 8192,
     'people.formerNicks': 4,
     'people.formerNicks[]': name,
     'people.formerRooms': limits.roomsPerPerson,

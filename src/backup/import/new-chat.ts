@@ -27,7 +27,15 @@ import { findMentions } from '../../chat/mentions';
 import { AUDIT_ROOM, fold, nickName } from '../../chat/names';
 import { Nicks } from '../../chat/nick-index';
 import { storedDetails } from '../../chat/notified';
-import { type EditablePerson, freeDeviceName, hasDevice, isBot, MAX_FORMER_NICKS, newPerson } from '../../chat/people';
+import {
+  type EditablePerson,
+  freeDeviceName,
+  hasDevice,
+  isBot,
+  MAX_FORMER_NICKS,
+  newPerson,
+  renewDeviceAllowance,
+} from '../../chat/people';
 import { explain } from '../../chat/refusals';
 import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type RoomOption } from '../../chat/rooms';
 import type { ImportedMessage } from '../../chat/table';
@@ -269,6 +277,7 @@ export class NewChat {
     const formerNicks = otherNicks.flatMap((other) => nickName(other, state.limits) ?? []).slice(-MAX_FORMER_NICKS);
     const muted = this.fitText(record.muted ?? '', `why ${nick} is muted`);
     const person = state.addPerson({ ...newPerson(key, nick), role, revoked, inviter, formerNicks, muted });
+    renewDeviceAllowance(person);
     for (const { key: device, name, since, lastUse = since, origin, publicKey } of devices) {
       if (origin && publicKey) state.table(Passkeys).add({ key: device, origin, publicKey });
       state.addDevice(person, { key: device, name: freeDeviceName(person, clean(name)), since, lastUse });
@@ -330,6 +339,8 @@ export class NewChat {
       throw badInput(`--me ${nick}`, `your key already belongs to ${known.nick} in the import; leave out --me`);
     const person = state.editPerson(me);
     if (isBot(person)) throw badInput(`--me ${nick}`, `that is a ${person.role}; name a person`);
+    if (person.revoked.includes(key))
+      throw badInput(`--me ${nick}`, 'your key was revoked in this chat; name a new key file with --identity');
     if (!hasDevice(person, key))
       state.addDevice(person, { key, name: freeDeviceName(person, 'import'), since: state.time, lastUse: 0 });
     state.setRights(person, 'admin');

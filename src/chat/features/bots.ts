@@ -88,26 +88,17 @@ function secretOf({ role }: Person): string {
 }
 
 /**
- * Makes an admin the owner of a bot or webhook, keeping its token or URL. If the former owner's removal or recovery revoked it,
- * a webhook's URL works again. A bot's token stays revoked, because the former owner knows it and could read messages with it.
- * For the same reason, the bot of a suspended owner needs a new token.
+ * Makes an admin the owner of a bot or webhook, keeping its token or URL. A revoked one stays revoked. The bot of a suspended
+ * owner needs a new token too, because that owner knows it and could read messages with it.
  */
-const takeOver = adminCommand(
-  'take-over-bot',
-  { nick: text },
-  ({ application, state, person }, { nick }): AdminResult => {
-    const found = findBot(state, nick);
-    if (!('key' in found)) return found;
-    const bot = state.editPerson(found.key);
-    if (bot.devices.length === 0 || !hasAccess(state, bot.key)) {
-      const key = bot.role === 'webhook' ? bot.revoked.at(-1) : undefined;
-      if (key === undefined) return refuse('nothing-to-take-over', bot.nick, bot.role);
-      state.addDevice(bot, { key, name: 'token', since: application.time, lastUse: 0 });
-    }
-    state.setInviter(bot, person.key);
-    return `took over the ${kindOfBot(bot)} ${bot.nick}`;
-  },
-);
+const takeOver = adminCommand('take-over-bot', { nick: text }, ({ state, person }, { nick }): AdminResult => {
+  const found = findBot(state, nick);
+  if (!('key' in found)) return found;
+  const bot = state.editPerson(found.key);
+  if (bot.devices.length === 0 || !hasAccess(state, bot.key)) return refuse('nothing-to-take-over', bot.nick, bot.role);
+  state.setInviter(bot, person.key);
+  return `took over the ${kindOfBot(bot)} ${bot.nick}`;
+});
 
 /** With `own`, a bot or webhook gets its own rate limits and quotas, equal to a person's. Otherwise it shares its owner's. */
 const setBudget = adminCommand(

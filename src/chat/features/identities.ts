@@ -24,7 +24,7 @@ import {
 import { isSynthetic, Name, PersonKey, withoutCommand } from '../ids';
 import { CHECK_BATCH, CHECK_LEASE_MS, DAY_MS } from '../limits';
 import { findPerson, noSuchPerson } from '../nicks';
-import { hasDevice, isBot, newPerson, type Person } from '../people';
+import { hasDevice, isBot, newPerson, type Person, refuseNewKey } from '../people';
 import { refuseNewPerson } from '../preconditions';
 import { explain, type Refusal, refuse } from '../refusals';
 import { conversationKey } from '../rooms';
@@ -120,7 +120,8 @@ function accountFor({ state, monotonicTime }: Application, vouched: Vouched): Pe
   if (known) {
     if (known.state === 'removed') return refuseAccess(state, known);
     if (owner && owner !== known) return refuse('identity-taken', known.nick, owner.nick);
-    if (owner || identities.of(known.key)?.origin !== 'unconfirmed') return known;
+    if (owner) return known;
+    if (identities.of(known.key)?.origin !== 'unconfirmed') return refuseNewKey(known) ?? known;
     return refuse(identities.isSuspended(known.key) ? 'recovered-and-suspended' : 'recovered-not-linked', known.nick);
   }
   if (!vouched.mayJoin) return refuse(email === '' ? 'email-unverified' : 'email-in-other-domain');

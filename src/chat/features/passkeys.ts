@@ -4,7 +4,7 @@ import { flag, type Of, record, text, textLike, textTo } from '../../lib/schema'
 import { command, feature, internal, query, type Result } from '../feature';
 import { refuseOtherSignIn } from '../identity-state';
 import { CODE_HASH, isPasskey, isRecoveryCode, Name, PersonKey, passkeyKey, recoveryCodeKey } from '../ids';
-import { freeDeviceName, isBot, MAX_DEVICES_EVER, refuseDevice } from '../people';
+import { freeDeviceName, isBot, refuseDevice, refuseNewKey } from '../people';
 import { refuseCode } from '../preconditions';
 import { refuse } from '../refusals';
 import { hasProvider, revokeRecoveryCode } from '../sign-in';
@@ -79,11 +79,10 @@ const addRecoveryCode = command(
     const hasOne = person.devices.some(({ key }) => isRecoveryCode(key));
     const refusal =
       refuseOtherSignIn(state, person.role) ??
-      (hasOne ? undefined : refuseDevice(person, person.code === '' ? 0 : 1)) ??
+      (hasOne ? refuseNewKey(person) : refuseDevice(person, person.code === '' ? 0 : 1)) ??
       refuseCode(state, code);
     if (refusal) return refusal;
     revokeRecoveryCode(state, person);
-    state.trimRevoked(person, MAX_DEVICES_EVER / 2);
     const name = freeDeviceName(person, 'recovery code');
     state.addDevice(person, { key: recoveryCodeKey(code), name, since: application.time, lastUse: 0 });
   },

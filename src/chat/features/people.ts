@@ -39,11 +39,11 @@ import {
   type EditablePerson,
   isBot,
   isWorkingBot,
-  MAX_DEVICES_EVER,
   newPerson,
   type Person,
   PersonState,
   Role,
+  renewDeviceAllowance,
 } from '../people';
 import { refuseCode } from '../preconditions';
 import { explain, type Refusal, refuse } from '../refusals';
@@ -232,7 +232,7 @@ function formerRoomsOf(state: ChatState, { rooms }: Person): Person['formerRooms
  */
 export function announceOwnerGone(application: Application, by: Author, { key, nick }: Person, what: string): void {
   const why = (bot: Person) =>
-    `its owner, ${nick}, ${what}. An admin can restore it with ${bot.role === 'webhook' ? '/webhook take-over' : '/bot renew'} ${bot.nick}`;
+    `its owner, ${nick}, ${what}. An admin can restore it with /${bot.role} renew ${bot.nick}`;
   announceStopped(application, by, workingBotsOf(application.state, key), why);
 }
 
@@ -329,8 +329,8 @@ function recoverPerson(
   const { key, nick, state: before } = person;
   announceOwnerGone(application, author, person, 'had their account recovered');
   lockOut(application, person, refuse('account-recovered', nick, by?.nick ?? ''));
-  // A thief may have used up the account's lifetime limit of devices. Drop old revoked keys so that the owner can add one.
-  state.trimRevoked(person, MAX_DEVICES_EVER / 2);
+  // A thief may have used up the allowance.
+  renewDeviceAllowance(person);
   state.table(Identities).onRecovered(key, monotonicTime);
   state.setCode(person, code, monotonicTime + LINK_MS, by?.key ?? '');
   if (person.until > 0) person.until = person.codeUntil;

@@ -8,14 +8,7 @@ import { jsonFormat, plainFormat } from '../../client/headless/formats';
 import { type HeadlessOptions, runHeadless } from '../../client/headless/headless';
 import type { ConnectOptions } from '../../client/session/client';
 import type { SavedSession } from '../../client/session/saved-session';
-import {
-  DRAFTS_FILE,
-  OUTBOX_FILE,
-  openWindowFile,
-  ownerOf,
-  stateFolder,
-  TOUCH_MS,
-} from '../../client/terminal/window-files';
+import { openWindowFiles, ownerOf, stateFolder, TOUCH_MS } from '../../client/terminal/window-files';
 import { type Invitation, joinedKeyFile, parseInvitation } from '../../config/keys/invitation-link';
 import { type KeyFile, writeKeyFile } from '../../config/keys/key-file';
 import type { Limits } from '../../config/limits';
@@ -32,8 +25,8 @@ import { createZeroMqTransport } from '../../protocol/transport/zeromq';
 import { tell } from '../context';
 import { usageError } from '../errors';
 import { INSECURE_WARNING } from '../security';
-import { defaultNicks, keyForFiles, nickOf, signersFor } from './identity';
-import { chatTargetOf, joinedKey, roomOf } from './target';
+import { defaultNicks, identityFilesOf, nickOf, signerFor, signersFor } from './identity';
+import { chatTargetOf, joinedKey, roomOf, type Target } from './target';
 import type { SessionFlags } from './user-session';
 
 export interface ChatFlags extends SessionFlags {
@@ -49,7 +42,6 @@ export interface ChatFlags extends SessionFlags {
   readonly stay?: boolean;
   readonly history?: number;
   readonly timeout?: number;
-  readonly connectTimeout?: number;
 }
 
 type Mode = 'window' | 'plain' | 'json';
@@ -70,11 +62,11 @@ const HELP = 'F1 or /help lists keys; Ctrl-K finds rooms';
 export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): Promise<number> {
   const isDemo = demoGreeting !== undefined;
   const { flags, key, greeting = demoGreeting ?? [] } = await resolveLink(given);
-  const { endpoints, cluster, limits, security, baseLink, byToken } = chatTargetOf(flags, key);
+  const target = chatTargetOf(flags, key);
+  const { endpoints, cluster, limits, security, baseLink, byToken } = target;
   const isTemporary = isDemo || flags.anonymous === true || byToken !== undefined;
-  // Local state files are named after the first endpoint only, so that adding balancers does not change their names.
-  const [endpoint = ''] = endpoints;
-  const signers = byToken ?? signersFor(flags, flags.nick ?? '');
+  if (flags.join && !flags.anonymous) await (await import('./sign-in')).prepareKeys(target, flags, flags.join);
+  const signers = byToken ?? signersFor(flags, flags.nick ?? '', target);
   const file = preferencesFile();
   // --json ignores the user's preferences, so that a script behaves the same for every user.
   const { preferences = DEFAULT_PREFERENCES, problems = [] } = flags.json ? {} : readPreferences(file);
@@ -106,11 +98,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
       // The full-screen window hides earlier output on standard error, so repeat the warning inside it.
       const warnings = security === INSECURE ? [INSECURE_WARNING] : [];
       const { runWindow } = await import('../../client/terminal/window');
-      const owner = ownerOf(cluster, endpoint, keyForFiles(signers, flags, flags.nick));
-      // People may share this device, so with --nick, resume a saved session and its unsent messages only if the nick matches.
-      const isOwn = ({ nick: left }: SavedSession) => flags.nick === undefined || fold(left) === fold(nick);
-      const outbox = isTemporary ? undefined : openWindowFile(stateFolder(), owner, OUTBOX_FILE, isOwn);
-      const drafts = isTemporary ? undefined : openWindowFile(stateFolder(), owner, DRAFTS_FILE);
+      const { outbox, drafts } = isTemporary ? {} : openSavedState(target, flags, nick);
       const kept = [...(outbox?.warnings ?? []), ...(drafts?.warnings ?? [])];
       const warned = [...warnings, ...kept, ...ignored];
       const stopTouching = thisMachine.timers.every(TOUCH_MS, () => {
@@ -151,6 +139,17 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
     await transport.close(100);
     for (const advice of await Promise.all(keeping)) if (advice !== '') tell(advice);
   }
+}
+
+/** Takes over the outbox and the drafts that an earlier window of this user left. */
+function openSavedState(target: Target, flags: ChatFlags, nick: string) {
+  const files = identityFilesOf(flags);
+  // The files' names must outlast an added balancer and a link, so they depend on the first endpoint and the key for all chats.
+  const owner = ownerOf(target.cluster, target.endpoints[0] ?? '', signerFor({ identity: files.at(-1) as string }).key);
+  const devices = files.map((identity) => keyText(signerFor({ identity }, target).key));
+  // People may share this device, so with --nick, resume a saved session and its unsent messages only if the nick matches.
+  const isOwn = ({ nick: left }: SavedSession) => flags.nick === undefined || fold(left) === fold(nick);
+  return openWindowFiles(stateFolder(), owner, devices, isOwn);
 }
 
 /** Turns an invitation link, or the chat's URL after signing in there, into flags and the client key. @throws ExitError */

@@ -5,20 +5,29 @@ import type { ChatLimits } from '../../chat/limits';
 import { badNick, fold, nickName } from '../../chat/names';
 import { explain } from '../../chat/refusals';
 import type { IdentityOptions } from '../../client/session/identity';
-import { identityFile, makeSigner, readOrMakeIdentity, shareIdentity } from '../../config/keys/identity';
+import {
+  type ChatAddress,
+  chatKeyFiles,
+  identityFile,
+  identityIn,
+  makeSigner,
+  readOrMakeIdentity,
+  shareIdentity,
+} from '../../config/keys/identity';
 import { keyText, type Signer } from '../../lib/signer';
 import { userName } from '../../lib/system-errors';
 import { tell } from '../context';
 import { usageError } from '../errors';
+import { type TargetFlags, targetOf } from './target';
 
 export interface IdentityFlags {
   /** The path of the user's key file, if not the default one. */
   readonly identity?: string;
 }
 
-/** The key of the user, created now if there is none. @throws ConfigError */
-export function signerFor({ identity }: IdentityFlags): Signer {
-  return readOrMakeIdentity(identity ?? identityFile());
+/** The key of the user, created now if there is none. @param chat undefined for one that is being created @throws ConfigError */
+export function signerFor({ identity = identityFile() }: IdentityFlags, chat?: ChatAddress): Signer {
+  return readOrMakeIdentity(chat ? identityIn(chat, identity) : identity);
 }
 
 /**
@@ -28,28 +37,33 @@ export function signerFor({ identity }: IdentityFlags): Signer {
 export function signersFor(
   flags: IdentityFlags & { readonly anonymous?: boolean },
   nick: string,
+  chat: ChatAddress,
 ): Pick<IdentityOptions, 'signer' | 'otherSigner' | 'onOtherNick'> {
   if (flags.anonymous) return { signer: makeSigner() };
-  if (flags.identity !== undefined) return { signer: signerFor(flags) };
+  if (flags.identity !== undefined) return { signer: signerFor(flags, chat) };
+  const filesOf = (name: string) => [identityFile(fold(name)), ...chatKeyFiles(identityFile(fold(name)), chat)];
   return {
-    signer: signerFor(flags),
-    otherSigner: () => readOrMakeIdentity(identityFile(fold(nick))),
-    // The key file is named after the nick, so after a nick change, link the file under the new name too.
-    onOtherNick: (before, after) => shareIdentity(identityFile(fold(before)), identityFile(fold(after))),
+    signer: signerFor(flags, chat),
+    otherSigner: () => signerFor({ identity: identityFile(fold(nick)) }, chat),
+    // The key files are named after the nick, so after a nick change, link them under the new name too.
+    onOtherNick: (before, after) => {
+      for (const [at, file] of filesOf(before).entries()) shareIdentity(file, filesOf(after)[at] as string);
+    },
   };
 }
 
-/** The public key used in the file names of drafts and unsent messages: the key stored for `nick`, or else the default key. */
-export function keyForFiles({ signer }: Pick<IdentityOptions, 'signer'>, flags: IdentityFlags, nick = ''): Uint8Array {
-  const file = identityFile(fold(nick));
-  const hasOther = nick !== '' && flags.identity === undefined && existsSync(file);
-  return hasOther ? readOrMakeIdentity(file).key : signer.key;
+/** The key files that a session may use, if they exist: the default one, then the one stored for --nick. */
+export function identityFilesOf({ identity, nick }: IdentityFlags & { readonly nick?: string }): readonly string[] {
+  const files = identity === undefined ? [identityFile(), identityFile(fold(nick ?? ''))] : [identity];
+  return [...new Set(files)].filter((file) => existsSync(file));
 }
 
 /** Prints the location of the secret key on standard error. @returns only the public key, so that scripts can use it */
-export function identity(flags: IdentityFlags): string {
-  const key = keyText(signerFor(flags).key);
-  tell(`your key is kept in ${flags.identity ?? identityFile()}`);
+export function identity(flags: IdentityFlags & TargetFlags): string {
+  const shared = flags.identity ?? identityFile();
+  const file = (flags.config ?? flags.key) ? identityIn(targetOf(flags), shared) : shared;
+  const key = keyText(readOrMakeIdentity(file).key);
+  tell(`your key is kept in ${file}`);
   return key;
 }
 

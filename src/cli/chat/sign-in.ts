@@ -1,10 +1,11 @@
-/** `synod chat URL`: shows a short code, and waits until the user approves it in a browser (chat/features/terminals.ts). */
+/** Signs a terminal in: with a link, or with a short code that the user approves in a browser (chat/features/terminals.ts). */
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MAX_TERMINAL_NAME } from '../../chat/limits';
 import { newCode } from '../../client/session/invitations';
 import { sanitizeLine } from '../../client/text/sanitize';
+import { makeIdentityForLink } from '../../config/keys/identity';
 import { type Invitation, joinedKeyFile, parseInvitation, webAppAddress } from '../../config/keys/invitation-link';
 import { type KeyFile, readClientKey } from '../../config/keys/key-file';
 import { isWebAppUrl } from '../../config/schema';
@@ -12,7 +13,8 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
 import { tell } from '../context';
 import { usageError } from '../errors';
-import { targetOf } from './target';
+import { identityFilesOf } from './identity';
+import { type Target, targetOf } from './target';
 import { type SessionFlags, withUserSession } from './user-session';
 
 const POLL_MS = 1000;
@@ -36,10 +38,11 @@ export async function signIn(given: string, flags: SessionFlags): Promise<{ key:
     throw usageError(`${given}: the address of a chat begins with https://, except on localhost`);
   const url = webAppAddress(given);
   const saved = existsSync(joinedKeyFile()) ? readClientKey(joinedKeyFile()) : undefined;
-  if (saved?.url === url && (await hasAccount(saved, flags))) return { key: saved };
+  if (saved?.url === url && (await hasAccount(targetOf(flags, saved), flags).catch(() => false))) return { key: saved };
   const { code, key, nick = '' } = await approval(url);
   const target = targetOf(flags, key);
   try {
+    await prepareKeys(target, { ...flags, nick }, code);
     await withUserSession(target, { ...flags, nick, join: code }, 'chat', async () => {});
   } catch (cause) {
     if (!(cause instanceof ExitError) || cause.status !== EXIT.unreachable) throw cause;
@@ -52,10 +55,23 @@ export async function signIn(given: string, flags: SessionFlags): Promise<{ key:
   return { key: key && { ...key, url }, nick };
 }
 
-function hasAccount(key: KeyFile, flags: SessionFlags): Promise<boolean> {
-  return withUserSession(targetOf(flags, key), flags, 'reading', async ({ session }) => session.person !== 0).catch(
-    () => false,
-  );
+function hasAccount(target: Target, flags: SessionFlags): Promise<boolean> {
+  return withUserSession(target, flags, 'reading', async ({ session }) => session.person !== 0);
+}
+
+/**
+ * Call before using a link's code. Replaces, in this chat only, each key that has no account there: it may have been revoked, or
+ * copied. A key that has an account stays, so that a wrong link signs nobody out. @throws ExitError
+ */
+export async function prepareKeys(target: Target, flags: SessionFlags, code: string): Promise<void> {
+  for (const identity of identityFilesOf(flags)) {
+    const isKept = await hasAccount(target, { identity, connectTimeout: flags.connectTimeout }).catch((error) => {
+      if (error.cause?.code === 'suspended') return true;
+      if (['not-invited', 'device-removed', 'removed', 'no-anonymous-users'].includes(error.cause?.code)) return false;
+      throw error;
+    });
+    if (!isKept) makeIdentityForLink(target, identity, code);
+  }
 }
 
 /** Shows the code, and polls until it is approved. @throws ExitError */

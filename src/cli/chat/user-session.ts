@@ -25,6 +25,7 @@ export interface SessionFlags extends TargetFlags, IdentityFlags, ReportFlags {
   readonly nick?: string;
   /** A one-time code that adds this device to an account. */
   readonly join?: string;
+  readonly connectTimeout?: number | undefined;
 }
 
 export interface UserSession {
@@ -43,13 +44,14 @@ export interface UserSession {
  * @throws ConfigError, ExitError
  */
 export async function withUserSession<Result>(
-  { endpoints, cluster, limits, security, baseLink, byToken, hostConfig }: Target,
+  target: Target,
   flags: SessionFlags,
   visit: Exclude<Visit, 'passer-by'> | 'chat',
   work: (user: UserSession) => Promise<Result>,
 ): Promise<Result> {
+  const { endpoints, cluster, limits, security, baseLink, byToken, hostConfig } = target;
   const who = {
-    ...(byToken ?? personOf(flags, limits)),
+    ...(byToken ?? personOf(flags, target)),
     device: hostname(),
     ...(flags.join !== undefined && { code: flags.join }),
     ...(visit !== 'chat' && { visit }),
@@ -76,13 +78,13 @@ export async function withUserSession<Result>(
     });
   const done: UserSession['done'] = async (outcome, seconds) => {
     const event = await inTime(outcome, seconds);
-    if (event.type === 'error') throw new ExitError(EXIT.failure, (event as ErrorEvent).message);
+    if (event.type === 'error') throw new ExitError(EXIT.failure, (event as ErrorEvent).message, { cause: event });
     return event as Exclude<typeof event, ErrorEvent>;
   };
   try {
-    const opened = await inTime(session.opened);
+    const opened = await inTime(session.opened, flags.connectTimeout);
     if (hostConfig && opened.type === 'error' && opened.code === 'not-invited')
-      throw new ExitError(EXIT.failure, NO_ACCOUNT);
+      throw new ExitError(EXIT.failure, NO_ACCOUNT, { cause: opened });
     await done(session.opened);
     return await work({ session, listen, inTime, done });
   } finally {
@@ -92,9 +94,9 @@ export async function withUserSession<Result>(
   }
 }
 
-function personOf(flags: SessionFlags, { chat }: Target['limits']) {
+function personOf(flags: SessionFlags, target: Target) {
   const { nick } = flags;
-  if (nick !== undefined) return { nick, named: true, ...signersFor(flags, nick) };
-  const signer = signerFor(flags);
-  return { ...defaultNicks(chat, keyText(signer.key)), signer };
+  if (nick !== undefined) return { nick, named: true, ...signersFor(flags, nick, target) };
+  const signer = signerFor(flags, target);
+  return { ...defaultNicks(target.limits.chat, keyText(signer.key)), signer };
 }

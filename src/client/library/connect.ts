@@ -2,7 +2,7 @@
 
 import { badNick, fold, nickName } from '../../chat/names';
 import { explain } from '../../chat/refusals';
-import { identityFile, readOrMakeIdentity } from '../../config/keys/identity';
+import { identityFile, identityIn, readOrMakeIdentity } from '../../config/keys/identity';
 import { targetOfKey } from '../../config/keys/key-file';
 import { identityOfToken, parseToken } from '../../config/keys/token';
 import { type Limits, limitsWithoutConfig } from '../../config/limits';
@@ -77,10 +77,11 @@ function byKey({ key, nick: requested, identity }: WithKey, { chat }: Limits) {
   if (identity === '') throw badOption('identity', 'the name of a file');
   const nick = nickName(requested, chat);
   if (nick === undefined) throw new SynodError('bad-option', `nick: ${explain(badNick(requested, chat)).message}`);
-  const otherSigner = () => readOrMakeIdentity(identityFile(fold(nick)));
   try {
-    const signer = readOrMakeIdentity(identity ?? identityFile());
-    return { ...targetOfKey(key), nick, named: true, signer, ...(identity === undefined && { otherSigner }) };
+    const target = targetOfKey(key);
+    const signer = readOrMakeIdentity(identityIn(target, identity ?? identityFile()));
+    const otherSigner = () => readOrMakeIdentity(identityIn(target, identityFile(fold(nick))));
+    return { ...target, nick, named: true, signer, ...(identity === undefined && { otherSigner }) };
   } catch (cause) {
     if (cause instanceof ConfigError) throw new SynodError('bad-key', cause.message, { cause });
     throw cause;

@@ -1,5 +1,5 @@
 /** Drafts: the unsent text of each room. They are saved for the next run, and survive the closing of their room. Pure. */
-import { roomLabel } from '../../chat/names';
+import { fold, roomLabel } from '../../chat/names';
 import { MAX_NAME_UNITS } from '../../config/client-limits';
 import type { ChatModel } from './model';
 import type { RoomModel } from './room';
@@ -51,6 +51,16 @@ export function draftsOf(model: ChatModel, unsentIn = (room: RoomModel) => room.
     if (fits && text !== '') kept.push({ name, text });
   }
   return kept;
+}
+
+/** Joins the drafts of each room into one, with a line for each. */
+export function mergeDrafts(drafts: Drafts): Drafts {
+  const merged = new Map<string, RoomDraft>();
+  for (const { name, text } of drafts) {
+    const before = merged.get(fold(name));
+    merged.set(fold(name), { name, text: before ? `${before.text}\n${text}` : text });
+  }
+  return [...merged.values()];
 }
 
 /** The name under which the draft of a thread is saved. No room has such a name. */

@@ -122,9 +122,20 @@ export function enter(model: ChatModel): Updated {
 /** Shows the prompt that the draft's actions need. @returns undefined if there is none, or if it was shown for this draft */
 export function promptFirst(model: ChatModel, actions: readonly Action[]): ChatModel | undefined {
   const { name: room, draft: typed } = model.current;
-  const prompt = actions.map((action) => channelConfirmation(model, action)).find(Boolean);
+  const prompt = actions
+    .map((action) => channelConfirmation(model, action) || privateRoomConfirmation(model, action))
+    .find(Boolean);
   if (!prompt || (model.confirmation?.typed === typed && model.confirmation.room === room)) return undefined;
   return notice({ ...model, confirmation: { typed, room, id: '', isWarned: true } }, prompt);
+}
+
+/** The question to ask before a new guest, bot or webhook gets into a private room only because that is open; otherwise ''. */
+function privateRoomConfirmation({ current, connecting }: ChatModel, action: Action): string {
+  if (action.type !== 'invite' || !('room' in action.invitation) || action.invitation.room === '') return '';
+  // Until the client has connected, it does not know which rooms are private.
+  if (!current.isPrivate && !connecting) return '';
+  const room = `${current.isPrivate ? 'the private room ' : ''}${roomLabel(current.name)}`;
+  return `Let ${action.invitation.nick} into ${room}? Enter the command again to confirm.`;
 }
 
 /** The question to ask before a message notifies everybody in a large room; '' for any other action. */

@@ -53,10 +53,7 @@ export class Identity {
   private latestNick: string;
   /** The log position as of which the server's last `welcome` message reported `latestNick`. */
   private welcomePosition = 0;
-  /**
-   * Whether the invitation code is unused (`spare`), must be sent to re-add this removed device (`needed`), or is spent (`used`).
-   */
-  private codeState: 'spare' | 'needed' | 'used' = 'spare';
+  private wasWelcomed = false;
 
   /**
    * @param nick the nick to ask for; if the device already belongs to a user, the server returns that user's nick instead
@@ -98,7 +95,7 @@ export class Identity {
       salt,
       signature,
       device,
-      code: isNew || this.codeState === 'needed' ? code : '',
+      code: isNew ? code : '',
       nick,
       named: isNew && named,
       anonymous,
@@ -116,8 +113,8 @@ export class Identity {
     this.logId = logId;
     this.person = person;
     this.isOpened = true;
-    if (this.codeState !== 'used') this.options.onFirstWelcome?.();
-    this.codeState = 'used';
+    if (!this.wasWelcomed) this.options.onFirstWelcome?.();
+    this.wasWelcomed = true;
     this.latestNick = nick;
     this.welcomePosition = position;
     if (!resumes) this.nick = nick;
@@ -150,13 +147,6 @@ export class Identity {
     this.session = sessionOf(this.signer.key, this.salt);
     this.isOpened = false;
     if (!sameLog) this.logId = '';
-  }
-
-  /** Called when this device was removed from its user. @returns whether there is an unused invitation code to retry with */
-  useCode(): boolean {
-    if (!this.options.code || this.codeState === 'used') return false;
-    this.codeState = 'needed';
-    return true;
   }
 
   /** Switches to `otherSigner`, because the default key belongs to another user. @returns false if there is no key left to try */

@@ -516,7 +516,6 @@ export class ClientSession {
         `${this.defaultKeyError}; use that username, or get an invitation for ${this.identity.nick}`,
       );
     }
-    if ((code === 'device-removed' || code === 'removed') && this.identity.useCode()) return this.open();
     // The login signature includes the balancer's key, so it can be rejected while that key is being rotated. Wait and retry.
     if (code === 'bad-proof') return this.out.emitStatus('waiting', this.server, message);
     if (!isGone) return this.fail(code, message);

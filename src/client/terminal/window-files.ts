@@ -10,6 +10,7 @@
  * may be outdated or missing, and unsent posts of the last seconds may be lost. No post is duplicated: the log then has more of
  * the session's commands than the file does, and the session ends.
  */
+
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -18,13 +19,28 @@ import { makeFolder } from '../../lib/directories';
 import { errorCode, xdgFolder } from '../../lib/files';
 import { thisMachine } from '../../lib/machine';
 import { processMark, stateOfProcess } from '../../lib/processes';
-import { checked, fromRow, isCount, listOf, record, type Schema, SchemaError, textTo, toRow } from '../../lib/schema';
-import { type Drafts, MAX_DRAFTS } from '../model/drafts';
+import {
+  checked,
+  fromRow,
+  isCount,
+  listOf,
+  record,
+  type Schema,
+  SchemaError,
+  text,
+  textTo,
+  toRow,
+} from '../../lib/schema';
+import { type Drafts, MAX_DRAFTS, mergeDrafts } from '../model/drafts';
+import { roomOfPost } from '../model/echoes';
+import { fromOldDrafts, fromOldOutbox } from '../model/old-drafts';
+import { isPostCommand } from '../session/posts';
 import { SavedSession } from '../session/saved-session';
-import { MAX_DRAFT_UNITS } from './input/draft';
 
 /** The version of the file format. Files of other versions are not read. */
-const VERSION = 4;
+const VERSION = 5;
+/** The version that release 0.3.0 wrote. Only the texts of its files are kept. */
+const OLD_VERSION = 4;
 const FILE_MODE = 0o600;
 /** How often a chat window updates its files' mtime, to show other hosts that the files are still in use. */
 export const TOUCH_MS = 5000;
@@ -39,6 +55,8 @@ export interface FileKind<Content> {
   /** A larger file is not read. */
   readonly maxBytes: number;
   readonly schema: Schema<Content>;
+  /** Extracts the texts from the content of a file of `OLD_VERSION`. */
+  readonly oldTexts: (row: unknown) => Drafts;
   /** Whether the content is worth keeping for the user. If it is not, the file may be deleted. */
   readonly isWorthKeeping: (content: Content) => boolean;
   readonly warnings: {
@@ -58,6 +76,7 @@ export const OUTBOX_FILE: FileKind<SavedSession> = {
   // JSON takes up to six bytes for a character.
   maxBytes: 8 * MAX_SAVED_BYTES,
   schema: SavedSession,
+  oldTexts: fromOldOutbox,
   // Unconfirmed joins and read markers alone are not worth keeping.
   isWorthKeeping: ({ settled, done, commands }) =>
     commands.some(({ type }, at) => type !== 'join' && type !== 'read' && !done.includes(settled + at + 1)),
@@ -75,12 +94,13 @@ export const DRAFTS_FILE: FileKind<Drafts> = {
   maxBytes: 8 * 1024 * 1024,
   schema: listOf(
     checked(
-      record({ name: textTo(MAX_NAME_UNITS), text: textTo(MAX_DRAFT_UNITS) }),
+      record({ name: textTo(MAX_NAME_UNITS), text }),
       ({ name, text }) => name.isWellFormed() && text.isWellFormed(),
       'not well-formed Unicode',
     ),
     MAX_DRAFTS,
   ),
+  oldTexts: (row) => fromOldDrafts(fromRow(DRAFTS_FILE.schema, row, 'drafts')),
   isWorthKeeping: (drafts) => drafts.some(({ text }) => text !== ''),
   warnings: {
     damaged: 'your saved drafts cannot be read',
@@ -96,6 +116,8 @@ export interface WindowFile<Content> {
   readonly file: string;
   /** The content recovered from a chat window that has exited; undefined if there was none. */
   readonly found: Content | undefined;
+  /** The files that release 0.3.0 left, with their texts. */
+  readonly old: readonly LeftFile<Drafts>[];
   /** Warnings for the person, one line each. */
   readonly warnings: readonly string[];
   /** Writes the file, or deletes it if `content` is undefined. @returns a one-line error; '' on success */
@@ -116,6 +138,32 @@ export function ownerOf(cluster: string, endpoint: string, key: Uint8Array): str
 }
 
 /**
+ * Takes over the outbox and the drafts. If a session cannot be resumed, because release 0.3.0 saved it or because its key is
+ * not among `devices`, its unsent texts become drafts.
+ */
+export function openWindowFiles(
+  folder: string,
+  owner: string,
+  devices: readonly string[],
+  isOwn: (saved: SavedSession) => boolean,
+) {
+  const outbox = openWindowFile(folder, owner, OUTBOX_FILE, isOwn);
+  const drafts = openWindowFile(folder, owner, DRAFTS_FILE);
+  const ended = outbox.found && !devices.includes(outbox.found.device) && outbox.found;
+  const left = [...outbox.old, ...drafts.old, ...(ended ? [{ from: outbox.file, content: unsentTexts(ended) }] : [])];
+  if (left.length === 0) return { outbox, drafts };
+  const found = mergeDrafts([...left.flatMap(({ content }) => content), ...(drafts.found ?? [])]);
+  if (drafts.save(found) === '')
+    for (const { from } of left) if (from !== drafts.file) write(from, undefined, DRAFTS_FILE);
+  return { outbox: ended ? { ...outbox, found: undefined } : outbox, drafts: { ...drafts, found } };
+}
+
+function unsentTexts({ commands, settled, done }: SavedSession): Drafts {
+  const posts = commands.filter((_, at) => !done.includes(settled + at + 1)).filter(isPostCommand);
+  return posts.map((post) => ({ name: roomOfPost(post), text: post.text }));
+}
+
+/**
  * Takes over the file that an earlier window left, if there is one. Never throws.
  * @param isOwn whether this window may take a file with such content
  */
@@ -129,6 +177,7 @@ export function openWindowFile<Content>(
   const name = `${kind.prefix}-${owner}`;
   const file = path.join(folder, `${name}-${processMark(process.pid)}.json`);
   let found: Content | undefined;
+  const old: LeftFile<Drafts>[] = [];
   try {
     makeFolder(folder);
     const left: LeftFile<Content>[] = [];
@@ -137,7 +186,9 @@ export function openWindowFile<Content>(
       const [other, mark] = [path.join(folder, entry), markIn(entry, name)];
       if (mark === undefined) continue;
       if (isAbandoned(other, mark)) {
+        const texts = oldTextsIn(other, kind);
         if (other.endsWith(UNFINISHED)) rmSync(other, { force: true });
+        else if (texts) old.push({ from: other, content: texts });
         else left.push(...read(other, kind, warnings));
       } else if (stateOfProcess(mark) === 'unknown') elsewhere.push(other);
     }
@@ -154,7 +205,7 @@ export function openWindowFile<Content>(
   } catch (error) {
     warnings.push(notSaved(folder, kind, error));
   }
-  return { file, found, save: (content) => write(file, content, kind), touch: () => touch(file), warnings };
+  return { file, found, old, save: (content) => write(file, content, kind), touch: () => touch(file), warnings };
 }
 
 // ---- Content ----------------------------------------------------------------------------------------------------
@@ -200,6 +251,16 @@ function read<Content>(file: string, kind: FileKind<Content>, warnings: string[]
     } else if (errorCode(error) !== 'ENOENT') warnings.push(notSaved(file, kind, error));
     // ENOENT needs no warning: another window has claimed the file first.
     return [];
+  }
+}
+
+/** @returns undefined if the file is not a valid one of `OLD_VERSION` */
+function oldTextsIn<Content>(file: string, kind: FileKind<Content>): Drafts | undefined {
+  try {
+    const { version, content } = statSync(file).size <= kind.maxBytes && JSON.parse(readFileSync(file, 'utf8'));
+    return version === OLD_VERSION ? kind.oldTexts(content) : undefined;
+  } catch {
+    return undefined;
   }
 }
 

@@ -1,13 +1,16 @@
 /**
  * The key of a person: an Ed25519 key pair in a file that only its owner can read. It is created on first use. The
  * format is PKCS#8 in PEM, as `openssl genpkey -algorithm ed25519` writes it.
+ *
+ * One file serves all chats. A key that was made for a link is kept beside that file, and takes its place in that chat only.
  */
-import { createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
-import { existsSync, linkSync } from 'node:fs';
+import { createHash, createPrivateKey, createPublicKey, generateKeyPairSync, type KeyObject } from 'node:crypto';
+import { existsSync, linkSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { makeFolder } from '../../lib/directories';
 import { errorCode, fileName, xdgFolder } from '../../lib/files';
 import { type Signer, signerOf } from '../../lib/signer';
+import { INSECURE, type SocketSecurity } from '../../protocol/transport/security';
 import { ConfigError } from '../problems';
 import { createSecretFile, requireOwnerOnly, textOf } from './text-file';
 
@@ -26,6 +29,47 @@ export function identityFile(nick = '', environment: NodeJS.ProcessEnv = process
   return path.join(dir, `${name}-${fileName(nick)}${ext}`);
 }
 
+export interface ChatAddress {
+  readonly cluster: string;
+  readonly endpoints: readonly string[];
+  readonly security: SocketSecurity;
+}
+
+/**
+ * The two paths of the key that takes the place of `file` in one chat. Chats may have the same name, so one path depends on
+ * the balancers' key and one on their addresses. The key is then still found after either has changed.
+ */
+export function chatKeyFiles(file: string, { cluster, endpoints, security }: ChatAddress): readonly string[] {
+  const addresses = endpoints.toSorted().join();
+  if (security === INSECURE) return [beside(file, addresses)];
+  return [security.connecting(endpoints[0] ?? '').theirs, addresses].map((one) => beside(file, `${cluster} ${one}`));
+}
+
+function beside(file: string, purpose: string): string {
+  return `${file}.${createHash('sha256').update(purpose).digest('hex').slice(0, 16)}`;
+}
+
+/** The path of the key to use in a chat: the one made for its latest link, or else `file`. */
+export function identityIn(chat: ChatAddress, file: string): string {
+  const paths = chatKeyFiles(file, chat);
+  const found = paths.find((one) => existsSync(one));
+  if (found) for (const other of paths) shareIdentity(found, other);
+  return found ?? file;
+}
+
+/**
+ * Saves a new key for a link, and makes it the one to use in its chat. The key also stays under a path that depends on the code.
+ * So a retry after a crash, or a second process, gets the same key, and no later link deletes it.
+ */
+export function makeIdentityForLink(chat: ChatAddress, file: string, code: string): void {
+  const made = beside(file, `${chat.cluster} ${code}`);
+  readOrMakeIdentity(made);
+  for (const other of chatKeyFiles(file, chat)) {
+    rmSync(other, { force: true });
+    shareIdentity(made, other);
+  }
+}
+
 /** Reads the key, or creates one. @throws ConfigError if that fails, or if others may read the file */
 export function readOrMakeIdentity(file: string): Signer {
   if (!existsSync(file)) makeIdentity(file);
@@ -37,13 +81,13 @@ export function readOrMakeIdentity(file: string): Signer {
   return signerOf(secret, createPublicKey(secret));
 }
 
-/** Hard-links a key file to the path `other`. Does nothing if `other` exists or `file` does not. */
+/** Hard-links a key file to the path `other`. Does nothing if `other` exists, `file` does not, or the folder is read-only. */
 export function shareIdentity(file: string, other: string): void {
   try {
     linkSync(file, other);
   } catch (error) {
     // Ignore these errors instead of checking first: all of a person's clients do this at once after a nick change.
-    if (errorCode(error) !== 'EEXIST' && errorCode(error) !== 'ENOENT') throw error;
+    if (!['EEXIST', 'ENOENT', 'EROFS', 'EACCES'].includes(errorCode(error) ?? '')) throw error;
   }
 }
 

@@ -7,6 +7,7 @@ import { facts, formatLastUse } from './format';
 import { Entry, List, normalizeName, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';
 import { mayAddMembers, useSettings } from './room';
+import { RoomField } from './room-field';
 
 const KINDS = {
   webhook: {
@@ -45,16 +46,19 @@ interface KindProps {
 function BotList({ kind, room }: KindProps) {
   const { requests } = useDialogContext().chat;
   const { title, example, hint } = KINDS[kind];
-  const add = (nick: string) =>
-    requests.invite({ type: kind === 'webhook' ? 'add-webhook' : 'add-bot', nick, room: room ?? '', renew: false });
-  const form =
-    room === undefined && kind === 'webhook' ? (
-      <p class="nothing">To add one, open a public room, or a private one of which you are a moderator.</p>
-    ) : (
-      <Form label="Add" of={kind} look="primary" action={(value) => add(normalizeName(value('nick')))}>
-        <Field label={`New ${kind}${room ? ` in #${room}` : ''}`} name="nick" required placeholder={example} />
-      </Form>
-    );
+  const add = (value: (name: string) => string) =>
+    requests.invite({
+      type: kind === 'webhook' ? 'add-webhook' : 'add-bot',
+      nick: normalizeName(value('nick')),
+      room: value('room'),
+      renew: false,
+    });
+  const form = (
+    <Form label="Add" of={kind} look="primary" action={add}>
+      <Field label={`New ${kind}`} name="nick" required placeholder={example} />
+      <RoomField label={`Room of the ${kind}`} required={kind === 'webhook'} />
+    </Form>
+  );
   return (
     <List {...{ title, hint }} {...useRows(`${kind}s`, '', true)} filter={`Find a ${kind}`} first={form}>
       {(row) => <BotEntry {...{ kind, room, row }} />}
@@ -96,11 +100,11 @@ function BotEntry({ kind, room, row }: KindProps & { row: RowOf<'bots'> }) {
         owner !== model.nick && `owned by ${owner || 'nobody'}`,
       )}
     >
-      {isAdmin && (hasToken ? owner !== model.nick : kind === 'webhook') && (
+      {isAdmin && hasToken && owner !== model.nick && (
         <Button
           label="Take over"
           of={nick}
-          confirmText={`You become the owner of ${nick}, and its ${secret} ${hasToken ? 'stays the same' : 'works again'}. Anyone who knows it can still use it.`}
+          confirmText={`You become the owner of ${nick}, and its ${secret} stays the same. Anyone who knows it can still use it.`}
           action={() => requests.post({ type: 'take-over-bot', nick })}
         />
       )}

@@ -1,16 +1,15 @@
 /** The dialog for creating an invitation link, and for listing the unused ones. */
 
 import { useState } from 'preact/hooks';
-import { isConversation } from '../../chat/names';
-import { findRoom, NO_ROOM, roomsOf } from '../../client/model/rooms';
+import { findRoom } from '../../client/model/rooms';
 import { endOfDay } from '../../client/text/dates';
-import { sanitizeLine } from '../../client/text/sanitize';
 import { Avatar } from '../view/avatar';
 import { Button, Field, Form } from './controls';
 import { facts, formatRefusalMessage, relative } from './format';
 import { LastDayField } from './guests';
 import { DialogLink, Entry, Group, List, normalizeName, Placeholder } from './layout';
 import { useDialogContext, useRows } from './queries';
+import { RoomField } from './room-field';
 
 export function Invite() {
   const { chat, me } = useDialogContext();
@@ -18,12 +17,6 @@ export function Invite() {
   const invitations = useRows('invitations', '', true);
   const [asGuest, setAsGuest] = useState(false);
   if (!me) return <Placeholder />;
-  const rooms = roomsOf(model).filter(
-    ({ name, isPrivate }) =>
-      name !== NO_ROOM && !isConversation(name) && (!isPrivate || me.admin || me.moderatorOf.includes(name)),
-  );
-  // The current room comes first, which makes it the default.
-  rooms.sort((a, b) => Number(b === model.current) - Number(a === model.current));
   const invite = async (nick: string, room: string, until = 0) => {
     if (asGuest) return requests.invite({ type: 'invite-guest', nick, room, until });
     const invited = await requests.invite({ type: 'invite-person', nick }, room || undefined);
@@ -57,18 +50,7 @@ export function Invite() {
           action={(value) => inviteByName(value('nick'), value('room'), endOfDay(value('until')))}
         >
           <Field label="Their username or full name" name="nick" required placeholder="maria" focusOnMount />
-          {rooms.length > 0 && (
-            <label class="field">
-              <span>Their first room</span>
-              <select name="room">
-                {rooms.map(({ name }) => (
-                  <option key={name} value={name}>
-                    #{sanitizeLine(name)}
-                  </option>
-                ))}
-              </select>
-            </label>
-          )}
+          <RoomField label="Their first room" required={asGuest} />
           <label class="field">
             <span>Their role</span>
             <select

@@ -20,7 +20,7 @@ export async function keyForSignIn(): Promise<DeviceKey> {
   // The lock keeps a second tab from replacing the key with which the first has just signed in.
   return await navigator.locks.request('sign-in', async () => {
     const signer = await deviceKey();
-    const refusal = localStorage.length > 0 ? await openOnce(signer, {}) : undefined;
+    const refusal = await openOnce(signer, {});
     if (!refusal || !isAccessRevoked(refusal)) return signer;
     forgetUser();
     return deviceKey(['removed', 'suspended', 'device-removed'].includes(refusal.code));

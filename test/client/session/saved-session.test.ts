@@ -245,15 +245,3 @@ describe('the next process', () => {
     expect(requestsIn(welcomed, 'read')).toEqual([{ type: 'read', after: 30 }]);
   });
 });
-
-test('a removed device with a saved session comes back with a new code, once', () => {
-  const saved = lastSaved(new Script({ outbox: NOTHING }).online().post('kept'));
-  expect(eventsIn(reopened(saved).assigned(1).refused('device-removed').look(), 'ended')).toHaveLength(1);
-  const script = reopened(saved, { code: 'ABCD2345' }).assigned(1);
-  const effects = script.refused('device-removed').refused('session-gone').look();
-  expect(eventsIn(effects, 'ended')).toEqual([]);
-  expect(requestsIn(effects, 'open').at(-1)).toMatchObject({ code: 'ABCD2345', resume: false });
-  script.welcome().page({ after: 0, through: 0, live: true });
-  expect(groupsIn(script.look())).toMatchObject([{ session: NEXT_SESSION, texts: ['kept'] }]);
-  expect(eventsIn(script.refused('device-removed', NEXT_SESSION).look(), 'ended')).toHaveLength(1);
-});

@@ -47,9 +47,8 @@ describe('the file', () => {
 
   test.each([
     ['{', 'the file is not JSON'],
-    [JSON.stringify({ version: 4, content: [['lobby', 7]] }), 'text: not a text'],
+    [JSON.stringify({ version: 5, content: [['lobby', 7]] }), 'text: not a text'],
     [encodeFile(DRAFTS_FILE, [{ name: 'x'.repeat(257), text: '' }]), 'name: not a text of at most 256'],
-    [encodeFile(DRAFTS_FILE, [{ name: 'x', text: 'x'.repeat(65_537) }]), 'text: not a text of at most 65536'],
   ])('is put aside if it is damaged: %.40s', (content, why) => {
     open().save(DRAFTS);
     writeFileSync(path.join(folder, readdirSync(folder)[0] ?? ''), content);
@@ -61,7 +60,7 @@ describe('the file', () => {
 
   test('stays where it is if a later version wrote it', () => {
     open().save(DRAFTS);
-    writeFileSync(path.join(folder, readdirSync(folder)[0] ?? ''), '{"version":5,"other":true}');
+    writeFileSync(path.join(folder, readdirSync(folder)[0] ?? ''), '{"version":6,"other":true}');
     expect(open().warnings.join()).toContain('written by a newer version of synod');
     expect(readdirSync(folder).join()).toMatch(/\.json$/);
   });

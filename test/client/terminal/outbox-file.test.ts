@@ -14,16 +14,18 @@ import path from 'node:path';
 import fc from 'fast-check';
 import { SavedSession } from '../../../src/client/session/saved-session';
 import {
+  DRAFTS_FILE,
   decodeFile,
   encodeFile,
   OUTBOX_FILE,
   openWindowFile,
+  openWindowFiles,
   ownerOf,
   stateFolder,
 } from '../../../src/client/terminal/window-files';
 import { valuesOf } from '../../lib/values';
 import { person, personKey, salt } from '../../people';
-import { GONE, leftBehind } from '../session/left-behind';
+import { GONE, leftBehind, OLD_OUTBOX } from '../session/left-behind';
 
 const KEPT: SavedSession = {
   device: personKey(1),
@@ -187,7 +189,7 @@ test('files of other clusters and people are left alone', () => {
 test.each([
   ['{"version":', 'the file is not JSON'],
   ['[]', 'the file has no format version'],
-  [KEPT_TEXT.replace('"version":4', '"version":1'), 'written by an older version of synod'],
+  [KEPT_TEXT.replace('"version":5', '"version":1'), 'written by an older version of synod'],
   [encodeFile(OUTBOX_FILE, { ...KEPT, sent: 9 }), 'its sequence numbers are inconsistent'],
   [encodeFile(OUTBOX_FILE, { ...KEPT, logId: 'x'.repeat(16) }), 'logId: not a log ID'],
   [KEPT_TEXT.replace('[0,"lobby"', '[99,"lobby"'), 'commands: unknown kind'],
@@ -206,7 +208,7 @@ test.each([
 });
 
 test('a file of a later version stays where it is', () => {
-  const file = abandoned(KEPT_TEXT.replace('"version":4', '"version":5'));
+  const file = abandoned(KEPT_TEXT.replace('"version":5', '"version":6'));
   expect(open(NAME).warnings[0]).toContain('written by a newer version of synod');
   expect(files()).toContain(path.basename(file));
 });
@@ -222,4 +224,30 @@ test('a folder that cannot be made gives a warning', () => {
 test('the files are in the folder for state', () => {
   expect(stateFolder({ XDG_STATE_HOME: '/s' })).toBe('/s/synod');
   expect(stateFolder({ XDG_STATE_HOME: 'relative' })).toMatch(/\/\.local\/state\/synod$/);
+});
+
+describe('unsent texts become drafts, once,', () => {
+  const leave = () => leftBehind({ folder, owner: 'bob', kind: OUTBOX_FILE, content: KEPT });
+  const openTwice = () =>
+    [1, 2].map(() => {
+      const { outbox, drafts } = openWindowFiles(folder, 'bob', [personKey(2)], () => true);
+      expect([outbox.found, ...outbox.warnings, ...drafts.warnings]).toEqual([undefined]);
+      return drafts.found;
+    });
+
+  test('if release 0.3.0 saved them', () => {
+    writeFileSync(leave(), `{"version":4,"content":${OLD_OUTBOX}}`);
+    const drafts = leftBehind({ folder, owner: 'bob', kind: DRAFTS_FILE, content: [] });
+    writeFileSync(drafts, '{"version":4,"content":[["lobby","a draft","thread 4 lobby","/reply #5 yes"]]}');
+    const kept = [
+      { name: 'lobby', text: 'unsent\na draft\nyes' },
+      { name: '@ann', text: 'secret' },
+    ];
+    expect(openTwice()).toEqual([kept, kept]);
+  });
+
+  test('if the key of their session was replaced', () => {
+    leave();
+    expect(openTwice()).toEqual(Array(2).fill([{ name: 'lobby', text: 'one\u0007 “two” 👍' }]));
+  });
 });

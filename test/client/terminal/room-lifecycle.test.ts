@@ -2,7 +2,7 @@
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
 import { view } from '../../../src/client/terminal/view/view';
 import { logLine } from '../../../src/client/text/events';
-import { message, roomEvent, Story } from './window-model';
+import { message, roomEvent, Story, sidebar } from './window-model';
 
 const wide = () => Story.online({ columns: 140, rows: 24 });
 // biome-ignore lint/suspicious/noControlCharactersInRegex: our own colours
@@ -61,3 +61,15 @@ test('a new password is on a line of its own', () => {
   const story = wide().hear({ type: 'invited', what: 'add-password', nick: 'alice', code: 'ABCD-EFGH' });
   expect(shown(story)).toMatch(/log in to IRC as alice with this password.*\n.* ABCD-EFGH$/);
 });
+
+test.each(['/bot add x', '/webhook add x', '/people invite x guest'])(
+  '%s asks first only in a private room',
+  (typed) => {
+    const [story, invitation] = [wide(), [{ invitation: { room: 'lobby' } }]];
+    expect(story.enter(typed).effects()).toMatchObject(invitation);
+    story.hear(sidebar({ private: true })).effects();
+    expect(story.enter(typed).effects()).toEqual([]);
+    expect(shown(story)).toContain('Let x into the private room #lobby?');
+    expect(story.press('return').effects()).toMatchObject(invitation);
+  },
+);

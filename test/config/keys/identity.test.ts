@@ -11,7 +11,13 @@ import {
 } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
-import { identityFile, readOrMakeIdentity } from '../../../src/config/keys/identity';
+import {
+  type ChatAddress,
+  identityFile,
+  identityIn,
+  makeIdentityForLink,
+  readOrMakeIdentity,
+} from '../../../src/config/keys/identity';
 import { ConfigError } from '../../../src/config/problems';
 import { isSignature, keyText } from '../../../src/lib/signer';
 import { synod } from '../../e2e/cluster';
@@ -96,4 +102,18 @@ test('the key is where the XDG Base Directory Specification says, or where the u
   // For a second person on the same device.
   expect(identityFile('bob', { XDG_DATA_HOME: '/data' })).toBe('/data/synod/identity-bob.pem');
   expect(identityFile('../é', { SYNOD_IDENTITY: 'mine.pem' })).toBe('mine-%2e%2e%2fé.pem');
+});
+
+test("a link's key serves only its chat, also after that has got a new address and then a new balancer key", () => {
+  const file = path.join(root, 'linked.pem');
+  const chat = (address: string, theirs: string) =>
+    ({ cluster: 'team', endpoints: [address], security: { connecting: () => ({ theirs }) } }) as unknown as ChatAddress;
+  const keyIn = (one: ChatAddress) => readOrMakeIdentity(identityIn(one, file)).key;
+  const shared = keyIn(chat('a', 'A'));
+  const [first, retried, second] = ['one', 'one', 'two'].map((code) => {
+    makeIdentityForLink(chat('a', 'A'), file, code);
+    return keyIn(chat('a', 'A'));
+  });
+  expect([retried, new Set([shared, first, second].map(String)).size]).toEqual([first, 3]);
+  expect([chat('b', 'B'), chat('c', 'A'), chat('c', 'C')].map(keyIn)).toEqual([shared, second, second]);
 });

@@ -1,0 +1,32 @@
+/** The field that chooses the room which a new person, bot or webhook is let into. */
+
+import { isConversation } from '../../chat/names';
+import { NO_ROOM, roomsOf } from '../../client/model/rooms';
+import { sanitizeLine } from '../../client/text/sanitize';
+import { useDialogContext } from './queries';
+
+/** Preselects the current room only if it is public. */
+export function RoomField({ label, required }: { label: string; required: boolean }) {
+  const { chat, me } = useDialogContext();
+  const rooms = roomsOf(chat.model).filter(
+    ({ name, isPrivate }) =>
+      name !== NO_ROOM && !isConversation(name) && (!isPrivate || me?.admin || me?.moderatorOf.includes(name)),
+  );
+  const preselected = rooms.find((room) => room === chat.model.current && !room.isPrivate);
+  // The first option is the default. The key discards the selection if that room becomes private.
+  rooms.sort((a, b) => Number(b === preselected) - Number(a === preselected));
+  return (
+    <label class="field">
+      <span>{label}</span>
+      <select key={preselected?.name ?? ''} name="room" required={required}>
+        {!preselected && <option value="">{required ? 'Choose a room' : 'No particular room'}</option>}
+        {rooms.map(({ name, isPrivate }) => (
+          <option key={name} value={name}>
+            #{sanitizeLine(name)}
+            {isPrivate && ' (private)'}
+          </option>
+        ))}
+      </select>
+    </label>
+  );
+}
