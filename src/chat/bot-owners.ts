@@ -6,7 +6,6 @@
 
 import { pushTo } from '../lib/multimap';
 import type { Application, Author } from './application';
-import type { Happening } from './events';
 import { type PersonKey, withoutCommand } from './ids';
 import { kindOfBot } from './names';
 import { type EditablePerson, endMembership, isBot, isWorkingBot, type Person } from './people';
@@ -116,35 +115,22 @@ function allRoomsOf({ rooms }: Person): readonly string[] {
   return [...rooms.keys()];
 }
 
+/** Removes bots from rooms, with one pass over each room's members however many leave. */
 function removeBots(
   application: Application,
   rooms: readonly string[],
   mustLeave: (bot: Person, room: Room) => boolean,
 ): void {
-  removeMembers(application, rooms, MAX_BOT_LEAVE_EVENTS, (member, room) => {
-    if (!isBot(member) || !mustLeave(member, room)) return undefined;
-    return { kind: 'leave', text: `its owner, ${application.state.nickOf(member.inviter)}, is not in this room` };
-  });
-}
-
-/**
- * Removes people from rooms, with one pass over each room's members however many leave.
- * @param maxEvents the maximum number of events to add. Further members leave silently
- * @param eventOf returns the event with which a member leaves, or undefined if the member stays
- */
-export function removeMembers(
-  application: Application,
-  rooms: readonly string[],
-  maxEvents: number,
-  eventOf: (member: Person, room: Room) => Happening | undefined,
-): void {
   const { state } = application;
   let events = 0;
   for (const key of rooms) {
     const room = state.editRoom(key);
-    const leaving = room.members.map((one) => state.people.get(one) as Person).filter((one) => eventOf(one, room));
+    const leaving = room.members
+      .map((one) => state.people.get(one) as Person)
+      .filter((one) => isBot(one) && mustLeave(one, room));
     for (const member of leaving) {
-      if (events < maxEvents) application.addAbout(room, member, eventOf(member, room) as Happening);
+      const text = `its owner, ${state.nickOf(member.inviter)}, is not in this room`;
+      if (events < MAX_BOT_LEAVE_EVENTS) application.addAbout(room, member, { kind: 'leave', text });
       events += 1;
     }
     // End the memberships only after the last leave event, because each departing member is sent the others' leave events too.

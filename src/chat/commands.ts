@@ -99,7 +99,7 @@ export function carriedBy<One extends Command | GroupCommand>(
 
 /** Whether a command was refused only because `confirmed` was not set. The refusal then describes what the command would do. */
 export function needsConfirmation(code: string): boolean {
-  return code === 'deletes-messages' || code === 'needs-confirmation';
+  return code === 'deletes-messages';
 }
 
 /** How many of the session's sequence numbers a command uses: one per text for a batch of messages, otherwise one. */

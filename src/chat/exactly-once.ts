@@ -5,8 +5,8 @@
 
 import { addCount } from '../lib/multimap';
 import { count, countFrom, listOf, type Of, record, type Schema, textLike, typed, type ValuesOf } from '../lib/schema';
-import type { Application, Releasing, Request } from './application';
-import { accountsOf, payerOf, refuseTreeShare, totalOf } from './budgets';
+import type { Releasing, Request } from './application';
+import { accountsOf, payerOf, totalOf } from './budgets';
 import type { Result } from './feature';
 import { PersonKey } from './ids';
 import { MAX_ANSWERS, MAX_KEEP_MS } from './limits';
@@ -53,7 +53,7 @@ export function applyOnce<Inner>(
   }
   const evicted = accountToEvictFrom(state, person.key);
   const before = state.position;
-  const refusal = (evicted ? undefined : refuseKey(application, person.key)) ?? run(command);
+  const refusal = (evicted ? undefined : refuseKey(state)) ?? run(command);
   if (refusal) return refusal;
   const position = Math.min(state.position, before + 1);
   const until = application.monotonicTime + keepMs;
@@ -71,11 +71,8 @@ function accountToEvictFrom(state: ChatState, key: PersonKey): PersonKey | undef
 }
 
 /** Refuses a command if there is no capacity to store its idempotency key for the full time. */
-function refuseKey(application: Application, key: PersonKey): Result {
-  const { size, countOf } = application.state.table(UsedKeys);
-  const usage = { capacity: MAX_USED_KEYS, used: size, usedBy: countOf };
-  if (size < MAX_USED_KEYS) return refuseTreeShare(application, key, 'idempotency keys', usage);
-  return refuse('too-many-keys', MAX_USED_KEYS);
+function refuseKey(state: ChatState): Result {
+  return state.table(UsedKeys).size < MAX_USED_KEYS ? undefined : refuse('too-many-keys', MAX_USED_KEYS);
 }
 
 /** Anonymous users get no idempotency keys: anybody can create many such accounts, and the keys would long outlive them. */

@@ -34,7 +34,7 @@ export const HOST_ADMIN_COMMANDS: ReadonlySet<string> = new Set([
   'add-bot',
   'add-webhook',
   'remove-bot',
-  'remove-with-invitees',
+  'set-invitations',
   'take-over-bot',
   'set-bot-budget',
   'close',

@@ -47,6 +47,9 @@ export const MAX_TOUCH_SESSIONS = 4096;
 
 export const DAY_MS = 24 * 3600 * 1000;
 
+/** The largest allowance. With this many invitees, a member still cannot fill any table that people share. */
+export const MAX_INVITATIONS = 5;
+
 /** The defaults and limits of join links. */
 export const JOIN_LINKS = { days: 7, maxDays: 365, uses: 100, maxUses: 10_000, maxRooms: 16, maxLinks: 32 } as const;
 export const JOIN_LINK_FIELDS = {
@@ -84,8 +87,10 @@ export const CHAT_BOUNDS = {
   foundedPerPerson: [1, 10_000_000],
   sessions: [1, 10_000_000],
   sessionsPerPerson: [1, 10_000_000],
-  /** How many direct and indirect invitees a member may have, including those who have not joined yet (budgets.ts). */
-  invitedPerPerson: [0, 10_000_000],
+  /** A member's allowance, unless an admin has set it or a member has invited them (allowances.ts). */
+  invitationsPerMember: [0, MAX_INVITATIONS],
+  /** How many bots and webhooks a member may have. */
+  botsPerMember: [0, 10_000_000],
   /** All people, including invited and removed ones. Admins can always add more. */
   people: [1, 10_000_000],
   /** How many command results are kept per session to answer retries. A client never has more unacknowledged commands. */
@@ -129,7 +134,8 @@ export const FIRST_LIMITS: ChatLimits = {
   foundedPerPerson: 2000,
   sessions: 100_000,
   sessionsPerPerson: 256,
-  invitedPerPerson: 100,
+  invitationsPerMember: 0,
+  botsPerMember: 100,
   people: 200_000,
   sessionWindow: 4096,
   outcomesPerPerson: 8192,

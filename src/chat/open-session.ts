@@ -2,7 +2,7 @@
 
 import type { AccessRules } from './access';
 import type { Application } from './application';
-import { isExempt, payerOf, refuseTreeShare, sessionsInPool } from './budgets';
+import { isExempt, payerOf, sessionsInPool } from './budgets';
 import type { Open } from './commands';
 import {
   cameAs,
@@ -99,7 +99,7 @@ function refuseAdmission(application: Application, open: Open, identity: Identit
   const session = state.sessions.get(open.session);
   if (session) return isOpenedBySameDevice(session, open) ? undefined : SESSION_GONE;
   if (open.resume || state.hasEnded(open.session)) return SESSION_GONE;
-  const full = refuseSession(application, open, identity);
+  const full = refuseSession(state, open, identity);
   if (full || identity.kind === 'reader') return full;
   if (identity.kind === 'new') {
     const isPrivileged = state.isFirstAdmin(open.key) || state.isUnlimited(open.key);
@@ -112,8 +112,7 @@ function refuseAdmission(application: Application, open: Open, identity: Identit
 }
 
 /** Refuses another session if the cluster or the person has as many as allowed. */
-function refuseSession(application: Application, open: Open, identity: Identity): Refusal | undefined {
-  const { state } = application;
+function refuseSession(state: ChatState, open: Open, identity: Identity): Refusal | undefined {
   const { sessions, limits } = state;
   const person = identity.kind === 'known' ? identity.person : undefined;
   const key = person?.key ?? open.key;
@@ -125,11 +124,7 @@ function refuseSession(application: Application, open: Open, identity: Identity)
   // Admins can always get in, even if somebody fills the cluster.
   const isPrivileged = person?.role === 'admin' || state.isFirstAdmin(open.key) || isExempt(state, key);
   if (sessions.size >= limits.sessions && !isPrivileged) return refuse('cluster-full-of-sessions', limits.sessions);
-  if (!isFull(state, key)) {
-    const usedBy = (account: PersonKey) => state.sessionsOf(account).length;
-    return refuseTreeShare(application, key, 'sessions', { capacity: limits.sessions, used: sessions.size, usedBy });
-  }
-  if (longestOffline(state, key)) return undefined;
+  if (!isFull(state, key) || longestOffline(state, key)) return undefined;
   const payer = payerOf(state, key);
   return refuse('too-many-sessions', limits.sessionsPerPerson, payer === key ? '' : state.nickOf(payer));
 }

@@ -150,6 +150,9 @@ export abstract class PeopleState extends LogState {
   addDevice(person: EditablePerson, device: Device): void {
     person.devices = [...person.devices, device];
     this.deviceTable.set(device.key, person.key);
+    // An invitee who joins may have used their inviter's last invitation.
+    const inviter = person.until > 0 ? this.people.get(person.inviter) : undefined;
+    if (inviter?.role === 'member') this.onPersonChanged(inviter);
     person.until = 0;
     this.setRights(person, person.role, 'active');
     this.note(device.key);

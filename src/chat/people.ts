@@ -5,7 +5,19 @@
  */
 
 import { mapOfPairs, pairsOf } from '../lib/compact';
-import { converted, count, flag, flatListOf, listOf, type Of, oneOf, record, text, textLike } from '../lib/schema';
+import {
+  converted,
+  count,
+  flag,
+  flatListOf,
+  listOf,
+  type Of,
+  oneOf,
+  optional,
+  record,
+  text,
+  textLike,
+} from '../lib/schema';
 import type { Editable } from './editable';
 import { PersonKey } from './ids';
 import { Level } from './notification-levels';
@@ -62,6 +74,8 @@ const facts = {
   codeBy: text,
   /** The key of whoever invited the person, or owns the bot; '' for nobody. */
   inviter: text,
+  /** How many people this member may ever invite; undefined for `limits.invitationsPerMember` (allowances.ts). */
+  allowance: optional(count),
   /**
    * How the account was created. If by a one-off CLI command (`command`), the first interactive session may still set the
    * nick.
@@ -143,6 +157,7 @@ export function newPerson(key: PersonKey, nick: string): Person {
     away: '',
     muted: '',
     inviter: '',
+    allowance: undefined,
     number: 0,
     messages: 0,
     keyLimit: DEVICE_ALLOWANCE,
@@ -169,6 +184,7 @@ export function editablePerson(person: Person, edition: number, rooms = new Map(
     codeUntil,
     codeBy,
     inviter,
+    allowance: person.allowance,
     cameAs,
     devices,
     revoked,

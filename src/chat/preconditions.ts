@@ -1,8 +1,8 @@
 /** Preconditions shared by many commands: whether a person is in a room, may enter or create it, and may post there. */
 
 import { excerpt } from '../lib/format';
-import type { Application, Request } from './application';
-import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, refuseTreeShare, totalOf } from './budgets';
+import type { Request } from './application';
+import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, totalOf } from './budgets';
 import type { CheckedMessage } from './events';
 import type { QueryContext } from './feature';
 import { CODE_HASH, type PersonKey } from './ids';
@@ -87,8 +87,7 @@ export function newRoomKey({ roomsByKey, position }: ChatState, name: string): s
 }
 
 /** Refuses a new room or conversation if its creator has used up their quota, or the cluster is full. */
-export function refuseRoom(application: Application, key: string, founder: Person): Refusal | undefined {
-  const { state } = application;
+export function refuseRoom(state: ChatState, key: string, founder: Person): Refusal | undefined {
   const { roomsByKey, limits } = state;
   if (roomsByKey.has(key)) return undefined;
   const share = shareOf(founder, key);
@@ -100,7 +99,6 @@ export function refuseRoom(application: Application, key: string, founder: Perso
   // Anonymous users may fill only half the room limit, as anybody can become one. Admins can always start a direct conversation.
   const max = founder.role === 'anonymous' ? Math.floor(limits.rooms / 2) : limits.rooms;
   if (roomsByKey.size >= max && !state.isAdmin(founder.key)) return refuse('cluster-full-of-rooms', max);
-  return refuseTreeShare(application, founder.key, 'rooms', { capacity: limits.rooms, used: roomsByKey.size, usedBy });
 }
 
 export const ANONYMOUS_BUDGET: Budget = ['anonymous'];

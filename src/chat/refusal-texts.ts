@@ -193,7 +193,6 @@ export const REFUSAL_TEXTS = {
     'too-many-places': (lock: string, max: number, ...budget: Budget) =>
       `${usersOf(budget)} have ${max} places in the queue for the lock ${lock}, the most allowed; /unlock one first`,
     'too-many-subscriptions': (max: number) => `the chat has ${max} push subscriptions, the most allowed`,
-    'tree-list-full': treeShare,
   },
   locked: { locked: (nick: string, lock: string) => `${nick} holds ${lock}` },
   'log-rolled-back': {
@@ -208,6 +207,8 @@ export const REFUSAL_TEXTS = {
     'only-admins': (action: Action) => `only admins may ${ACTIONS[action]}`,
     'only-moderators': (action: Action, room: string, moderators: Names) =>
       `only moderators of #${room} (${listed(moderators)}) may ${ACTIONS[action]}`,
+    'no-invitations': (nick: string) =>
+      `you have no invitations; an admin can invite this person, or give you one with /people invitations ${nick} 1`,
     'role-cannot-invite': (role: Role) =>
       `${role === 'anonymous' ? 'an anonymous user' : `a ${role}`} cannot invite people`,
   },
@@ -217,10 +218,6 @@ export const REFUSAL_TEXTS = {
     'owner-muted': (owner: string) => `your owner, ${owner}, is muted`,
     'owner-muted-in-room': (room: string, owner: string) =>
       `a moderator of #${room} has muted your owner, ${owner}, there`,
-  },
-  'needs-confirmation': {
-    'confirm-removal': (nick: string, invitees: number, bots: number, webhooks: number, named: Names) =>
-      `this would remove ${nick} with ${counted(invitees, 'invitee')}, ${counted(bots, 'bot')} and ${counted(webhooks, 'webhook')}${named.length > 0 ? `: ${listed(named)}` : ''}`,
   },
   'nick-in-use': {
     'invited-as-member': (nick: string) => `${nick} is invited as a member; revoke that invitation first`,
@@ -289,6 +286,7 @@ export const REFUSAL_TEXTS = {
     'room-not-created': (room: string) => `there is no #${room}; /create ${room} makes it`,
   },
   'not-allowed': {
+    'allowance-for-members': (nick: string) => `only members are given invitations, and ${nick} has another role`,
     'anonymous-key': () => 'an anonymous user cannot use idempotency keys',
     'anonymous-lock': () => 'an anonymous user cannot take locks',
     'anonymous-pin': () => 'anonymous users cannot pin or unpin messages',
@@ -363,7 +361,6 @@ export const REFUSAL_TEXTS = {
       `the files of this cluster ${fill(used, quota)}; an admin can raise limits.fileQuota`,
     'over-quota': (used: number, quota: number, nick: string, ...budget: Budget) =>
       `${budget[0] === 'own' ? 'your files' : `the files of ${usersOf(budget)}`} ${fill(used, quota)}; delete some: /search has:file from:${nick}`,
-    'tree-over-quota': treeShare,
   },
   removed: {
     'guest-access-ended': (nick: string) => `the guest access of ${nick} has ended; an admin can restore it`,
@@ -395,20 +392,16 @@ export const REFUSAL_TEXTS = {
   'too-many-keys': {
     'too-many-keys': (max: number) =>
       `the cluster remembers ${max} idempotency keys, the most allowed; try again later, or without a key`,
-    'tree-too-many-keys': treeShare,
   },
   'too-many-people': {
     'cluster-full-of-people': (max: number) =>
       `the cluster is full: it allows ${max} people; an admin can raise limits.clients`,
     'group-too-large': (max: number) => `a direct message can have at most ${max} people; /create a room`,
     'no-anonymous-accounts': () => 'the cluster is too full for anonymous users; an admin can raise limits.clients',
-    'only-admins-invite': () => 'only admins may invite people; ask an admin',
+    'invitations-open': () => 'all your invitations are in use by open links; revoke one, or ask an admin',
     'too-many-bot-names': (max: number) =>
       `you have made ${max} bots and webhooks, the most allowed; use the name of one that you removed`,
-    'too-many-invitees': (max: number) => `you have invited ${max} people and bots, the most allowed; ask an admin`,
-    'tree-invitations': (root: string) =>
-      `you have no invitations left, as you share them with ${root ? `${root} and their invitees` : 'the people whom you invited'}; ask an admin to invite this person`,
-    'tree-too-many-people': treeShare,
+    'too-many-bots': (max: number) => `a member can have at most ${max} bots and webhooks; ask an admin`,
   },
   'too-many-rooms': {
     'bots-in-too-many-rooms': (owner: string, max: number) =>
@@ -419,14 +412,12 @@ export const REFUSAL_TEXTS = {
       `${usersOf(budget)} have created ${max} rooms and direct messages, the most allowed; an admin can raise limits.rooms`,
     'in-too-many-rooms': (max: number) => `you are in ${max} rooms, the most allowed; /leave one first`,
     'other-in-too-many-rooms': (nick: string, max: number) => `${nick} is in ${max} rooms, the most allowed`,
-    'tree-too-many-rooms': treeShare,
   },
   'too-many-sessions': {
     'cluster-full-of-sessions': (max: number) => `the cluster is full: it allows ${max} sessions`,
     'no-anonymous-sessions': () => 'the cluster is too full for anonymous users; an admin can raise limits.clients',
     'too-many-sessions': (max: number, owner: string) =>
       `${owner ? `the bots of ${owner}` : 'you'} have ${max} sessions, the most allowed; close one first`,
-    'tree-too-many-sessions': treeShare,
   },
 };
 
@@ -442,10 +433,6 @@ function usersOf([kind, owner]: Budget): string {
 
 function fill(usedBytes: number, quotaBytes: number): string {
   return `take ${formatBytes(usedBytes)} of ${formatBytes(quotaBytes)}, and this one does not fit`;
-}
-
-function treeShare(root: string): string {
-  return `${root} and the people whom they invited use too much of the cluster's capacity; ask an admin`;
 }
 
 function nameRule([rule, detail]: NameProblem): string {

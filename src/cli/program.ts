@@ -1,6 +1,6 @@
 /** The command line: all commands with their options and help. */
 import { Argument, Command, type CommandOptions, InvalidArgumentError, Option } from 'commander';
-import { JOIN_LINKS } from '../chat/limits';
+import { JOIN_LINKS, MAX_INVITATIONS } from '../chat/limits';
 import { EXIT, ExitError } from '../lib/exit';
 import { LOG_FORMATS, setLogFormat, writeError } from '../lib/log';
 import { VERSION } from '../lib/version';
@@ -298,6 +298,9 @@ function peopleCommands(people: Command): void {
     .addArgument(new Argument('<role>').choices(['admin', 'member', 'guest']))
     .option('--until <day>', LAST_DAY)
     .action(async (nick, role, flags) => (await load()).role(nick, role, flags));
+  add('invitations <nick>', 'set how many more people or guests a member may invite')
+    .addArgument(new Argument('<count>').choices(Array.from({ length: MAX_INVITATIONS + 1 }, (_, count) => `${count}`)))
+    .action(async (nick, count, flags) => (await load()).invitations(nick, Number(count), flags));
   add(
     'recover <nick>',
     'after a lost device: revoke all their devices and passwords, and print a new link; undoes remove',
@@ -307,10 +310,8 @@ function peopleCommands(people: Command): void {
     .addOption(bots(['serverKey']))
     .action(async (nick, flags) => (await load()).recover(nick, flags));
   add('remove <nick> [why...]', 'remove somebody from the chat at once; their messages and their username stay')
-    .addOption(bots(['withInvitees']))
+    .addOption(bots())
     .option('--url <address>', `with --bots rotate: ${URL}`)
-    .option('--with-invitees', 'also remove everybody whom they invited, and all their bots and webhooks; asks first')
-    .option('--yes', 'with --with-invitees: do not ask')
     .action(async (nick, why, flags) => (await load()).remove(nick, why, flags));
   add('erase <nick>', 'remove somebody, and erase all that they wrote from all servers; asks first')
     .addOption(bots())

@@ -8,6 +8,7 @@ import {
   type ChatLimits,
   FIRST_LIMITS,
   MAX_GROUP_COMMANDS,
+  MAX_INVITATIONS,
   MAX_STRING_BYTES,
   MAX_TAGS_BYTES,
 } from '../chat/limits';
@@ -49,8 +50,10 @@ export const LIMIT_SETTINGS = {
   roomsPerPerson: [1, 4096, 256],
   /** The maximum number of sessions per person. */
   sessionsPerPerson: [1, 200_000, FIRST_LIMITS.sessionsPerPerson],
-  /** How many people one member may invite, including those whom the invitees invite. With 0, only admins can invite. */
-  invitedPerPerson: [0, 200_000, FIRST_LIMITS.invitedPerPerson],
+  /** How many people or guests each member may invite. With 0, only admins invite, and members to whom they give invitations. */
+  invitationsPerMember: [0, MAX_INVITATIONS, FIRST_LIMITS.invitationsPerMember],
+  /** How many bots and webhooks one member may have. With 0, only admins create them. */
+  botsPerMember: [0, 200_000, FIRST_LIMITS.botsPerMember],
   /** The longest room name or nick, in characters. */
   nameChars: [16, 128, FIRST_LIMITS.nameChars],
   /** The sustained rate limit on one session's posts and other commands. */
@@ -134,7 +137,8 @@ export function limitsOf({ electionTimeoutMs }: Timeouts, settings: LimitSetting
       roomsPerPerson: settings.roomsPerPerson,
       sessions: 5 * settings.clients,
       sessionsPerPerson: settings.sessionsPerPerson,
-      invitedPerPerson: settings.invitedPerPerson,
+      invitationsPerMember: settings.invitationsPerMember,
+      botsPerMember: settings.botsPerMember,
       nameChars: settings.nameChars,
       people: 10 * settings.clients,
     },

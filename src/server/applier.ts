@@ -3,6 +3,7 @@
  * the clients assigned here. Rounds arrive in order, each once, without gaps.
  */
 
+import { payerOf } from '../chat/budgets';
 import { countOfAll, type Entry } from '../chat/commands';
 import { isPostedMessage } from '../chat/event-kinds';
 import type { Applied, Closed, EventRun, Gap, Opened, Outcome } from '../chat/events';
@@ -23,7 +24,6 @@ import { PROTOCOL_VERSION } from '../protocol/wire/frames';
 import type { Bad } from '../protocol/wire/msgpack';
 import type { AssignedClient } from './clients/assigned';
 import { deliveriesOf, messagesOf } from './clients/delivery';
-import { payerFor } from './clients/invitation-tree-rate';
 import type { PresenceUpdates } from './clients/presence-updates';
 import type { ProfileUpdates } from './clients/profile-updates';
 import { sendBranding, sendChangedSettings, sendSettings } from './clients/settings-updates';
@@ -135,7 +135,7 @@ export class Applier {
       const payer = rateLimiter.payerOf(group.session);
       if (payer) rateLimiter.charge(payer, Math.max(COMMAND_BYTES * countOfAll(group.commands), sizes[at] ?? 0), nowMs);
     }
-    for (const [person, bytes] of work.fanOut) rateLimiter.charge(payerFor(chat, person), bytes, nowMs);
+    for (const [person, bytes] of work.fanOut) rateLimiter.charge(payerOf(chat, person), bytes, nowMs);
   }
 
   private onOpened(opened: Opened): void {

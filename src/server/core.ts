@@ -8,7 +8,7 @@
  *                              └─── read ───▶ files of the store ─▶ pages ─▶ clients
  */
 
-import { isExempt } from '../chat/budgets';
+import { isExempt, payerOf } from '../chat/budgets';
 import type { Tip } from '../chat/epochs';
 import { auditedMessages, type Rescue, refuseRescue } from '../chat/features/people';
 import { maySend } from '../chat/features/push';
@@ -33,7 +33,6 @@ import { Applier } from './applier';
 import { AssignedClients, address, assignmentOf } from './clients/assigned';
 import { Balancers } from './clients/balancers';
 import { ClientRequests } from './clients/client-requests';
-import { payerFor } from './clients/invitation-tree-rate';
 import { Pending } from './clients/pending';
 import { PresenceUpdates } from './clients/presence-updates';
 import { ProfileUpdates } from './clients/profile-updates';
@@ -477,12 +476,12 @@ export class ServerCore {
   }
 
   private newRateLimiter(): RateLimiter {
-    const payerOf = (id: string) => {
+    const payerOfSession = (id: string) => {
       const { chat } = this.context;
       const person = chat.sessions.get(id)?.person ?? '';
-      return isExempt(chat, person) || maySend(chat, id) ? undefined : payerFor(chat, person);
+      return isExempt(chat, person) || maySend(chat, id) ? undefined : payerOf(chat, person);
     };
-    return new RateLimiter(this.options.limits.server, payerOf, (session) => this.requests.sendSlowed(session));
+    return new RateLimiter(this.options.limits.server, payerOfSession, (session) => this.requests.sendSlowed(session));
   }
 
   private nowMs(): number {

@@ -71,7 +71,7 @@ const COMMANDS = `
   leave              R..     RP.    RP.      R..      R..   .P.  ...   ...    ...      ...    ...     ...
   invite-to-room     R..     RP.    R..      R..      R..   ...  ...   ...    ...      ...    ...     ...
   add-to-room        R..     RP.    R..      R..      R..   ...  ...   ...    ...      ...    ...     ...
-  invite-guest       R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
+  invite-guest       R..     RP.    R..      R..      ...   ...  ...   ...    ...      ...    ...     ...
   topic              R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   retain             R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
   set-moderator      R..     RP.    ...      ...      ...   ...  ...   ...    ...      ...    ...     ...
@@ -116,7 +116,7 @@ const COMMANDS = `
   erase-person       yes      .      .        .        .     .    .     .      .        .      .       .
   set-email          yes      .      .        .        .     .    .     .      .        .      .       .
   unlink-identity    yes      .      .        .        .     .    .     .      .        .      .       .
-  remove-with-invitees yes  .      .        .        .     .    .     .      .        .      .       .
+  set-invitations    yes      .      .        .        .     .    .     .      .        .      .       .
   take-over-bot      yes      .      .        .        .     .    .     .      .        .      .       .
   set-bot-budget     yes      .      .        .        .     .    .     .      .        .      .       .
   subscribe          yes     yes    yes      yes       .     .    .     .      .        .      .       .
@@ -443,7 +443,7 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
     { type: 'remove-bot', nick: 'bot' },
     { type: 'take-over-bot', nick: 'bot' },
     { type: 'set-bot-budget', nick: 'bot', own: true },
-    { type: 'remove-with-invitees', who, text, confirmed: true },
+    { type: 'set-invitations', who, count: 1 },
     { type: 'once', key: hash.code, request: hash.code, keepMs: 1, command: message },
     ...(['add-consumer', 'remove-consumer'] as const).map((type) => ({ type, name: 'other' })),
     { type: 'advance', consumer: 'main', from, to: from + 1, answers: [message] },
@@ -461,7 +461,10 @@ function commandsFor(room: string, own: string, from: number): Readonly<Record<s
 }
 
 function worldOf(mode: AccessRules['mode'], kinds: readonly Kind[]): World {
-  const world = new World(FIRST_LIMITS).governedBy(id(1), accessOf(mode, keyFor(id(1))));
+  const world = new World({ ...FIRST_LIMITS, invitationsPerMember: 5 }).governedBy(
+    id(1),
+    accessOf(mode, keyFor(id(1))),
+  );
   const stage: Stage = {
     open: (who, how) => world.open(id(numberOf(who)), who, { ...how, code: code(how?.code ?? '') }),
     does: (who, ...commands) => world.does(id(numberOf(who)), ...commands),

@@ -1,16 +1,26 @@
 /** A member gains nothing by making bots, and little by inviting themselves. A removal frees what they have taken. */
 
 import { idOfSecret } from '../../src/chat/attachments';
-import { BOTS_FACTOR, invitationsLeft, OwnBudgets } from '../../src/chat/budgets';
+import { BOTS_FACTOR, OwnBudgets } from '../../src/chat/budgets';
 import type { Command } from '../../src/chat/commands';
 import { MAX_KEYS_OF_PERSON, MAX_USED_KEYS, UsedKeys } from '../../src/chat/exactly-once';
-import { Locks, MAX_CLAIMS, MAX_LOCKS } from '../../src/chat/features/locks';
+import { Locks, MAX_CLAIMS, SHARE_OF_QUEUE } from '../../src/chat/features/locks';
+import { Profiles, profileRow } from '../../src/chat/features/profiles';
 import { MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
 import { Files, MIN_BYTES } from '../../src/chat/features/uploads';
-import { type ChatLimits, FIRST_LIMITS } from '../../src/chat/limits';
+import {
+  type ChatLimits,
+  FIRST_LIMITS,
+  MAX_EDIT_BYTES,
+  MAX_EDIT_BYTES_OF_ONE,
+  MAX_INVITATIONS,
+  MAX_UNERASED,
+  MAX_UNERASED_OF_ONE,
+} from '../../src/chat/limits';
 import type { Person } from '../../src/chat/people';
+import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../src/config/limits';
 import { brokenPromises } from './promises';
-import { ALICE, audited, code, id, restored, say, told, verdicts, World } from './world';
+import { ALICE, code, id, restored, say, told, verdicts, World } from './world';
 
 /** Alice is the admin, and Calm and Mal are members. All accounts are in the lobby, and are called by their nicks. */
 class Team {
@@ -68,13 +78,14 @@ class Team {
     return `x${this.made}`.replace(/\d/g, (digit) => 'abcdefghjk'[Number(digit)] as string);
   }
 
-  /** Mal invites so many, and each of them makes a bot. @returns all these accounts */
-  growTree(invitees: number): readonly string[] {
-    return Array.from({ length: invitees }, () => {
-      const [nick, bot] = [this.newName(), this.newName()];
-      expect([this.invite('mal', nick), this.addBot(nick, bot)]).toEqual(['ok', 'ok']);
-      return [nick, bot];
-    }).flat();
+  /** A person invites as many as they can, and so does each invitee. Each makes a bot. @returns all these accounts */
+  multiply(nick: string): readonly string[] {
+    const bot = this.newName();
+    expect(this.addBot(nick, bot)).toBe('ok');
+    const accounts = [bot, nick];
+    for (let one = this.newName(); this.invite(nick, one) === 'ok'; one = this.newName())
+      accounts.push(...this.multiply(one));
+    return accounts;
   }
 
   /** Fills the table of idempotency keys directly, as so many commands would take long. */
@@ -114,12 +125,6 @@ const keyed = (number: number): Command => ({
   command: { type: 'say', room: 'lobby', text: 'once', kind: 'message' },
 });
 const remove = (who: string): Command => ({ type: 'remove-person', who, text: '' });
-const removeTree = (who: string, confirmed = true): Command => ({
-  type: 'remove-with-invitees',
-  who,
-  text: '',
-  confirmed,
-});
 const FILES = { fileQuotaPerPerson: 100 * MIN_BYTES, fileQuota: 1000 * MIN_BYTES };
 
 describe('a bot', () => {
@@ -225,7 +230,7 @@ describe('a bot', () => {
   });
 
   test('that is removed makes room for another, but not without end', () => {
-    const team = new Team({ invitedPerPerson: 1 });
+    const team = new Team({ botsPerMember: 1 });
     const results = ['ba', 'bb', 'bc', 'bd', 'be'].map((nick) => {
       const verdict = team.addBot('mal', nick);
       team.does('mal', { type: 'remove-bot', nick });
@@ -265,101 +270,115 @@ describe('an idempotency key', () => {
     team.does('alice', remove('mal'));
     expect(team.tries('calm', keyed(1e6))).toBe('ok');
   });
+});
 
-  test('is refused to an invitation tree that has half of the table', () => {
+describe('an allowance', () => {
+  const give = (who: string, count: number): Command => ({ type: 'set-invitations', who, count });
+  const member = (nick: string): Command => ({ type: 'invite-person', nick, code: code(nick) });
+  const guest = (nick: string): Command => ({ type: 'invite-guest', nick, room: 'lobby', until: 0, code: code(nick) });
+  const isOffered = (team: Team, nick: string) => profileRow(team.world.state, team.person(nick)).mayInvite;
+
+  test('is 0 by default, until an admin gives one, which members and guests then share', () => {
     const team = new Team();
-    for (const nick of team.growTree(5)) team.hasKeys(nick, MAX_KEYS_OF_PERSON / 2);
-    team.hasKeys('mal', 1000);
-    expect(['mal', 'calm'].map((nick) => team.tries(nick, keyed(1e6)))).toEqual(['too-many-keys', 'ok']);
+    expect(verdicts(team.does('mal', member('ivy'), guest('gus'), give('mal', 2)))).toEqual(
+      Array(3).fill('missing-role'),
+    );
+    expect(['alice', 'mal'].map((nick) => isOffered(team, nick))).toEqual([true, false]);
+    team.does('alice', give('mal', 2));
+    expect([...team.world.state.table(Profiles).changed]).toEqual([team.person('mal').key]);
+    expect(verdicts(team.does('mal', member('ivy'), guest('gus'), member('joe'), guest('joe')))).toEqual([
+      'ok',
+      'ok',
+      'too-many-people',
+      'too-many-people',
+    ]);
+    expect([isOffered(team, 'mal'), team.tries('alice', give('gus', 1))]).toEqual([true, 'not-allowed']);
+  });
+
+  test("is 0 for a member's invitee, even after that member is removed, until an admin gives one", () => {
+    const team = new Team({ invitationsPerMember: 2 });
+    team.invite('mal', 'ivy');
+    team.does('alice', remove('mal'));
+    expect([team.invite('ivy', 'joe'), restored(team.world.state).personNamed('ivy')?.allowance]).toEqual([
+      'missing-role',
+      0,
+    ]);
+    team.does('alice', give('ivy', 1));
+    expect([team.invite('ivy', 'joe'), team.invite('joe', 'kim')]).toEqual(['ok', 'missing-role']);
+  });
+
+  test('gets an unused link back, but not an invitee who joined and was removed', () => {
+    const team = new Team({ invitationsPerMember: 1 });
+    team.does('mal', member('ivy'), { type: 'uninvite', nick: 'ivy' });
+    expect(team.invite('mal', 'joe')).toBe('ok');
+    team.does('alice', remove('joe'));
+    expect([team.invite('mal', 'kim'), isOffered(team, 'mal')]).toEqual(['missing-role', false]);
+    team.does('alice', give('mal', 1));
+    expect(team.takesAll('mal', member)).toBe(1);
+  });
+
+  test('does not get a guest back whose end date has passed', () => {
+    const team = new Team({ invitationsPerMember: 1 });
+    const { world } = team;
+    team.does('mal', {
+      type: 'invite-guest',
+      nick: 'gus',
+      room: 'lobby',
+      until: world.state.time + 1000,
+      code: code('gus'),
+    });
+    world.open(id(1), '', { code: code('gus') });
+    expect(world.state.table(Profiles).changed).toContain(team.person('mal').key);
+    world.timeMs += 2000;
+    world.apply({ type: 'sweep' });
+    expect([team.person('gus').state, team.tries('mal', guest('joe'))]).toEqual(['removed', 'missing-role']);
+  });
+
+  test('that an admin has set to 0 does not return when an open link is revoked', () => {
+    const team = new Team({ invitationsPerMember: 2 });
+    team.does('mal', member('ivy'));
+    team.does('alice', give('mal', 0));
+    expect(verdicts(team.does('mal', { type: 'uninvite', nick: 'ivy' }, member('joe')))).toEqual([
+      'ok',
+      'missing-role',
+    ]);
   });
 });
 
-describe('an invitation tree', () => {
+describe('a member with the largest allowance, their invitees and their bots', () => {
+  const place = (claim: string): Command => ({
+    type: 'lock',
+    name: 'one',
+    claim,
+    room: '',
+    text: '',
+    leaseMs: 0,
+    wait: true,
+  });
+
   test.each([
-    ['files', FILES, upload, 100, 1000],
-    ['rooms', { rooms: 1000, foundedPerPerson: 100 }, found, 100, 1000],
-    ['locks', {}, lock, MAX_CLAIMS, MAX_LOCKS],
-  ] as const)(
-    'leaves %s for everybody else, and some for each of its own people',
-    (_, limits, commandOf, share, capacity) => {
-      const team = new Team(limits);
-      team.invite('mal', 'honest');
-      const taken = ['mal', ...team.growTree(12)].reduce((sum, nick) => sum + team.takesAll(nick, commandOf), 0);
-      expect([taken > 0.45 * capacity, taken < 0.6 * capacity]).toEqual([true, true]);
-      expect([team.takesAll('calm', commandOf), team.takesAll('honest', commandOf) > 0]).toEqual([share, true]);
-    },
-  );
-
-  test('leaves sessions for everybody else', () => {
-    const team = new Team({ sessions: 100, sessionsPerPerson: 30 });
-    for (const nick of team.growTree(4)) for (let verdict = 'in'; verdict === 'in'; ) verdict = team.knock(nick);
-    expect([team.world.state.sessions.size < 60, team.knock('calm')]).toEqual([true, 'in']);
+    ['files', FILES, upload, 100],
+    ['rooms', { rooms: 200, foundedPerPerson: 20 }, found, 20],
+    ['locks', {}, lock, MAX_CLAIMS],
+    ["a lock's queue", {}, place, SHARE_OF_QUEUE],
+  ] as const)('leave somebody else their whole share of %s', (_, limits, commandOf, share) => {
+    const team = new Team({ ...limits, invitationsPerMember: MAX_INVITATIONS });
+    const taken = team.multiply('mal').reduce((sum, nick) => sum + team.takesAll(nick, commandOf), 0);
+    expect([taken, team.takesAll('calm', commandOf)]).toEqual([(1 + MAX_INVITATIONS) * share, share]);
   });
 
-  test('has no more people than one member may invite, and no branch can use up the invitations', () => {
-    const team = new Team({ invitedPerPerson: 20 });
-    team.invite('mal', 'branch');
-    const branch = ['branch'];
-    for (const inviter of branch)
-      for (let nick = team.newName(); team.invite(inviter, nick) === 'ok'; nick = team.newName()) branch.push(nick);
-    expect([branch.length, invitationsLeft(team.world.state, team.person('mal').key)]).toEqual([10, 10]);
-    expect(team.takesAll('mal', (nick) => ({ type: 'invite-person', nick, code: code(nick) }))).toBe(10);
-    team.does('alice', remove(branch.at(-1) as string));
-    expect(['one', 'two'].map((nick) => team.invite('mal', nick))).toEqual(['ok', 'too-many-people']);
-  });
-
-  test('does not form out of the invitees of an admin who steps down', () => {
-    const team = new Team({ invitedPerPerson: 2 });
-    team.does('alice', { type: 'role', who: 'calm', role: 'admin' }, { type: 'role', who: 'alice', role: 'member' });
-    expect([team.invite('mal', 'one'), team.invite('mal', 'two'), team.invite('alice', 'three')]).toEqual([
-      'ok',
-      'ok',
-      'ok',
-    ]);
-  });
-
-  test('is removed as a whole after a confirmation, except for admins and their invitees', () => {
-    const team = new Team(FILES);
-    for (const [inviter, nick] of [
-      ['mal', 'ivy'],
-      ['ivy', 'joe'],
-      ['mal', 'boss'],
-      ['boss', 'kim'],
-    ] as const)
-      team.invite(inviter, nick);
-    team.does('joe', { type: 'invite-person', nick: 'unused', code: code('unused') });
-    team.addBot('mal', 'pager', 'add-webhook');
-    team.addBot('joe', 'robot');
-    team.does('robot', upload('a'), lock('staging'), keyed(1));
-    team.does('alice', { type: 'role', who: 'boss', role: 'admin' }, remove('ivy'));
-    expect(team.does('alice', removeTree('mal', false)).outcomes[0]?.refusal).toEqual({
-      code: 'needs-confirmation',
-      message: 'this would remove mal with 2 invitees, 1 bot and 1 webhook: joe, unused, pager, robot',
-    });
-    expect(told(team.does('alice', removeTree('mal'))).filter((one) => one.startsWith('notice'))).toHaveLength(1);
-    const { state } = team.world;
-    expect(state.roomsByKey.get('lobby')?.members.map((key) => state.nickOf(key))).toEqual([
-      'alice',
-      'calm',
-      'boss',
-      'kim',
-    ]);
-    expect([...state.people.values()].filter((one) => one.state === 'removed').map(({ nick }) => nick)).toEqual([
-      'mal',
-      'ivy',
-      'joe',
-      'pager',
-      'robot',
-    ]);
-    expect([
-      state.table(Files).used,
-      state.table(Locks).byName.size,
-      state.table(UsedKeys).size,
-      brokenPromises(state),
-    ]).toEqual([0, 0, 0, []]);
-    expect(audited(team.world).at(-1)).toBe('alice removed mal with 2 invitees, 1 bot and 1 webhook');
-    team.does('alice', { type: 'recover', nick: 'joe', code: code('back') });
-    expect([...team.person('joe').rooms.keys()]).toEqual(['lobby']);
+  const { chat, server } = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
+  test.each([
+    ['file storage', chat.fileQuotaPerPerson, chat.fileQuota],
+    ['rooms', chat.foundedPerPerson, chat.rooms],
+    ['sessions', 2 * chat.sessionsPerPerson, chat.sessions],
+    ['accounts', 1 + 4 * chat.botsPerMember, chat.people],
+    ['idempotency keys', MAX_KEYS_OF_PERSON, MAX_USED_KEYS],
+    ['deletions', MAX_UNERASED_OF_ONE, MAX_UNERASED],
+    ['edits', MAX_EDIT_BYTES_OF_ONE, MAX_EDIT_BYTES],
+    ['pending commands', 2 * server.pendingBytes, server.pendingBytesOfAll],
+  ])('leave a quarter of the default capacity for %s', (_, share, capacity) => {
+    expect((1 + MAX_INVITATIONS) * share).toBeLessThanOrEqual(0.75 * capacity);
   });
 });
 
@@ -409,20 +428,6 @@ describe('a webhook', () => {
     team.does('alice', { type: 'set-room-option', room: 'lobby', option: 'announcements', on: true });
     expect(noticesOf(team.does('alice', { type: 'role', who: 'mal', role: 'member' }))).toEqual([
       expect.stringContaining('The webhook pager has stopped working: its owner, mal, is no longer an admin'),
-    ]);
-  });
-
-  test('that is removed with its owner is announced only where somebody is left to read it', () => {
-    const team = withPager();
-    team.does('mal', found('own'), {
-      type: 'add-webhook',
-      nick: 'lonely',
-      room: 'own',
-      renew: false,
-      code: code('own'),
-    });
-    expect(told(team.does('alice', removeTree('mal'))).filter((one) => one.startsWith('notice'))).toEqual([
-      expect.stringContaining('notice lobby'),
     ]);
   });
 

@@ -25,7 +25,7 @@ const roomsOf = ({ state }: World, nick: string) => [...(state.personNamed(nick)
 
 /** Alice is an admin. Bob moderates #project, where Gus is a guest. Carol moderates #board. */
 function withGuest({ carol = 'carol', board = 'board', until = 0 } = {}, limits: Partial<ChatLimits> = {}) {
-  const world = World.withTwo({ ...FIRST_LIMITS, ...limits }).governedBy(ALICE);
+  const world = World.withTwo({ ...FIRST_LIMITS, invitationsPerMember: 5, ...limits }).governedBy(ALICE);
   world.does(ALICE, { type: 'set-room-option', room: 'lobby', option: 'auto-join', on: true });
   world.open(CAROL, carol);
   world.does(CAROL, { type: 'join', room: board }, say(board, `@gus ${board}`), add('bob', board));
@@ -114,14 +114,11 @@ describe('a guest', () => {
     expect([ALICE, CAROL].map((one) => maySee(state, gus, keyFor(one)))).toEqual([true, false]);
   });
 
-  test('is added only by a moderator, and never moderates', () => {
+  test('is invited to a public room by any member, added to others only by a moderator, and never moderates', () => {
     const { world } = withGuest();
     const promote: Command = { type: 'set-moderator', room: 'project', who: 'gus', on: true };
     expect(verdicts(world.does(BOB, add('gus', 'board'), promote))).toEqual(['missing-role', 'not-allowed']);
-    expect(verdicts(world.does(CAROL, { type: 'join', room: 'project' }, inviteGuest('ivy')))).toEqual([
-      'ok',
-      'missing-role',
-    ]);
+    expect(verdicts(world.does(CAROL, { type: 'join', room: 'project' }, inviteGuest('ivy')))).toEqual(['ok', 'ok']);
     expect(told(world.does(CAROL, { type: 'invite-to-room', room: 'board', nick: 'gus' }))).toEqual([
       'join board gus: asGuest: carol',
     ]);

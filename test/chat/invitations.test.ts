@@ -54,17 +54,6 @@ test('a new link replaces the old one, and after one was taken back the same nic
   expect(world.state.nicks.holderOf('eve')).not.toBe(first);
 });
 
-test('in a closed cluster members invite, also those who came by a link, unless the limit is 0', () => {
-  const world = World.withTwo().governedBy(ALICE, { mode: 'closed' });
-  world.does(BOB, invite());
-  visit(world, PHONE);
-  expect(verdicts(world.does(PHONE, invite('tom', 'next')))).toEqual(['ok']);
-  expect(visit(world, LAPTOP, 'next')).toBe('in');
-  world.apply({ type: 'limits', limits: { ...world.state.limits, invitedPerPerson: 0 } });
-  const all = [BOB, ALICE].flatMap((who) => verdicts(world.does(who, invite('sam', 'last'))));
-  expect(all).toEqual(['too-many-people', 'ok']);
-});
-
 test('an admin cannot share an invited person with whoever invited them first', () => {
   const world = World.withTwo().governedBy(ALICE);
   world.does(BOB, invite());

@@ -1,6 +1,7 @@
-import { pathToRoot } from '../../src/chat/budgets';
+import { invitationsLeft } from '../../src/chat/allowances';
 import type { Command, CommandOf } from '../../src/chat/commands';
 import { DAY_MS, JOIN_LINKS } from '../../src/chat/limits';
+import type { Person } from '../../src/chat/people';
 import { answerQuery } from '../../src/chat/queries';
 import { PEOPLE } from '../../src/client/commands/people';
 import { keyFor } from '../people';
@@ -94,12 +95,12 @@ test('newcomers start in its rooms, except those that were since deleted or made
   expect([...(world.state.personNamed('eve')?.rooms.keys() ?? [])]).toEqual(['public', 'private']);
 });
 
-test('those who came by one link share no budget, even after its creator has stepped down', () => {
-  const world = closed({ invitedPerPerson: 1 });
+test('those who came by one link have the usual allowance, even after its creator has stepped down', () => {
+  const world = closed({ invitationsPerMember: 1 });
   world.does(ALICE, add());
   expect([world.knock(id(1), 'eve', LINK), world.knock(id(2), 'tom', LINK)]).toEqual(['in', 'in']);
   world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' }, { type: 'role', who: 'alice', role: 'member' });
-  expect(pathToRoot(world.state, keyFor(id(1)))).toEqual([keyFor(id(1))]);
+  expect(invitationsLeft(world.state, world.state.personNamed('eve') as Person)).toBe(1);
 });
 
 test('only a link that has ended gives way to a new one, and its number is not reused', () => {

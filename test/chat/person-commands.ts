@@ -138,7 +138,7 @@ export function personCommands(
     fc.record({ type: fc.constant('role' as const), who, role: fc.constantFrom('admin', 'member') }),
     fc.record({ type: fc.constant('recover' as const), nick: who, code: hash }),
     fc.record({ type: fc.constant('remove-person' as const), who, text }),
-    fc.record({ type: fc.constant('remove-with-invitees' as const), who, text, confirmed: fc.boolean() }),
+    fc.record({ type: fc.constant('set-invitations' as const), who, count: fc.nat(2) }),
     fc.record({ type: fc.constant('mute' as const), who, on: fc.boolean(), text }),
     fc.record({ type: fc.constant('join' as const), room, create: fc.boolean() }),
     fc.record({ type: fc.constant('rename-room' as const), room, name: room }),

@@ -12,7 +12,8 @@ const BOUNDS = {
   rooms: [1000, 10_000_000],
   roomsPerPerson: [1, 4096],
   sessionsPerPerson: [1, 200_000],
-  invitedPerPerson: [0, 200_000],
+  invitationsPerMember: [0, 5],
+  botsPerMember: [0, 200_000],
   nameChars: [16, 128],
   postsPerSecond: [1, 1_000_000],
   postBurst: [1, 1_000_000],
@@ -32,7 +33,7 @@ test('every valid configuration gives consistent limits above 0', () => {
       for (const part of Object.values(limitsOf(timeouts, limits))) {
         for (const [name, value] of Object.entries<number>(part)) {
           // With 0, only admins invite, or nobody sends files.
-          expect([name, /^(invitedPerPerson|fileBytes|fileQuota.*)$/.test(name) ? value >= 0 : value > 0]).toEqual([
+          expect([name, /^(.*PerMember|fileBytes|fileQuota.*)$/.test(name) ? value >= 0 : value > 0]).toEqual([
             name,
             true,
           ]);
@@ -69,7 +70,9 @@ test.each(NAMES)('%s has a lowest and a highest value, and nothing beyond them i
 test('each setting has an effect', () => {
   const before = limitsOf(DEFAULT_TIMEOUTS, DEFAULT_LIMITS);
   for (const name of NAMES) {
-    expect(limitsOf(DEFAULT_TIMEOUTS, { ...DEFAULT_LIMITS, [name]: DEFAULT_LIMITS[name] - 1 })).not.toEqual(before);
+    expect(limitsOf(DEFAULT_TIMEOUTS, { ...DEFAULT_LIMITS, [name]: Math.abs(DEFAULT_LIMITS[name] - 1) })).not.toEqual(
+      before,
+    );
   }
 });
 

@@ -92,7 +92,8 @@ describe('a configuration is accepted', () => {
           clients: 11,
           roomsPerPerson: 12,
           sessionsPerPerson: 13,
-          invitedPerPerson: 14,
+          invitationsPerMember: 4,
+          botsPerMember: 14,
           nameChars: 16,
           postsPerSecond: 17,
           postBurst: 18,
@@ -103,7 +104,13 @@ describe('a configuration is accepted', () => {
     expect(config.limits.balancer.deadAfterMs).toBe(2000);
     const { chat, client, server, balancer } = config.limits;
     expect([chat.textBytes, client.textBytes]).toEqual([100, 100]);
-    expect(chat).toMatchObject({ roomsPerPerson: 12, sessionsPerPerson: 13, invitedPerPerson: 14, nameChars: 16 });
+    expect(chat).toMatchObject({
+      roomsPerPerson: 12,
+      sessionsPerPerson: 13,
+      invitationsPerMember: 4,
+      botsPerMember: 14,
+      nameChars: 16,
+    });
     expect(server).toMatchObject({ postsPerSecond: 17, postBurst: 18 });
     expect(balancer).toMatchObject({ clients: 11 });
   });

@@ -68,6 +68,7 @@ export interface StatusReport {
 }
 
 export interface ClusterSettings {
+  readonly membersInvite?: boolean;
   /** The executable of another version, which also writes the configuration. */
   readonly bin?: string;
   /** More options for `synod init`. */
@@ -108,6 +109,7 @@ export class Cluster extends RealCluster {
     await cluster.init(settings.servers ?? 3, settings.balancers ?? 1, ...(settings.initFlags ?? []));
     cluster.configure((written) => {
       written.limits = settings.limited ? {} : { postsPerSecond: 1_000_000, postBurst: 1_000_000 };
+      if (settings.membersInvite) Object.assign(written.limits, { invitationsPerMember: 5 });
     });
     return cluster;
   }

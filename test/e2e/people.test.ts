@@ -161,6 +161,8 @@ test('a recovery gives everything back on the same device, and a copy of its old
 test('of somebody who is removed nothing gets in any more, until that is undone', async () => {
   const alice = await newcomer('alice');
   await says(alice, 'her line');
+  expect(await alice.command('/people invite friend')).toMatchObject({ code: 'missing-role' });
+  await run('people', 'invitations', 'alice', '1');
   const [password, unused] = [await passwordOf(alice), await linkFor('friend', alice)];
   const irc = await logIn('alice', password);
   expect(await rowsOf('people', 'show', 'alice')).toMatchObject([
@@ -295,20 +297,16 @@ test('after two weeks away people are who they were, and a stolen device is stil
   await back.end();
 });
 
-test('a removal does nothing until the admin has chosen what becomes of the webhooks; with invitees it asks first', async () => {
+test('a removal does nothing until the admin has chosen what becomes of the webhooks', async () => {
   const cleo = await newcomer('cleo');
   await does(cleo, '/webhook add watchdog');
-  await cluster.client('nephew', await linkFor('nephew', cleo), ...device('nephew')).joined('lobby');
   const requested = await attempt('people', 'remove', 'cleo');
   expect([requested.status, requested.stderr]).toEqual([
     2,
     expect.stringMatching(/the webhook watchdog in #lobby.*--bots/),
   ]);
   expect(await rowsOf('people', 'recover', 'cleo', '--bots', 'take-over')).toMatchObject([{ nick: 'cleo' }]);
-  const tree = await attempt('people', 'remove', 'cleo', '--with-invitees');
-  expect([tree.status, tree.stderr]).toEqual([2, expect.stringMatching(/cleo with 1 invitee, 0 bots.*nephew.*--yes/)]);
-  await run('people', 'remove', 'cleo', '--with-invitees', '--yes');
-  expect(await rowsOf('people', 'show', 'nephew')).toMatchObject([{ state: 'removed' }]);
+  await run('people', 'remove', 'cleo');
   expect(await rowsOf('webhook', 'list')).toMatchObject([{ name: 'watchdog', owner: 'ann', hasToken: true }]);
   await run('webhook', 'remove', 'watchdog');
 });

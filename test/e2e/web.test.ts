@@ -117,7 +117,7 @@ testPage(
       host = page;
     }
   },
-  { servers: 3 },
+  { servers: 3, membersInvite: true },
 );
 
 testPage(
@@ -565,39 +565,43 @@ testPage(
   },
 );
 
-testPage('what Safari and other browsers lack, or do differently, does no harm; a link can be shared', async () => {
-  const page = await visit(await invite('bob'));
-  await page.evaluate(`{
+testPage(
+  'what Safari and other browsers lack, or do differently, does no harm; a link can be shared',
+  async () => {
+    const page = await visit(await invite('bob'));
+    await page.evaluate(`{
     delete Navigator.prototype.storage;
     navigator.share = async ({ url }) => { window.shared = url };
     document.styleSheets[0].insertRule('textarea { field-sizing: fixed !important }');
     addEventListener('keydown', (event) => event.key === 'Escape' && event.target.type === 'search' && event.preventDefault(), true);
   }`);
-  await (await join(page)).locator('header .members').waitFor();
-  expect(offences).toEqual([]);
+    await (await join(page)).locator('header .members').waitFor();
+    expect(offences).toEqual([]);
 
-  const heightOfInput = async () => (await page.locator('textarea').boundingBox())?.height ?? 0;
-  const oneLine = await heightOfInput();
-  await page.fill('textarea', 'without a break '.repeat(30));
-  expect(await heightOfInput()).toBeGreaterThan(1.5 * oneLine);
+    const heightOfInput = async () => (await page.locator('textarea').boundingBox())?.height ?? 0;
+    const oneLine = await heightOfInput();
+    await page.fill('textarea', 'without a break '.repeat(30));
+    expect(await heightOfInput()).toBeGreaterThan(1.5 * oneLine);
 
-  // The Enter that chooses a word of an input method.
-  await page.fill('textarea', '日本');
-  await page.dispatchEvent('textarea', 'keydown', { key: 'Enter', keyCode: 229 });
-  await page.keyboard.type('語\n');
-  await message(page, '語').waitFor();
-  expect([await shown(page), await heightOfInput()]).toEqual(['日本語', oneLine]);
+    // The Enter that chooses a word of an input method.
+    await page.fill('textarea', '日本');
+    await page.dispatchEvent('textarea', 'keydown', { key: 'Enter', keyCode: 229 });
+    await page.keyboard.type('語\n');
+    await message(page, '語').waitFor();
+    expect([await shown(page), await heightOfInput()]).toEqual(['日本語', oneLine]);
 
-  await openSettings(page, 'People');
-  await page.press('dialog [type=search]', 'Escape');
-  await page.locator('dialog').waitFor({ state: 'detached' });
+    await openSettings(page, 'People');
+    await page.press('dialog [type=search]', 'Escape');
+    await page.locator('dialog').waitFor({ state: 'detached' });
 
-  await press(page, 'Invite people');
-  await page.getByLabel('Their username').fill('eve');
-  await press(page, 'Create link');
-  await press(page, 'Share');
-  expect(await page.evaluate('window.shared')).toBe(await takeLink(page));
-});
+    await press(page, 'Invite people');
+    await page.getByLabel('Their username').fill('eve');
+    await press(page, 'Create link');
+    await press(page, 'Share');
+    expect(await page.evaluate('window.shared')).toBe(await takeLink(page));
+  },
+  { membersInvite: true },
+);
 
 testPage(
   'the keyboard is enough, text stays text, and axe finds nothing at any size',

@@ -125,7 +125,7 @@ test('every text and list of the state has a bound', () => {
 test('the greedy member sends every kind of command', () => {
   const greed = new Greed('g', { random: seededRandom(1), limits: SMALL, maxBytes: 100, others: () => [] });
   const sent = new Set(
-    Array.from({ length: 600 }, () =>
+    Array.from({ length: 1200 }, () =>
       greed.burst(3, { rooms: [], nicks: [], consumers: [] }).map(({ type }) => type),
     ).flat(),
   );
@@ -163,7 +163,7 @@ test('after one member has taken all that they can, others post, make a room and
     world.apply(groupOf(session, firstSeq, 0, greed.burst(24, holdingsOf(world.state, keyFor(BOB)))));
   }
   expect(world.state.foundedBy(keyFor(BOB))).toBe(SMALL.foundedPerPerson);
-  expect(world.state.inviteesOf(keyFor(BOB)).size).toBeLessThanOrEqual(SMALL.invitedPerPerson);
+  expect(world.state.inviteesOf(keyFor(BOB)).size).toBeLessThanOrEqual(SMALL.invitationsPerMember);
   const commands: Command[] = [
     say('lobby', 'still here'),
     { type: 'join', room: 'new' },

@@ -36,7 +36,7 @@ const flags = new Command('greedy')
   .option('--minutes <n>', 'for how long', Number, 10)
   .option('--sessions <n>', 'of the greedy member', Number, 24)
   .option('--bots <n>', 'of the greedy member', Number, 20)
-  .option('--invitees <n>', 'of the greedy member; each has a bot and an invitee of their own', Number, 20)
+  .option('--invitees <n>', 'of the greedy member; each tries to get a bot and an invitee of their own', Number, 20)
   .option('--seed <seed>', 'chooses the commands (default: by chance)', Number, randomInt(1e9))
   .addOption(new Option('--member <config>').hideHelp())
   .parse()
@@ -49,7 +49,7 @@ async function run(): Promise<void> {
   const { minutes } = flags;
   const options = Object.entries(flags).flatMap(([name, value]) => [`--${name}`, `${value}`]);
   console.log(`greedy ${options.join(' ')}`);
-  const cluster = await Cluster.start({ limited: true });
+  const cluster = await Cluster.start({ limited: true, membersInvite: true });
   const problems: string[] = [];
   const seatOf = seatsAt(cluster.config);
   const calm = CALM.map((nick, at) => new CalmMember(seatOf(nick, at + 1), (what) => problems.push(what)));

@@ -49,7 +49,7 @@ export interface Appetite {
   readonly files?: { readonly chance: number; readonly bytes: number };
   readonly random: Random;
   readonly sessions: number;
-  /** How many bots it makes, and how many people it invites. Each is greedy too, in one session. An invitee has a bot and a guest. */
+  /** How many bots it makes, and how many people it invites. Each is greedy too, in one session. Every second invitee is a guest. */
   readonly accounts: { readonly bots: number; readonly invitees: number };
   /** Commands in one burst, at most. */
   readonly burst: number;
@@ -144,7 +144,7 @@ export class GreedyMember {
       );
       const code = hashOfCode(nick);
       const invitation: Command =
-        this.seat.code === undefined
+        (at - bots) % 2 === 0
           ? { type: 'invite-person', nick, code }
           : { type: 'invite-guest', nick, room: nick, until: 0, code };
       if (at >= bots && invitation.type === 'invite-guest') client.post({ type: 'join', room: nick }, 'greedy');

@@ -1,8 +1,7 @@
-/** The rates of a server count a bot with its owner, and limit an invitation tree as a whole. */
+/** The rates of a server count a bot with its owner. */
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { encodeEntry } from '../../src/protocol/wire/batch';
-import { type Payer, TREE_RATE_FACTOR, TreeRate } from '../../src/server/clients/invitation-tree-rate';
 import { SESSIONS_AT_FULL_RATE } from '../../src/server/clients/rate-limiter';
 import { code } from '../chat/world';
 import { NOTHING_SEEN, personKey, sessionId } from '../people';
@@ -16,7 +15,7 @@ const QUERIES_PER_SECOND = 40;
 const POSTS_OF_ONE = SESSIONS_AT_FULL_RATE * POSTS_PER_SECOND * SECONDS;
 const QUERIES_OF_ONE = QUERIES_PER_SECOND * SECONDS;
 
-/** Mal has invited somebody honest, and has made twelve more accounts. */
+/** Mal has invited somebody honest, and has made twelve bots. */
 class Crowd {
   readonly server = new ServerHarness(
     {
@@ -31,13 +30,13 @@ class Crowd {
   readonly greedy = Array.from({ length: 12 }, (_, at) => 10 + at);
   private readonly sent = new Map([ADMIN, MAL].map((who) => [who, 1]));
 
-  constructor(kind: 'bots' | 'invitees') {
+  constructor() {
     const { server } = this;
     server.enter(ADMIN, ADMIN, 'admin');
     server.enter(MAL, MAL, 'mal');
     for (const who of [HONEST, ...this.greedy]) {
       const account = { nick: nickOf(who), code: code(nickOf(who)) };
-      const isBot = kind === 'bots' && who !== HONEST;
+      const isBot = who !== HONEST;
       this.does(
         MAL,
         isBot ? { type: 'add-bot', room: 'lobby', renew: false, ...account } : { type: 'invite-person', ...account },
@@ -89,30 +88,16 @@ class Crowd {
 const nickOf = (who: number) => `x${'abcdefghjkmnpqrstuvwxyz'[who]}`;
 
 test("bots together have their owner's rates, and do not slow somebody whom the owner has invited", () => {
-  const crowd = new Crowd('bots');
+  const crowd = new Crowd();
   const done = crowd.race([...crowd.greedy, HONEST]);
   expect(crowd.inPeople(done)).toEqual([1, 1]);
   expect(done.get(HONEST)?.posts).toBeGreaterThanOrEqual(POSTS_PER_SECOND * SECONDS);
 });
 
 test('a bot with a budget of its own has the full rate of a session', () => {
-  const crowd = new Crowd('bots');
+  const crowd = new Crowd();
   crowd.does(ADMIN, { type: 'set-bot-budget', nick: nickOf(10), own: true });
   expect(crowd.race(crowd.greedy).get(10)?.posts).toBeGreaterThanOrEqual(POSTS_PER_SECOND * SECONDS);
-});
-
-test('invitees together have the rates of their tree', () => {
-  const crowd = new Crowd('invitees');
-  expect(crowd.inPeople(crowd.race(crowd.greedy))).toEqual([TREE_RATE_FACTOR, TREE_RATE_FACTOR]);
-});
-
-test('while a tree is in debt, each of its people has a small rate that the others cannot take', () => {
-  const rate = new TreeRate(128, 128);
-  const [greedy, honest] = ['greedy', 'honest'].map((key) => ({ key, root: 'mal' })) as [Payer, Payer];
-  for (const cost of [100_000, 100]) rate.charge(greedy, cost, 0);
-  expect([rate.waitMs(greedy, 0), rate.waitMs(honest, 0)]).toEqual([90_000, 0]);
-  rate.charge(honest, 11, 0);
-  expect([rate.waitMs(honest, 0), rate.waitMs({ key: 'stranger' }, 0)]).toEqual([1000, 0]);
 });
 
 test('what somebody sends to another server counts against their rate here', () => {

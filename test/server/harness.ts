@@ -49,7 +49,7 @@ export class ServerHarness {
     access = OPEN_TO_ALL,
     balancers = ['the balancer'],
     maxVersion = PROTOCOL_VERSION,
-    chat = LIMITS.chat,
+    chat = { ...LIMITS.chat, invitationsPerMember: 5 },
   ) {
     const clock = { monotonicMs: () => this.nowMs, wallMs: () => 1_700_000_000_000 + this.nowMs + this.aheadMs };
     const limits = { paxos: LIMITS.paxos, chat, server: { ...LIMITS.server, ...FAST, ...serverLimits } };

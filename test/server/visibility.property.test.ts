@@ -180,11 +180,6 @@ const ACTS = {
   recover: (s, { person }) =>
     s.letsIn('ann', person, (code) => ({ type: 'recover', nick: person, code })) && s.model.recover(person),
   remove: (s, { person }) => s.does('ann', { type: 'remove-person', who: person, text: '' }) && s.model.remove(person),
-  removeWithInvitees: (s, { person }) => {
-    if (!s.does('ann', { type: 'remove-with-invitees', who: person, text: '', confirmed: true })) return;
-    if (person === 'mal' && !s.model.admins.has('ivy')) s.model.remove('ivy');
-    s.model.remove(person);
-  },
   addBot: (s, { bot }, room) => s.giveToken(s.model.owners.get(bot) as string, bot, room),
   renew: (s, { bot }) => s.giveToken(s.model.owners.get(bot) as string, bot),
   renewOther: (s, { person, bot }) => s.giveToken(person, bot),

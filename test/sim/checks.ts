@@ -4,7 +4,6 @@
  */
 
 import { isDeepStrictEqual } from 'node:util';
-import { treeOf } from '../../src/chat/budgets';
 import { type Batch, countOf } from '../../src/chat/commands';
 import { ALL_MESSAGE_KINDS } from '../../src/chat/event-kinds';
 import { eventsOf } from '../../src/chat/events';
@@ -747,8 +746,8 @@ function postNames(advances: ReadonlyMap<string, number>): (session: string, seq
   };
 }
 
-/** The numbers of a person, of all whom they invited, directly or through others, and of the bots of all these. */
+/** The numbers of a person, of all whom they invited, and of the bots of all these. */
 function accountsFrom(state: ChatMachine, key: PersonKey): readonly number[] {
-  const keys = treeOf(state, key, () => true).flatMap((one) => [one, ...state.botsOf(one)]);
+  const keys = [key, ...state.inviteesOf(key)].flatMap((one) => [one, ...state.botsOf(one)]);
   return keys.flatMap((one) => state.people.get(one)?.number ?? []);
 }

@@ -57,6 +57,7 @@ function limits({
     chat: {
       ...chat,
       textBytes: 1024,
+      invitationsPerMember: 5,
       roomsPerPerson: 12,
       foundedPerPerson: 24,
       rooms: 200,

@@ -14,6 +14,7 @@ import { EmailAddresses, Identities } from '../../chat/identity-state';
 import { HOST_ADMIN, isRecoveryCode, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
+import { isBot } from '../../chat/people';
 import { isTimeZone } from '../../chat/quiet-hours';
 import { replyDetailsIn } from '../../chat/replies';
 import { conversationOf } from '../../chat/rooms';
@@ -114,7 +115,18 @@ async function* picturesOf(chat: ChatMachine, history: History, backup: Backup):
 }
 
 function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
-  for (const { key, nick, role, state, muted, formerNicks, devices, revoked, inviter } of chat.people.values()) {
+  for (const {
+    key,
+    nick,
+    role,
+    state,
+    muted,
+    formerNicks,
+    devices,
+    revoked,
+    inviter,
+    allowance,
+  } of chat.people.values()) {
     if (!isMember(chat, key)) continue;
     const [{ name, title }, { timeZone }] = [chat.table(Profiles).of(key), chat.table(Settings).of(key)];
     const until = chat.table(GuestEndDates).of(key);
@@ -142,6 +154,8 @@ function* peopleOf(chat: ChatMachine): Iterable<WrittenRecord> {
         })),
       removedDevices: [...revoked],
       ...(inviter !== '' && { inviter }),
+      // Without this field, an import would derive an invitee's allowance from their inviter's present role.
+      allowance: allowance ?? (inviter === '' || isBot({ role }) ? undefined : 'default'),
       ...(chat.table(OwnBudgets).has(key) && { ownBudget: true }),
     };
   }

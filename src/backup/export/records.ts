@@ -93,6 +93,7 @@ export const ChatRecord = z.discriminatedUnion('type', [
       .optional(),
     removedDevices: z.array(key).optional(),
     inviter: key.optional(),
+    allowance: z.union([z.number().int().nonnegative(), z.literal('default')]).optional(),
     ownBudget: z.boolean().optional(),
   }),
   z.strictObject({

@@ -98,6 +98,7 @@ export class NewChat {
       if (entry.isPerson) this.addPerson(entry);
       else this.nickOf(entry.id);
     }
+    for (const [{ record }, key] of this.people) this.setAllowance(this.state.editPerson(key), record ?? {});
     if (importer) this.addImporter(this.people.get(importer) as PersonKey);
     const privateNames = new Set(rooms.filter(isPrivate).map(({ name }) => fold(name)));
     for (const entry of this.naming.inOrder('room', rooms)) {
@@ -287,11 +288,22 @@ export class NewChat {
     const { name, title, timeZone } = record;
     if (name || title) state.table(Profiles).set(key, { name, title });
     if (timeZone) state.table(Settings).set(key, { timeZone });
-    if (record.ownBudget) state.table(OwnBudgets).set(key, true);
+    if (record.ownBudget && isBot(person)) state.table(OwnBudgets).set(key, true);
     if (role === 'guest') state.table(GuestEndDates).set(key, record.until ?? 0);
     if (record.removed) this.remove(person);
     this.addSignOn(person, record);
     this.people.set(entry, key);
+  }
+
+  /** An export of 0.3.0 has no allowances. There, `ownBudget` marks the invitees of a former admin. */
+  private setAllowance(person: EditablePerson, { allowance, ownBudget }: Partial<RecordOf<'person'>>): void {
+    const inviter = this.state.people.get(person.inviter);
+    if (allowance !== undefined) person.allowance = allowance === 'default' ? undefined : allowance;
+    else if (inviter && inviter.role !== 'admin' && !ownBudget && !isBot(person)) {
+      person.allowance = 0;
+      if (person.role === 'member' && person.state !== 'removed')
+        this.options.tell(`${person.nick} was invited by a member, and cannot invite until an admin allows it`);
+    }
   }
 
   /** An export has no refresh tokens, so the first check asks each linked person to sign in again. */

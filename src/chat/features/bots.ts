@@ -18,6 +18,7 @@ import {
   refuseBotMembership,
   refuseCode,
   refuseMuted,
+  refuseNewPerson,
   requireModerator,
   roomOf,
 } from '../preconditions';
@@ -25,7 +26,6 @@ import { explain, type Refusal, refuse } from '../refusals';
 import type { Room } from '../rooms';
 import type { ChatState } from '../state';
 import { hasAccess, mayRead } from '../visibility';
-import { refuseBotName, refuseOneMore } from './invitations';
 import { type AdminResult, adminCommand, anyRoom } from './moderation';
 import { lockOut, remove } from './people';
 
@@ -33,6 +33,8 @@ import { lockOut, remove } from './people';
 const KEPT_TOKENS = 16;
 /** The maximum number of rooms named in a bot's query row. With all of them, the result could exceed the size of a network message. */
 const NAMED_ROOMS = 8;
+/** A member may create this multiple of `botsPerMember` bots in total. Removed bots count, as their names stay reserved. */
+const BOT_NAMES_FACTOR = 4;
 
 /**
  * Creates a bot or webhook. `code`: the hash of its token. `room`: its first room, optional for a bot. With `renew`, replaces the
@@ -112,6 +114,17 @@ const setBudget = adminCommand(
   },
 );
 
+/** Enforces a member's limits of bots and of their names. A bot with its own budget uses only a name. */
+function refuseOneMore(state: ChatState, { key }: Person, isNewName: boolean): Refusal | undefined {
+  if (state.isAdmin(key)) return undefined;
+  const max = state.isUnlimited(key) ? Number.POSITIVE_INFINITY : state.limits.botsPerMember;
+  if (ownedBy(state, key).filter((bot) => !state.table(OwnBudgets).has(bot.key)).length >= max)
+    return refuse('too-many-bots', max);
+  if (isNewName && state.botsOf(key).size >= BOT_NAMES_FACTOR * max)
+    return refuse('too-many-bot-names', BOT_NAMES_FACTOR * max);
+  return refuseNewPerson(state, false);
+}
+
 function findBot(state: ChatState, nick: string): Person | Refusal {
   const found = findPerson(state, nick);
   if (found && isBot(found) && found.state !== 'removed') return found;
@@ -133,8 +146,8 @@ function refuseOwner(state: ChatState, owner: Person): Refusal | undefined {
 
 function refuseNew(request: Request, existing: Person | undefined, nick: string): Refusal | undefined {
   const { state, person } = request;
-  if (existing?.state === 'removed') return refuseOneMore(request);
-  return refuseNick(state, nick, '') ?? refuseOneMore(request) ?? refuseBotName(state, person);
+  if (existing?.state === 'removed') return refuseOneMore(state, person, false);
+  return refuseNick(state, nick, '') ?? refuseOneMore(state, person, true);
 }
 
 function refuseRenewal(existing: Person | undefined, role: Person['role'], nick: string): Refusal | undefined {

@@ -40,7 +40,8 @@ const inviteGuest = command(
     const isIn = known?.rooms.has(room.key);
     const refusal =
       refuseEndDate(application, until) ??
-      refuseGuestIn(state, person, room) ??
+      // A public room needs no moderator, because the sender could as well invite a member, who reads all of them.
+      (room.options.includes('invite-only') ? refuseGuestIn(state, person, room) : undefined) ??
       // A member could otherwise invite themselves, and so keep access after the identity provider has disabled them.
       (signInRules(state).isRequired ? requireAdmin(state, person.key, 'invite-guests') : undefined) ??
       (known?.state === 'invited' && !isIn ? refuseAdding(state, person, known, room) : undefined) ??

@@ -4,24 +4,25 @@
  * (temporary-accounts.ts).
  */
 
-import { count, text } from '../../lib/schema';
+import { counted } from '../../lib/format';
+import { count, countTo, text } from '../../lib/schema';
+import { invitationsLeft, mayInvite, needsNoAllowance, openInvitations, spentInvitations } from '../allowances';
 import type { Request } from '../application';
-import { invitationsLeft, OwnBudgets, pathToRoot, refuseTreeShare } from '../budgets';
 import { command, feature, internal, listed, query, type Result } from '../feature';
 import { refuseOtherSignIn } from '../identity-state';
 import { syntheticKey } from '../ids';
+import { MAX_INVITATIONS } from '../limits';
 import { nickName } from '../names';
-import { refuseNick } from '../nicks';
+import { findPresent, refuseNick } from '../nicks';
 import { isBot, newPerson, type Person } from '../people';
 import { refuseCode, refuseMuted, refuseNewPerson } from '../preconditions';
 import { type Refusal, refuse } from '../refusals';
 import type { ChatState } from '../state';
 import { cancelLink } from '../temporary-accounts';
+import { type AdminResult, adminCommand } from './moderation';
 
 /** How long an invitation link is valid. */
 export const LINK_MS = 7 * 24 * 3600 * 1000;
-/** A member may create this multiple of `invitedPerPerson` bots in total. Removed bots count, as their names stay reserved. */
-const BOT_NAMES_FACTOR = 4;
 
 const invitePerson = command(
   'invite-person',
@@ -40,9 +41,7 @@ export function inviteAs(request: Request, role: 'member' | 'guest', nick: strin
   const refusal =
     refuseInviter(state, inviter) ??
     refuseOtherSignIn(state, known?.role === 'guest' ? 'guest' : role) ??
-    (known
-      ? refuseNewLink(state, inviter, known)
-      : (refuseOneMore(request) ?? refuseByTree(state, inviter) ?? refuseNick(state, nick, ''))) ??
+    (known ? refuseNewLink(state, inviter, known) : (refuseOneMore(state, inviter) ?? refuseNick(state, nick, ''))) ??
     // If an imported account already has the key generated for the invitee, force a refusal by passing an invalid code ('').
     refuseCode(state, !known && state.people.has(key) ? '' : code);
   if (refusal) return refusal;
@@ -51,6 +50,8 @@ export function inviteAs(request: Request, role: 'member' | 'guest', nick: strin
   const person = known
     ? state.editPerson(key)
     : state.addPerson({ ...newPerson(key, nickName(nick, state.limits) as string), role, until });
+  // Otherwise a member could invite themselves again and again.
+  if (!known && !state.isAdmin(inviter.key)) person.allowance = 0;
   // Extend the account's expiry. An imported account has none (0), because it has messages and must never be deleted.
   if (person.until > 0) person.until = until;
   state.setInviter(person, inviter.key);
@@ -73,6 +74,20 @@ const uninvite = command('uninvite', { nick: text }, ({ application, state, pers
   application.audit(author, `took back the link for ${invited.nick}`);
   cancelLink(application, state.editPerson(invited.key));
 });
+
+/** Sets how many more people a member may invite, including those with an open link. */
+const setInvitations = adminCommand(
+  'set-invitations',
+  { who: text, count: countTo(MAX_INVITATIONS) },
+  ({ state }, { who, count }): AdminResult => {
+    const found = findPresent(state, who);
+    if (!('key' in found)) return found;
+    if (found.role !== 'member') return refuse('allowance-for-members', found.nick);
+    state.editPerson(found.key).allowance = spentInvitations(state, found) + count;
+    state.onPersonChanged(found);
+    return `gave ${found.nick} ${counted(count, 'invitation')}`;
+  },
+);
 
 /** Lists the sender's unexpired invitation links for other people, newest first; admins get everybody's. `by`: the creator's nick. */
 const openLinks = query('invitations', {
@@ -98,11 +113,16 @@ const openLinks = query('invitations', {
     listed('open invitations', rows, ({ name, by, until }) => `${name}: ${by && `by ${by}, `}until ${dateOf(until)}`),
 });
 
-export const invitations = feature({ commands: [internal(invitePerson), uninvite], queries: [openLinks] });
+export const invitations = feature({
+  commands: [internal(invitePerson), uninvite, setInvitations],
+  queries: [openLinks],
+});
 
-function refuseInviter(state: ChatState, { key, role }: Person): Refusal | undefined {
-  if (role !== 'anonymous' && !isBot({ role })) return refuseMuted(state, key);
-  return refuse('role-cannot-invite', role);
+function refuseInviter(state: ChatState, person: Person): Refusal | undefined {
+  if (person.role === 'anonymous' || isBot(person)) return refuse('role-cannot-invite', person.role);
+  return (
+    refuseMuted(state, person.key) ?? (mayInvite(state, person) ? undefined : refuse('no-invitations', person.nick))
+  );
 }
 
 /** A member may reissue an invitation link only for their own non-admin invitee: whoever has the link can take the account. */
@@ -117,30 +137,8 @@ function refuseNewLink(
   return refuse(isAdmin && role !== 'anonymous' && !isBot({ role }) ? 'nick-recoverable' : 'nick-in-use', nick);
 }
 
-/** Enforces a member's limit of invitees and bots. Removed ones and those with their own budget do not count. Admins are exempt. */
-export function refuseOneMore({ application, state, person: { key } }: Request): Refusal | undefined {
-  if (state.isAdmin(key)) return undefined;
-  if (state.isUnlimited(key)) return refuseNewPerson(state, false);
-  const { people, limits } = state;
-  const max = limits.invitedPerPerson;
-  const counted = [...state.inviteesOf(key), ...state.botsOf(key)].filter(
-    (one) => people.get(one)?.state !== 'removed' && !state.table(OwnBudgets).has(one),
-  );
-  if (counted.length >= max) return max === 0 ? refuse('only-admins-invite') : refuse('too-many-invitees', max);
-  const usage = { capacity: limits.people, used: people.size, usedBy: () => 1 };
-  return refuseNewPerson(state, false) ?? refuseTreeShare(application, key, 'accounts', usage);
-}
-
-/** Refuses a bot with a new name if the member has already used up their limit of bot names. */
-export function refuseBotName(state: ChatState, { key }: Person): Refusal | undefined {
-  const max = BOT_NAMES_FACTOR * state.limits.invitedPerPerson;
-  if (state.botsOf(key).size < max || state.isAdmin(key) || state.isUnlimited(key)) return undefined;
-  return refuse('too-many-bot-names', max);
-}
-
-/** Refuses an invitation if the person has none left. A member and all their direct and indirect invitees share one quota. */
-function refuseByTree(state: ChatState, { key }: Person): Refusal | undefined {
-  if (state.isAdmin(key) || state.isUnlimited(key) || invitationsLeft(state, key) > 0) return undefined;
-  const root = pathToRoot(state, key).at(-1) ?? key;
-  return refuse('tree-invitations', root === key ? '' : state.nickOf(root));
+function refuseOneMore(state: ChatState, inviter: Person): Refusal | undefined {
+  if (!needsNoAllowance(state, inviter) && openInvitations(state, inviter) >= invitationsLeft(state, inviter))
+    return refuse('invitations-open');
+  return state.isAdmin(inviter.key) ? undefined : refuseNewPerson(state, false);
 }

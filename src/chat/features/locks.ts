@@ -1,4 +1,4 @@
-import { addCount, addTo, removeFrom } from '../../lib/multimap';
+import { addTo, removeFrom } from '../../lib/multimap';
 import {
   count,
   countTo,
@@ -15,7 +15,7 @@ import {
   withDefault,
 } from '../../lib/schema';
 import type { Application, Releasing, Request } from '../application';
-import { payerOf, refuseTreeShare, type UsedBy } from '../budgets';
+import { payerOf } from '../budgets';
 import type { Happening } from '../events';
 import { command, event, feature, listed, query, type Result } from '../feature';
 import { PersonKey, withoutCommand } from '../ids';
@@ -44,7 +44,7 @@ const ALL = '*';
 // ---- State --------------------------------------------------------------------------------------------------------
 
 /** The maximum length of a lock's queue, including its holder. */
-export const MAX_QUEUE = 200;
+export const MAX_QUEUE = 400;
 
 /** Lock names are lower case and global, not per room, because a resource such as `staging` exists only once. */
 export const LOCK_NAME = /^[a-z0-9][a-z0-9_.:/-]{0,63}$/;
@@ -140,11 +140,6 @@ export class Locks implements Table<Lock>, Releasing {
   /** The locks on which this person, or one of their bots, has a claim. */
   ofPerson(key: PersonKey): readonly Lock[] {
     return this.named(this.byPerson.get(key));
-  }
-
-  /** How many locks this account holds, not counting those of its bots. */
-  heldBy(key: PersonKey): number {
-    return [...(this.byPerson.get(key) ?? [])].filter((name) => this.table.get(name)?.claims[0]?.person === key).length;
   }
 
   ofRoom(key: string): readonly Lock[] {
@@ -391,7 +386,7 @@ function refuseLease(id: string, leaseMs: number): Result {
   return leaseMs < MIN_LEASE_MS ? refuse('lease-too-short', MIN_LEASE_MS) : undefined;
 }
 
-function refuseClaim({ application, state, person }: Request, { name, claims }: Lock): Result {
+function refuseClaim({ state, person }: Request, { name, claims }: Lock): Result {
   const { key, role } = person;
   if (role === 'anonymous') return refuse('anonymous-lock');
   if (!LOCK_NAME.test(name)) return refuse('bad-lock-name', name);
@@ -403,19 +398,8 @@ function refuseClaim({ application, state, person }: Request, { name, claims }: 
   const locks = state.table(Locks);
   if (locks.ofPerson(owner).reduce((sum, one) => sum + countIn(one.claims), 0) >= MAX_CLAIMS)
     return refuse('too-many-claims', MAX_CLAIMS, ...budget);
-  if (claims.length > 0) {
-    const usage = { capacity: MAX_QUEUE, used: claims.length, usedBy: claimsBy(claims) };
-    return refuseTreeShare(application, key, 'queue for this lock', usage);
-  }
-  const used = locks.byName.size;
-  if (used >= MAX_LOCKS && !state.isAdmin(key)) return refuse('cluster-full-of-locks', MAX_LOCKS);
-  return refuseTreeShare(application, key, 'locks', { capacity: MAX_LOCKS, used, usedBy: (one) => locks.heldBy(one) });
-}
-
-function claimsBy(claims: readonly Claim[]): UsedBy {
-  const counts = new Map<PersonKey, number>();
-  for (const { person } of claims) addCount(counts, person, 1);
-  return (account) => counts.get(account) ?? 0;
+  if (claims.length === 0 && locks.byName.size >= MAX_LOCKS && !state.isAdmin(key))
+    return refuse('cluster-full-of-locks', MAX_LOCKS);
 }
 
 /** A claim can be revoked by its person, by that bot's owner, by moderators of the claim's room, and by admins. */

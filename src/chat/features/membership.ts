@@ -61,8 +61,7 @@ const join = command('join', { room: text, create: optional(flag) }, (request, {
   if (person.rooms.size >= state.limits.roomsPerPerson) return refuse('in-too-many-rooms', person.rooms.size);
   const key = known?.key ?? newRoomKey(state, name);
   const refusal =
-    (holder && !known ? refuseTakeover(state, holder, person.key, name) : undefined) ??
-    refuseRoom(application, key, person);
+    (holder && !known ? refuseTakeover(state, holder, person.key, name) : undefined) ?? refuseRoom(state, key, person);
   if (refusal) return refusal;
   state.releaseName(name);
   return application.enter(person, roomOfKey(state, key, name, person), author);

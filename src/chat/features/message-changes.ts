@@ -2,7 +2,7 @@
 
 import { count, text } from '../../lib/schema';
 import type { Request } from '../application';
-import { accountsOf, refuseTreeShare, totalOf } from '../budgets';
+import { accountsOf, totalOf } from '../budgets';
 import { bytesOfEdit, ReplacedText, stretchOf } from '../erasure';
 import type { CheckedMessage, EventRun } from '../events';
 import { aboutMessage, command, event, feature, messageKind, type Result } from '../feature';
@@ -87,19 +87,17 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
 });
 
 /** Bounds the texts that wait in the state for the next erasure, and the segments that it must write again. */
-function refuseCostlyEdit({ application, state, person }: Request, message: CheckedMessage, text: string): Result {
+function refuseCostlyEdit({ state, person }: Request, message: CheckedMessage, text: string): Result {
   const { unerased, people } = state;
   const numberOf = (account: PersonKey) => people.get(account)?.number ?? 0;
   const usedBy = (account: PersonKey) => unerased.bytesByEditor.get(numberOf(account)) ?? 0;
   const accounts = accountsOf(state, person.key);
   const stretches = new Set(accounts.flatMap((one) => [...(unerased.stretchesByEditor.get(numberOf(one)) ?? [])]));
   const needed = bytesOfEdit({ text, details: '' }) - bytesOfEdit(unerased.replacedAt(message.room, message.index));
-  const usage = { capacity: MAX_EDIT_BYTES, used: unerased.editBytes, usedBy };
   const fits =
     stretches.add(stretchOf(message.position)).size <= MAX_EDITED_STRETCHES &&
-    usage.used + needed <= MAX_EDIT_BYTES &&
-    totalOf(accounts, usedBy) + needed <= MAX_EDIT_BYTES_OF_ONE &&
-    !refuseTreeShare(application, person.key, 'deletions', usage, needed);
+    unerased.editBytes + needed <= MAX_EDIT_BYTES &&
+    totalOf(accounts, usedBy) + needed <= MAX_EDIT_BYTES_OF_ONE;
   return fits ? undefined : refuse('too-many-edits');
 }
 
@@ -122,18 +120,10 @@ const deleteMessage = command('delete', { room: text, index: count }, (request, 
 });
 
 /** Whether the limits on deleted messages that await erasure from disk allow this person one more deletion. */
-function hasCapacityToDelete({ application, state, person }: Request): boolean {
+function hasCapacityToDelete({ state, person }: Request): boolean {
   const { unerased, people } = state;
   const usedBy = (account: PersonKey) => unerased.countOf(people.get(account)?.number ?? 0);
-  return (
-    unerased.messageCount < MAX_UNERASED &&
-    totalOf(accountsOf(state, person.key), usedBy) < MAX_UNERASED_OF_ONE &&
-    !refuseTreeShare(application, person.key, 'deletions', {
-      capacity: MAX_UNERASED,
-      used: unerased.messageCount,
-      usedBy,
-    })
-  );
+  return unerased.messageCount < MAX_UNERASED && totalOf(accountsOf(state, person.key), usedBy) < MAX_UNERASED_OF_ONE;
 }
 
 type Deleted = { readonly deleted?: true };

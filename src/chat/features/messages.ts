@@ -58,14 +58,13 @@ const direct = command(
   'direct',
   { nick: text, text, kind: MessageKind, tags, ...REPLY_FIELDS },
   (request, sent): Result => {
-    const { application, state, person } = request;
+    const { state, person } = request;
     const refusal =
       refuseText(sent.text, state.limits) ?? refuseTags(sent.tags, state.limits) ?? refuseMuted(state, person.key);
     if (refusal) return refusal;
     const key = conversationFor(state, person, sent.nick);
     if (typeof key !== 'string') return key;
-    const other =
-      refuseRoom(application, key, person) ?? refuseTarget(state.roomsByKey.get(key), `@${sent.nick}`, sent);
+    const other = refuseRoom(state, key, person) ?? refuseTarget(state.roomsByKey.get(key), `@${sent.nick}`, sent);
     if (other) return other;
     state.edit(request.author.session).messages += 1;
     const room = roomOfKey(state, key, key, person);
@@ -75,12 +74,12 @@ const direct = command(
 
 /** Sends IRC tags without a message (TAGMSG) to a room or to `@nick`. Only IRC clients receive them. */
 const sendTags = command('tags', { room: text, text }, (request, { room: name, text }): Result => {
-  const { application, state, person } = request;
+  const { state, person } = request;
   const isDirect = isConversation(name);
   const key = isDirect ? conversationFor(state, person, name.slice(1)) : undefined;
   if (typeof key === 'object') return key;
   const refusal =
-    refuseText(text, state.limits) ?? refuseMuted(state, person.key) ?? (key && refuseRoom(application, key, person));
+    refuseText(text, state.limits) ?? refuseMuted(state, person.key) ?? (key && refuseRoom(state, key, person));
   if (refusal) return refusal;
   const room = key === undefined ? roomOf(state, person, name) : roomOfKey(state, key, key, person);
   if (!room) return notInRoom(name);

@@ -15,17 +15,10 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../lib/schema';
+import { invitationsLeft } from '../allowances';
 import { type Application, type Author, type Releasing, type Request, roomOfKey } from '../application';
-import {
-  announceStopped,
-  ownedBy,
-  removeMembers,
-  removeStrayBots,
-  roomsOfAll,
-  watchForMuting,
-  workingBotsOf,
-} from '../bot-owners';
-import { OwnBudgets, treeOf } from '../budgets';
+import { announceStopped, ownedBy, removeStrayBots, roomsOfAll, watchForMuting, workingBotsOf } from '../bot-owners';
+import { OwnBudgets } from '../budgets';
 import { setConsumers } from '../exactly-once';
 import { event, feature, internal, listed, type QueryContext, query } from '../feature';
 import { GuestEndDates } from '../guest-end-dates';
@@ -57,8 +50,6 @@ import { type AdminResult, adminCommand, reason } from './moderation';
 
 /** When a person is erased, at most this many rooms and conversations get an event about it. */
 const MAX_NOTIFIED_ROOMS = 768;
-/** The maximum number of `quit` events when a person is removed with all their invitees. Further people leave their rooms silently. */
-const MAX_QUIT_EVENTS = 4096;
 
 const setRole = adminCommand(
   'role',
@@ -77,10 +68,7 @@ const setRole = adminCommand(
 export function changeRole(application: Application, author: Author, found: Person, role: 'admin' | 'member'): string {
   const { state } = application;
   // Cancel a demoted admin's outstanding links: one of them may give access to somebody else's account.
-  if (role === 'member' && found.role === 'admin') {
-    cancelLinksOf(application, found.key);
-    disownInvitees(state, found);
-  }
+  if (role === 'member' && found.role === 'admin') cancelLinksOf(application, found.key);
   const bots = ownedBy(state, found.key);
   const announceMuted = watchForMuting(application, bots);
   state.setRights(state.editPerson(found.key), role);
@@ -90,11 +78,6 @@ export function changeRole(application: Application, author: Author, found: Pers
   if (role === 'admin') state.editPerson(found.key).muted = '';
   else removeStrayBots(application, roomsOfAll(bots));
   return `made ${found.nick} ${role === 'admin' ? 'an admin' : 'a member'}`;
-}
-
-/** Gives each invitee of a demoted or removed admin their own quota, because the invitees of a non-admin share a single one. */
-function disownInvitees(state: ChatState, admin: Person): void {
-  for (const key of [...state.inviteesOf(admin.key)].sort()) state.table(OwnBudgets).set(key, true);
 }
 
 /** Revokes all of a person's devices and lets a new one join with a one-time code, whose hash is `code`. Also undoes a removal. */
@@ -120,63 +103,6 @@ const removePerson = adminCommand(
   },
 );
 
-/**
- * Removes a person, everybody whom they invited directly or indirectly, and all their bots and webhooks. Invitees who are admins
- * stay, with their own invitees. The person may already be removed. Without `confirmed`, it is refused with a list of who is
- * affected.
- */
-const removeWithInvitees = adminCommand(
-  'remove-with-invitees',
-  { who: text, text: reason, confirmed: withDefault(flag, false) },
-  (request, { who, text, confirmed }): AdminResult => {
-    const { state } = request;
-    const root = findPerson(state, who);
-    if (!root) return noSuchPerson(who);
-    if (root.key === request.person.key) return refuse('removing-self');
-    const refusal = refuseLastAdmin(state, root);
-    if (refusal) return refusal;
-    const tree = treeOf(state, root.key, ({ role }) => role !== 'admin').toSorted();
-    const present = tree.map((key) => state.people.get(key) as Person).filter((one) => one.state !== 'removed');
-    const bots = tree.flatMap((key) => ownedBy(state, key));
-    const invitees = present
-      .filter(({ key }) => key !== root.key)
-      .map(({ nick }) => nick)
-      .sort();
-    const countOf = (role: Role) => bots.filter((bot) => bot.role === role).length;
-    if (confirmed) {
-      removeAll(request, [...bots, ...present], text);
-      return `removed ${root.nick} with ${counted(invitees.length, 'invitee')}, ${counted(countOf('bot'), 'bot')} and ${counted(countOf('webhook'), 'webhook')}`;
-    }
-    const named = [...invitees, ...bots.map(({ nick }) => nick)];
-    return refuse('confirm-removal', root.nick, invitees.length, countOf('bot'), countOf('webhook'), named);
-  },
-);
-
-/** Removes many people from the chat at once, with a bounded number of events and one pass over each room. */
-function removeAll(request: Request, people: readonly Person[], text: string): void {
-  const { application, state, author } = request;
-  const working = people.filter(isWorkingBot);
-  const formerRooms = new Map(people.map((one) => [one.key, formerRoomsOf(state, one)]));
-  const rooms = roomsOfAll(people);
-  const inhabited = new Set(
-    rooms.filter((key) => state.roomsByKey.get(key)?.members.some((one) => !formerRooms.has(one))),
-  );
-  announceStopped(
-    application,
-    author,
-    working,
-    () => `${author.nick} removed it together with its owner`,
-    (bot) => [...bot.rooms.keys()].filter((key) => inhabited.has(key)),
-  );
-  const quit = { kind: 'quit', text: `was removed by ${author.nick}` } as const;
-  removeMembers(application, rooms, MAX_QUIT_EVENTS, ({ key }) => (formerRooms.has(key) ? quit : undefined));
-  release(request, new Set(formerRooms.keys()));
-  for (const [key, former] of formerRooms) {
-    // An invitee who never joined may already have been forgotten when their inviter was removed earlier in this loop.
-    if (state.people.has(key)) expel(application, state.editPerson(key), ...removalTexts(author, text), former);
-  }
-}
-
 /** Removes a person from the chat. @returns the text for the audit room */
 export function remove(request: Request, person: EditablePerson, text: string): string {
   const { application, state, author } = request;
@@ -185,30 +111,19 @@ export function remove(request: Request, person: EditablePerson, text: string): 
   announceOwnerGone(application, author, person, 'was removed');
   const bots = ownedBy(state, person.key).map(({ key }) => key);
   release(request, new Set([person.key, ...bots]));
-  expel(application, person, ...removalTexts(author, text));
+  expel(application, person, `was removed by ${author.nick}`, { ...refuse('removed-by', author.nick), note: text });
   return `removed ${person.nick}`;
 }
 
-function removalTexts({ nick }: Author, reason: string): [why: string, refusal: Refusal] {
-  return [`was removed by ${nick}`, { ...refuse('removed-by', nick), note: reason }];
-}
-
 /** Locks a person out, and takes them out of their rooms. @param why what those rooms are told @param refusal what the person is told */
-export function expel(
-  application: Application,
-  person: EditablePerson,
-  why: string,
-  refusal: Refusal,
-  formerRooms = formerRoomsOf(application.state, person),
-): void {
+export function expel(application: Application, person: EditablePerson, why: string, refusal: Refusal): void {
   const { state } = application;
   if (person.until > 0) return forget(application, person, why, refusal);
   lockOut(application, person, refusal);
-  person.formerRooms = formerRooms;
+  person.formerRooms = Array.from(person.rooms.keys(), (room) => ({ room, wasPrivate: isPrivate(state, room) }));
   person.away = '';
   setConsumers(state, person, []);
   application.removeEverywhere(person, why);
-  if (person.role === 'admin') disownInvitees(state, person);
   state.setRights(person, person.role === 'admin' ? 'member' : person.role, 'removed');
   for (const table of state.tables) table.onPersonRemoved?.(person);
   if (!isBot(person)) return;
@@ -220,10 +135,6 @@ export function expel(
 function release(request: Request, accounts: ReadonlySet<PersonKey>): void {
   const tables: readonly Releasing[] = request.state.tables;
   for (const table of tables) table.release?.(request, accounts);
-}
-
-function formerRoomsOf(state: ChatState, { rooms }: Person): Person['formerRooms'] {
-  return Array.from(rooms.keys(), (room) => ({ room, wasPrivate: isPrivate(state, room) }));
 }
 
 /**
@@ -457,14 +368,26 @@ const accounts = query('accounts', {
 
 /** Returns one row with the details of a person. `invited`: the nicks of the people whom they invited. */
 const account = query('account', {
-  row: { ...ACCOUNT_ROW, formerNicks: listOf(text), invited: listOf(text), devices: listOf(record(DEVICE_ROW)) },
+  row: {
+    ...ACCOUNT_ROW,
+    formerNicks: listOf(text),
+    invited: listOf(text),
+    invitationsLeft: count,
+    devices: listOf(record(DEVICE_ROW)),
+  },
   answer: (context) => {
     if (!maySee(context)) return NOT_ADMIN;
     const [{ state, name }, person] = [context, findPerson(context.state, context.name)];
     if (!person) return explain(noSuchPerson(name)).message;
     const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key)).sort();
     return [
-      { ...accountRow(state, person), formerNicks: person.formerNicks, invited, devices: deviceRows(state, person) },
+      {
+        ...accountRow(state, person),
+        formerNicks: person.formerNicks,
+        invited,
+        invitationsLeft: invitationsLeft(state, person),
+        devices: deviceRows(state, person),
+      },
     ];
   },
   format: (rows, _, dateOf) =>
@@ -472,12 +395,13 @@ const account = query('account', {
       formatAccount(row, dateOf),
       ...(row.formerNicks.length > 0 ? [`earlier usernames: ${row.formerNicks.join(', ')}`] : []),
       `has invited: ${row.invited.join(', ') || 'nobody'}`,
+      ...(row.invitationsLeft > 0 ? [`invitations left: ${row.invitationsLeft}`] : []),
       ...listed('devices', row.devices, (device) => `${device.name}: ${formatDeviceUse(device, dateOf)}`),
     ]),
 });
 
 export const people = feature({
-  commands: [setRole, internal(recover), removePerson, erasePerson, removeWithInvitees],
+  commands: [setRole, internal(recover), removePerson, erasePerson],
   events: [erased],
   queries: [accounts, account],
 });

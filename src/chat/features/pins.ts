@@ -9,7 +9,7 @@ import { counted } from '../../lib/format';
 import { addCount } from '../../lib/multimap';
 import { count, type Of, record, SchemaError, text } from '../../lib/schema';
 import type { Request } from '../application';
-import { accountsOf, isExempt, refuseTreeShare, totalOf } from '../budgets';
+import { accountsOf, isExempt, totalOf } from '../budgets';
 import { aboutMessage, command, event, feature, query, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { isConversation, roomLabel } from '../names';
@@ -174,7 +174,7 @@ function roomToPinIn({ state, person }: Request, name: string): Room | Refusal {
 }
 
 /** Refuses another pin if the room, the sender's budget or the cluster has too many. */
-function refuseOneMore({ application, state, person }: Request, room: Room): Refusal | undefined {
+function refuseOneMore({ state, person }: Request, room: Room): Refusal | undefined {
   const table = state.table(Pins);
   if (table.of(room.key).length >= MAX_PINS_IN_ROOM)
     return refuse('room-full-of-pins', MAX_PINS_IN_ROOM, isConversation(room.key) ? '' : room.name);
@@ -182,7 +182,6 @@ function refuseOneMore({ application, state, person }: Request, room: Room): Ref
   if (totalOf(accountsOf(state, person.key), usedBy) >= MAX_PINS_OF_ONE && !isExempt(state, person.key))
     return refuse('too-many-pins', MAX_PINS_OF_ONE, ...budgetOf(state, person.key));
   if (table.size >= MAX_PINS) return refuse('cluster-full-of-pins', MAX_PINS);
-  return refuseTreeShare(application, person.key, 'pins', { capacity: MAX_PINS, used: table.size, usedBy });
 }
 
 /** The nick that the person had when they pinned the message. */

@@ -16,6 +16,7 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../lib/schema';
+import { mayInvite } from '../allowances';
 import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS, simplify, skeletonsOfName } from '../display-names';
 import { command, feature, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
@@ -207,6 +208,7 @@ export const PROFILE_ROW = {
   timeZone: text,
   photo: text,
   guest: flag,
+  mayInvite: flag,
 };
 export type Profile = ValuesOf<typeof PROFILE_ROW>;
 
@@ -214,7 +216,17 @@ export function profileRow(state: ChatState, person: Person): Profile {
   const [{ key, nick, number, role }, profiles] = [person, state.table(Profiles)];
   const [{ name, title, photo }, { timeZone }] = [profiles.of(key), state.table(Settings).of(key)];
   const displayName = profiles.displayNameOf(person);
-  return { nick, person: number, name, displayName, title, timeZone, photo, guest: role === 'guest' };
+  return {
+    nick,
+    person: number,
+    name,
+    displayName,
+    title,
+    timeZone,
+    photo,
+    guest: role === 'guest',
+    mayInvite: mayInvite(state, person),
+  };
 }
 
 export function formatProfile({ name, title, timeZone }: Profile): string {

@@ -169,7 +169,7 @@ function letIn(request: Request, name: string, nick: string, isAdding: boolean):
     return refuseGuestIn(state, person, room) ?? refuseAdding(state, person, invited, room) ?? add();
   if (isAdding && !refuseAdding(state, person, invited, room)) return add();
   const conversation = conversationKey(person.key, key);
-  const full = refuseRoom(application, conversation, person);
+  const full = refuseRoom(state, conversation, person);
   if (full) return full;
   if (isClosed && !room.invited.includes(key)) {
     dropForgotten(state, room.key);

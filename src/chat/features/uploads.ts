@@ -20,7 +20,7 @@ import {
 } from '../../lib/schema';
 import { type Application, type Releasing, type Request, roomOfKey } from '../application';
 import { type Attachment, DOWNLOAD, FileId, idOfSecret, Pixels, safeName, typeOf } from '../attachments';
-import { accountsOf, isExempt, refuseTreeShare, totalOf } from '../budgets';
+import { accountsOf, isExempt, totalOf } from '../budgets';
 import { command, feature, internal, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
@@ -359,19 +359,19 @@ function shareOf(person: Person | undefined): string {
 }
 
 /** The key of the room or conversation, if the person may post there. The conversation need not exist yet. */
-function destinationOf({ application, state, person }: Request, name: string): string | Refusal {
+function destinationOf({ state, person }: Request, name: string): string | Refusal {
   const muted = refuseMuted(state, person.key);
   if (muted) return muted;
   if (isConversation(name)) {
     const key = conversationFor(state, person, name.slice(1));
-    return typeof key === 'string' ? (refuseRoom(application, key, person) ?? key) : key;
+    return typeof key === 'string' ? (refuseRoom(state, key, person) ?? key) : key;
   }
   const room = roomOf(state, person, name);
   return room ? (refuseResponse(state, room, person.key) ?? room.key) : notInRoom(name);
 }
 
 /** A file counts against the quotas in full from its `upload` on, before any of its bytes have arrived. */
-function refuseSize({ application, state, person }: Request, size: Pick<StoredFile, 'bytes' | 'previewBytes'>): Result {
+function refuseSize({ state, person }: Request, size: Pick<StoredFile, 'bytes' | 'previewBytes'>): Result {
   const { limits } = state;
   const files = state.table(Files);
   if (size.bytes === 0) return refuse('empty-file');
@@ -384,6 +384,4 @@ function refuseSize({ application, state, person }: Request, size: Pick<StoredFi
     return refuse('over-quota', own, limits.fileQuotaPerPerson, person.nick, ...budget);
   }
   if (files.used + chargeOf(size) > limits.fileQuota) return refuse('cluster-over-quota', files.used, limits.fileQuota);
-  const usage = { capacity: limits.fileQuota, used: files.used, usedBy };
-  return refuseTreeShare(application, person.key, 'file storage', usage, chargeOf(size));
 }

@@ -17,20 +17,21 @@ const AFTER_ALL_NICKS = '\uffff';
 type Work = (user: UserSession) => Promise<void>;
 
 export function asAdmin(flags: SessionFlags, visit: 'reading' | 'command', work: Work): Promise<void> {
-  return withRole('admin', targetOf(flags), flags, visit, work);
+  return withRole(() => false, targetOf(flags), flags, visit, work);
 }
 
 export function asMember(target: Target, flags: SessionFlags, visit: 'reading' | 'command', work: Work): Promise<void> {
-  return withRole('member', target, flags, visit, work);
+  return withRole(() => true, target, flags, visit, work);
 }
 
 /**
  * Runs `work` in the user's own session if their account has the required role. Otherwise falls back to an admin session
  * authorized by a server key, if this host has one and --identity is not given.
+ * @param isForMember whether this user may do the work without being an admin
  * @throws ConfigError, ExitError
  */
-async function withRole(
-  role: 'admin' | 'member',
+export async function withRole(
+  isForMember: (user: UserSession) => boolean | Promise<boolean>,
   target: Target,
   flags: SessionFlags,
   visit: 'reading' | 'command',
@@ -41,7 +42,7 @@ async function withRole(
   let hasRole = false;
   const asUser = async (user: UserSession) => {
     const { session, inTime } = user;
-    hasRole = role === 'member' && session.person !== 0;
+    hasRole = session.person !== 0 && (await isForMember(user));
     hasRole ||= (await inTime(session.query('accounts', AFTER_ALL_NICKS))) !== undefined;
     if (hasRole) await work(user);
   };

@@ -5,7 +5,7 @@ import { endOfDay } from '../../client/text/dates';
 import { formatInvitation } from '../../client/text/events';
 import { EXIT, ExitError } from '../../lib/exit';
 import { print, tell } from '../context';
-import { asMember } from './admin-session';
+import { withRole } from './admin-session';
 import { roomOf, targetOf } from './target';
 import type { SessionFlags, UserSession } from './user-session';
 
@@ -21,7 +21,9 @@ export async function invite(nick: string, flags: InviteFlags): Promise<void> {
   const room = flags.room === undefined ? undefined : roomOf(flags.room, target.limits);
   const until = endDateOf(flags.until, flags.guest === true);
   if (flags.guest && room === undefined) throw new ExitError(EXIT.usage, 'a guest needs a room; add --room ROOM');
-  await asMember(target, flags, 'command', async (user) => {
+  const mayInvite = async ({ session, inTime }: UserSession) =>
+    fold(nick) === fold(session.nick) || (await inTime(session.query('profiles', '')))?.[0]?.mayInvite === true;
+  await withRole(mayInvite, target, flags, 'command', async (user) => {
     const { session, done } = user;
     const isSelf = fold(nick) === fold(session.nick);
     if (flags.revoke) {

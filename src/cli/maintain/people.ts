@@ -24,7 +24,6 @@ import { rescue } from './rescue';
 interface RemovalFlags extends SessionFlags {
   readonly bots?: BotsChoice;
   readonly yes?: boolean;
-  readonly withInvitees?: boolean;
   readonly serverKey?: boolean;
 }
 
@@ -96,6 +95,13 @@ export function role(
   });
 }
 
+export function invitations(nick: string, count: number, flags: SessionFlags): Promise<void> {
+  return asAdmin(flags, 'command', async ({ session, done }) => {
+    await done(session.post({ type: 'set-invitations', who: nick, count }));
+    printResult(flags, { nick, invitationsLeft: count }, `${nick} can invite ${count} more`);
+  });
+}
+
 export function email(nick: string, address: string, flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'command', async ({ session, done }) => {
     await done(session.post({ type: 'set-email', who: nick, email: address }));
@@ -122,7 +128,6 @@ export function signOn(nick: string, flags: SessionFlags): Promise<void> {
 }
 
 export function remove(nick: string, why: readonly string[], flags: RemovalFlags): Promise<void> {
-  if (flags.withInvitees) return removeWithInvitees(nick, why.join(' '), flags);
   return asAdmin(flags, 'command', async (user) => {
     const { session, done } = user;
     // Read the account before removing it: admins may remove themselves, and could not query it afterwards.
@@ -135,22 +140,8 @@ export function remove(nick: string, why: readonly string[], flags: RemovalFlags
       `${nick} is removed: all devices, passwords and open invitations of theirs have ended`,
       `their messages and their username stay; synod people recover ${nick} undoes this`,
       ...(before.invited.length > 0
-        ? [`they invited ${before.invited.join(', ')}; whoever has joined is still in, unless you add --with-invitees`]
+        ? [`they invited ${before.invited.join(', ')}; whoever has joined is still in`]
         : []),
-    );
-  });
-}
-
-function removeWithInvitees(nick: string, text: string, flags: RemovalFlags): Promise<void> {
-  return asAdmin(flags, 'command', async (user) => {
-    const command = { type: 'remove-with-invitees', who: nick, text } as const;
-    const what = await consequencesOf(user, { ...command, confirmed: false });
-    if (!flags.yes) await confirm(what);
-    await user.done(user.session.post({ ...command, confirmed: true }));
-    printResult(
-      flags,
-      { nick, state: 'removed' },
-      `${nick} and their invitees are removed, with all their bots and webhooks; their messages stay`,
     );
   });
 }

@@ -1,6 +1,6 @@
 /** `/people`: lists who is here, and offers the functions of `synod invite` and `synod people`. */
 
-import { JOIN_LINK_FIELDS, JOIN_LINKS } from '../../chat/limits';
+import { JOIN_LINK_FIELDS, JOIN_LINKS, MAX_INVITATIONS } from '../../chat/limits';
 import { count, optional, text, withDefault } from '../../lib/schema';
 import type { Query } from '../session/queries';
 import { endOfDay } from '../text/dates';
@@ -23,13 +23,10 @@ export const PEOPLE_FOR_ADMINS = [
   ['/people show NICK', "show somebody's devices, who invited them, and whom they invited"],
   ['/people role NICK admin|member', 'give somebody that role'],
   ['/people role NICK guest [LAST-DAY]', 'limit somebody to the rooms that they are in, or change their end date'],
+  ['/people invitations NICK COUNT', 'set how many more people or guests a member may invite'],
   ['/people guests', 'list the guests, with their rooms and end dates'],
   ['/people recover NICK', 'revoke all their devices and passwords, and create a new link for them; undoes remove'],
   ['/people remove NICK [WHY]', 'remove somebody from the chat; their messages and username stay'],
-  [
-    '/people remove-with-invitees NICK [WHY]',
-    'also remove everybody whom they invited, and all their bots; asks first',
-  ],
   ['/people erase NICK', 'remove somebody, and erase all that they wrote from all servers; asks first'],
   ['/people email NICK ADDRESS|off', 'set the address by which single sign-on claims an unused account'],
   ['/people sign-on [NICK]', 'list who is suspended, must sign in again or lacks single sign-on'],
@@ -104,10 +101,10 @@ function people(typed: string, _: unknown, room: string): Action {
       return withNick(invite({ type: 'recover', nick }));
     case 'remove':
       return nick === '' ? needs('people remove', 'NICK') : post({ type: 'remove-person', who: nick, text: rest });
-    case 'remove-with-invitees':
-      return nick === ''
-        ? needs('people remove-with-invitees', 'NICK')
-        : post({ type: 'remove-with-invitees', who: nick, text: rest, confirmed: true });
+    case 'invitations':
+      return /^\d+$/.test(rest) && Number(rest) <= MAX_INVITATIONS
+        ? post({ type: 'set-invitations', who: nick, count: Number(rest) })
+        : needs('people invitations', `NICK, and a number from 0 to ${MAX_INVITATIONS}`);
     case 'email':
       return rest === ''
         ? needs('people email', 'NICK, and an address or off')

@@ -3,6 +3,7 @@
  * Requests arrive decoded and well-formed. This file checks whether they are allowed.
  */
 
+import { payerOf } from '../../chat/budgets';
 import { countOfAll, type Group, versionNeededBy } from '../../chat/commands';
 import { type EventRun, runOf } from '../../chat/events';
 import { ownRoomFormerlyNamed } from '../../chat/features/membership';
@@ -37,7 +38,6 @@ import { authorsNamed, readFound, searchedRooms } from '../search/results';
 import type { AssignedClient } from './assigned';
 import { messagesOf, presentViewOf, viewOf } from './delivery';
 import { type ContentRequest, deviceOfTicket, mayDownload, personOnDevice, readContent } from './downloads';
-import { payerFor } from './invitation-tree-rate';
 import { MessageChecks } from './message-checks';
 import { MATCHING_COST } from './query-queue';
 import type { Openings } from './session-opening';
@@ -129,7 +129,7 @@ export class ClientRequests {
     };
     // The query is urgent because operators need the status most when a server is overloaded.
     const key = `assignment ${client.assignment}`;
-    if (!queries.enqueue(key, start, { key }, { isUrgent: true })) this.sendTooMany(client, id);
+    if (!queries.enqueue(key, start, key, { isUrgent: true })) this.sendTooMany(client, id);
   }
 
   private onOpened(
@@ -156,7 +156,7 @@ export class ClientRequests {
       ? `${request.type} ${session}`
       : session;
     const cost = MATCHING_COST * textUnitsOf(request);
-    const isQueued = this.context.queries.enqueue(queue, start, payerFor(this.context.chat, person), { cost });
+    const isQueued = this.context.queries.enqueue(queue, start, payerOf(this.context.chat, person), { cost });
     if (!isQueued && request.type !== 'typing') this.sendTooMany(client, id);
   }
 
@@ -415,7 +415,7 @@ export class ClientRequests {
    * share one rate limit, the size of one person's, which also bounds the verification of tickets.
    */
   private onContent(client: AssignedClient, request: ContentRequest): void {
-    const payer = payerFor(this.context.chat, client.person || 'links');
+    const payer = payerOf(this.context.chat, client.person || 'links');
     const start = (done: Done) => this.sendContent(client, request, done);
     if (!this.context.queries.enqueue(`content ${client.assignment}`, start, payer))
       this.sendTooMany(client, request.id);

@@ -8,7 +8,7 @@
  * own (`ServerContext.checks`), which is charged before the work is done.
  */
 
-import { isExempt } from '../../chat/budgets';
+import { isExempt, payerOf } from '../../chat/budgets';
 import { countOfAll, type Group, messagesNeededBy } from '../../chat/commands';
 import type { ChatEvent, CheckedMessage } from '../../chat/events';
 import { MESSAGE_KINDS } from '../../chat/features/messages';
@@ -21,7 +21,6 @@ import { messageAt } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';
-import { payerFor } from './invitation-tree-rate';
 import { MATCHING_COST } from './query-queue';
 import {
   entriesOf,
@@ -64,7 +63,7 @@ export class MessageChecks {
   /** Queues a group. If too much of its payer waits, it is dropped, and the client resends it. @param bytes the encoded group */
   add(client: AssignedClient, group: Group, bytes: Uint8Array): void {
     const { chat, options } = this.context;
-    const payer = payerFor(chat, client.person).key;
+    const payer = payerOf(chat, client.person);
     const waiting = this.waiting.get(client);
     if (waiting && (this.bytesByPayer.get(payer) ?? 0) > options.limits.server.pendingBytes) return;
     addCount(this.bytesByPayer, payer, bytes.length + OVERHEAD_BYTES);
@@ -95,7 +94,12 @@ export class MessageChecks {
   }
 
   /** Checks the first of `waiting`. @returns true if that waits for the budget or the disk; it then calls `next` when it is done */
-  private check(client: AssignedClient, { group, bytes }: Submitted, work: Check, waiting: Submitted[]): boolean {
+  private check(
+    client: AssignedClient,
+    { group, bytes, payer }: Submitted,
+    work: Check,
+    waiting: Submitted[],
+  ): boolean {
     const { chat, checks, files } = this.context;
     const { person } = client;
     let [isDone, isLate] = [false, false];
@@ -122,8 +126,7 @@ export class MessageChecks {
     // Any text may have a keyword of everybody.
     const commandCost = OVERHEAD_BYTES + OWNER_BYTES * chat.table(Settings).keywords.owners.size;
     const cost = MATCHING_COST * bytes.length + commandCost * countOfAll(group.commands);
-    const payer = payerFor(chat, person);
-    if (checks.isOverdrawn(payer.key)) this.onSlowed(group.session);
+    if (checks.isOverdrawn(payer)) this.onSlowed(group.session);
     isLate = checks.enqueue(group.session, start, payer, { cost: isExempt(chat, person) ? 0 : cost }) && !isDone;
     return isLate;
   }

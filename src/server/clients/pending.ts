@@ -14,7 +14,6 @@
 import type { PersonKey, SessionId } from '../../chat/ids';
 import type { PendingLimits } from '../../config/server-limits';
 import { addCount } from '../../lib/multimap';
-import { type Payer, TREE_RATE_FACTOR } from './invitation-tree-rate';
 import type { RateLimiter } from './rate-limiter';
 
 /** The retry backoff doubles at most this many times. */
@@ -40,7 +39,7 @@ interface PendingGroup {
 
 interface PendingSession {
   /** Whose rate limit the session is charged to; undefined if it is exempt. */
-  readonly payer: Payer | undefined;
+  readonly payer: PersonKey | undefined;
   /** The session's uncommitted batches of commands, in sequence order. Their sequence numbers may overlap, but have no gaps. */
   groups: PendingGroup[];
   commands: number;
@@ -60,7 +59,6 @@ export class Pending {
   /** The sessions that have groups to propose, in round-robin order. */
   private readonly turns = new Set<SessionId>();
   private readonly bytesByPayer = new Map<PersonKey, number>();
-  private readonly bytesByTree = new Map<PersonKey, number>();
   private bytesOfAll = 0;
   /** The total bytes of groups that arrived while their session was being rate limited. */
   private slowedOfAll = 0;
@@ -104,7 +102,7 @@ export class Pending {
     const [sessionLimit, totalLimit] = slowed ? [slowedBytes, slowedBytesOfAll] : [pendingBytes, pendingBytesOfAll];
     const ofAll = slowed ? this.slowedOfAll : this.bytesOfAll;
     if (waiting.bytes + bytes > sessionLimit || ofAll + bytes > totalLimit) return false;
-    return !waiting.payer || this.fits(waiting.payer, bytes);
+    return !waiting.payer || (this.bytesByPayer.get(waiting.payer) ?? 0) + bytes <= PERSON_BYTES_FACTOR * pendingBytes;
   }
 
   /** Proposes as much as the replica has room for. */
@@ -226,21 +224,10 @@ export class Pending {
     return true;
   }
 
-  /**
-   * Whether this person may queue `bytes` more. Accounts linked by invitations also share a limit. That limit does not apply
-   * to a person with nothing queued, so that the other accounts cannot lock them out.
-   */
-  private fits({ key, root = '' }: Payer, bytes: number): boolean {
-    const max = PERSON_BYTES_FACTOR * this.limits.pendingBytes;
-    const [ofPerson, ofTree] = [this.bytesByPayer.get(key) ?? 0, this.bytesByTree.get(root) ?? 0];
-    return ofPerson + bytes <= max && (ofPerson === 0 || ofTree + bytes <= TREE_RATE_FACTOR * max);
-  }
-
   private count({ payer }: PendingSession, bytes: number, slowed: boolean): void {
     if (slowed) this.slowedOfAll += bytes;
     else this.bytesOfAll += bytes;
-    if (payer) addCount(this.bytesByPayer, payer.key, bytes);
-    if (payer?.root) addCount(this.bytesByTree, payer.root, bytes);
+    if (payer) addCount(this.bytesByPayer, payer, bytes);
   }
 
   /** Gives the session a turn to propose, unless its next commands are waiting for the rate limiter. */
@@ -249,7 +236,7 @@ export class Pending {
   }
 }
 
-function newSession(payer: Payer | undefined): PendingSession {
+function newSession(payer: PersonKey | undefined): PendingSession {
   const never = Number.NEGATIVE_INFINITY;
   return {
     payer,

@@ -1,14 +1,13 @@
 /**
  * Queues and rate limits the expensive client queries, such as reading pages, searching and listing. Each queue runs one query
  * at a time, and a few more may wait. A person's sessions and bots share a budget of bytes per second, which includes bytes read
- * from disk, and so does their invitation tree. Exceeding a budget delays only those who share it.
+ * from disk. Exceeding a budget delays only those who share it.
  *
  * The server also has a budget per tick, for which people take turns. Without it, a burst from many people would block the thread
  * for seconds. The server would be taken for dead, and its clients would repeat the burst on the next server.
  */
 
 import type { QueryLimits, ServerLimits } from '../../config/server-limits';
-import { type Payer, TreeRate } from './invitation-tree-rate';
 
 /** The fixed rate-limit cost of a query, added to the bytes of its response. */
 const QUERY_BYTES = 16 * 1024;
@@ -29,7 +28,7 @@ interface Queue {
 }
 
 interface Reader {
-  payer: Payer;
+  readonly payer: string;
   /** The queues by name; a session may have several. The most recently served one comes last. */
   readonly queues: Map<string, Queue>;
   busy: number;
@@ -40,15 +39,12 @@ interface Reader {
 export class QueryQueue {
   /** The people with recent queries, by payer key. The most recently served person comes last. */
   private readonly readers = new Map<string, Reader>();
-  private readonly trees: TreeRate;
   /** The time of the last tick; undefined before the first. */
   private nowMs: number | undefined;
   /** The cost of everybody's queries since the last tick, except urgent ones. */
   private tickBytes = 0;
 
-  constructor(private readonly limits: QueryLimits) {
-    this.trees = new TreeRate(limits.answerBytesPerSec, limits.answerBytesAtOnce);
-  }
+  constructor(private readonly limits: QueryLimits) {}
 
   /** Whether the server's budget is spent, so that only urgent queries start before the next tick. */
   get isSaturated(): boolean {
@@ -66,18 +62,17 @@ export class QueryQueue {
    * @param options.cost what is known in advance of the query's cost, in bytes. It is charged before the query starts
    * @returns false if the queue is full, or the payer has too many queues; the query is then dropped
    */
-  enqueue(name: string, start: Start, payer: Payer, { isUrgent = false, cost = 0 } = {}): boolean {
-    const reader = this.readers.get(payer.key) ?? {
+  enqueue(name: string, start: Start, payer: string, { isUrgent = false, cost = 0 } = {}): boolean {
+    const reader = this.readers.get(payer) ?? {
       payer,
       queues: new Map(),
       busy: 0,
       credit: this.limits.answerBytesAtOnce,
     };
-    reader.payer = payer;
     if (!reader.queues.has(name) && reader.queues.size >= MAX_QUEUES_PER_PERSON) return false;
     const queue: Queue = reader.queues.get(name) ?? { waiting: [], isUrgent, isBusy: false };
     if (queue.waiting.length + (queue.isBusy ? 1 : 0) >= this.limits.queriesOfClient) return false;
-    this.readers.set(payer.key, reader);
+    this.readers.set(payer, reader);
     reader.queues.set(name, queue);
     queue.waiting.push({ start, cost });
     this.next(reader, name, queue);
@@ -90,7 +85,6 @@ export class QueryQueue {
     const more = (Math.max(0, nowMs - (this.nowMs ?? nowMs)) * answerBytesPerSec) / 1000;
     this.nowMs = nowMs;
     this.tickBytes = 0;
-    this.trees.cleanUp(nowMs);
     // Iterate over copies, because serving a query moves its person and its queue to the end.
     for (const [person, reader] of [...this.readers]) {
       reader.credit = Math.min(answerBytesAtOnce, reader.credit + more);
@@ -102,15 +96,14 @@ export class QueryQueue {
   private next(reader: Reader, name: string, queue: Queue): void {
     if (this.isSaturated && !queue.isUrgent) return;
     if (queue.isBusy || reader.busy >= MAX_RUNNING_PER_PERSON || reader.credit <= 0) return;
-    if (this.trees.waitMs(reader.payer, this.nowMs ?? 0) > 0) return;
     const query = queue.waiting.shift();
     if (!query) return;
     queue.isBusy = true;
     reader.busy += 1;
     // An urgent query does not use up the person's turn, or a busy bot could starve its owner's other queries.
     if (!queue.isUrgent) {
-      this.readers.delete(reader.payer.key);
-      this.readers.set(reader.payer.key, reader);
+      this.readers.delete(reader.payer);
+      this.readers.set(reader.payer, reader);
     }
     this.charge(reader, queue, QUERY_BYTES + query.cost);
     query.start((bytes) => {
@@ -125,7 +118,6 @@ export class QueryQueue {
 
   private charge(reader: Reader, { isUrgent }: Queue, bytes: number): void {
     reader.credit -= bytes;
-    this.trees.charge(reader.payer, bytes, this.nowMs ?? 0);
     if (!isUrgent) this.tickBytes += bytes;
   }
 }

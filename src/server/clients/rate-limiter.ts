@@ -3,14 +3,13 @@
  * Some people are exempt.
  *
  * Each session has a bucket, and a person's sessions and bots share a larger one. The shared bucket is also charged for long
- * commands, and later for fan-out (chat/work-budget.ts). The same cost counts against the person's invitation tree (invitation-tree-rate.ts).
+ * commands, and later for fan-out (chat/work-budget.ts).
  */
 
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { COMMAND_BYTES } from '../../chat/work-budget';
 import type { RateLimits } from '../../config/server-limits';
 import { TokenBucket } from '../../lib/rate';
-import { type Payer, TreeRate } from './invitation-tree-rate';
 
 /** A person's rate limit is this multiple of one session's. */
 export const SESSIONS_AT_FULL_RATE = 4;
@@ -28,30 +27,24 @@ export class RateLimiter {
   /** The throttled sessions, and when each may resume. */
   private readonly waiting = new Map<SessionId, number>();
   private nextDueMs = Number.POSITIVE_INFINITY;
-  private readonly trees: TreeRate;
 
   constructor(
     private readonly limits: RateLimits,
     /** Returns whose rate limit a session is charged to; undefined if it is exempt. */
-    readonly payerOf: (session: SessionId) => Payer | undefined,
+    readonly payerOf: (session: SessionId) => PersonKey | undefined,
     /** Called when a session is throttled. */
     private readonly onSlowed: (session: SessionId) => void,
-  ) {
-    this.trees = new TreeRate(SESSIONS_AT_FULL_RATE * limits.postsPerSecond, SESSIONS_AT_FULL_RATE * limits.postBurst);
-  }
+  ) {}
 
   /** Charges for `count` commands of `bytes` in total and returns true, or throttles the session and returns false. */
   admits(session: SessionId, count: number, bytes: number, nowMs: number): boolean {
     const payer = this.payerOf(session);
     if (payer === undefined) return true;
-    const [bucket, account] = [this.bucketOf(session, nowMs), this.accountOf(payer.key, nowMs)];
+    const [bucket, account] = [this.bucketOf(session, nowMs), this.accountOf(payer, nowMs)];
     const cost = Math.max(count, bytes / COMMAND_BYTES);
     const sessionMs = bucket.waitMs(count, nowMs);
-    const sharedMs = Math.max(account.bucket.waitMs(cost, nowMs), this.trees.waitMs(payer, nowMs));
-    if (sessionMs === 0 && sharedMs === 0) {
-      this.trees.charge(payer, cost, nowMs);
-      return bucket.take(count, nowMs) && account.bucket.take(cost, nowMs);
-    }
+    const sharedMs = account.bucket.waitMs(cost, nowMs);
+    if (sessionMs === 0 && sharedMs === 0) return bucket.take(count, nowMs) && account.bucket.take(cost, nowMs);
     let dueMs = nowMs + sessionMs;
     if (sharedMs > 0) {
       const turnMs = (1000 * Math.max(1, cost)) / (SESSIONS_AT_FULL_RATE * this.limits.postsPerSecond);
@@ -65,9 +58,8 @@ export class RateLimiter {
   }
 
   /** Charges a person for work that is already done. Their bucket may go into debt. */
-  charge(payer: Payer, bytes: number, nowMs: number): void {
-    this.accountOf(payer.key, nowMs).bucket.owe(bytes / COMMAND_BYTES, nowMs);
-    this.trees.charge(payer, bytes / COMMAND_BYTES, nowMs);
+  charge(payer: PersonKey, bytes: number, nowMs: number): void {
+    this.accountOf(payer, nowMs).bucket.owe(bytes / COMMAND_BYTES, nowMs);
   }
 
   isWaiting(session: SessionId): boolean {
@@ -91,7 +83,6 @@ export class RateLimiter {
   cleanUp(nowMs: number): void {
     for (const [session, bucket] of this.buckets) if (bucket.isFull(nowMs)) this.buckets.delete(session);
     for (const [person, { bucket }] of this.accounts) if (bucket.isFull(nowMs)) this.accounts.delete(person);
-    this.trees.cleanUp(nowMs);
   }
 
   private bucketOf(session: SessionId, nowMs: number): TokenBucket {

@@ -1,19 +1,20 @@
 /**
  * Proposes the chunks of uploaded files to the log (ADR 39). Posts have priority: this server has one small batch of chunks in
- * flight and queues the rest, so uploads slow down as the cluster gets busy. Invitation trees (or people without one) take turns.
+ * flight and queues the rest, so uploads slow down as the cluster gets busy. People take turns.
  * A lost chunk is not acknowledged, so its client resends it.
  */
 
-import { isExempt } from '../../chat/budgets';
+import { isExempt, payerOf } from '../../chat/budgets';
 import { lengthOfChunk, NO_UPLOAD, uploadOf } from '../../chat/features/uploads';
+import type { PersonKey } from '../../chat/ids';
 import { explain } from '../../chat/refusals';
 import { formatBytes } from '../../lib/format';
+import { TokenBucket } from '../../lib/rate';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
 import type { ServerContext } from '../context';
 import type { Checkpoints } from '../disk/checkpoints';
 import type { AssignedClient } from './assigned';
-import { type Payer, payerFor, TREE_RATE_FACTOR, TreeRate } from './invitation-tree-rate';
 
 type ChunkRequest = Extract<ClientRequest, { readonly type: 'chunk' }>;
 
@@ -21,7 +22,7 @@ interface Waiting {
   readonly client: AssignedClient;
   readonly request: ChunkRequest;
   readonly entry: Uint8Array;
-  readonly payer: Payer;
+  readonly payer: PersonKey;
   readonly untilMs: number;
   /** Lets the session's next chunk in; undefined if it did not have to wait for this one. */
   readonly release: (() => void) | undefined;
@@ -46,7 +47,7 @@ const BYTE_COST = 4;
 /** For how long a server's report of its free disk space stays valid, milliseconds. */
 const DISK_REPORT_TTL_MS = 10_000;
 /**
- * While people post, the chunks of one invitation tree may be in flight for this long in each second, after a burst. Endless
+ * While people post, the chunks of one person may be in flight for this long in each second, after a burst. Endless
  * uploads at full speed would delay every post.
  */
 export const UPLOAD_MS_PER_SEC = 125;
@@ -64,7 +65,8 @@ function follows(before: Waiting, { client, request }: Pick<Waiting, 'client' | 
 export class Uploads {
   private flight: Flight | undefined;
   private waiting: readonly Waiting[] = [];
-  private readonly rate = new TreeRate(UPLOAD_MS_PER_SEC / TREE_RATE_FACTOR, UPLOAD_BURST_MS / TREE_RATE_FACTOR);
+  /** The milliseconds of flight that each recent uploader has left. */
+  private readonly rates = new Map<PersonKey, TokenBucket>();
   /** The post counter's last seen value, and when it last changed. */
   private lastPost = { posts: 0, atMs: Number.NEGATIVE_INFINITY };
   private readonly disks = new Map<number, { readonly freeBytes: number; readonly atMs: number }>();
@@ -99,11 +101,9 @@ export class Uploads {
     }
     const entry = encodeEntry({ type: 'chunk', file: file.id, number: file.number, index, bytes });
     const untilMs = this.context.nowMs() + this.context.options.limits.server.retryMs;
-    const { chat } = this.context;
-    const { key, root = key } = payerFor(chat, client.person);
-    const payer = { key, root: isExempt(chat, client.person) ? undefined : root };
+    const payer = payerOf(this.context.chat, client.person);
     const release = () => done(0);
-    const isFull = queued.filter((one) => one.payer.key === key).length >= QUEUED_CHUNKS;
+    const isFull = queued.filter((one) => one.payer === payer).length >= QUEUED_CHUNKS;
     this.waiting = [...this.waiting, { client, request, entry, payer, untilMs, release: isFull ? release : undefined }];
     if (!isFull) release();
   }
@@ -129,7 +129,7 @@ export class Uploads {
     const nowMs = this.context.nowMs();
     const first = this.waiting.find(
       ({ client, request, payer }) =>
-        this.rate.waitMs(payer, nowMs) === 0 && this.fileOf(client, request)?.chunks === request.index - 1,
+        !this.rates.get(payer)?.waitMs(0, nowMs) && this.fileOf(client, request)?.chunks === request.index - 1,
     );
     if (!first) return;
     const chunks = [first];
@@ -145,12 +145,16 @@ export class Uploads {
   private endFlight({ chunks, last: { client, payer }, sinceMs }: Flight): void {
     const nowMs = this.context.nowMs();
     this.flight = undefined;
-    this.rate.cleanUp(nowMs);
+    for (const [key, rate] of this.rates) if (rate.isFull(nowMs)) this.rates.delete(key);
     const bytes = chunks.reduce((sum, { request }) => sum + request.bytes.length, 0);
     const maxMs = (UPLOAD_MS_PER_SEC * bytes) / (MIN_CHUNKS_PER_SEC * this.context.chat.limits.fileChunkBytes);
-    if (nowMs - this.lastPost.atMs < AFTER_POST_MS) this.rate.charge(payer, Math.min(nowMs - sinceMs, maxMs), nowMs);
-    // Other invitation trees go first, then the other people of this one.
-    const rank = ({ payer: { root, key } }: Waiting) => Number(root === payer.root) + Number(key === payer.key);
+    if (nowMs - this.lastPost.atMs < AFTER_POST_MS && !isExempt(this.context.chat, client.person)) {
+      const rate = this.rates.get(payer) ?? new TokenBucket(UPLOAD_MS_PER_SEC, UPLOAD_BURST_MS, nowMs);
+      rate.owe(Math.min(nowMs - sinceMs, maxMs), nowMs);
+      this.rates.set(payer, rate);
+    }
+    // Other people go first.
+    const rank = (one: Waiting) => Number(one.payer === payer);
     this.waiting = this.waiting.toSorted((a, b) => rank(a) - rank(b));
     const frame = { type: 'refund', assignment: client.assignment, bytes } as const;
     this.context.send({ type: 'toBalancer', frame });

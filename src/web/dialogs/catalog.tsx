@@ -34,9 +34,10 @@ export function isGuest({ model }: Chat): boolean {
   return model.profiles?.of(model.nick)?.guest === true;
 }
 
-/** Whether to offer a dialog. The servers would refuse a guest everything in some of them. */
+/** Whether to offer a dialog. The servers would refuse some people everything in it. */
 export function isOffered(chat: Chat, dialog: Dialog): boolean {
-  const forMembers: readonly Dialog[] = ['invite', 'rooms', 'new-room', 'add-people', 'bots', 'locks'];
+  if (dialog === 'invite') return chat.model.profiles?.of(chat.model.nick)?.mayInvite === true;
+  const forMembers: readonly Dialog[] = ['rooms', 'new-room', 'add-people', 'bots', 'locks'];
   return !(forMembers.includes(dialog) && isGuest(chat));
 }
 

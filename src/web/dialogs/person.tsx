@@ -1,5 +1,6 @@
 /** A person's profile card, with the actions that the user may take on them, in the current room and in the whole chat. */
 
+import { MAX_INVITATIONS } from '../../chat/limits';
 import { fold } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
 import { clockIn } from '../../chat/quiet-hours';
@@ -7,7 +8,7 @@ import { isIgnored } from '../../client/text/relevance';
 import { Avatar } from '../view/avatar';
 import { AffectedBots } from './bots';
 import { DialogButton, isGuest } from './catalog';
-import { Button, Switch } from './controls';
+import { Button, Field, Form, Switch } from './controls';
 import { formatDevice, relative } from './format';
 import { GuestAccess } from './guests';
 import { DialogHeader, Entry, Group, Placeholder } from './layout';
@@ -125,6 +126,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
   const program = useRows('owned-bots', isProgram && inviter ? inviter : undefined).rows?.find(
     ({ name }) => name === who,
   );
+  const setInvitations = (count: number) => requests.post({ type: 'set-invitations', who, count });
   const affected = isPerson && <AffectedBots owner={who} />;
   return (
     <>
@@ -169,6 +171,23 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
             confirmOff={isSelf ? 'Only another admin can make you one again.' : undefined}
             set={(on) => requests.post({ type: 'role', who, role: on ? 'admin' : 'member' })}
           />
+        )}
+        {role === 'member' && !isRemoved && (
+          <Form
+            label="Save"
+            of="Invitations left"
+            done="Saved."
+            action={(value) => setInvitations(Number(value('count')))}
+          >
+            <Field
+              label="Invitations left"
+              name="count"
+              type="number"
+              min={0}
+              max={MAX_INVITATIONS}
+              defaultValue={`${account.invitationsLeft}`}
+            />
+          </Form>
         )}
         {program && (
           <Switch
@@ -218,18 +237,6 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
               hasReason
               details={affected}
               action={({ reason }) => requests.post({ type: 'remove-person', who, text: reason })}
-            />
-          </Entry>
-        )}
-        {!isSelf && invited.length > 0 && (
-          <Entry
-            title="Remove with invitees"
-            detail="Also removes everyone they invited, and all their bots and webhooks"
-          >
-            <Button
-              label="Remove all"
-              look="danger"
-              action={({ confirmed }) => requests.post({ type: 'remove-with-invitees', who, text: '', confirmed })}
             />
           </Entry>
         )}

@@ -43,6 +43,34 @@ describe('JSON Lines', () => {
     expect([...chat.people.values()].map(({ role }) => role)).toEqual(['admin', 'guest', 'guest']);
   });
 
+  test('an export keeps allowances, also that of the invitee of a former admin', async () => {
+    const world = World.withTwo().governedBy(ALICE);
+    for (const [by, nick, session] of [
+      [ALICE, 'eve', id(3)],
+      [BOB, 'tom', id(4)],
+    ] as const) {
+      world.does(by, { type: 'invite-person', nick, code: code(nick) });
+      world.open(session, '', { code: code(nick) });
+    }
+    world.does(ALICE, { type: 'set-invitations', who: 'bob', count: 1 });
+    world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' }, { type: 'role', who: 'alice', role: 'member' });
+    const { chat } = await imported({ all: jsonl(...(await exported(await backupOf(world)))) });
+    expect(['bob', 'eve', 'tom'].map((nick) => chat.personNamed(nick)?.allowance)).toEqual([2, undefined, 0]);
+  });
+
+  test("without allowances, as in 0.3.0, a member's invitee gets none, and the import says so", async () => {
+    const { chat, told } = await imported({
+      all: jsonl(
+        { type: 'person', nick: 'eve', inviter: keyFor(BOB) },
+        { type: 'person', nick: 'tom', inviter: keyFor(BOB), ownBudget: true },
+        { type: 'person', nick: 'bob', key: keyFor(BOB), inviter: keyFor(ALICE) },
+        { type: 'person', nick: 'alice', key: keyFor(ALICE), role: 'admin' },
+      ),
+    });
+    expect(['eve', 'tom', 'bob'].map((nick) => chat.personNamed(nick)?.allowance)).toEqual([0, undefined, undefined]);
+    expect(told).toContain('eve was invited by a member, and cannot invite until an admin allows it');
+  });
+
   test('an export keeps addresses, identities and suspensions, but no refresh token', async () => {
     const [gateway, maria] = [id(0xd00), id(3)];
     const world = World.withTwo().governedBy(ALICE, { gatewayKey: keyFor(gateway) });
@@ -309,6 +337,7 @@ describe('JSON Lines', () => {
     world.sweep(300 * DAY_MS);
     expect(world.open(BOB, 'bob').opened[0]?.refusal?.code).toBe('nick-in-use');
     world.open(id(3), 'mallory');
+    world.apply({ type: 'limits', limits: { ...chat.limits, invitationsPerMember: 1 } });
     expect(verdicts(world.does(id(3), invite))).toEqual(['nick-in-use']);
     world.open(ALICE, 'ann', { named: true });
     expect(verdicts(world.does(ALICE, invite))).toEqual(['ok']);

@@ -93,6 +93,8 @@ describe('a line typed in #lobby', () => {
     ['/people show @bob', query('account', 'bob')],
     ['/people show', problem('/people show needs NICK')],
     ['/people invite bob', { type: 'invite', invitation: { type: 'invite-person', nick: 'bob' } }],
+    ['/people invitations bob 2', { type: 'command', command: { type: 'set-invitations', who: 'bob', count: 2 } }],
+    ['/people invitations bob 6', problem('/people invitations needs NICK, and a number from 0 to 5')],
     ['/people invite bob smith', problem('/people invite needs NICK')],
     ['/people recover @bob', { type: 'invite', invitation: { type: 'recover', nick: 'bob' } }],
     ['/people remove bob has left us', command({ type: 'remove-person', who: 'bob', text: 'has left us' })],

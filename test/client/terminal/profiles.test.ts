@@ -8,7 +8,7 @@ import { sanitize } from '../../../src/client/text/sanitize';
 import { personRow, whoisRow } from '../rows';
 import { message, Story } from './window-model';
 
-const UNSET = { title: '', timeZone: '', photo: '', guest: false };
+const UNSET = { title: '', timeZone: '', photo: '', guest: false, mayInvite: false };
 const BOB: Profile = { ...UNSET, nick: 'bob', person: 2, name: 'Bob Okafor', displayName: 'Bob Okafor' };
 
 /** A room with Bob and 2,000 others, whom the list of people shows before him. */

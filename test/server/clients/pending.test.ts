@@ -132,7 +132,7 @@ describe('a session that posts too fast', () => {
     const slowed: string[] = [];
     const rateLimiter = new RateLimiter(
       { postsPerSecond: 2, postBurst: 4 },
-      (session) => (session === 'free' ? undefined : { key: session[0] as string }),
+      (session) => (session === 'free' ? undefined : (session[0] as string)),
       (session) => slowed.push(session),
     );
     return { pending: new Pending({ ...LIMITS, pendingCommands: 100, ...limits }, rateLimiter), rateLimiter, slowed };
@@ -239,7 +239,7 @@ describe('a session that posts too fast', () => {
     const { pending, rateLimiter } = paced();
     pending.add('a', 0, 1, 4, bytes('nicks'));
     expect(proposed(pending, 0)).toEqual(['nicks']);
-    rateLimiter.charge({ key: 'a' }, 20 * 2048, 0);
+    rateLimiter.charge('a', 20 * 2048, 0);
     pending.defer('a');
     expect([proposed(pending, 0), proposed(pending, 1000), proposed(pending, 1001)]).toEqual([[], [], ['nicks']]);
   });

@@ -23,7 +23,7 @@ function setUp() {
         started.push(name);
         done.set(name, then);
       },
-      { key: session },
+      session,
     );
   const end = (name: string, bytes = 0) => done.get(name)?.(bytes);
   return { queue, started, enqueue, end };
@@ -73,7 +73,7 @@ test('over a long time no session gets more than its bytes per second', () => {
           answered += 1;
           done(100_000);
         },
-        { key: 'a' },
+        'a',
       );
     }
   }
@@ -101,7 +101,7 @@ test('the sessions of a person share what they may get, and take turns', () => {
       answered.push(session);
       done(100_000);
     };
-    queue.enqueue(session, start, { key: person });
+    queue.enqueue(session, start, person);
   };
   queue.tick(0);
   for (const session of ['a1', 'a1', 'a1', 'a2']) enqueue(session, 'ann');
@@ -113,7 +113,7 @@ test('the sessions of a person share what they may get, and take turns', () => {
 
 test('connections that share a payer, as file links do, cannot pile up queues without bound', () => {
   const queue = new QueryQueue(LIMITS);
-  const enqueue = (connection: number, key: string) => queue.enqueue(`content ${connection}`, () => {}, { key });
+  const enqueue = (connection: number, key: string) => queue.enqueue(`content ${connection}`, () => {}, key);
   for (let connection = 0; connection < MAX_QUEUES_PER_PERSON; connection += 1) enqueue(connection, 'links');
   expect([enqueue(-1, 'links'), enqueue(0, 'links'), enqueue(-2, 'ann')]).toEqual([false, true, true]);
 });
@@ -130,7 +130,7 @@ describe('many people at once', () => {
           answered.push(person);
           done(100_000);
         },
-        { key: `person ${person}` },
+        `person ${person}`,
       );
     for (let person = 0; person < people; person += 1) enqueue(person);
     return { queue, answered, enqueue };
@@ -147,7 +147,7 @@ describe('many people at once', () => {
 
   test('keep their turn when they run an urgent query', () => {
     const { queue, answered } = crowd(10);
-    queue.enqueue('lookups', (done) => done(0), { key: 'person 4' }, { isUrgent: true });
+    queue.enqueue('lookups', (done) => done(0), 'person 4', { isUrgent: true });
     queue.tick(10);
     expect(answered).toContain(4);
   });
