@@ -118,12 +118,12 @@ testPage(
     await say(bob, 'the last line');
     await sees(olga, 'the last line');
     await press(olga, 'Room settings');
-    await olga.getByRole('spinbutton', { name: 'Messages' }).fill('1');
+    await olga.getByRole('spinbutton', { name: 'Days' }).fill('0.00000001');
     await olga.keyboard.press('Enter');
     await olga.getByRole('alertdialog').waitFor();
     await inspect(olga, 'room-settings');
     await olga.keyboard.press('Escape');
-    await olga.locator('[name=count]:focus').waitFor();
+    await olga.locator('[name=days]:focus').waitFor();
     expect(await olga.getByRole('alertdialog').count()).toBe(0);
     await submit(olga, 'Name', 'launch');
     await sees(bob, /^#?launch$/, 'h1');

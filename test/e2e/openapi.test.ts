@@ -76,6 +76,7 @@ test('real results and events have the fields and types that the document says',
   await call('delete', { room, index: (await call('post', { room, text: 'oops' })).index });
   await call('retain', { room, keep: '30d' });
   await call('set-room-option', { room, option: 'announcements' });
+  await call('set-room-option', { room, option: 'announcements', on: false });
   await bot('lock', { room, name: 'staging' });
   await call('lock', { room, name: 'staging' });
   await bot('unlock', { name: 'staging' });

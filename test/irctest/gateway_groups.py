@@ -14,9 +14,11 @@ GROUPS = [
     ('no', 'join*Key*'), ('no', 'join*SingleKey*'), ('no', 'names*Secret'),
     ('no', 'list*FaketimeList*'), ('no', 'who.py*Oper*'), ('no', 'who.py*WhoInvisible*'), ('no', 'oper*'),
     ('no', 'sasl*Scram*'), ('no', 'sasl*NonAscii'), ('no', 'account_tag*Invite'), ('no', 'links*ServicesLinks*'), ('no', 'lusers*Invisible*'),
+    # ---- Synod has no voice, and only moderators set the topic.
+    ('no', 'multi_prefix*testMultiPrefix'), ('no', 'topic*TopicMode'),
     # ---- ops: what moderators of a room can do
-    ('ops', 'kick*'), ('ops', 'names*testNames2812'), ('ops', 'names*testNamesModern'), ('ops', 'names*Multiple*'), ('ops', 'invite*'), ('ops', 'topic*TopicMode'),
-    ('ops', 'topic*Privileges'), ('ops', 'multi_prefix*testMultiPrefix'), ('ops', 'who.py*testWhoChan'), ('ops', 'who.py*testWhoMultiChan'),
+    ('ops', 'kick*'), ('ops', 'names*testNames2812'), ('ops', 'names*testNamesModern'), ('ops', 'names*Multiple*'), ('ops', 'invite*'),
+    ('ops', 'topic*Privileges'), ('ops', 'who.py*testWhoChan'), ('ops', 'who.py*testWhoMultiChan'),
     # ---- must: what every client that was recorded sends or rests on
     ('must', 'cap*'), ('must', 'connection_registration*'), ('must', 'isupport*'), ('must', 'join*'), ('must', 'part*'), ('must', 'quit*'),
     ('must', 'messages*'), ('must', 'message_tags*'), ('must', 'echo_message*'), ('must', 'labeled_responses*'), ('must', 'names*'), ('must', 'topic*'),
