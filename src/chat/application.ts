@@ -18,10 +18,10 @@ import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './id
 import { AUDIT_ROOM, isConversation } from './names';
 import type { Resolution } from './notified';
 import { ANONYMOUS_MS, type EditablePerson, endMembership, isBot, type Person } from './people';
-import type { Refusal } from './refusals';
+import { type Refusal, refuse } from './refusals';
 import { markBefore } from './retention';
 import { type EditableRoom, listenersOf, newRoom, type Room } from './rooms';
-import { type EditableSession, SESSION_GONE, type Session } from './sessions';
+import type { EditableSession, Session } from './sessions';
 import type { ChatState } from './state';
 import type { Table } from './table';
 import { Texts } from './text';
@@ -234,7 +234,7 @@ export class Application implements Applied {
   }
 
   /** Ends a session. Its person stays in their rooms. @param refusal the reason that its client gets */
-  end(session: EditableSession, refusal: Refusal = SESSION_GONE): void {
+  end(session: EditableSession, refusal: Refusal = refuse('session-gone')): void {
     this.goOffline(session);
     this.state.removeSession(session.id);
     if (session.messages > 0 && this.state.people.has(session.person))

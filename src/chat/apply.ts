@@ -29,19 +29,19 @@ import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
 import { applyActive, applySenderCommand, isSenderCommand } from './features/push';
 import { applyChunk } from './features/uploads';
-import { GUEST_COMMANDS, NOT_FOR_GUESTS } from './guest-rights';
-import { HOST_ADMIN_COMMANDS, NOT_A_MEMBER } from './host-admin';
+import { GUEST_COMMANDS } from './guest-rights';
+import { HOST_ADMIN_COMMANDS } from './host-admin';
 import { HOST_ADMIN } from './ids';
 import { hasLogId } from './log-id';
 import { isConversation } from './names';
 import { notify, withParent } from './notify';
-import { applyAccess, applyOpen, NO_ACCOUNT } from './open-session';
+import { applyAccess, applyOpen } from './open-session';
 import { pushOutcome } from './outcomes';
 import { isBot, type Person } from './people';
 import { type Refusal, refuse, withoutNote } from './refusals';
 import { dueFloor } from './retention';
 import { isAbandoned } from './rooms';
-import { type EditableSession, SESSION_GONE, type Session } from './sessions';
+import type { EditableSession, Session } from './sessions';
 import type { ChatState } from './state';
 import { cancelRescueLinks, forgetOverdue } from './temporary-accounts';
 import { Texts } from './text';
@@ -134,7 +134,7 @@ function applyGroup(application: Application, group: Group, facts: Facts): void 
   if (!work.admits(known?.person ?? '')) return void deferred.add(id);
   if (!known) {
     work.addOutcomes(count);
-    const [firstPosition, refusal] = [state.position, SESSION_GONE];
+    const [firstPosition, refusal] = [state.position, refuse('session-gone')];
     for (let seq = firstSeq; seq < firstSeq + count; seq += 1) {
       outcomes.push({ session: id, firstSeq: seq, count: 1, round, firstPosition, refusal });
     }
@@ -240,7 +240,7 @@ function applyNewCommand(
   };
   let position = before;
   if (!state.sessions.has(id)) {
-    for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, SESSION_GONE);
+    for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, refuse('session-gone'));
   } else if (!state.people.has(session.person)) {
     if (isSenderCommand(command)) return addOutcome(1, position, applySenderCommand(application, id, command));
     const { applyForGateway } = FEATURE_COMMANDS.get(command.type) as CommandDescription<string, Fields, boolean>;
@@ -248,10 +248,11 @@ function applyNewCommand(
       return addOutcome(1, position, applyForGateway(application, command));
     const isEnd = command.type === 'close';
     for (let left = countOf(command) - repeated; left > 0; left -= 1)
-      addOutcome(1, position, isEnd ? undefined : NO_ACCOUNT);
+      addOutcome(1, position, isEnd ? undefined : refuse('no-account'));
     if (isEnd) application.end(session);
   } else if (session.person === HOST_ADMIN && !HOST_ADMIN_COMMANDS.has(command.type)) {
-    for (let left = countOf(command) - repeated; left > 0; left -= 1) addOutcome(1, position, NOT_A_MEMBER);
+    for (let left = countOf(command) - repeated; left > 0; left -= 1)
+      addOutcome(1, position, refuse('not-for-server-key'));
   } else if (command.type === 'messages') {
     const { type, room, texts, kind, tags, target, inRoom } = command;
     // Copying field by field is much faster than spreading.
@@ -296,7 +297,7 @@ function applyCommand(
     if (one.type === 'say')
       return applyMessages(application, session, { ...one, type: 'messages', texts: Texts.of([one.text]) })[0]?.refusal;
     if (person.role === 'webhook' && !isForWebhooks(one)) return refuse('webhook-only-posts');
-    if (person.role === 'guest' && !GUEST_COMMANDS.has(one.type)) return NOT_FOR_GUESTS;
+    if (person.role === 'guest' && !GUEST_COMMANDS.has(one.type)) return refuse('not-for-guests');
     return (FEATURE_COMMANDS.get(one.type) as CommandDescription<string, Fields, boolean>).apply(request, one);
   };
   const run = (one: PlainCommand): Result => {

@@ -11,9 +11,6 @@ import { type Refusal, refuse } from './refusals';
 import { ownerOfCredential } from './sign-in';
 import type { ChatState } from './state';
 
-export const NOT_INVITED = refuse('not-invited');
-export const NO_ANONYMOUS_USERS = refuse('no-anonymous-users');
-
 /**
  * - `known`: an existing person, identified by one of their devices or by a code that adds a new device to them.
  *   `credential` is the passkey or recovery code that adds the device, if any.
@@ -35,15 +32,15 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
   if (link) return identifyByJoinLink(state, open, link, owner);
   const credential = isPasskey(open.code) ? open.code : recoveryCodeKey(open.code);
   const holder = ownerOfCredential(state, credential);
-  if (holder && owner && owner !== holder) return otherPerson(owner);
+  if (holder && owner && owner !== holder) return refuse('other-person', owner.nick);
   if (holder && !owner)
     return (
       refuseOtherSignIn(state, holder.role) ?? refuseNewKey(holder) ?? { kind: 'known', person: holder, credential }
     );
   const invited = state.invitedBy(open.code, state.monotonicTime);
-  if (owner && invited && owner !== invited) return otherPerson(owner);
+  if (owner && invited && owner !== invited) return refuse('other-person', owner.nick);
   // A device that is already registered may send its used code again, for example in a retry.
-  if (owner) return mayStay(state.access, owner) ? { kind: 'known', person: owner } : NO_ANONYMOUS_USERS;
+  if (owner) return mayStay(state.access, owner) ? { kind: 'known', person: owner } : refuse('no-anonymous-users');
   // The key of a password or token was counted when that was created.
   if (invited) return (invited.code === open.code && refuseNewKey(invited)) || { kind: 'known', person: invited };
   if (open.code !== '') return refuse('wrong-code');
@@ -56,7 +53,10 @@ export function identify(state: ChatState, open: Open): Identity | Refusal {
 
 /** A join link only creates people. It adds nothing to a device that has an account. */
 function identifyByJoinLink(state: ChatState, open: Open, link: JoinLink, owner?: Person): Identity | Refusal {
-  if (owner) return isRequestedPerson(state, owner, open) ? identify(state, { ...open, code: '' }) : otherPerson(owner);
+  if (owner)
+    return isRequestedPerson(state, owner, open)
+      ? identify(state, { ...open, code: '' })
+      : refuse('other-person', owner.nick);
   const status = state.table(JoinLinks).statusOf(link);
   if (status === 'open') return { kind: 'new', role: 'member' };
   return refuse('join-link-ended', status);
@@ -68,13 +68,9 @@ export function isRequestedPerson({ nicks }: ChatState, { key, formerNicks }: Pe
   return !named || (holder === undefined ? formerNicks.some((one) => fold(one) === fold(nick)) : holder === key);
 }
 
-export function otherPerson({ nick }: Person): Refusal {
-  return refuse('other-person', nick);
-}
-
 function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
   const { nick } = person;
-  if (!isRequestedPerson(state, person, open)) return otherPerson(person);
+  if (!isRequestedPerson(state, person, open)) return refuse('other-person', person.nick);
   if (person.state === 'removed' && person.role === 'guest') return refuse('guest-access-ended', nick);
   if (person.state === 'removed') return refuse('removed', nick);
   return refuse('device-revoked', nick);
@@ -84,9 +80,10 @@ function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
 function refuseUnknownDevice(state: ChatState, open: Open): Refusal | undefined {
   const { access } = state;
   if (isGateway(state, open)) return undefined;
-  if (!isAnonymous(open)) return access.mode === 'open' || state.isFirstAdmin(open.key) ? undefined : NOT_INVITED;
+  if (!isAnonymous(open))
+    return access.mode === 'open' || state.isFirstAdmin(open.key) ? undefined : refuse('not-invited');
   if (mayStay(access, { role: 'anonymous', cameAs: cameAs(open) })) return undefined;
-  return open.anonymous ? NO_ANONYMOUS_USERS : NOT_INVITED;
+  return open.anonymous ? refuse('no-anonymous-users') : refuse('not-invited');
 }
 
 export function mayStay(

@@ -1,5 +1,4 @@
 /** The results of applying a batch: events, which a room's members see, and each command's outcome. Also helpers for runs of events. */
-
 import { count, flag, type Of, optional, record, text } from '../lib/schema';
 import type { Erasure } from './erasure';
 import { type PersonKey, SessionId } from './ids';

@@ -2,7 +2,6 @@
  * Two wrapper commands that give stateless programs exactly-once delivery (ADR 44). A session already deduplicates its own
  * commands. These deduplicate across sessions: `once` by an idempotency key, and `advance` by the position of a consumer.
  */
-
 import { addCount } from '../lib/multimap';
 import { count, countFrom, listOf, type Of, record, type Schema, textLike, typed, type ValuesOf } from '../lib/schema';
 import type { Releasing, Request } from './application';

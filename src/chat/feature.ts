@@ -2,7 +2,6 @@
  * Helpers to declare a chat feature: its commands, events, queries and tables. Types, wire encoding, JSON form and random test
  * values are derived from the declaration. CONTRIBUTING.md shows how to add a feature.
  */
-
 import { invariant } from '../lib/assert';
 import { type Fields, type Typed, type TypedSchema, typed, type ValuesOf } from '../lib/schema';
 import type { Application, Request } from './application';

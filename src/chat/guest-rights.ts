@@ -3,9 +3,6 @@
  * guests until it is listed here. What is listed must check rooms with `mayRead` and people with `maySee`, and treat hidden ones
  * exactly like those that do not exist. test/chat/guests.test.ts checks that.
  */
-import { refuse } from './refusals';
-
-export const NOT_FOR_GUESTS = refuse('not-for-guests');
 
 /** Posting in a room needs no entry. `nick` is left out, because its refusal would reveal who has an account. */
 export const GUEST_COMMANDS: ReadonlySet<string> = new Set([

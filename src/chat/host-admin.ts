@@ -3,7 +3,6 @@
  * It has an admin's rights, but is no member: it is in no room and in no list, nobody can address it, and it does not count as the
  * first or the last admin. Each command gets a token of its own through a `rescue` entry, which only a server can propose.
  */
-
 import type { Application } from './application';
 import { HOST_ADMIN, withoutCommand } from './ids';
 import { HOST_ADMIN_NICK } from './names';
@@ -39,7 +38,6 @@ export const HOST_ADMIN_COMMANDS: ReadonlySet<string> = new Set([
   'set-bot-budget',
   'close',
 ]);
-export const NOT_A_MEMBER = refuse('not-for-server-key');
 
 /** @param code the hash of the token's secret */
 export function addHostToken(application: Application, code: string): void {

@@ -1,5 +1,4 @@
 /** The tables of single sign-on (ADR 56). features/identities.ts has the commands that change them. */
-
 import { count, flag, listOf, type Of, oneOf, record, SchemaError, textLike, textTo } from '../lib/schema';
 import { ISSUER, NO_SIGN_IN, SignInRules } from './access';
 import { confirmedAt, PROVIDER_HEALTH, Standing } from './identity-policy';

@@ -20,7 +20,7 @@ import { type EditablePerson, type Person, PersonFacts } from './people';
 import { countMarks, dueFloor, packMarks } from './retention';
 import { type EditableRoom, isAbandoned, RoomFacts } from './rooms';
 import { type EditableSession, SessionFacts } from './sessions';
-import { type ChatImage, SnapshotReader, SnapshotWalk, TABLES } from './snapshot';
+import { type ChatImage, SnapshotWalk, TABLES } from './snapshot';
 import { ChatState } from './state';
 import { isOverdue } from './temporary-accounts';
 
@@ -54,16 +54,6 @@ export class ChatMachine extends ChatState {
     restoreMembers(lists.people, this.roomsByKey as ReadonlyMap<string, EditableRoom>);
     for (const Class of TABLES) this.table(Class).restore(lists[Class.format.name] ?? [], head[Class.format.name]);
     this.freeze();
-  }
-
-  /**
-   * Restores a state from all chunks of a SnapshotWalk, in order.
-   * @throws SchemaError if a chunk is wrong or missing
-   */
-  static restore(chunks: Iterable<unknown>): ChatMachine {
-    const reader = new SnapshotReader(true);
-    for (const chunk of chunks) reader.add(chunk);
-    return new ChatMachine(reader.end());
   }
 
   /** A frozen view of the present state, which later batches do not change. Takes milliseconds. */

@@ -24,13 +24,9 @@ export function refuseNick(state: ChatState, requested: string, key: PersonKey):
   return refuse('nick-lookalike', nick, conflict.nick);
 }
 
-export function noSuchPerson(who: string): Refusal {
-  return refuse('no-such-person', who);
-}
-
 /** Finds a person who was not removed. */
 export function findPresent(state: ChatState, who: string): Person | Refusal {
   const person = findPerson(state, who);
-  if (!person) return noSuchPerson(who);
+  if (!person) return refuse('no-such-person', who);
   return person.state === 'removed' ? refuse('person-gone', person.nick) : person;
 }

@@ -4,17 +4,7 @@ import type { AccessRules } from './access';
 import type { Application } from './application';
 import { isExempt, payerOf, sessionsInPool } from './budgets';
 import type { Open } from './commands';
-import {
-  cameAs,
-  type Identity,
-  identify,
-  isGateway,
-  isRequestedPerson,
-  mayStay,
-  NO_ANONYMOUS_USERS,
-  NOT_INVITED,
-  otherPerson,
-} from './credentials';
+import { cameAs, type Identity, identify, isGateway, isRequestedPerson, mayStay } from './credentials';
 import { refuseOtherSignIn } from './identity-state';
 import { isReader, type PersonKey, syntheticKey, withoutCommand } from './ids';
 import { JoinLinks } from './join-link-table';
@@ -23,16 +13,13 @@ import { refuseNick } from './nicks';
 import { type EditablePerson, freeDeviceName, hasDevice, newPerson, type Role } from './people';
 import { refuseNewPerson } from './preconditions';
 import { type Refusal, refuse } from './refusals';
-import { newSession, SESSION_GONE, type Session } from './sessions';
+import { newSession, type Session } from './sessions';
 import { addSignedInDevice, enterAutoJoinRooms, redeemCredential } from './sign-in';
 import type { ChatState } from './state';
 import { refuseAccess } from './visibility';
 
 /** The length of the prefix of `Open.assignment` that identifies the server process to which the client is connected. */
 const PROCESS_CHARS = 8;
-
-/** The refusal for commands from a read-only session, which has no person. */
-export const NO_ACCOUNT = refuse('no-account');
 
 export function applyOpen(application: Application, open: Open): void {
   const { state, opened, monotonicTime } = application;
@@ -97,8 +84,8 @@ function refuseByProvider(state: ChatState, open: Open, identity: Identity): Ref
 function refuseAdmission(application: Application, open: Open, identity: Identity): Refusal | undefined {
   const { state } = application;
   const session = state.sessions.get(open.session);
-  if (session) return isOpenedBySameDevice(session, open) ? undefined : SESSION_GONE;
-  if (open.resume || state.hasEnded(open.session)) return SESSION_GONE;
+  if (session) return isOpenedBySameDevice(session, open) ? undefined : refuse('session-gone');
+  if (open.resume || state.hasEnded(open.session)) return refuse('session-gone');
   const full = refuseSession(state, open, identity);
   if (full || identity.kind === 'reader') return full;
   if (identity.kind === 'new') {
@@ -108,7 +95,7 @@ function refuseAdmission(application: Application, open: Open, identity: Identit
   }
   const { person } = identity;
   if (open.code !== '' || isRequestedPerson(state, person, open)) return undefined;
-  return person.cameAs === 'command' ? refuseNick(state, open.nick, person.key) : otherPerson(person);
+  return person.cameAs === 'command' ? refuseNick(state, open.nick, person.key) : refuse('other-person', person.nick);
 }
 
 /** Refuses another session if the cluster or the person has as many as allowed. */
@@ -221,6 +208,6 @@ export function applyAccess(application: Application, rules: AccessRules): void 
   for (const { id, person: key } of [...state.sessions.values()]) {
     const person = state.people.get(key);
     if (person ? !mayStay(rules, person) : mode === 'closed')
-      application.end(state.edit(id), person ? NO_ANONYMOUS_USERS : NOT_INVITED);
+      application.end(state.edit(id), person ? refuse('no-anonymous-users') : refuse('not-invited'));
   }
 }

@@ -226,7 +226,7 @@ export function refuseDevice(person: Person, promised = 0): Refusal | undefined 
   const { role, devices } = person;
   if (role === 'anonymous') return refuse('anonymous-device');
   if (isBot({ role })) return refuse('bot-device');
-  if (devices.length + promised >= MAX_DEVICES) return refuse('too-many-devices', MAX_DEVICES);
+  if (devices.length + promised >= MAX_DEVICES) return refuse('too-many-devices', MAX_DEVICES, 'devices');
   return refuseNewKey(person, promised);
 }
 

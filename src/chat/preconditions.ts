@@ -30,7 +30,7 @@ export function roomOrConversation(state: ChatState, person: Person, name: strin
 /** Resolves the message index in a command, where 0 means the latest. Refuses if the room has no such message, or no longer keeps it. */
 export function messageIn(room: Room, name: string, index: number): number | Refusal {
   const found = index || room.messages;
-  if (found === 0 || found > room.messages) return noSuchMessage(room, name, found || 1);
+  if (found === 0 || found > room.messages) return refuse('no-such-message', name, room.messages, found || 1);
   if (found > room.floor.index) return found;
   return refuse('message-deleted', found, name);
 }
@@ -51,10 +51,6 @@ export function checkedMessage(
   return isGone ? refuse('message-deleted', index, name) : found;
 }
 
-export function noSuchMessage({ messages }: Pick<Room, 'messages'>, name: string, index: number): Refusal {
-  return refuse('no-such-message', name, messages, index);
-}
-
 /** The room that a query names, if the sender may read it. */
 export function readableRoom({ state, person, name }: QueryContext): Room | undefined {
   const key = state.resolveRoom(person, name);
@@ -69,16 +65,12 @@ export function notInRoom(name: string): Refusal {
   return isConversation(name) ? refuse('not-in-conversation', name.slice(1)) : refuse('not-in-room', name);
 }
 
-export function nameTaken(name: string): Refusal {
-  return refuse('room-exists', name);
-}
-
 /**
  * Only somebody who may rename the room `holder` may give its former name to another room, as scripts may still use that
  * name.
  */
 export function refuseTakeover(state: ChatState, holder: Room, key: PersonKey, name: string): Refusal | undefined {
-  return requireLifecycleRight(state, holder, key, 'rename-room') && nameTaken(name);
+  return requireLifecycleRight(state, holder, key, 'rename-room') && refuse('room-exists', name);
 }
 
 /** The key for a new room: its case-folded name, plus the log position if a renamed or deleted room already has that key. */

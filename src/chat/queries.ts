@@ -13,9 +13,9 @@ import {
 } from '../lib/schema';
 import { type DateOf, numbered, type QueryContext, type QueryDescription } from './feature';
 import { FEATURES } from './features';
-import { GUEST_QUERIES, NOT_FOR_GUESTS } from './guest-rights';
+import { GUEST_QUERIES } from './guest-rights';
 import { MAX_RESULT_BYTES } from './limits';
-import { explain } from './refusals';
+import { explain, refuse } from './refusals';
 import { utf8Length } from './text';
 
 type Described = (typeof FEATURES)[number]['queries'][number];
@@ -64,7 +64,7 @@ export function answerQuery(
   context: QueryContext,
 ): { readonly answer: QueryResult | QueryRefusal; readonly scanned: number } {
   if (context.state.isGuest(context.person) && !GUEST_QUERIES.has(what))
-    return { answer: { code: 'not-found', message: explain(NOT_FOR_GUESTS).message }, scanned: 0 };
+    return { answer: { code: 'not-found', message: explain(refuse('not-for-guests')).message }, scanned: 0 };
   const { answer, scans, abridged, advice } = QUERIES.get(what) as QueryDescription<QueryKind, Fields>;
   const all = answer(context);
   const scanned = scans?.(context) ?? 0;

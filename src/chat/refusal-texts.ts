@@ -1,6 +1,7 @@
 /**
  * The wording of all refusals, by public code and then by reason. The replicated state holds only a reason and its arguments
  * (refusals.ts), so any text here may change without a new protocol version. The keys and the parameters may not (ADR 26).
+ * Put advice after a semicolon: the web app leaves out advice that is meant for terminals.
  */
 import { counted, formatBytes } from '../lib/format';
 
@@ -31,6 +32,7 @@ type Role = 'admin' | 'member' | 'guest' | 'anonymous' | 'bot' | 'webhook';
 
 type List = keyof typeof LISTS;
 const LISTS = {
+  consumers: 'consumers',
   favourites: 'favourites',
   ignored: 'ignored people',
   invited: 'open invitations',
@@ -52,7 +54,8 @@ export type NameProblem =
   | [rule: 'character', codePoint: number]
   | [rule: 'service', name: string];
 
-/** The first `MAX_NAMES` names of a list (refusals.ts). */
+/** How many names a refusal keeps of a list, such as a room's moderators. */
+export const MAX_NAMES = 5;
 type Names = readonly string[];
 
 /** The codes are part of `--json` and the API: never change one. */
@@ -152,10 +155,7 @@ export const REFUSAL_TEXTS = {
     'guest-cannot-join': () => 'guests cannot join or create rooms; ask a member to add you',
     'invite-only': (room: string) => `#${room} is only for people who were invited`,
   },
-  'is-admin': {
-    'is-admin': (nick: string) => `${nick} is an admin; make them a member first`,
-    'muting-admin': (nick: string) => `${nick} is an admin, and cannot be muted; make them a member first`,
-  },
+  'is-admin': { 'is-admin': (nick: string) => `${nick} is an admin; make them a member first` },
   'key-reused': {
     'key-reused': () => 'this idempotency key was already used for a different request; choose a new one',
   },
@@ -165,7 +165,6 @@ export const REFUSAL_TEXTS = {
     'only-device': () => 'you cannot remove your only device; add another one first',
     'recovering-self': () =>
       'recovering your own account would lock you out; remove a lost device with /devices remove',
-    'removing-self': () => 'you cannot remove yourself; ask another admin',
   },
   'list-full': {
     'cluster-full-of-locks': (max: number) => `there are ${max} locks, the most allowed; an admin can /unlock some`,
@@ -181,7 +180,6 @@ export const REFUSAL_TEXTS = {
       `new people start in ${max} rooms, the most allowed; /autojoin off in one first`,
     'too-many-claims': (max: number, ...budget: Budget) =>
       `${usersOf(budget)} hold or wait for ${max} locks, the most allowed; /unlock one first`,
-    'too-many-consumers': (max: number) => `you have ${max} consumers, the most allowed; remove one first`,
     'too-many-deleted-files': () => 'too many deleted files are still being erased; try again in a minute',
     'too-many-deletions': () => 'too many deleted messages are still being erased; try again in a minute',
     'too-many-edits': () => 'too many messages were just edited; try again in a minute',
@@ -338,8 +336,8 @@ export const REFUSAL_TEXTS = {
     'webhook-only-posts': () => 'a webhook can only post messages, and only in its own room',
   },
   'not-author': {
-    'delete-not-own': (index: number) => `you can only delete your own messages, and message ${index} is not yours`,
-    'edit-not-own': (index: number) => `you can only edit your own messages, and message ${index} is not yours`,
+    'not-author': (command: 'edit' | 'delete', index: number) =>
+      `you can only ${command} your own messages, and message ${index} is not yours`,
   },
   'not-in-room': {
     'not-in-conversation': (nick: string) =>
@@ -383,11 +381,11 @@ export const REFUSAL_TEXTS = {
   'too-many-devices': {
     'anonymous-device': () => 'an anonymous user has only one device; ask somebody for an invitation',
     'bot-device': () => 'a bot cannot add devices; its owner can renew its token',
-    'too-many-devices': (max: number) => `you have ${max} devices, the most allowed; remove one first`,
+    'too-many-devices': (max: number, list: 'devices' | 'passkeys') =>
+      `you have ${max} ${list}, the most allowed; remove one first`,
     'too-many-devices-ever': (max: number) => `you have had ${max} devices, the most allowed; ask for a new account`,
     'device-allowance-used': (max: number) =>
       `you have had ${max} devices, the most allowed; ask an admin to recover your account`,
-    'too-many-passkeys': (max: number) => `you have ${max} passkeys, the most allowed; remove one first`,
   },
   'too-many-keys': {
     'too-many-keys': (max: number) =>
@@ -423,7 +421,7 @@ export const REFUSAL_TEXTS = {
 
 /** Shows one name fewer than a refusal keeps, because the last one only tells that there are more. */
 function listed(names: Names): string {
-  return names.map((name, at) => (at < 4 ? name : '…')).join(', ');
+  return names.map((name, at) => (at < MAX_NAMES - 1 ? name : '…')).join(', ');
 }
 
 function usersOf([kind, owner]: Budget): string {

@@ -4,11 +4,9 @@
  */
 import { excerpt } from '../lib/format';
 import { converted, count, flag, listOf, type Of, record, textLike, textTo, typed, union } from '../lib/schema';
-import { REFUSAL_TEXTS } from './refusal-texts';
+import { MAX_NAMES, REFUSAL_TEXTS } from './refusal-texts';
 
 const MAX_ARGUMENTS = 8;
-/** How many names a refusal keeps of a list, such as a room's moderators. */
-const MAX_NAMES = 5;
 
 type Catalogue = typeof REFUSAL_TEXTS;
 type RefusalCode = keyof Catalogue;

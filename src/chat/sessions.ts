@@ -2,14 +2,10 @@
  * A session is one client of a person. It survives reconnects, and records which of its commands are in the log. (This is the
  * session table of Ongaro's dissertation, Consensus: Bridging Theory and Practice, section 6.3.)
  */
-
 import { converted, count, flag, type Of, record, text } from '../lib/schema';
 import type { Editable } from './editable';
 import { PersonKey, SessionId } from './ids';
 import { OutcomeList, Outcomes } from './outcomes';
-import { refuse } from './refusals';
-
-export const SESSION_GONE = refuse('session-gone');
 
 const facts = {
   id: SessionId,

@@ -2,7 +2,6 @@
  * Signing in adds a device (ADR 55). Passkeys and recovery codes vouch for new devices. They are entries in their person's list of
  * devices, under keys that nobody can sign with, so whatever lists or revokes devices covers them too.
  */
-
 import type { Application } from './application';
 import { Identities, refuseOtherSignIn, signInRules } from './identity-state';
 import { isPasskey, isRecoveryCode, type PersonKey, withoutCommand } from './ids';

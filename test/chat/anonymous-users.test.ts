@@ -4,14 +4,14 @@ import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
 import { ReadMarkers } from '../../src/chat/features/read-markers';
 import type { SessionId } from '../../src/chat/ids';
-import { ChatMachine } from '../../src/chat/machine';
+import type { ChatMachine } from '../../src/chat/machine';
 import { ANONYMOUS_MS } from '../../src/chat/people';
 import { MAX_ORPHANED } from '../../src/chat/temporary-accounts';
 import { missedRanges } from '../../src/chat/visibility';
 import { backupOf, messagesIn } from '../backup/folders';
 import { keyFor } from '../people';
 import { runQuery } from './queries';
-import { ALICE, BOB, code, id, say, verdicts, World } from './world';
+import { ALICE, BOB, code, fromChunks, id, say, verdicts, World } from './world';
 
 const ANONYMOUS = id(1);
 const room = 'lobby';
@@ -51,7 +51,7 @@ test.each([true, false])(
       on: true,
     }));
     world.does(ALICE, ...lists, { type: 'set-room-option', room, option: 'invite-only', on: true });
-    expect(ChatMachine.restore(chunksOf(state)).personOf(keyFor(ANONYMOUS))).toBe(before);
+    expect(fromChunks(chunksOf(state)).personOf(keyFor(ANONYMOUS))).toBe(before);
     world.does(ANONYMOUS, DEPART);
     expect(state.roomsByKey.get(room)).toMatchObject({ moderators: [keyFor(ALICE)], quiet: [] });
     expect(state.table(ReadMarkers).rows()).toEqual([]);
@@ -117,7 +117,7 @@ test('anonymous users who come, talk and go do not make the state grow', () => {
   // Besides them there are the lobby and the audit room.
   expect([state.roomsByKey.size, state.people.size, state.nicks.size]).toEqual([MAX_ORPHANED + 2, 2, 2]);
   expect(state.table(ReadMarkers).rows()).toEqual([]);
-  expect(ChatMachine.restore(chunksOf(state)).fullDigest()).toBe(state.fullDigest());
+  expect(fromChunks(chunksOf(state)).fullDigest()).toBe(state.fullDigest());
 });
 
 test('a backup with messages of a conversation that has ended is whole, and does not export them', async () => {

@@ -1,6 +1,7 @@
 /** Clients that reconnect to a log that was rolled back to an older copy and has the same log ID. */
-import { ChatMachine } from '../../src/chat/machine';
-import { ALICE, BOB, say, World } from './world';
+
+import type { ChatMachine } from '../../src/chat/machine';
+import { ALICE, BOB, fromChunks, say, World } from './world';
 
 /** What a client remembers after seeing the whole log. */
 function seenIn({ state }: World) {
@@ -19,7 +20,7 @@ function copyOf({ state }: World): ChatMachine {
   const chunks: unknown[] = [];
   const walk = state.beginSnapshot();
   for (let chunk = walk.next(99); chunk !== undefined; chunk = walk.next(99)) chunks.push(chunk);
-  return ChatMachine.restore(chunks);
+  return fromChunks(chunks);
 }
 
 const comeBack = (world: World, seen: ReturnType<typeof seenIn>) =>

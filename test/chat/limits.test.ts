@@ -1,15 +1,16 @@
 /** The limits in the log apply on every server, whatever its configuration says. */
+
 import { toGroupCommands } from '../../src/chat/commands';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import { ChatMachine } from '../../src/chat/machine';
 import type { Chunk } from '../../src/chat/snapshot';
-import { ALICE, LIMITS, say, verdicts, World } from './world';
+import { ALICE, fromChunks, LIMITS, say, verdicts, World } from './world';
 
 function restored(state: ChatMachine): ChatMachine {
   const walk = state.beginSnapshot();
   const chunks: Chunk[] = [];
   for (let chunk = walk.next(9); chunk !== undefined; chunk = walk.next(9)) chunks.push(chunk);
-  return ChatMachine.restore(chunks);
+  return fromChunks(chunks);
 }
 
 test('a new log has default limits until an entry sets others, which apply from the next entry on', () => {

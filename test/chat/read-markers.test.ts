@@ -3,12 +3,12 @@
 import { type Command, toGroupCommands } from '../../src/chat/commands';
 import { MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
 import { FIRST_LIMITS } from '../../src/chat/limits';
-import { ChatMachine } from '../../src/chat/machine';
+import type { ChatMachine } from '../../src/chat/machine';
 import { conversationKey } from '../../src/chat/rooms';
 import { SchemaError } from '../../src/lib/schema';
 import { keyFor } from '../people';
 import { runQuery } from './queries';
-import { ALICE, BOB, id, say, verdicts, World } from './world';
+import { ALICE, BOB, fromChunks, id, say, verdicts, World } from './world';
 
 const LAPTOP = id(0xa2);
 
@@ -94,14 +94,14 @@ test('markers are in the digests and in a snapshot', () => {
   expect(one.state.digest()).not.toBe(other.state.digest());
   one.does(BOB, read('@alice', 1));
   one.does(ALICE, read('@bob', 1));
-  const restored = ChatMachine.restore(chunksOf(one.state));
+  const restored = fromChunks(chunksOf(one.state));
   expect(restored.table(ReadMarkers).rows()).toEqual(one.state.table(ReadMarkers).rows());
   const markers = restored.table(ReadMarkers);
   expect([ALICE, BOB].flatMap((one) => markers.of(keyFor(one)))).toHaveLength(3);
   expect(restored.fullDigest()).toBe(one.state.fullDigest());
   const changed = chunksOf(one.state) as unknown as [number, string, [string, [string, number]]][];
   (changed.find(([, kind]) => kind === 'markers')?.[2][1] ?? [])[1] = 0;
-  expect(ChatMachine.restore(changed).fullDigest()).not.toBe(one.state.fullDigest());
+  expect(fromChunks(changed).fullDigest()).not.toBe(one.state.fullDigest());
 });
 
 test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
@@ -130,7 +130,7 @@ test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([
   expect(row).toHaveLength(2);
   spoil(row);
   chunks[0]?.[3].splice(3, 1, row.length / 2);
-  expect(() => ChatMachine.restore(chunks)).toThrow(new SchemaError(reason));
+  expect(() => fromChunks(chunks)).toThrow(new SchemaError(reason));
 });
 
 describe('bounds', () => {
@@ -140,9 +140,7 @@ describe('bounds', () => {
     const rooms = Array.from({ length: MARKERS_PER_ROW - 1 }, (_, at) => `r${at}`);
     world.does(ALICE, read('lobby', 1), read('@bob', 1));
     for (const room of rooms) world.does(ALICE, { type: 'join', room }, say(room, 'hi'), read(room, 1));
-    expect(known(ChatMachine.restore(chunksOf(world.state)))).toEqual(
-      ['lobby', '@bob', ...rooms].map((room) => [room, 1]),
-    );
+    expect(known(fromChunks(chunksOf(world.state)))).toEqual(['lobby', '@bob', ...rooms].map((room) => [room, 1]));
     world.does(ALICE, { type: 'leave', room: 'lobby', text: '' });
     expect(known(world.state)?.[0]).toEqual(['@bob', 1]);
   });

@@ -1,4 +1,7 @@
 /** The replicated state holds reasons and arguments of refusals, but not their wording (ADR 26). */
+
+import { readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
 import fc from 'fast-check';
 import type { Batch } from '../../src/chat/commands';
 import { ChatMachine } from '../../src/chat/machine';
@@ -41,6 +44,15 @@ test('rewording every refusal changes the messages, but no digest, snapshot or a
   expect(messages.length).toBeGreaterThan(15);
   expect(messages.filter((message) => !message.startsWith('reworded'))).toEqual([]);
   expect(after.map((round) => round.replicated)).toEqual(before.map((round) => round.replicated));
+});
+
+test('every reason in the catalogue is used by some code', () => {
+  const folder = path.join(__dirname, '../../src/chat');
+  const code = readdirSync(folder, { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('.ts') && name !== 'refusal-texts.ts')
+    .map((name) => readFileSync(path.join(folder, name), 'utf8'))
+    .join('');
+  expect(GROUPS.flatMap(Object.keys).filter((reason) => !code.includes(`'${reason}'`))).toEqual([]);
 });
 
 test('no reason belongs to two codes', () => {

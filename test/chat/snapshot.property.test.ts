@@ -9,6 +9,7 @@ import { pack, unpack } from '../../src/protocol/wire/msgpack';
 import { brokenPromises } from './promises';
 import { wasIn } from './queries';
 import { batchesOf, command, everything, logs, lookedUp, told } from './snapshot-log';
+import { fromChunks } from './world';
 
 /** A chunk after it was packed and unpacked. */
 function stored(chunk: Chunk): unknown {
@@ -41,7 +42,7 @@ test('a server that is restored after each round stays equal to one that never i
       for (const [round, batch] of batchesOf(log).entries()) {
         for (const state of [live, restored]) state.apply(round, batch);
         expect(restored.digest()).toBe(live.digest());
-        restored = ChatMachine.restore(walked(restored.beginSnapshot(), 100));
+        restored = fromChunks(walked(restored.beginSnapshot(), 100));
         expect(JSON.stringify(lookedUp(restored))).toBe(JSON.stringify(lookedUp(live)));
         expect(brokenPromises(live)).toEqual([]);
       }
@@ -69,7 +70,7 @@ test('a snapshot has the state from when it began, and the restored state contin
       });
       chunks.push(...walked(walk, 1));
 
-      const restored = ChatMachine.restore(chunks);
+      const restored = fromChunks(chunks);
       expect(everything(restored)).toEqual(everything(then));
       expect(restored.digest()).toBe(then.digest());
       expect(restored.fullDigest()).toBe(then.fullDigest());
@@ -125,7 +126,7 @@ test('several snapshots at once do not affect each other or the state', () => {
         state.apply(round, batch);
       }
       for (const [cut, walk] of walks) {
-        const restored = ChatMachine.restore(walked(walk));
+        const restored = fromChunks(walked(walk));
         expect(everything(restored)).toEqual(everything(applied(batches.slice(0, cut))));
       }
       expect(everything(state)).toEqual(everything(applied(batches)));

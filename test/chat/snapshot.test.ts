@@ -7,7 +7,7 @@ import { SchemaError } from '../../src/lib/schema';
 import { keyFor, NOTHING_SEEN } from '../people';
 import { listMembers } from './queries';
 import { everything } from './snapshot-log';
-import { ALICE, BOB, id, say, verdicts, World } from './world';
+import { ALICE, BOB, fromChunks, id, say, verdicts, World } from './world';
 
 const direct = (nick: string): Command => ({ type: 'direct', nick, text: 'psst', kind: 'message' });
 
@@ -58,7 +58,7 @@ describe('the chunks of a snapshot', () => {
 
   test('of an empty state restore to an empty state', () => {
     const state = new ChatMachine();
-    const restored = ChatMachine.restore(chunksOf(state.beginSnapshot(), 9));
+    const restored = fromChunks(chunksOf(state.beginSnapshot(), 9));
     expect([restored.logId, restored.digest()]).toEqual(['', state.digest()]);
   });
 });
@@ -75,7 +75,7 @@ describe('a restored state', () => {
       });
       return outcomes;
     };
-    const restored = ChatMachine.restore(chunksOf(world.state.beginSnapshot(), 9));
+    const restored = fromChunks(chunksOf(world.state.beginSnapshot(), 9));
     const outcomes = repeat(restored);
     expect(outcomes).toEqual(repeat(world.state));
     expect(outcomes.map(({ refusal }) => refusal?.code)).toEqual([undefined, 'not-in-room', undefined]);
@@ -97,7 +97,7 @@ describe('a restored state', () => {
   test('has members in the order of joining, not of the first session', () => {
     const world = World.withTwo();
     world.does(ALICE, { type: 'leave', room: 'lobby', text: '' }, { type: 'join', room: 'lobby' });
-    const restored = ChatMachine.restore(chunksOf(world.state.beginSnapshot(), 9));
+    const restored = fromChunks(chunksOf(world.state.beginSnapshot(), 9));
     expect(listMembers(restored, 'lobby').map(({ name }) => name)).toEqual(['bob', 'alice']);
   });
 
@@ -106,7 +106,7 @@ describe('a restored state', () => {
     world.does(ALICE, direct('bob'), direct('alice'), direct('bob'));
     const [alice, bob] = [keyFor(ALICE), keyFor(BOB)];
     const keys = [conversationKey(bob, alice), conversationKey(alice, alice)];
-    const restored = ChatMachine.restore(chunksOf(world.state.beginSnapshot(), 9));
+    const restored = fromChunks(chunksOf(world.state.beginSnapshot(), 9));
     for (const state of [world.state, restored]) {
       expect([state.conversations(alice), state.conversations(bob)]).toEqual([keys, [keys[0]]]);
       expect(state.conversations(keyFor(id(7)))).toEqual([]);
@@ -116,7 +116,7 @@ describe('a restored state', () => {
   test('shares no objects with the original', () => {
     const world = World.withTwo();
     const before = everything(world.state);
-    const restored = ChatMachine.restore(chunksOf(world.state.beginSnapshot(), 9));
+    const restored = fromChunks(chunksOf(world.state.beginSnapshot(), 9));
     const entries: Entry[] = [
       { type: 'group', session: ALICE, firstSeq: 2, settled: 0, commands: toGroupCommands([say('lobby', 'x')]) },
     ];
@@ -211,7 +211,7 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     const chunks: unknown[] = [...whole];
     expect(chunks).toHaveLength(9);
     spoil(chunks);
-    expect(() => ChatMachine.restore(chunks)).toThrow(new SchemaError(reason));
+    expect(() => fromChunks(chunks)).toThrow(new SchemaError(reason));
   });
 });
 
@@ -302,6 +302,6 @@ test('a snapshot keeps a member who leaves while it is taken', () => {
   const walk = world.state.beginSnapshot();
   world.does(ALICE, { type: 'leave', room: 'lobby', text: '' });
   world.does(BOB, { type: 'leave', room: 'lobby', text: '' });
-  const restored = ChatMachine.restore(chunksOf(walk, 9));
+  const restored = fromChunks(chunksOf(walk, 9));
   expect(listMembers(restored, 'lobby').map(({ name }) => name)).toEqual(['alice', 'bob']);
 });

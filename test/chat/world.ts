@@ -19,6 +19,7 @@ import type { ChatLimits } from '../../src/chat/limits';
 import { ChatMachine } from '../../src/chat/machine';
 import { explain, type Refusal } from '../../src/chat/refusals';
 import { retentionText } from '../../src/chat/retention';
+import { SnapshotReader } from '../../src/chat/snapshot';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { hashOfCode } from '../../src/protocol/wire/proof';
 import { keyFor, NOTHING_SEEN } from '../people';
@@ -214,12 +215,19 @@ export class World {
   }
 }
 
+/** Restores a state from all chunks of a snapshot, in order. @throws SchemaError if a chunk is wrong or missing */
+export function fromChunks(chunks: Iterable<unknown>): ChatMachine {
+  const reader = new SnapshotReader(true);
+  for (const chunk of chunks) reader.add(chunk);
+  return new ChatMachine(reader.end());
+}
+
 /** A copy of a state, through a snapshot. */
 export function restored(state: ChatMachine): ChatMachine {
   const walk = state.beginSnapshot();
   const chunks: unknown[] = [];
   for (let chunk = walk.next(9); chunk !== undefined; chunk = walk.next(9)) chunks.push(chunk);
-  return ChatMachine.restore(chunks);
+  return fromChunks(chunks);
 }
 
 /** The messages of the audit room. */

@@ -10,7 +10,7 @@ import { OwnBudgets } from '../budgets';
 import { command, type DateOf, feature, internal, listed, type QueryContext, query, type Result } from '../feature';
 import { HOST_ADMIN, syntheticKey } from '../ids';
 import { formatRooms, kindOfBot, nickName } from '../names';
-import { findPerson, noSuchPerson, refuseNick } from '../nicks';
+import { findPerson, refuseNick } from '../nicks';
 import { type EditablePerson, isBot, newPerson, type Person, unusedPasswordKey } from '../people';
 import {
   mayManageBot,
@@ -233,7 +233,7 @@ const owned = query('owned-bots', {
     const { state, person, name } = context;
     const owner = name === '' ? state.people.get(person) : findPerson(state, name);
     if (owner?.key !== person && !state.isAdmin(person)) return 'only admins may list the bots of somebody else';
-    if (!owner) return explain(noSuchPerson(name)).message;
+    if (!owner) return explain(refuse('no-such-person', name)).message;
     return ownedBy(state, owner.key)
       .toSorted(byAge)
       .map((bot) => ({

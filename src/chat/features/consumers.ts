@@ -1,5 +1,4 @@
 /** Consumers: named cursors that record how far a program has processed events. `advance` moves one (exactly-once.ts). */
-
 import { count, text } from '../../lib/schema';
 import { setConsumers, UsedKeys } from '../exactly-once';
 import { command, feature, listed, query, type Result } from '../feature';
@@ -10,7 +9,7 @@ import { refuse } from '../refusals';
 const addConsumer = command('add-consumer', { name: ConsumerName }, ({ state, person }, { name }): Result => {
   const { consumers } = person;
   if (consumers.some((one) => one.name === name)) return undefined;
-  if (consumers.length >= MAX_CONSUMERS) return refuse('too-many-consumers', MAX_CONSUMERS);
+  if (consumers.length >= MAX_CONSUMERS) return refuse('own-list-full', MAX_CONSUMERS, 'consumers');
   setConsumers(state, person, [...consumers, { name, position: state.position }]);
 });
 

@@ -1,5 +1,4 @@
 /** A person's devices, IRC passwords and tokens. A new one registers with a code when it opens its first session (open-session.ts). */
-
 import { count, flag, text, type ValuesOf } from '../../lib/schema';
 import { command, feature, internal, listed, query, type Result } from '../feature';
 import { Name, PersonKey } from '../ids';

@@ -12,7 +12,7 @@ import { GuestEndDates } from '../guest-end-dates';
 import { signInRules } from '../identity-state';
 import { HOST_ADMIN, withoutCommand } from '../ids';
 import { nickName } from '../names';
-import { findPerson, noSuchPerson } from '../nicks';
+import { findPerson } from '../nicks';
 import type { Person } from '../people';
 import { notInRoom, requireAdmin, roomOf } from '../preconditions';
 import { refuse } from '../refusals';
@@ -57,7 +57,7 @@ const inviteGuest = command(
 const makeGuest = adminCommand('make-guest', { who: text, until }, (request, { who, until }): AdminResult => {
   const { application, state } = request;
   const found = findPerson(state, who);
-  if (!found) return noSuchPerson(who);
+  if (!found) return refuse('no-such-person', who);
   const { key, nick, role, rooms } = found;
   const refusal = refuseNonMember(found) ?? refuseEndDate(application, until);
   if (refusal) return refusal;

@@ -1,5 +1,4 @@
 /** Single sign-on (ADR 56): a gateway vouches for a device, and reports its periodic checks. Admins manage addresses and links. */
-
 import { firstOf } from '../../lib/first-of';
 import { count, flag, type Of, oneOf, optional, text, textTo } from '../../lib/schema';
 import { ISSUER, type SignInRules } from '../access';
@@ -23,7 +22,7 @@ import {
 } from '../identity-state';
 import { isSynthetic, Name, PersonKey, withoutCommand } from '../ids';
 import { CHECK_BATCH, CHECK_LEASE_MS, DAY_MS } from '../limits';
-import { findPerson, noSuchPerson } from '../nicks';
+import { findPerson } from '../nicks';
 import { hasDevice, isBot, newPerson, type Person, refuseNewKey } from '../people';
 import { refuseNewPerson } from '../preconditions';
 import { explain, type Refusal, refuse } from '../refusals';
@@ -273,7 +272,7 @@ function tell(application: Application, person: PersonKey, text: string): void {
 /** Sets the address by which a sign-in claims an unused account; '' deletes it. The audit room omits it, so that it can be erased. */
 const setEmail = adminCommand('set-email', { who: text, email: text }, ({ state }, { who, email }): AdminResult => {
   const [person, addresses, id] = [findPerson(state, who), state.table(EmailAddresses), email.toLowerCase()];
-  if (!person || isBot(person) || person.role === 'anonymous') return noSuchPerson(who);
+  if (!person || isBot(person) || person.role === 'anonymous') return refuse('no-such-person', who);
   if (email !== '' && !EMAIL_ADDRESS.test(email)) return refuse('bad-email');
   const holder = addresses.holderOf(id) ?? person;
   if (holder !== person) return refuse('email-taken', holder.nick);
@@ -286,7 +285,7 @@ const setEmail = adminCommand('set-email', { who: text, email: text }, ({ state 
 const unlink = adminCommand('unlink-identity', { who: text }, (request, { who }): AdminResult => {
   const { application, state, author } = request;
   const person = findPerson(state, who);
-  if (!person) return noSuchPerson(who);
+  if (!person) return refuse('no-such-person', who);
   const refusal = state.table(Identities).isSuspended(person.key) && refuseAccess(state, person);
   if (refusal) {
     announceOwnerGone(application, author, person, 'was suspended and unlinked');
@@ -313,7 +312,7 @@ const signOn = query('sign-on', {
       return members.map((one) => signOnRow(state, one)).filter(({ status }) => status !== 'linked');
     }
     const person = name === '' ? state.people.get(sender) : findPerson(state, name);
-    return person ? [signOnRow(state, person)] : explain(noSuchPerson(name)).message;
+    return person ? [signOnRow(state, person)] : explain(refuse('no-such-person', name)).message;
   },
   scans: ({ state, person, name }) => (name === '*' && state.isAdmin(person) ? state.people.size : 0),
   format: (rows, _, dateOf) =>

@@ -1,5 +1,4 @@
 /** Join links: one link for a whole team. Unlike an invitation it names nobody, and each newcomer chooses a username. */
-
 import { counted } from '../../lib/format';
 import { count, listOf, oneOf, text } from '../../lib/schema';
 import { feature, internal, listed, query } from '../feature';

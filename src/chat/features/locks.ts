@@ -20,7 +20,7 @@ import type { Happening } from '../events';
 import { command, event, feature, listed, query, type Result } from '../feature';
 import { PersonKey, withoutCommand } from '../ids';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../limits';
-import { findPerson, noSuchPerson } from '../nicks';
+import { findPerson } from '../nicks';
 import { isBot, type Person } from '../people';
 import { mayStartMessages, notInRoom, refuseInRoom, requireStrictModerator, roomOf } from '../preconditions';
 import { type Refusal, refuse } from '../refusals';
@@ -232,7 +232,7 @@ const unlock = command(
     const found = lockNamed(state, requested);
     if (nick !== '') {
       const matching = findPerson(state, nick);
-      if (!matching) return noSuchPerson(nick);
+      if (!matching) return refuse('no-such-person', nick);
       return requested === ALL ? endAll(request, matching) : endFirst(request, found, matching, id);
     }
     const [holder, next] = found.claims;

@@ -21,7 +21,6 @@ import { AUDIT_ROOM, badRoom, fold, isConversation, roomLabel, roomName } from '
 import { isBot, type Person } from '../people';
 import {
   mayEnter,
-  nameTaken,
   newRoomKey,
   noSuchRoom,
   notInRoom,
@@ -50,7 +49,7 @@ const join = command('join', { room: text, create: optional(flag) }, (request, {
   const known = holder && fold(holder.name) === fold(name) ? holder : undefined;
   // A guest gets the same answer whether or not the room exists.
   if (person.role === 'guest' && (create || !person.rooms.has(holder?.key ?? ''))) return refuse('guest-cannot-join');
-  if (known && create) return nameTaken(known.name);
+  if (known && create) return refuse('room-exists', known.name);
   if (known && person.rooms.has(known.key)) return undefined;
   if (!create && ownRoomFormerlyNamed(state, person.key, name)) return undefined;
   if (isBot(person)) return refuse('bot-cannot-join', state.nickOf(person.inviter), person.nick, name);

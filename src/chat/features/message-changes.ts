@@ -69,7 +69,7 @@ const edit = command('edit', { room: text, index: count, text }, (request, { roo
     if (request.checked.some((one) => one.room === room.key && one.index === index)) state.unerased.hasCopies = true;
     return found;
   }
-  if (found.author !== person.number || !found.isText) return refuse('edit-not-own', found.index);
+  if (found.author !== person.number || !found.isText) return refuse('not-author', 'edit', found.index);
   const refusal =
     refuseText(text, state.limits) ?? refuseResponse(state, room, person.key) ?? refuseCostlyEdit(request, found, text);
   if (refusal) return refusal;
@@ -109,7 +109,7 @@ const deleteMessage = command('delete', { room: text, index: count }, (request, 
   const found = checkedMessage(request, room, name, index);
   if ('code' in found) return found;
   if (found.author !== person.number) {
-    if (isConversation(room.key) || room.key === AUDIT_ROOM) return refuse('delete-not-own', found.index);
+    if (isConversation(room.key) || room.key === AUDIT_ROOM) return refuse('not-author', 'delete', found.index);
     const refusal = requireStrictModerator(state, room, person.key, 'delete-messages');
     if (refusal) return refusal;
   }

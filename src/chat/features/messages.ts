@@ -8,15 +8,7 @@ import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTE
 import { isConversation, nicksIn, numberIn } from '../names';
 import { MENTION_DETAILS } from '../notified';
 import { isBot, type Person } from '../people';
-import {
-  noSuchMessage,
-  notInRoom,
-  refuseInRoom,
-  refuseMuted,
-  refuseResponse,
-  refuseRoom,
-  roomOf,
-} from '../preconditions';
+import { notInRoom, refuseInRoom, refuseMuted, refuseResponse, refuseRoom, roomOf } from '../preconditions';
 import { type Refusal, refuse } from '../refusals';
 import { REPLY_DETAILS, REPLY_FIELDS } from '../replies';
 import { conversationOf, type EditableRoom, type Room } from '../rooms';
@@ -121,7 +113,7 @@ type ReplyFields = Pick<Messages, 'tags' | 'target' | 'inRoom'>;
 /** Refuses a reply to a nonexistent message. Replies with IRC tags are exempt, as an IRC client may cite any message ID. */
 export function refuseTarget(room: Room | undefined, name: string, { tags, target = 0 }: ReplyFields): Result {
   const { messages = 0 } = room ?? {};
-  return target > messages && tags === undefined ? noSuchMessage({ messages }, name, target) : undefined;
+  return target > messages && tags === undefined ? refuse('no-such-message', name, messages, target) : undefined;
 }
 
 /** The fields that make a message a reply; none if its target does not exist. */

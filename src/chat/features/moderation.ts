@@ -78,7 +78,7 @@ const mute = adminCommand(
     const found = findPresent(state, who);
     if (!('key' in found)) return found;
     const { key, nick, role, muted } = found;
-    if (on && role === 'admin') return refuse('muting-admin', nick);
+    if (on && role === 'admin') return refuse('is-admin', nick);
     if (!on && muted === '') return refuse('not-muted', nick);
     state.editPerson(key).muted = on ? withReason(author.nick, text) : '';
     application.addEverywhere(found, { kind: on ? 'mute' : 'unmute', by: author.nick, text }, author.number);

@@ -1,5 +1,4 @@
 /** Notification levels per room, and whether mentioned people will see a message. */
-
 import { flag, oneOf, text } from '../../lib/schema';
 import { command, feature, listed, query, type Result } from '../feature';
 import { isConversation, roomLabel } from '../names';

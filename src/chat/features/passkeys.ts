@@ -1,5 +1,4 @@
 /** Passkeys and recovery codes, with which a person signs in on a new device (sign-in.ts). `remove-device` revokes them. */
-
 import { flag, type Of, record, text, textLike, textTo } from '../../lib/schema';
 import { command, feature, internal, query, type Result } from '../feature';
 import { refuseOtherSignIn } from '../identity-state';
@@ -65,7 +64,7 @@ const addPasskey = command(
     if (refusal) return refusal;
     if (state.people.has(state.personOf(key))) return refuse('passkey-reused');
     if (person.devices.filter((one) => isPasskey(one.key)).length >= MAX_PASSKEYS)
-      return refuse('too-many-passkeys', MAX_PASSKEYS);
+      return refuse('too-many-devices', MAX_PASSKEYS, 'passkeys');
     state.addDevice(person, { key, name: freeDeviceName(person, name), since: application.time, lastUse: 0 });
     state.table(Passkeys).add({ key, origin, publicKey });
   },

@@ -27,7 +27,7 @@ import { Identities } from '../identity-state';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, type PersonKey, syntheticKey, withoutCommand } from '../ids';
 import { PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
-import { findPerson, findPresent, noSuchPerson, refuseNick } from '../nicks';
+import { findPerson, findPresent, refuseNick } from '../nicks';
 import {
   type EditablePerson,
   isBot,
@@ -57,7 +57,7 @@ const setRole = adminCommand(
   (request, { who, role }): AdminResult => {
     const { application, state } = request;
     const found = findPerson(state, who);
-    if (!found) return noSuchPerson(who);
+    if (!found) return refuse('no-such-person', who);
     const refusal =
       refuseNonMember(found) ?? (role === 'admin' ? refusePromotion(state, found) : refuseLastAdmin(state, found));
     return refusal ?? changeRole(application, request.author, found, role);
@@ -84,7 +84,7 @@ export function changeRole(application: Application, author: Author, found: Pers
 const recover = adminCommand('recover', { nick: text, code: text }, (request, { nick, code }): AdminResult => {
   const { application, state, person, author } = request;
   const found = findPerson(state, nick);
-  if (!found) return noSuchPerson(nick);
+  if (!found) return refuse('no-such-person', nick);
   if (found.key === person.key) return refuse('recovering-self');
   const refusal = refuseNonMember(found) ?? refuseCode(state, code);
   const by = person.key === HOST_ADMIN ? undefined : person;
@@ -154,7 +154,7 @@ const erasePerson = adminCommand(
   (request, { who, confirmed }): AdminResult => {
     const { application, state } = request;
     const found = findPerson(state, who);
-    if (!found) return noSuchPerson(who);
+    if (!found) return refuse('no-such-person', who);
     const { key, nick, number } = found;
     const written = state.sessionsOf(key).reduce((sum, session) => sum + session.messages, found.messages);
     if (key === request.person.key) return refuse('erasing-self');
@@ -378,7 +378,7 @@ const account = query('account', {
   answer: (context) => {
     if (!maySee(context)) return NOT_ADMIN;
     const [{ state, name }, person] = [context, findPerson(context.state, context.name)];
-    if (!person) return explain(noSuchPerson(name)).message;
+    if (!person) return explain(refuse('no-such-person', name)).message;
     const invited = Array.from(state.inviteesOf(person.key), (key) => state.nickOf(key)).sort();
     return [
       {

@@ -15,7 +15,7 @@ import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
 import { type AdminResult, adminCommand } from './moderation';
 import { Profiles } from './profiles';
-import { Files, isWhole, NO_UPLOAD, type StoredFile, uploadOf } from './uploads';
+import { Files, isWhole, type StoredFile, uploadOf } from './uploads';
 
 export const PictureUse = oneOf(['photo', 'chat-icon']);
 export type PictureUse = Of<typeof PictureUse>;
@@ -95,7 +95,7 @@ const setPicture = command(
     // Accept a duplicate. No event confirms this command, so a client that lost its session sends it again.
     if (pictureOf(state, owner)?.id === id) return undefined;
     const file = uploadOf(state, person, id);
-    const refusal = file && isWhole(file) ? refusePicture(file) : NO_UPLOAD;
+    const refusal = file && isWhole(file) ? refusePicture(file) : refuse('no-upload');
     if (refusal) return refusal;
     replacePicture(state, file, owner);
     if (!owner) application.audit(author, "changed the chat's icon");

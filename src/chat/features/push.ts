@@ -3,7 +3,6 @@
  * notifications, each subscriber's last activity, and which gateway is the sender. It holds no message text. Which messages
  * notify whom is computed outside the state machine (server/push).
  */
-
 import {
   count,
   flag,

@@ -1,5 +1,4 @@
 /** Reactions: an emoji or a short word below a message. */
-
 import { counted } from '../../lib/format';
 import { count, flag, text, textTo, withDefault } from '../../lib/schema';
 import { command, event, feature, type Happened, type Result } from '../feature';

@@ -7,7 +7,7 @@ import { command, feature, listed, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
 import { isConversation } from '../names';
 import { isBot, type Person } from '../people';
-import { noSuchMessage, notInRoom, roomOrConversation } from '../preconditions';
+import { notInRoom, roomOrConversation } from '../preconditions';
 import { refuse } from '../refusals';
 import { conversationOf, maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
@@ -153,7 +153,7 @@ function changeMarker(
   const { application, state, person } = request;
   const room = roomOrConversation(state, person, name);
   if (!room) return notInRoom(name);
-  if (index > room.messages) return noSuchMessage(room, name, index);
+  if (index > room.messages) return refuse('no-such-message', name, room.messages, index);
   change({ room: room.key, index });
   application.onAttentionChanged(person.key, room.key);
 }

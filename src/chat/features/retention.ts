@@ -1,5 +1,4 @@
 /** The command that sets a room's retention limit. ../retention.ts decides when messages are deleted. */
-
 import { count, flag, text } from '../../lib/schema';
 import { command, event, feature, internal, type Result } from '../feature';
 import {

@@ -8,7 +8,7 @@ import { HOST_ADMIN } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { badRoom, fold, isConversation, roomName } from '../names';
 import { endMembership } from '../people';
-import { nameTaken, notInRoom, refuseMuted, refuseTakeover, requireLifecycleRight, roomOf } from '../preconditions';
+import { notInRoom, refuseMuted, refuseTakeover, requireLifecycleRight, roomOf } from '../preconditions';
 import type { Action } from '../refusal-texts';
 import { type Refusal, refuse } from '../refusals';
 import { endOf } from '../retention';
@@ -31,7 +31,9 @@ const rename = command(
     const other = state.roomNamed(name);
     if (other && other.key !== room.key) {
       const refusal =
-        fold(other.name) === fold(name) ? nameTaken(name) : refuseTakeover(state, other, request.person.key, name);
+        fold(other.name) === fold(name)
+          ? refuse('room-exists', name)
+          : refuseTakeover(state, other, request.person.key, name);
       if (refusal) return refusal;
     }
     const before = room.name;

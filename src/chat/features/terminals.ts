@@ -12,7 +12,6 @@
  *
  * Only the last has the form of a hash, so only it can open a session.
  */
-
 import { oneOf, text, textLike, textTo } from '../../lib/schema';
 import { command, feature, gatewayCommand, internal, query, type Result } from '../feature';
 import { CODE_HASH } from '../ids';

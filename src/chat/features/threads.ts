@@ -9,7 +9,8 @@ import type { PersonKey } from '../ids';
 import { roomLabel } from '../names';
 import { levelOf } from '../notification-levels';
 import { isBot, type Person } from '../people';
-import { noSuchMessage, notInRoom, roomOrConversation } from '../preconditions';
+import { notInRoom, roomOrConversation } from '../preconditions';
+import { refuse } from '../refusals';
 import { formatUnreadReplies, MAX_UNREAD_REPLIES } from '../replies';
 import type { Mark } from '../retention';
 import { maxRoomKeyUnits } from '../rooms';
@@ -214,7 +215,7 @@ const follow = command(
     const { application, state, person, resolved } = request;
     const room = roomOrConversation(state, person, name);
     if (!room) return notInRoom(name);
-    if (index === 0 || index > room.messages) return noSuchMessage(room, name, index);
+    if (index === 0 || index > room.messages) return refuse('no-such-message', name, room.messages, index);
     const threads = state.table(Threads);
     const thread = threads.open(room.key, resolved[0]?.thread?.root ?? index);
     const known = thread.readers.get(person.number);
@@ -232,7 +233,7 @@ const readThread = command(
     const { application, state, person } = request;
     const room = roomOrConversation(state, person, name);
     if (!room) return notInRoom(name);
-    if (index > room.messages) return noSuchMessage(room, name, index);
+    if (index > room.messages) return refuse('no-such-message', name, room.messages, index);
     const threads = state.table(Threads);
     for (const thread of root === 0 ? threads.of(person.number, room.key) : [threads.get(room.key, root)]) {
       const reader = thread?.readers.get(person.number);

@@ -47,7 +47,6 @@ import { conversationFor, refuseTarget } from './messages';
 
 /** An upload that was never posted is dropped this long after its last chunk. */
 export const UPLOAD_MS = 3_600_000;
-export const NO_UPLOAD = refuse('no-upload');
 
 // ---- State --------------------------------------------------------------------------------------------------------
 
@@ -271,7 +270,7 @@ const share = command(
     const { state, person } = request;
     const found = uploadOf(state, person, sent.file);
     const file = found && isWhole(found) ? found : undefined;
-    if (!file && !sent.isLink) return NO_UPLOAD;
+    if (!file && !sent.isLink) return refuse('no-upload');
     const key = destinationOf(request, sent.room);
     if (typeof key !== 'string') return key;
     const text = sent.text || safeName(sent.name);

@@ -1,5 +1,4 @@
 /** The user's identity: this device's signing keys and the default nicks. `synod identity` prints the public key. */
-
 import { existsSync } from 'node:fs';
 import type { ChatLimits } from '../../chat/limits';
 import { badNick, fold, nickName } from '../../chat/names';

@@ -1,5 +1,4 @@
 /** Finds the cluster that a client command connects to: by a configuration, a key file, a link or an address. */
-
 import { existsSync } from 'node:fs';
 import { badRoom, roomName } from '../../chat/names';
 import { explain } from '../../chat/refusals';

@@ -1,5 +1,4 @@
 /** Grants admin access to an account, authorized by a server key instead of an admin's session. */
-
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Rescue } from '../../chat/features/people';
 import { explain, type Refusal } from '../../chat/refusals';

@@ -1,5 +1,4 @@
 /** `connect`: checks its options and opens a chat. */
-
 import { badNick, fold, nickName } from '../../chat/names';
 import { explain } from '../../chat/refusals';
 import { identityFile, identityIn, readOrMakeIdentity } from '../../config/keys/identity';

@@ -3,11 +3,10 @@
  * flight and queues the rest, so uploads slow down as the cluster gets busy. People take turns.
  * A lost chunk is not acknowledged, so its client resends it.
  */
-
 import { isExempt, payerOf } from '../../chat/budgets';
-import { lengthOfChunk, NO_UPLOAD, uploadOf } from '../../chat/features/uploads';
+import { lengthOfChunk, uploadOf } from '../../chat/features/uploads';
 import type { PersonKey } from '../../chat/ids';
-import { explain } from '../../chat/refusals';
+import { explain, refuse } from '../../chat/refusals';
 import { formatBytes } from '../../lib/format';
 import { TokenBucket } from '../../lib/rate';
 import { encodeEntry } from '../../protocol/wire/batch';
@@ -186,7 +185,7 @@ export class Uploads {
   private answerTo(client: AssignedClient, request: ChunkRequest): ServerMessage {
     const { id } = request;
     const file = this.fileOf(client, request);
-    if (!file) return { type: 'error', id, seq: 0, ...explain(NO_UPLOAD) };
+    if (!file) return { type: 'error', id, seq: 0, ...explain(refuse('no-upload')) };
     const { bytes, chunks, chunkBytes, previewBytes } = file;
     const needed = Math.max(0, bytes - chunks * chunkBytes);
     for (const server of needed > 0 ? this.disks.keys() : []) {

@@ -24,6 +24,7 @@ import { viewOf } from '../../../src/server/clients/delivery';
 import { resolveTexts } from '../../../src/server/clients/resolve';
 import { lastMessages } from '../../../src/store/history/reading';
 import { wasIn } from '../../chat/queries';
+import { fromChunks } from '../../chat/world';
 
 export interface Upward {
   readonly frame: ClientFrame;
@@ -165,7 +166,7 @@ export class ModelCluster {
     this.starts += 1;
     this.log = [];
     this.round = round;
-    this.chat = ChatMachine.restore(chunks);
+    this.chat = fromChunks(chunks);
     this.events = this.events.slice(0, runs);
   }
 
