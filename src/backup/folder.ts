@@ -27,7 +27,8 @@ import { type SegmentInfo, writeSegment } from '../store/history/segment';
 import { systemFailure } from '../store/journal/failures';
 import { finish } from '../store/journal/file-tasks';
 import { KINDS } from '../store/journal/files';
-import { FORMAT, LOCK, OLDEST_FORMAT, OWNER } from '../store/journal/folder';
+import { FORMAT, LOCK, OWNER, refuseOldFormat } from '../store/journal/folder';
+import { FolderDisk } from '../store/journal/folder-disk';
 import { openFiles } from '../store/journal/server-storage';
 import { type KeptFile, type Storage, StorageError } from '../store/journal/storage';
 
@@ -57,6 +58,7 @@ export async function withBackup<Result>(
   mode: 'read' | 'write',
   use: (backup: Backup) => Promise<Result>,
 ): Promise<Result> {
+  await refuseOldFolder(folder);
   const entries = inFolder(folder, 'cannot be read', () => (existsSync(folder) ? readdirSync(folder) : []));
   if (!entries.includes(LABEL)) {
     if (entries.includes(OWNER)) {
@@ -78,6 +80,11 @@ export async function withBackup<Result>(
   }
 }
 
+/** @throws StorageError if the folder is a backup or a data folder that is too old for this version */
+export async function refuseOldFolder(folder: string): Promise<void> {
+  for (const name of [LABEL, OWNER]) await refuseOldFormat(new FolderDisk(folder, 'r'), folder, name);
+}
+
 export class Backup {
   constructor(
     readonly folder: string,
@@ -94,12 +101,7 @@ export class Backup {
     );
     const { data } = Label.safeParse('value' in json ? json.value : undefined);
     if (!data) throw new ExitError(EXIT.data, `${file}: damaged, or of a later version of Synod; use another backup`);
-    if (data.format >= OLDEST_FORMAT) return data;
-    throw new ExitError(
-      EXIT.data,
-      `${this.folder}: is a backup of an older version of Synod; make new backups in another folder, ` +
-        'and to use this one run synod export of the old version, then synod import of this one',
-    );
+    return data;
   }
 
   /** Deletes the backup, whether it is complete or not. */

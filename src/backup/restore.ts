@@ -1,7 +1,7 @@
 /**
  * Starts a new cluster from a backup: writes the history, one snapshot, and a journal without values or ballots.
  *
- * The output depends only on the backup, the server IDs and `fenceAbove`, so each host can restore independently. The first half
+ * The output depends only on the backup, the server IDs and `--fence-above`, so each host can restore independently. The first half
  * of the new log ID is a hash of those inputs, so hosts restored from different backups cannot form a cluster. The servers add
  * the second half when they start (server/peers/founding.ts), so no two restores have the same log ID.
  */
@@ -19,35 +19,31 @@ import { loadStored } from '../store/data-folder/load';
 import type { Snapshot } from '../store/data-folder/snapshot-file';
 import { keepSegment, readSegment } from '../store/history/segment';
 import { finish } from '../store/journal/file-tasks';
-import { createStorage, isFree, openStorage } from '../store/journal/server-storage';
+import { createStorage, isFree, openFiles, openStorage } from '../store/journal/server-storage';
 import { type Storage, StorageError, type StorageIdentity } from '../store/journal/storage';
 import { type Backup, keepSnapshot } from './folder';
 
 /**
- * Fills the data folder of one server from a backup.
+ * Fills unused data folders from a backup.
  * @param fenceAbove the fencing tokens of all future locks are greater than this
- * @returns the snapshot that the server will start from
- * @throws ExitError, StorageError
+ * @returns the backup's snapshot, with the chat that the servers will start from @throws ExitError, StorageError
  */
-export async function restoreServer(
-  backup: Backup,
-  dataDir: string,
-  identity: StorageIdentity,
-  fenceAbove = 0,
-): Promise<Snapshot> {
+export async function restoreBackup(backup: Backup, folders: readonly DataFolder[], fenceAbove = 0): Promise<Snapshot> {
   const snapshot = await backup.load();
   snapshot.chat.lastNumber = Math.max(snapshot.chat.lastNumber, fenceAbove);
-  await refuseUsedFolder(dataDir, identity);
-  return createStorage(dataDir, identity, (storage) => restoreInto(storage, snapshot, backup.files, identity));
+  await refuseUsedFolders(folders);
+  await restoreCluster(snapshot, backup.files, folders);
+  return snapshot;
 }
 
 /**
  * Refuses to overwrite a data folder that a cluster has used. A restored but unused folder is accepted, to allow a retry.
  * @throws StorageError
  */
-export async function refuseUsedFolder(dataDir: string, identity: StorageIdentity): Promise<void> {
-  if ((await usageOf(dataDir, identity)) === 'unused') return;
-  throw new StorageError('foreign', `${dataDir}: is not empty; stop its server, and move its contents elsewhere`);
+export async function refuseUsedFolders(folders: readonly DataFolder[]): Promise<void> {
+  for (const { dataDir, identity } of folders)
+    if ((await usageOf(dataDir, identity)) !== 'unused')
+      throw new StorageError('foreign', `${dataDir}: is not empty; stop its server, and move its contents elsewhere`);
 }
 
 /** Whether a server has a data folder open, or a cluster has ever used it. @throws StorageError */
@@ -55,6 +51,8 @@ export async function usageOf(dataDir: string, identity: StorageIdentity): Promi
   if (await isFree(dataDir)) return 'unused';
   let storage: Storage | undefined;
   try {
+    // Try the lock first, because `openStorage` refuses another version's folder without asking whether its server runs.
+    await (await openFiles(dataDir, 'read')).close();
     storage = await openStorage(dataDir, identity);
     const { log, snapshot } = await loadStored(storage);
     if (log && log.accepted.length > 0) return 'used';
@@ -69,63 +67,52 @@ export async function usageOf(dataDir: string, identity: StorageIdentity): Promi
   }
 }
 
-/** @param snapshot the backup's snapshot, whose chat state is mutated @param files the backup's files */
-export async function restoreInto(
-  storage: Storage,
-  snapshot: Snapshot,
-  files: Storage,
-  identity: StorageIdentity,
-): Promise<Snapshot> {
-  leaveOldCluster(snapshot, identity);
-  return writeInto([storage], snapshot, files, identity);
-}
-
 export interface DataFolder {
   readonly dataDir: string;
   readonly identity: StorageIdentity;
 }
 
 /**
- * Overwrites the data folders of all servers. No server can start from any of them until all are written.
- * @param amend may change the snapshot's chat, after its sign-in codes have ended
+ * Overwrites data folders, as `restoreInto` does. No server can start from any of them until all are written.
  * @throws StorageError
  */
-export function restoreCluster<Result>(
+export function restoreCluster(
   snapshot: Snapshot,
   files: Storage,
   folders: readonly DataFolder[],
-  amend: () => Result,
-): Promise<Result> {
+  amend?: () => void,
+): Promise<void> {
   // The calls of `createStorage` are nested, so that all folders stay locked and marked as unfinished until the innermost ends.
-  const open = async (storages: readonly Storage[]): Promise<Result> => {
+  const open = (storages: readonly Storage[]): Promise<void> => {
     const next = folders[storages.length];
     if (next) return createStorage(next.dataDir, next.identity, (storage) => open([...storages, storage]));
-    const { identity } = folders[0] as DataFolder;
-    leaveOldCluster(snapshot, identity);
-    const result = amend();
-    await writeInto(storages, snapshot, files, identity);
-    return result;
+    return restoreInto(storages, snapshot, files, (folders[0] as DataFolder).identity, amend);
   };
   return open([]);
 }
 
-async function writeInto(
+/**
+ * @param snapshot the backup's snapshot, whose chat state is mutated @param files the backup's files
+ * @param amend may change the snapshot's chat, after its sign-in codes have ended
+ */
+export async function restoreInto(
   storages: readonly Storage[],
   snapshot: Snapshot,
   files: Storage,
   identity: StorageIdentity,
-): Promise<Snapshot> {
+  amend?: () => void,
+): Promise<void> {
+  leaveOldCluster(snapshot, identity);
+  amend?.();
   const { chat, round, segments } = snapshot;
   for (const info of segments) {
     const blocks = await finish(readSegment(info), files);
     for (const storage of storages) await finish(keepSegment(info, blocks), storage);
   }
-  let { file } = snapshot;
   for (const storage of storages) {
-    file = await keepSnapshot(storage, chat, segments, round);
+    await keepSnapshot(storage, chat, segments, round);
     await storage.write([firstWrite(round, identity)]);
   }
-  return { ...snapshot, file };
 }
 
 /** Resets all state that refers to the old cluster's servers, and ends all sessions, sign-in codes and locks. */

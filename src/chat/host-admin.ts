@@ -39,10 +39,15 @@ export const HOST_ADMIN_COMMANDS: ReadonlySet<string> = new Set([
   'close',
 ]);
 
+/** Creates the built-in account, unless it exists. */
+export function addHostAdmin(state: ChatState): void {
+  if (!state.people.has(HOST_ADMIN)) state.addPerson({ ...newPerson(HOST_ADMIN, HOST_ADMIN_NICK), role: 'admin' });
+}
+
 /** @param code the hash of the token's secret */
 export function addHostToken(application: Application, code: string): void {
   const { state, monotonicTime } = application;
-  if (!state.people.has(HOST_ADMIN)) state.addPerson({ ...newPerson(HOST_ADMIN, HOST_ADMIN_NICK), role: 'admin' });
+  addHostAdmin(state);
   const admin = state.editPerson(HOST_ADMIN);
   revokeHostTokens(application, admin.devices.slice(0, 1 - MAX_DEVICES));
   // The token is stored as a device. Here `since` is monotonic time: it determines the token's expiry and is never displayed.

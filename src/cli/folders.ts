@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { ConfigError } from '../config/problems';
 import type { ClusterConfig, ServerConfig } from '../config/schema';
 import { EXIT, ExitError } from '../lib/exit';
-import { ownerOf } from '../store/journal/folder';
+import { ownerOf, refuseOldFormat } from '../store/journal/folder';
 import { FolderDisk } from '../store/journal/folder-disk';
 import type { Storage, StorageIdentity } from '../store/journal/storage';
 
@@ -12,12 +12,19 @@ export function identityOf({ cluster, founders }: ClusterConfig, { id }: Pick<Se
   return { cluster, server: id, members: founders };
 }
 
+/** @throws StorageError if a data folder on this host is too old for this version */
+export async function refuseOldData({ servers, storage }: ClusterConfig): Promise<void> {
+  if (storage === 'disk')
+    for (const { dataDir } of servers) await refuseOldFormat(new FolderDisk(dataDir, 'r'), dataDir);
+}
+
 /**
- * Throws if a data folder on this host was created for other servers than the configuration lists. Called before anything is
- * written: cluster membership may change only through the log, never by editing the configuration.
- * @throws ConfigError
+ * Throws if a data folder on this host is too old, or was created for other servers than the configuration lists. Called before
+ * anything is written: cluster membership may change only through the log, never by editing the configuration.
+ * @throws ConfigError, StorageError
  */
-export async function refuseOtherMembers(config: ClusterConfig): Promise<void> {
+export async function checkDataFolders(config: ClusterConfig): Promise<void> {
+  await refuseOldData(config);
   const problem = await otherMembers(config);
   if (problem !== undefined) throw new ConfigError([problem]);
 }

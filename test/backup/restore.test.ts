@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { withBackup } from '../../src/backup/folder';
-import { restoreServer } from '../../src/backup/restore';
+import { restoreBackup } from '../../src/backup/restore';
 import { Locks } from '../../src/chat/features/locks';
 import { confirmedAt, judge } from '../../src/chat/identity-policy';
 import { IdentityProvider } from '../../src/chat/identity-state';
@@ -20,8 +20,12 @@ import { keyFor } from '../people';
 import { backupOf, damage, load, newFolder } from './folders';
 
 const identityOf = (server: number) => ({ cluster: 'new', server, members: [4, 5, 6] });
+/** A snapshot's name has the hash of its content. */
+const snapshotsIn = (dataDir: string) => readdirSync(path.join(dataDir, 'snapshots'));
 const restore = (from: string, to = newFolder(), server = 4, fenceAbove = 0) =>
-  withBackup(from, 'read', (backup) => restoreServer(backup, to, identityOf(server), fenceAbove));
+  withBackup(from, 'read', (backup) =>
+    restoreBackup(backup, [{ dataDir: to, identity: identityOf(server) }], fenceAbove),
+  );
 const lock = (name: string, claim = '') =>
   ({ type: 'lock', name, claim, room: '', text: '', leaseMs: claim === '' ? 0 : 5000, wait: true }) as const;
 
@@ -136,8 +140,10 @@ test('fencing numbers continue above the number that the operator gives, whateve
 test('hosts get the same files from the same backup, and another log ID from another one', async () => {
   const world = talked();
   const backup = await backupOf(world);
-  const { file, chat } = await restore(backup);
-  expect((await restore(backup, newFolder(), 5)).file).toEqual(file);
+  const [one, other] = [newFolder(), newFolder()];
+  const { chat } = await restore(backup, one);
+  await restore(backup, other, 5);
+  expect(snapshotsIn(other)).toEqual(snapshotsIn(one));
   world.say(BOB, 'lobby', 'later');
   expect((await restore(await backupOf(world))).chat.logId).not.toBe(chat.logId);
 });
@@ -162,8 +168,9 @@ test('a server refuses what an interrupted restore left, and the next restore re
   });
   await expect(interrupted).rejects.toThrow();
   await expect(openStorage(folder, identityOf(4))).rejects.toThrow('left from a restore that did not finish');
-  const { file } = await restore(backup, folder);
-  expect(readdirSync(path.join(folder, 'snapshots'))).toEqual([path.basename(file.name)]);
+  const fresh = newFolder();
+  for (const to of [folder, fresh]) await restore(backup, to);
+  expect(snapshotsIn(folder)).toEqual([snapshotsIn(fresh)[0]]);
 });
 
 test('a restore replaces a folder only until a log has begun in it', async () => {

@@ -100,7 +100,7 @@ export class Restores {
   private async fill(slot: ServerSlot, file: KeptFile): Promise<void> {
     const storage = await this.cluster.openStopped(slot);
     await storage.load();
-    await restoreInto(storage, await this.open(file), this.files, this.cluster.identityOf(slot));
+    await restoreInto([storage], await this.open(file), this.files, this.cluster.identityOf(slot));
     await storage.close();
   }
 

@@ -54,8 +54,9 @@ export function inviteEverybody(chat: ChatState, { device, baseLink, file, oidc 
       `Single sign-on leads to ${counted(withMethod('sign-on').length, 'account')} by e-mail address, at ${baseLink.split('#')[0]}`,
     stranded.length > 0 &&
       `These people need an address for single sign-on, from synod people email NICK ADDRESS: ${stranded.join(', ')}`,
-    `${file} has ${counted(rows.length, 'personal link')}. Send each person theirs, then delete the file.`,
-    `A link works once, until ${expires}. For new ones: synod invite --all`,
+    rows.length > 0 &&
+      `${file} has ${counted(rows.length, 'personal link')}. Send each person theirs, then delete the file.`,
+    rows.length > 0 && `A link works once, until ${expires}. For new ones: synod invite --all`,
     own &&
       `You are ${own.nick}, an admin, and this terminal is signed in. After the start, open your link in a browser:\n${own.link}`,
   ];

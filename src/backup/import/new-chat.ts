@@ -18,9 +18,10 @@ import { ReadMarkers } from '../../chat/features/read-markers';
 import { Settings } from '../../chat/features/settings';
 import { applyChunk, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
 import { GuestEndDates } from '../../chat/guest-end-dates';
+import { addHostAdmin } from '../../chat/host-admin';
 import { confirmedAt } from '../../chat/identity-policy';
 import { EmailAddresses, Identities, UNCHECKED } from '../../chat/identity-state';
-import { NO_SESSION, type PersonKey } from '../../chat/ids';
+import { HOST_ADMIN, NO_SESSION, type PersonKey } from '../../chat/ids';
 import type { ChatLimits } from '../../chat/limits';
 import { ChatMachine } from '../../chat/machine';
 import { findMentions } from '../../chat/mentions';
@@ -99,6 +100,8 @@ export class NewChat {
       else this.nickOf(entry.id);
     }
     for (const [{ record }, key] of this.people) this.setAllowance(this.state.editPerson(key), record ?? {});
+    // An export leaves out the built-in admin, but has the bots and webhooks that it owns.
+    if (people.some(({ record }) => record?.inviter === HOST_ADMIN)) addHostAdmin(state);
     if (importer) this.addImporter(this.people.get(importer) as PersonKey);
     const privateNames = new Set(rooms.filter(isPrivate).map(({ name }) => fold(name)));
     for (const entry of this.naming.inOrder('room', rooms)) {

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { withBackup } from '../../backup/folder';
 import { copyCluster } from '../../backup/from-cluster';
 import { copyStopped } from '../../backup/from-data-folder';
-import { refuseUsedFolder, restoreServer } from '../../backup/restore';
+import { refuseUsedFolders, restoreBackup } from '../../backup/restore';
 import { originOf } from '../../chat/log-id';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
 import { keyFileOf, serverHolder } from '../../config/keys/holders';
@@ -17,7 +17,7 @@ import { loadLog } from '../../store/data-folder/examine';
 import type { Snapshot } from '../../store/data-folder/snapshot-file';
 import { type ConfigFlags, configOf, idsOf, tell, transportOf } from '../context';
 import { usageError } from '../errors';
-import { identityOf, openFolderOf } from '../folders';
+import { identityOf, openFolderOf, refuseOldData } from '../folders';
 import { isOnThisHost } from '../maintain/verify';
 import { serverKeys } from '../security';
 
@@ -36,6 +36,7 @@ export interface BackupFlags extends ConfigFlags {
 /** @returns what to print */
 export async function backup(folder: string, flags: BackupFlags): Promise<string> {
   const config = configOf(flags);
+  await refuseOldData(config);
   if (flags.id !== undefined) return backupStopped(folder, config, flags.id, flags.before);
   if (flags.before !== undefined) {
     throw usageError('--before needs the data folder of a stopped server; name that server with --id');
@@ -93,20 +94,15 @@ export async function restore(folder: string, flags: RestoreFlags): Promise<stri
   const config = configOf(flags);
   const here = flags.id === undefined ? serversHere(config) : config.servers.filter(({ id }) => id === flags.id);
   if (here.length === 0) throw noServer(config, flags.id === undefined ? 'is on this host' : `has the id ${flags.id}`);
-  for (const server of here) await refuseUsedFolder(server.dataDir, identityOf(config, server));
+  const folders = here.map((server) => ({ dataDir: server.dataDir, identity: identityOf(config, server) }));
+  await refuseUsedFolders(folders);
   refuseUnrestorable(config);
-  const messages: string[] = [];
-  let [time, lastNumber] = [0, 0];
-  await withBackup(folder, 'read', async (from) => {
-    for (const server of here) {
-      const snapshot = await restoreServer(from, server.dataDir, identityOf(config, server), flags.fenceAbove);
-      ({ time, lastNumber } = snapshot.chat);
-      if (messages.length === 0) messages.push(`${folder}: ${contentOf(snapshot)}`);
-      messages.push(
-        `server ${server.id}: restored into ${server.dataDir}, from backup ${originOf(snapshot.chat.logId)}`,
-      );
-    }
-  });
+  const snapshot = await withBackup(folder, 'read', (from) => restoreBackup(from, folders, flags.fenceAbove));
+  const { time, lastNumber, logId } = snapshot.chat;
+  const messages = [
+    `${folder}: ${contentOf(snapshot)}`,
+    ...here.map(({ id, dataDir }) => `server ${id}: restored into ${dataDir}, from backup ${originOf(logId)}`),
+  ];
   const others = here.length < config.servers.length ? 'restore the same backup for the other servers, then' : 'now';
   const undone = [
     `all that happened after ${new Date(time).toISOString()} is undone:`,

@@ -4,7 +4,7 @@ import { readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
-import { type Backup, DOWNLOADS, inFolder, LABEL, SCRATCH, withBackup } from '../../backup/folder';
+import { type Backup, DOWNLOADS, inFolder, LABEL, refuseOldFolder, SCRATCH, withBackup } from '../../backup/folder';
 import { isArchive } from '../../backup/import/archive';
 import { dryRun, type ImportOptions, importFiles } from '../../backup/import/import';
 import { inviteEverybody } from '../../backup/import/invitations';
@@ -40,6 +40,7 @@ export async function importChat(source: string, flags: ImportFlags): Promise<st
   // By default, V8 lets the heap grow to four times its live data between garbage collections.
   setFlagsFromString('--heap-growing-percent=70');
   const config = configOf(flags);
+  await refuseOldFolder(source);
   const folder = flags.out ?? path.join(path.dirname(config.servers[0]?.dataDir ?? ''), SCRATCH);
   const options = optionsOf(config, flags, folder);
   const withReport = (...lines: readonly string[]) => [...options.report.lines(), '', ...lines].join('\n').trim();
@@ -64,7 +65,8 @@ export async function importChat(source: string, flags: ImportFlags): Promise<st
       `delete ${path.join(folder, LABEL)} and run this again`,
       path.join(folder, DOWNLOADS),
     );
-    const next = 'Begin the cluster from it with synod restore. Then synod invite --all makes the personal links.';
+    const next =
+      'Begin the cluster from it with synod restore. Then synod invite --all makes links for those without a device.';
     return withReport(...retry, `${folder}: ${contentOf(snapshot)}`, next);
   }
   return withBackup(folder, 'write', async (backup) => {
@@ -108,7 +110,8 @@ async function fillCluster(
   for (const used of await usedFolders(folders, flags)) tell(`moved the data of ${used} to ${moveAway(used)}`);
   const file = path.join(path.dirname(backup.folder), 'invitations.csv');
   tell('writing the data folders');
-  const waysIn = await restoreCluster(snapshot, backup.files, folders, () => {
+  const waysIn: string[] = [];
+  await restoreCluster(snapshot, backup.files, folders, () => {
     const { csv, lines } = inviteEverybody(snapshot.chat, {
       device: options.me.key,
       baseLink,
@@ -119,7 +122,7 @@ async function fillCluster(
       rmSync(file, { force: true });
       writeFileSync(file, csv, { mode: 0o600, flag: 'wx', flush: true });
     });
-    return lines;
+    waysIn.push(...lines);
   });
   for (const { dataDir } of folders) giveToOwner(dataDir);
   const start = folders.some(({ isForCopy }) => isForCopy)

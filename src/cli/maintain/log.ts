@@ -5,7 +5,7 @@ import type { AcceptedValue } from '../../paxos/messages';
 import { decodeBatch } from '../../protocol/wire/batch';
 import { configOf, print, type ReportFlags, serverOf, tell } from '../context';
 import { usageError } from '../errors';
-import { openFolderOf, refuseOtherMembers } from '../folders';
+import { checkDataFolders, openFolderOf } from '../folders';
 
 export interface LogFlags extends ReportFlags {
   readonly id: number;
@@ -27,7 +27,7 @@ interface Line {
 
 export async function log(flags: LogFlags): Promise<void> {
   const config = configOf(flags);
-  await refuseOtherMembers(config);
+  await checkDataFolders(config);
   const server = serverOf(config, flags.id);
   const { from = 0, to = Number.MAX_SAFE_INTEGER } = flags;
   if (from > to) throw usageError(`--from ${from}: must not be above --to ${to}`);

@@ -15,7 +15,7 @@ import type { ServerStatus } from '../../protocol/wire/peer';
 import { latestOf } from '../../server/peers/member-change';
 import { configOf, idsOf, print, type ReportFlags, transportOf } from '../context';
 import { usageError } from '../errors';
-import { refuseOtherMembers } from '../folders';
+import { checkDataFolders } from '../folders';
 import { type StatusKeys, statusKeys } from '../security';
 import { ANSWER_TIMEOUT_MS, requestFrom, requestMembers } from './server-requests';
 
@@ -55,7 +55,7 @@ export interface ClusterReport {
 export async function status(flags: StatusFlags): Promise<number> {
   if (flags.check && flags.watch) throw usageError('--check and --watch: use only one of them');
   const config = configOf(flags);
-  await refuseOtherMembers(config);
+  await checkDataFolders(config);
   const keys = statusKeys(config, flags);
   const transport = transportOf(config, keys.security);
   const plots = flags.watch && keys.servers ? new Plots() : undefined;

@@ -7,7 +7,7 @@ import { examine, NOTHING_EXAMINED } from '../../store/data-folder/examine';
 import { StorageError, type StorageErrorCode } from '../../store/journal/storage';
 import { configOf, print, type ReportFlags } from '../context';
 import { toExitError } from '../errors';
-import { isMissing, openFolderOf, refuseOtherMembers } from '../folders';
+import { checkDataFolders, isMissing, openFolderOf } from '../folders';
 import { formatLost, repair } from './repair';
 
 export interface VerifyFlags extends ReportFlags {
@@ -29,7 +29,7 @@ interface CheckedFolder extends ExaminedServer {
 /** @returns the exit status: 0 if all folders on this host are intact and agree */
 export async function verify(flags: VerifyFlags): Promise<number> {
   const config = configOf(flags);
-  await refuseOtherMembers(config);
+  await checkDataFolders(config);
   const [only, ...others] = config.servers;
   const repaired = flags.repair && only && others.length === 0 ? await repair(config, only) : [];
   const checked: CheckedFolder[] = [];

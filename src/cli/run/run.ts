@@ -16,6 +16,7 @@ import { ROOT } from '../../lib/version';
 import type { Health } from '../../monitor/metrics';
 import { keepNotifying, systemdNotify } from '../../monitor/systemd';
 import { chatCommand, configOf } from '../context';
+import { refuseOldData } from '../folders';
 import { type HostFlags, type HostPart, partsOf } from './host-parts';
 import { type EndingSignal, signalStatus } from './lifetime';
 import { REPORTS, type Report } from './monitor';
@@ -38,8 +39,9 @@ const ALL = 'the chat';
 
 const log = logOf('synod');
 
-/** @returns the exit status @throws ConfigError */
-export function run(flags: HostFlags): Promise<number> {
+/** @returns the exit status @throws ConfigError, StorageError */
+export async function run(flags: HostFlags): Promise<number> {
+  await refuseOldData(configOf(flags));
   return watchOver(new Host(flags));
 }
 

@@ -35,7 +35,7 @@ import { StorageError } from '../../store/journal/storage';
 import { indexInThread } from '../../store/search/thread';
 import { signerFor } from '../chat/identity';
 import { type ConfigFlags, configOf, serverOf, transportOf } from '../context';
-import { identityOf, refuseOtherMembers, withoutOwner } from '../folders';
+import { checkDataFolders, identityOf, withoutOwner } from '../folders';
 import { keygen } from '../maintain/keygen';
 import { fetchReport, votersOf } from '../maintain/status';
 import { securityOf } from '../security';
@@ -43,7 +43,7 @@ import { followServers } from './follow-servers';
 import { limitHeapGrowth } from './heap-growth';
 import { type Running, untilSignal } from './lifetime';
 import { type MonitorFlags, monitor } from './monitor';
-import { exitWithParent } from './supervise';
+import { exitWithParent, preventRestart } from './supervise';
 
 export interface ServerFlags extends ConfigFlags, MonitorFlags {
   readonly id: number;
@@ -62,7 +62,11 @@ export async function server(flags: ServerFlags): Promise<number> {
 export async function startServer(flags: ServerFlags, first: ClusterConfig): Promise<Running> {
   let config = first;
   const self = serverOf(config, flags.id);
-  await refuseOtherMembers(config);
+  await checkDataFolders(config).catch(async (error) => {
+    // Old data have the same exit status as damaged data, which a later start may repair.
+    if (error instanceof StorageError) await preventRestart();
+    throw error;
+  });
   let running: RunningServer | undefined;
   if (flags.keygen) await keygen({ config: config.file });
   const access = flags.keygen ? accessWithLocalKeys(config) : config.access;

@@ -19,6 +19,8 @@ import { type EndingSignal, isEnding, onForemanGone, onServiceSignal, signalStat
 const FINAL: readonly number[] = [EXIT.ok, EXIT.usage, EXIT.removed];
 /** The environment variable that tells a child that it is supervised. */
 const SUPERVISED = 'SYNOD_SUPERVISED';
+/** The message by which a child says that a restart would not help, although its exit status usually leads to one. */
+const NO_RESTART = 'no-restart';
 /**
  * Shutdown signals within this many milliseconds are forwarded only once. On Ctrl-C, both the terminal and node-foreman send one,
  * and a second signal would make the child exit without a clean shutdown.
@@ -119,6 +121,9 @@ export class Supervised {
       announce(this.part, 'error', `cannot start ${this.commandLine[0]}: ${error.message}`);
       this.end.resolve(EXIT.system);
     });
+    child.on('message', (message) => {
+      if (message === NO_RESTART) this.onNextExit = 'stop';
+    });
     child.once('exit', (code, signal) => this.onExit(code, signal, performance.now() - startedAtMs));
     this.options.onStart?.(child);
   }
@@ -214,6 +219,11 @@ export function exitWithParent(): void {
   // Starting takes a while, so the parent may already be gone.
   if (process.connected) process.once('disconnect', endCleanly);
   else endCleanly();
+}
+
+/** Tells the supervisor, if there is one, not to start this process again. */
+export async function preventRestart(): Promise<void> {
+  if (process.connected) await new Promise((resolve) => process.send?.(NO_RESTART, resolve));
 }
 
 const FIRST_PAUSE_MS = 250;

@@ -125,12 +125,24 @@ export async function raiseFormat(disk: Disk, place: string): Promise<void> {
   await writeOwner(disk, place, owner, owner.state);
 }
 
+/**
+ * Refuses a data folder or backup that is too old, without locking or changing it. Other problems are left to whoever opens it.
+ * @param name the file that records the format @throws StorageError
+ */
+export async function refuseOldFormat(disk: Disk, place: string, name = OWNER): Promise<void> {
+  const format = (await readJson(disk, name).catch(() => undefined))?.format;
+  if (Number.isSafeInteger(format) && format < OLDEST_FORMAT) throw otherFormat(place, format);
+}
+
+async function readJson(disk: Disk, name: string) {
+  return JSON.parse(String(await using(await disk.open(name, false), async (file) => file.read(0, await file.size()))));
+}
+
 /** @throws StorageError */
 async function readOwner(disk: Disk, place: string): Promise<FolderOwner> {
   const path = `${place}/${OWNER}`;
   try {
-    const content = await using(await disk.open(OWNER, false), async (file) => file.read(0, await file.size()));
-    const { format, cluster, server, members, state } = JSON.parse(String(content));
+    const { format, cluster, server, members, state } = await readJson(disk, OWNER);
     if (Number.isSafeInteger(format) && (format < OLDEST_FORMAT || format > FORMAT)) throw otherFormat(place, format);
     const isNumbered = Array.isArray(members) && [format, server, ...members].every(Number.isSafeInteger);
     if (isNumbered && typeof cluster === 'string' && ['creating', 'restoring', 'ready'].includes(state)) {
@@ -147,8 +159,8 @@ function otherFormat(place: string, format: number): StorageError {
   const what =
     format > FORMAT
       ? 'which is newer than this version of Synod; install the newer version again'
-      : 'which is too old for this version of Synod; start the old version and run its synod backup and synod export, ' +
-        'then synod import and synod restore of this one';
+      : "which is too old for this version of Synod; run the old version's synod backup and synod export, " +
+        'then synod import of this one (docs/how-to/upgrade.md)';
   return new StorageError('foreign', `${place}: holds data of format ${format}, ${what}`);
 }
 

@@ -275,7 +275,8 @@ export class Journal {
   }
 
   private sumOf(name: string, seed: Buffer): number {
-    return crc32(seed, crc32(`${JSON.stringify(this.options.identity)} ${name}`));
+    // The prefix keeps a journal of 0.3.0 from passing for a current one, if its folder has lost owner.json.
+    return crc32(seed, crc32(`journal ${JSON.stringify(this.options.identity)} ${name}`));
   }
 }
 

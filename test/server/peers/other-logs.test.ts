@@ -36,7 +36,7 @@ async function restore(cluster: VirtualCluster, ids: readonly number[], messages
     cluster.wipe(id);
     const storage = await cluster.storage(id);
     await storage.load();
-    await restoreInto(storage, snapshot, files, { cluster: 'test', server: id, members: cluster.ids });
+    await restoreInto([storage], snapshot, files, { cluster: 'test', server: id, members: cluster.ids });
   }
 }
 

@@ -1,0 +1,142 @@
+/** Makes the files of a release in test/releases: a team uses the chat, which is then exported and stopped. */
+import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { ROOT } from '../../../src/lib/version';
+import { LOCK } from '../../../src/store/journal/folder';
+import { addPasskey } from '../../passkey';
+import { KEYS, TeamChat } from './team-chat';
+
+/** A file of more than one chunk. */
+export const FILE = Buffer.from(Array.from({ length: 70_000 }, (_, at) => at % 251));
+export const GUEST_UNTIL = Date.UTC(2100, 0, 1);
+
+/** The tokens and URLs that the team still has after the export. They work in no other chat. */
+export type Credentials = Awaited<ReturnType<typeof useChat>>;
+type Api = ReturnType<TeamChat['api']>;
+
+export async function recordRelease(folder: string): Promise<void> {
+  const chat = await TeamChat.create();
+  const { cluster } = chat;
+  try {
+    cluster.configure(({ limits }) => Object.assign(limits, { snapshotBytes: 65_536 }));
+    await chat.start();
+    const credentials = await useChat(chat);
+    await fillParts(chat, [chat.api(credentials.ann), chat.api(credentials.bob)]);
+    await chat.api(credentials.ann).post('post', { room: 'lobby', text: 'The release is out' });
+    const records = await chat.export();
+    await cluster.signal('server 1', 'SIGTERM');
+    cpSync(cluster.dataDir(1), path.join(folder, 'data-folder'), { recursive: true });
+    rmSync(path.join(folder, 'data-folder', LOCK));
+    writeFileSync(path.join(folder, 'export.jsonl'), records);
+    writeFileSync(path.join(folder, 'credentials.json'), `${JSON.stringify(credentials, null, 2)}\n`);
+  } finally {
+    await cluster.stop();
+  }
+}
+
+async function useChat(chat: TeamChat) {
+  const enter = async (nick: keyof typeof KEYS, { code = '' } = {}) => {
+    let token = '';
+    await chat.signIn(KEYS[nick], { nick, code }, async (session) => {
+      token = secretOf(await session.invite({ type: 'add-token', name: 'script' }));
+    });
+    return chat.api(token);
+  };
+  const ann = await enter('ann');
+  await ann.post('join', { room: 'lobby' });
+  await ann.post('join', { room: 'plans' });
+  await ann.post('set-room-option', { room: 'plans', option: 'invite-only' });
+  const bob = await enter('bob', await ann.post('invite-person', { nick: 'bob' }));
+  const carol = await enter('carol', await ann.post('invite-person', { nick: 'carol' }));
+  const rita = await enter('rita', await ann.post('invite-person', { nick: 'rita' }));
+  const guest = await ann.post('invite-guest', { nick: 'gus', room: 'plans', until: GUEST_UNTIL });
+  await chat.signIn(KEYS.gus, { code: guest.code });
+  await chat.signOn(KEYS.sam, { sub: 'sam-at-provider', preferred_username: 'sam' });
+  await ann.post('add-to-room', { room: 'plans', nick: 'bob' });
+  for (const one of [bob, carol, rita]) await one.post('join', { room: 'lobby' });
+  await rita.post('post', { room: 'lobby', text: 'Goodbye' });
+  await rita.post('post', { room: '@ann', text: 'I am leaving' });
+  await ann.post('remove-person', { who: 'rita' });
+  await addDevices(chat, bob);
+  const fileUrl = await talk(ann, bob);
+  return {
+    ann: ann.token,
+    bob: bob.token,
+    carol: carol.token,
+    rita: rita.token,
+    fileUrl,
+    ...(await addBots(chat, ann, bob)),
+  };
+}
+
+async function addDevices(chat: TeamChat, bob: Api): Promise<void> {
+  for (const device of ['phone', 'stolen'] as const)
+    await chat.signIn(KEYS[device], { device, code: (await bob.post('add-device')).code });
+  await chat.signIn(KEYS.bob, {}, async (session) => {
+    await session.post(addPasskey(KEYS.passkey));
+    await session.post({ ...addPasskey(KEYS.lostPasskey), name: 'lost' });
+  });
+  for (const device of ['stolen', 'lost']) await bob.post('remove-device', { device });
+}
+
+/** @returns the URL of the file */
+async function talk(ann: Api, bob: Api): Promise<string> {
+  const room = 'plans';
+  await ann.post('topic', { room, text: 'What comes next' });
+  await ann.post('post', { room, text: 'A secret' });
+  await ann.post('post', { room, text: 'Ship on Monday' });
+  await bob.post('post', { room, text: 'Grüße, **世界** 🎉', target: 2 });
+  await ann.post('post', { room, text: 'For everybody, and @bob', target: 2, inRoom: true });
+  await ann.post('delete', { room, index: 1 });
+  await ann.post('edit', { room, index: 2, text: 'Ship on Friday' });
+  await bob.post('react', { room, index: 2, emoji: '🎉' });
+  for (const on of [true, false]) await ann.post('react', { room, index: 2, emoji: '👀', on });
+  for (const index of [2, 4]) await ann.post('pin', { room, index });
+  await ann.post('unpin', { room, index: 4 });
+  await ann.post('post', { room: '@bob', text: 'Between us' });
+  await ann.post('post', { room: '@bob,carol', text: 'Among three' });
+  await ann.post('set-chat-name', { name: 'Our chat' });
+  await ann.post('lock', { name: 'staging' });
+  await bob.post('set-profile', { name: 'Bob Müller', title: 'Head of plans' });
+  await bob.post('photo', readFileSync(path.join(ROOT, 'src/web/static/icon.png')));
+  await bob.post('keyword', { text: 'release' });
+  await bob.post('favourite', { room });
+  await bob.post('level', { room, level: 'all' });
+  await bob.post('add-recovery-code');
+  await ann.post('invite-person', { nick: 'ivy' });
+  return (await bob.post('upload?room=plans&name=numbers.bin&text=Numbers', FILE)).url;
+}
+
+/** A token or URL is stored in another form until its first use, so there is one of each. */
+async function addBots(chat: TeamChat, ann: Api, bob: Api) {
+  const add = (role: string, nick: string, renew = false) => bob.post(`add-${role}`, { nick, room: 'lobby', renew });
+  const made = {
+    unusedToken: secretOf(await bob.post('add-token', { name: 'unused' })),
+    replacedBot: secretOf(await add('bot', 'builder')),
+    bot: secretOf(await add('bot', 'builder', true)),
+    replacedWebhook: String((await add('webhook', 'alerts')).link),
+    webhook: String((await add('webhook', 'alerts', true)).link),
+    // Its owner is the built-in admin for commands on a server's host, who is not exported.
+    hostWebhook: (await chat.run('webhook', 'add', 'plans', '--name', 'cron')).stdout.trim(),
+    unusedWebhook: String((await ann.post('add-webhook', { nick: 'deploys', room: 'plans' })).link),
+  };
+  await chat.api(made.bot).post('post', { room: 'lobby', text: 'Build passed', notice: true });
+  await chat.fetch(made.webhook, { method: 'POST', body: 'Disk is full' });
+  return made;
+}
+
+/** A token without the balancer's address, which differs in each test. */
+function secretOf(invited: object): string {
+  if (!('token' in invited)) throw new Error(`no token: ${JSON.stringify(invited)}`);
+  return String(invited.token).replace(/\..*/, '');
+}
+
+/** Only a long list is stored in the folder `parts`. */
+async function fillParts({ cluster }: TeamChat, founders: readonly Api[]): Promise<void> {
+  const parts = path.join(cluster.dataDir(1), 'parts');
+  for (let count = 0; !existsSync(parts) || readdirSync(parts).length === 0; count += 1) {
+    const [founder, room] = [founders[count % founders.length] as Api, `filler-${count}`];
+    await founder.post('join', { room });
+    await founder.post('topic', { room, text: 'filler '.repeat(70) });
+  }
+}

@@ -1,0 +1,184 @@
+/**
+ * What each release left in test/releases (record.ts). Every later version imports its export, and then everything is used again.
+ * SYNOD_REWRITE=1 adds the files of a new version. It never replaces any.
+ */
+import { cpSync, existsSync, readdirSync, readFileSync } from 'node:fs';
+import path from 'node:path';
+import { DAY_MS } from '../../../src/chat/limits';
+import { ROOT, VERSION } from '../../../src/lib/version';
+import { passkeyProof } from '../../passkey';
+import { person } from '../../people';
+import { until } from '../../protocol/transport/until';
+import { type Credentials, FILE, GUEST_UNTIL, recordRelease } from './record';
+import { KEYS, TeamChat } from './team-chat';
+
+const RELEASES = path.join(ROOT, 'test/releases');
+/** Each version, and the file from which the chat starts. The data folder of 0.3.0 is refused (old-data.test.ts). */
+const SOURCES = readdirSync(RELEASES).flatMap((version): [string, string][] =>
+  (version === '0.3.0' ? ['export.jsonl'] : ['export.jsonl', 'data-folder']).map((source) => [version, source]),
+);
+
+test('this version has its files in test/releases', async () => {
+  const folder = path.join(RELEASES, VERSION);
+  if (process.env.SYNOD_REWRITE && !existsSync(folder)) await recordRelease(folder);
+  expect(readdirSync(folder)).toEqual(['credentials.json', 'data-folder', 'export.jsonl']);
+});
+
+describe.each(SOURCES)('in a chat that starts from %s/%s', (version, source) => {
+  const fileOf = (name: string) => path.join(RELEASES, version, name);
+  const kept: Credentials & { voicedWebhook: string } = JSON.parse(readFileSync(fileOf('credentials.json'), 'utf8'));
+  let chat: TeamChat;
+  let report = '';
+
+  beforeAll(async () => {
+    chat = await TeamChat.create();
+    if (source === 'data-folder') cpSync(fileOf(source), chat.cluster.dataDir(1), { recursive: true });
+    else report = (await chat.run('import', fileOf(source))).stderr;
+    await chat.run('verify');
+    await chat.start();
+  });
+  afterAll(() => chat.cluster.stop());
+
+  const messagesIn = async (room: string, token = kept.bob) => {
+    const { messages } = await chat.api(token).get(`history?room=${room}`);
+    return messages.filter(({ type, text }: Record<string, string>) => type === 'message' && text !== '');
+  };
+  const linesIn = async (room: string, token?: string) =>
+    (await messagesIn(room, token)).map(({ nick, text }: Record<string, string>) => `${nick}: ${text}`);
+
+  test('rooms and direct messages have their messages', async () => {
+    expect(await linesIn('lobby')).toEqual([
+      'rita: Goodbye',
+      'builder: Build passed',
+      'alerts: Disk is full',
+      'ann: The release is out',
+    ]);
+    expect(await linesIn('@ann')).toEqual(['ann: Between us']);
+    expect(await linesIn('@ann,carol')).toEqual(['ann: Among three']);
+    expect(await linesIn('@rita', kept.ann)).toEqual(['rita: I am leaving']);
+    const search = () => chat.api(kept.bob).get('search?text=Friday');
+    await until('the search finds a message', async () => (await search()).messages.length === 1);
+  });
+
+  test('a message has its edit, reactions, thread and pin', async () => {
+    const bob = chat.api(kept.bob);
+    const [root] = await messagesIn('plans');
+    expect(root).toMatchObject({
+      text: 'Ship on Friday',
+      edited: true,
+      reactions: [{ emoji: '🎉', by: [{ nick: 'bob' }] }],
+    });
+    expect((await bob.get(`thread?room=plans&index=${root.index}`)).messages).toMatchObject([
+      root,
+      { text: 'Grüße, **世界** 🎉', threadOnly: true },
+      { text: 'For everybody, and @bob', threadOnly: false, notifies: 'mention' },
+    ]);
+    expect((await bob.get('pins?room=plans')).messages).toEqual([root]);
+    // Only its author may edit a message.
+    await chat.api(kept.ann).post('edit', { room: 'plans', index: root.index, text: 'Shipped' });
+  });
+
+  test('people have their roles and profiles, and bots their owners', async () => {
+    const ann = chat.api(kept.ann);
+    const accounts = [
+      { name: 'ann', role: 'admin' },
+      { name: 'rita', state: 'removed' },
+      { name: 'builder', role: 'bot', inviter: 'bob' },
+      { name: 'cron', role: 'webhook', inviter: '_server-key' },
+    ];
+    expect((await ann.get('accounts')).rows).toEqual(
+      expect.arrayContaining(accounts.map((one) => expect.objectContaining(one))),
+    );
+    const [profile] = (await ann.get('profiles?name=bob')).rows;
+    expect(profile).toMatchObject({ name: 'Bob Müller', title: 'Head of plans' });
+    expect((await ann.download(`/files/photos/${profile.photo}`)).toString('latin1', 1, 4)).toBe('PNG');
+  });
+
+  test('a private room and its file are open only to its members', async () => {
+    expect((await chat.api(kept.bob).download(kept.fileUrl)).equals(FILE)).toBe(true);
+    await expect(chat.api(kept.carol).download(kept.fileUrl)).rejects.toThrow(/^40[34]/);
+    await expect(chat.fetch(kept.fileUrl)).rejects.toThrow(/^401/);
+    await expect(linesIn('plans', kept.carol)).rejects.toThrow(/^40[34]/);
+  });
+
+  test.each([
+    ['ann', 'ann'],
+    ['phone', 'bob'],
+    ['sam', 'sam'],
+    ['stolen', 'device-removed'],
+    ['rita', 'removed'],
+  ] as const)('signing in with the key "%s" gives %s', async (key, outcome) => {
+    expect(await chat.signIn(KEYS[key])).toBe(outcome);
+  });
+
+  test('a guest posts in their room, and joins no other', async () => {
+    const nick = await chat.signIn(KEYS.gus, {}, async (session) => {
+      expect(await session.post({ type: 'say', room: 'plans', text: 'Still here', kind: 'message' })).toMatchObject({
+        type: 'ack',
+      });
+      expect(await session.post({ type: 'join', room: 'lobby' })).toMatchObject({ type: 'error' });
+    });
+    expect(nick).toBe('gus');
+    expect((await chat.api(kept.ann).get('guests')).rows).toMatchObject([{ until: GUEST_UNTIL }]);
+  });
+
+  test('a passkey signs a new device in, unless it was removed', async () => {
+    const signIn = (passkey: number, device: number) =>
+      chat.signIn(device, { passkey: passkeyProof(passkey, person(device).key, Date.now()) });
+    expect([await signIn(KEYS.passkey, 100), await signIn(KEYS.lostPasskey, 101)]).toEqual(['bob', 'bad-passkey']);
+  });
+
+  test('the identity provider signs a new device in to the linked account', async () => {
+    await chat.signOn(102, { sub: 'sam-at-provider', preferred_username: 'renamed' });
+    expect(await chat.signIn(102)).toBe('sam');
+  });
+
+  test('tokens post as their accounts, unless they were revoked', async () => {
+    const post = (token: string) => chat.api(token).post('post', { room: 'lobby', text: 'Again' });
+    for (const token of [kept.ann, kept.unusedToken, kept.bot]) await post(token);
+    for (const token of [kept.rita, kept.replacedBot]) await expect(post(token)).rejects.toThrow(/^401/);
+    expect((await linesIn('lobby')).slice(-3)).toEqual(['ann: Again', 'bob: Again', 'builder: Again']);
+  });
+
+  const send = (url: string) => chat.fetch(url, { method: 'POST', body: 'Again' });
+
+  test('webhook URLs post into their rooms, unless they were replaced', async () => {
+    for (const url of [kept.webhook, kept.unusedWebhook, kept.hostWebhook]) await send(url);
+    await expect(send(kept.replacedWebhook)).rejects.toThrow(/^40[14]/);
+    expect(await linesIn('lobby')).toContain('alerts: Again');
+    expect((await linesIn('plans')).slice(-2)).toEqual(['deploys: Again', 'cron: Again']);
+  });
+
+  // In the chat of 0.3.0, the team also used the features that were removed afterwards.
+  if (version !== '0.3.0') return;
+
+  test('a moderated room has announcements, which the webhook of its moderator still posts', async () => {
+    const bob = chat.api(kept.bob);
+    await expect(bob.post('post', { room: 'news', text: 'I had voice' })).rejects.toThrow(/^403/);
+    await bob.post('post', { room: 'news', text: 'A reply', target: 1 });
+    await send(kept.voicedWebhook);
+    expect(report).toMatch(/#news: voice is dropped for .*bob/);
+  });
+
+  test('of an invitation tree (ann, bob, carol, dave), everybody stays, and only the admin invites', async () => {
+    const invite = (token: string) => chat.api(token).post('invite-person', { nick: 'newcomer' });
+    expect(await chat.signIn(KEYS.dave)).toBe('dave');
+    for (const token of [kept.bob, kept.carol]) await expect(invite(token)).rejects.toThrow(/^4\d\d .*admin/);
+    await invite(kept.ann);
+    expect(report.match(/\w+(?= was invited by a member)/g)).toEqual(['carol', 'dave']);
+  });
+
+  test('a free topic is dropped and reported', async () => {
+    await expect(chat.api(kept.carol).post('topic', { room: 'wiki', text: 'Mine' })).rejects.toThrow(/^403/);
+    expect(report).toContain('#wiki: the free topic is dropped');
+  });
+
+  test.each([
+    ['by-count', 0],
+    ['by-size', 0],
+    ['by-age', 30 * DAY_MS],
+  ])('#%s keeps only its retention by age, and is reported', async (room, retentionMs) => {
+    expect((await chat.api(kept.ann).get(`settings?name=${room}`)).rows).toMatchObject([{ retentionMs }]);
+    expect(report).toContain(`#${room}: retention by count or size is dropped`);
+  });
+});

@@ -1,0 +1,139 @@
+/** A closed chat with a gateway and single sign-on. Its URL, its gateway secret and its people's keys are the same in every release. */
+import { writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { targetOf } from '../../../src/cli/chat/target';
+import { ChatSession } from '../../../src/client/session/chat-session';
+import { Client, type ConnectOptions } from '../../../src/client/session/client';
+import { freshRandom, thisMachine } from '../../../src/lib/machine';
+import { createZeroMqTransport } from '../../../src/protocol/transport/zeromq';
+import { SIGN_IN_HEADER, signedAnswer } from '../../../src/protocol/wire/sign-in';
+import { freePorts } from '../../harness/ports';
+import { ORIGIN } from '../../passkey';
+import { person, personKey } from '../../people';
+import { Cluster, synod } from '../cluster';
+
+/** The numbers of the keys, for `person`. */
+export const KEYS = {
+  ann: 1,
+  bob: 2,
+  carol: 3,
+  gus: 4,
+  rita: 5,
+  sam: 6,
+  phone: 7,
+  stolen: 8,
+  passkey: 9,
+  lostPasskey: 10,
+  dave: 11,
+};
+
+const GATEWAY_SECRET = '00'.repeat(32);
+/** What 0.3.0 derives from that secret. */
+const GATEWAY_KEY = 'yUevzQz1oCcdDVA6UOy60Sk4FMavX1e5oOwPccRKgFE';
+
+export class TeamChat {
+  private constructor(
+    readonly cluster: Cluster,
+    private readonly webPort: number,
+  ) {}
+
+  /** Starts nothing. */
+  static async create(): Promise<TeamChat> {
+    const cluster = await Cluster.create({ servers: 1, closed: true });
+    for (const name of ['gateway', 'oidc'])
+      writeFileSync(path.join(cluster.folder, `keys/${name}.secret`), GATEWAY_SECRET, { mode: 0o600 });
+    const oidc = {
+      issuer: 'https://id.example.org',
+      clientId: 'synod',
+      clientSecretFile: 'keys/oidc.secret',
+      anyone: true,
+    };
+    const people = { firstAdmin: personKey(KEYS.ann), gatewayKey: GATEWAY_KEY };
+    cluster.configure((config) => Object.assign(config, { url: ORIGIN, people, signIn: { oidc } }));
+    const preload = `--require ${JSON.stringify(path.join(__dirname, 'provider.js'))}`;
+    cluster.environments.set('gateway', { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} ${preload}` });
+    return new TeamChat(cluster, await freePorts(1));
+  }
+
+  async start(): Promise<void> {
+    this.cluster.startAll();
+    await this.cluster.untilServing();
+    await this.cluster.startGateway('--web-port', String(this.webPort));
+  }
+
+  /** Runs a synod command that has to succeed. */
+  async run(...words: string[]) {
+    const result = await synod(words, '', { ...process.env, SYNOD_CONFIG: this.cluster.config }, this.cluster.bin);
+    if (result.status !== 0) throw new Error(`${words[0]}: ${result.stderr}`);
+    return result;
+  }
+
+  async export(): Promise<string> {
+    const backup = path.join(this.cluster.folder, 'backup');
+    await this.run('backup', backup);
+    return (await this.run('export', backup)).stdout;
+  }
+
+  /** Opens a session with a device's key, and closes it after `use`. @returns the nick, or the code of the refusal */
+  async signIn(
+    key: number,
+    more: Partial<ConnectOptions> = {},
+    use?: (session: ChatSession) => Promise<unknown>,
+  ): Promise<string> {
+    const { endpoints, cluster, limits, security } = targetOf({ config: this.cluster.config });
+    const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
+    const where = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
+    const who = { signer: person(key), nick: 'stranger', device: 'laptop', history: 0 };
+    const session = new ChatSession((hooks) => new Client({ ...where, ...who, ...more, ...hooks }), { onEvent() {} });
+    try {
+      const opened = await session.opened;
+      if (opened.type === 'error') return opened.code;
+      await use?.(session);
+      return session.nick;
+    } finally {
+      await session.close();
+      await transport.close();
+    }
+  }
+
+  /** Takes the web app's steps of single sign-on for a device. @param claims what the provider says */
+  async signOn(key: number, claims: object): Promise<void> {
+    const step = (name: string, fields: Record<string, string>) =>
+      this.json(`/sign-in/${name}`, {
+        method: 'POST',
+        headers: { [SIGN_IN_HEADER]: String(new URLSearchParams(fields)) },
+      });
+    const { url, state } = await step('start', { key: personKey(key) });
+    const code = JSON.stringify({ ...claims, nonce: new URL(url).searchParams.get('nonce') });
+    const answer = String(new URLSearchParams({ state, code }));
+    const signature = Buffer.from(person(key).sign(signedAnswer(answer))).toString('base64url');
+    await step('finish', { answer, signature, device: 'browser' });
+  }
+
+  /** The HTTP API for a token. Its calls reject with the status if they are refused. */
+  api(token: string) {
+    const headers = { authorization: `Bearer ${token}` };
+    return {
+      token,
+      get: (operation: string) => this.json(`/api/${operation}`, { headers }),
+      post: (operation: string, fields: object = {}) =>
+        this.json(`/api/${operation}`, {
+          method: 'POST',
+          headers,
+          body: Buffer.isBuffer(fields) ? new Uint8Array(fields) : JSON.stringify(fields),
+        }),
+      download: async (url: string) => Buffer.from(await (await this.fetch(url, { headers })).arrayBuffer()),
+    };
+  }
+
+  /** Sends a request to the gateway, as the proxy at the chat's URL would. Rejects with the status if it is refused. */
+  async fetch(url: string, request?: RequestInit): Promise<Response> {
+    const response = await fetch(`http://127.0.0.1:${this.webPort}${url.replace(ORIGIN, '')}`, request);
+    if (!response.ok) throw new Error(`${response.status} for ${url}: ${await response.text()}`);
+    return response;
+  }
+
+  private async json(url: string, request: RequestInit) {
+    return JSON.parse(await (await this.fetch(url, request)).text());
+  }
+}
