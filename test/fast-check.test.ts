@@ -1,8 +1,9 @@
-/** Tests import the default of `fast-check`. It must be the wrapper, or SYNOD_RUNS and the quick string units have no effect. */
 import fc from 'fast-check';
+import { SEED, TIMES } from './seeds';
 
-const real = require('../node_modules/fast-check/lib/cjs/fast-check.js') as typeof fc;
-
-test('the default import has the wrapped functions', () => {
-  expect([fc.assert === real.assert, fc.string === real.string]).toEqual([false, false]);
+test('a test that imports fast-check gets the seed and the number of cases of seeds.ts', () => {
+  const predicate = jest.fn();
+  fc.assert(fc.property(fc.nat(), predicate), { numRuns: 3 });
+  expect(fc.assert).not.toBe(jest.requireActual('fast-check').assert);
+  expect([fc.readConfigureGlobal().seed, predicate.mock.calls.length]).toEqual([SEED, 3 * TIMES]);
 });

@@ -10,7 +10,5 @@ export default function setUp(): void {
   // With further certificates, Node takes three times as long to start. Tests start it very often, and only npm needs them.
   process.env.NPM_EXTRA_CA_CERTS ??= process.env.NODE_EXTRA_CA_CERTS ?? '';
   delete process.env.NODE_EXTRA_CA_CERTS;
-  const codeCache = JSON.stringify(path.join(__dirname, 'code-cache.js'));
-  process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} --require ${codeCache}`;
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
 }

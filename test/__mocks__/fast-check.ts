@@ -1,8 +1,8 @@
-/** What tests import as `fast-check`: the same, with the seed and the number of cases of `seeds.ts`. */
+/** Jest gives this to tests that import `fast-check`: the real package, called with the seed and the number of cases of `seeds.ts`. */
 import type fc from 'fast-check';
-import { SEED, TIMES } from './seeds';
+import { SEED, TIMES } from '../seeds';
 
-const real = require('../node_modules/fast-check/lib/cjs/fast-check.js') as typeof fc;
+const real = jest.requireActual<typeof fc>('fast-check');
 real.configureGlobal({ seed: SEED });
 
 const assert = ((property: fc.IRawProperty<unknown>, parameters: fc.Parameters<unknown> = {}) =>
@@ -20,22 +20,8 @@ const codePoint = real.nat(0x10ffff - SURROGATES.count).map(
   },
 );
 
-/**
- * At the first use of a unit, fast-check asks it for the letters of words such as `__proto__`, to mix those in. For `grapheme` the
- * answer takes a table of all graphemes, and seconds in each test file. It is the same as for printable ASCII.
- */
-function prepareGraphemes(): void {
-  const mapped = Object.getPrototypeOf(codePoint);
-  const { canShrinkWithoutContext } = mapped;
-  mapped.canShrinkWithoutContext = (text: string) => /^[ -~]$/.test(text);
-  real.string({ unit: 'grapheme' });
-  mapped.canShrinkWithoutContext = canShrinkWithoutContext;
-}
-
-const string: typeof fc.string = (constraints) => {
-  if (constraints?.unit === 'grapheme') prepareGraphemes();
-  return real.string(constraints?.unit === 'binary' ? { ...constraints, unit: codePoint } : constraints);
-};
+const string: typeof fc.string = (constraints) =>
+  real.string(constraints?.unit === 'binary' ? { ...constraints, unit: codePoint } : constraints);
 
 const wrapped = { ...real, assert, string };
 
