@@ -1,4 +1,5 @@
 /** What always holds for the balancer, whatever servers and clients do, in any order. */
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { BalancerEffect } from '../../src/balancer/effects';
 import type { PeerKey } from '../../src/protocol/transport/transport';
@@ -161,7 +162,7 @@ function checkServers(world: World): ReadonlyMap<PeerKey, Assignment> {
       expect(byPeer.has(peer)).toBe(false);
       byPeer.set(peer, assignment);
     }
-    if (server.runs) expect([...server.assigned].sort()).toEqual([...held.keys()].sort());
+    if (server.runs) assert.deepEqual([...server.assigned].sort(), [...held.keys()].sort());
   }
   return byPeer;
 }

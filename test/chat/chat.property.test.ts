@@ -1,5 +1,6 @@
 /** Random logs, with repeated commands, gaps, reconnects and jumps in time. */
 
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { type Command, countOfAll, type Entry } from '../../src/chat/commands';
 import { ALL_MESSAGE_KINDS, decodeDetails } from '../../src/chat/event-kinds';
@@ -196,7 +197,7 @@ test('each command of a session is applied once, in order, and always has the sa
         const total = countOfAll(commands);
         const known = world.state.sessions.get(who);
         for (const { session: of, firstSeq: first, count, firstPosition, round, refusal } of applied.outcomes) {
-          expect(of).toBe(who);
+          assert.equal(of, who);
           if (refusal?.code === 'session-gone') continue;
           for (let seq = first; seq < first + count; seq += 1) {
             const verdict = `${firstPosition + seq - first} ${round} ${refusal?.code ?? 'ok'}`;
@@ -291,8 +292,8 @@ test('rooms and people agree on who is where', () => {
     fc.property(steps, (all) => {
       play(all, ({ state }) => {
         for (const { key, members } of state.roomsByKey.values()) {
-          expect(new Set(members).size).toBe(members.length);
-          for (const who of members) expect(state.people.get(who)?.rooms.has(key)).toBe(true);
+          assert.equal(new Set(members).size, members.length);
+          for (const who of members) assert.equal(state.people.get(who)?.rooms.has(key), true);
         }
         for (const { key: who, rooms } of state.people.values()) {
           for (const key of rooms.keys()) expect(state.roomsByKey.get(key)?.members).toContain(who);

@@ -1,5 +1,6 @@
 /** Which names of rooms and nicks are valid, which are the same, and which look alike. */
 
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import {
@@ -244,8 +245,8 @@ describe('for any text', () => {
   test('the skeleton of a skeleton is the same, and does not depend on case', () => {
     check((text) => {
       const skeleton = skeletonOf(text);
-      expect([skeletonOf(skeleton), skeletonOf(fold(text))]).toEqual([skeleton, skeleton]);
-      for (const one of skeletonsOf(text)) expect(skeletonOf(one)).toBe(one);
+      assert.deepEqual([skeletonOf(skeleton), skeletonOf(fold(text))], [skeleton, skeleton]);
+      for (const one of skeletonsOf(text)) assert.equal(skeletonOf(one), one);
     });
   });
 

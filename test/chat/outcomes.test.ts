@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { Outcome } from '../../src/chat/events';
 import { OutcomeList } from '../../src/chat/outcomes';
@@ -61,13 +62,13 @@ test('gives the outcomes that were added and not dropped, like a plain list', ()
           const requested = Array.from({ length: step.count }, (_, at) => step.first + at);
           const expected = requested.filter((each) => each > dropped && model.has(each));
           const found = list.of(step.first, step.count);
-          expect(seqsOf(found)).toEqual(expected);
+          assert.deepEqual(seqsOf(found), expected);
           for (const { firstSeq, firstPosition, round: then } of found) {
             expect([firstPosition, then]).toEqual([model.get(firstSeq)?.firstPosition, model.get(firstSeq)?.round]);
           }
         }
-        expect(list.size).toBe([...list].length);
-        expect(seqsOf(new OutcomeList(list, list.droppedThrough).of(1, 99))).toEqual(seqsOf(list.of(1, 99)));
+        assert.equal(list.size, [...list].length);
+        assert.deepEqual(seqsOf(new OutcomeList(list, list.droppedThrough).of(1, 99)), seqsOf(list.of(1, 99)));
       }
     }),
   );

@@ -1,5 +1,6 @@
 /** What moderators of a room may do there, and others may not. */
 
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import type { Command } from '../../src/chat/commands';
@@ -183,7 +184,7 @@ describe('a private room', () => {
             const isListed = listed.includes(state.nickOf(key));
             const isFollowed = missedRanges(state, key, 0).some(({ room, to }) => room === 'lobby' && to === ONGOING);
             const ways = [mayRead(state, key, 'lobby'), listRooms(state, key, 'lobby').length > 0, isFollowed];
-            expect(ways).toEqual([isListed, isListed, isListed]);
+            assert.deepEqual(ways, [isListed, isListed, isListed]);
           }
         }
       }),

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { brokenRelations } from '../../src/config/conflicts';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, defaultLimits, type LimitSettings, limitsOf } from '../../src/config/limits';
@@ -33,10 +34,7 @@ test('every valid configuration gives consistent limits above 0', () => {
       for (const part of Object.values(limitsOf(timeouts, limits))) {
         for (const [name, value] of Object.entries<number>(part)) {
           // With 0, only admins invite, or nobody sends files.
-          expect([name, /^(.*PerMember|fileBytes|fileQuota.*)$/.test(name) ? value >= 0 : value > 0]).toEqual([
-            name,
-            true,
-          ]);
+          assert.ok(/^(.*PerMember|fileBytes|fileQuota.*)$/.test(name) ? value >= 0 : value > 0, name);
         }
       }
     }),

@@ -1,4 +1,5 @@
 /** One replica whose log is cut, or that installs a snapshot. */
+import assert from 'node:assert/strict';
 import type { Round } from '../../src/paxos/ballot';
 import { Log } from '../../src/paxos/log';
 import { accepted, Bench, ballot, bytes, ofType, requestsTo, sent } from './bench';
@@ -124,7 +125,7 @@ describe('a log that is cut', () => {
       log.set(accepted(round, LED, 'a'));
       log.commitNext();
       if (round % 100 === 99) log.cut(round - 9);
-      expect(log.end - log.first).toBeLessThan(111);
+      assert.ok(log.end - log.first < 111, `the log keeps ${log.end - log.first} rounds`);
     }
     expect(log.get(1990)?.round).toBe(1990);
     expect(log.get(1989)).toBeUndefined();

@@ -3,6 +3,7 @@
  * lost.
  */
 
+import assert from 'node:assert/strict';
 import { type Random, seededRandom } from '../../src/lib/prng';
 import { seeds } from '../seeds';
 import { CALM, Cluster, HASTY_LIMITS, type Node } from './harness';
@@ -46,7 +47,7 @@ function expectWhole(cluster: Cluster): void {
     return last.every((command) => words.has(command)) && logs.every((log) => log === logs[0]);
   });
   if (!done) throw new Error(`seed ${cluster.seed}: ${JSON.stringify(cluster.living.map(viewOf), undefined, 1)}`);
-  for (const [round, value] of cluster.chosen) expect(cluster.values(1)[round]).toBe(value);
+  for (const [round, value] of cluster.chosen) assert.equal(cluster.values(1)[round], value);
 }
 
 describe('nothing that was chosen is lost', () => {

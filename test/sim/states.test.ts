@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { ChatMachine } from '../../src/chat/machine';
 import { type Marks, NO_MARK, packMarks } from '../../src/chat/retention';
@@ -20,7 +21,7 @@ test('two states differ in a list exactly if that list is encoded differently', 
       for (const { name, row } of LISTS) {
         const [a, b] = [before, after].map(({ lists }) => JSON.stringify(lists[name]?.map((one) => toRow(row, one))));
         const mixed = { head: before.head, lists: { ...before.lists, [name]: after.lists[name] ?? [] } };
-        expect(firstDifference(before, mixed)).toBe(a === b ? undefined : name);
+        assert.equal(firstDifference(before, mixed), a === b ? undefined : name);
       }
     }
   });

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { List } from '../../../src/client/model/list';
 
@@ -35,7 +36,7 @@ test('a list never changes, and behaves like an array', () => {
       for (const { list, array } of all) {
         expect([...list]).toEqual(array);
         expect(list).toHaveLength(array.length);
-        for (const at of [-10, -1, 0, 1, array.length - 1, array.length]) expect(list.at(at)).toBe(array.at(at));
+        for (const at of [-10, -1, 0, 1, array.length - 1, array.length]) assert.equal(list.at(at), array.at(at));
       }
     }),
   );

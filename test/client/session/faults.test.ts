@@ -2,6 +2,7 @@
  * Clients of two people under random faults: lost frames, lost commands, moves, sessions that end, a balancer that forgets
  * everybody. Whatever happens, each post is in the log once and acknowledged, and nobody misses a message.
  */
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { SessionEffect } from '../../../src/client/session/effects';
 import type { AckEvent, ClientEvent, ErrorEvent, MessageEvent, RoomEvent } from '../../../src/client/session/events';
@@ -185,13 +186,14 @@ function checkTranscript(client: TestClient, { events, chat }: ModelCluster): vo
     }
     if (event.type !== 'message') continue;
     const { room, index, position, text } = event;
-    expect([room, index]).toEqual([room, 1 + (indexes.get(room) ?? index - 1)]);
+    assert.deepEqual([room, index], [room, 1 + (indexes.get(room) ?? index - 1)]);
     indexes.set(room, index);
     if (!event.earlier) {
-      expect(position).toBeGreaterThan(last);
+      assert.ok(position > last, `position ${position} came after ${last}`);
       last = position;
     }
-    expect(said.get(position)).toMatchObject({ text, room, index });
+    const original = said.get(position);
+    assert.deepEqual([text, room, index], [original?.text, original?.room, original?.index]);
   }
   expect([...indexes]).toEqual(Array.from(indexes.keys(), (room) => [room, chat.roomsByKey.get(room)?.messages]));
   // Windows also show rooms that other clients of the person have joined.

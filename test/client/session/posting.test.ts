@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { FrameLimiter } from '../../../src/balancer/flow-control';
 import { defaultLimits } from '../../../src/config/limits';
@@ -41,7 +42,7 @@ describe('posting', () => {
         const sent = script.look();
         for (const request of requestsIn(sent, 'submit')) {
           const { length } = codec.encodeRequest(request);
-          expect(limiter.onFrame('alice', length, script.nowMs)).toBe('ok');
+          assert.equal(limiter.onFrame('alice', length, script.nowMs), 'ok');
           frames += 1 + Math.floor(length / balancer.frameBytes);
         }
         const count = groupsIn(sent).flatMap(({ texts }) => texts).length;

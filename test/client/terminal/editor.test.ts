@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { draftOf, MAX_DRAFT_UNITS, textOf } from '../../../src/client/terminal/input/draft';
 import {
@@ -306,7 +307,10 @@ test('characters that bypass the segmenter are split as it would split them', ()
   const segmenter = new Intl.Segmenter(undefined, { granularity: 'grapheme' });
   for (let code = 0; code < 0x3100; code += 1) {
     const text = `a${String.fromCharCode(code, code)}\n`;
-    expect(graphemes(text)).toEqual(Array.from(segmenter.segment(text), ({ segment }) => segment));
+    assert.deepEqual(
+      graphemes(text),
+      Array.from(segmenter.segment(text), ({ segment }) => segment),
+    );
   }
 });
 
@@ -361,9 +365,9 @@ describe('whatever is pressed', () => {
         for (const one of steps) {
           now = happened(now, one);
           const { editor } = now;
-          expect([...editor.before, ...editor.after]).toEqual(graphemes(textOf(editor)));
-          expect(editor.historyAt).toBeGreaterThanOrEqual(0);
-          expect(editor.historyAt).toBeLessThanOrEqual(editor.history.length);
+          assert.deepEqual([...editor.before, ...editor.after], graphemes(textOf(editor)));
+          assert.ok(editor.historyAt >= 0, `editor.historyAt is ${editor.historyAt}`);
+          assert.ok(editor.historyAt <= editor.history.length, `editor.historyAt is ${editor.historyAt}`);
         }
       }),
       { numRuns: 500 },

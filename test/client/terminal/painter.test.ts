@@ -1,5 +1,6 @@
 /** What a person sees: the view painted by neo-blessed on a terminal in memory. */
 
+import assert from 'node:assert/strict';
 import { notificationSequence, Painter, takesLinks } from '../../../src/client/terminal/painter';
 import type { Size } from '../../../src/client/terminal/state';
 import { UNICODE_GLYPHS } from '../../../src/client/terminal/view/style';
@@ -214,7 +215,7 @@ test('without colours an alarm is in reverse', async () => {
   const cells = (shown: Shown) => Promise.all(Array.from({ length: 24 }, (_, row) => shown.screen.cells(row)));
   const colourless = /. -1 -1 \d+ \d+ \d+$/;
   expect((await cells(coloured)).flat().every((cell) => colourless.test(cell))).toBe(false);
-  for (const cell of (await cells(plain)).flat()) expect(cell).toMatch(colourless);
+  for (const cell of (await cells(plain)).flat()) assert.match(cell, colourless);
   expect((await plain.screen.cells(1))[1]).toMatch(/^R -1 -1 [1-9]\d* [1-9]/);
   // Somebody is mentioned in this room: what is bold and red is bold.
   expect((await plain.screen.cells(3))[2]).toMatch(/^@ -1 -1 [1-9]\d* 0 0$/);

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { newRoom } from '../../../src/client/model/room';
 import { NO_ROOM } from '../../../src/client/model/rooms';
@@ -92,7 +93,7 @@ test('nothing is ever wider or higher than its pane', () => {
         for (const [row, width] of rows) {
           expect(cellsOf(bare(row))).toBeLessThanOrEqual(width);
           // biome-ignore lint/suspicious/noControlCharactersInRegex: nothing of the kind may be left
-          expect(bare(row)).not.toMatch(/[\u0000-\u001f\u007f-\u009f]/);
+          assert.doesNotMatch(bare(row), /[\u0000-\u001f\u007f-\u009f]/);
         }
         for (const pane of [shown.rooms, shown.people, shown.conversation])
           expect(pane.length).toBeLessThanOrEqual(layout.height);
@@ -555,10 +556,8 @@ describe('no text can produce a row that looks like a message of somebody else',
         const time = { off: '', time: '09:10 ', seconds: '09:10:00 ', position: ' {3}[23] ' }[timestamps];
         const rows = shownOf(story.state).conversation.map(bare).slice(1);
         const begin = rows.filter((row) => !/^ *┊( |$)/.test(row));
-        expect([text, begin]).toEqual([
-          text,
-          [expect.stringMatching(`^${time} +\\* eve`), expect.stringMatching(`^${time} *-- eve set`)],
-        ]);
+        const wanted = new RegExp(`^${time} +\\* eve.*\n${time} *-- eve set.*$`);
+        assert.match(begin.join('\n'), wanted, `${JSON.stringify(text)} gives the rows ${JSON.stringify(begin)}`);
       }
     }
   });

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { findMentions } from '../../../src/chat/mentions';
 import { refuseText } from '../../../src/chat/text';
@@ -190,7 +191,7 @@ test('no text in an event can mention, link or format', () => {
   fc.assert(
     fc.property(requests, fc.integer({ min: 64, max: 120 }), (request, textBytes) => {
       const [text = '', cut = ''] = [read(request), read(request, textBytes)];
-      for (const one of [text, cut]) expect(findMentions(one, () => 1).mentions).toEqual([]);
+      for (const one of [text, cut]) assert.deepEqual(findMentions(one, () => 1).mentions, []);
       expect(refuseText(cut, { textBytes })).toBeUndefined();
       expect(text.split('\n').length).toBeLessThanOrEqual(5);
       const spans = blocksOf(text).flatMap(spansOf);

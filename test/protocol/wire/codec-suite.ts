@@ -1,4 +1,5 @@
 /** What every codec of payloads must do, whatever it encodes. */
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { SUPPORTED_VERSIONS } from '../../../src/protocol/wire/frames';
 import type { Bad } from '../../../src/protocol/wire/msgpack';
@@ -29,7 +30,7 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
         const bytes = encode(value);
         const taken = [...prefixes(bytes)].filter((part) => !isBad(part)).map((part) => part.length);
         expect({ value, taken }).toEqual({ value, taken: [] });
-        for (const more of [0x00, 0xc0, 0xc1]) expect(isBad(Uint8Array.from([...bytes, more]))).toBe(true);
+        for (const more of [0x00, 0xc0, 0xc1]) assert.equal(isBad(Uint8Array.from([...bytes, more])), true);
       }
     });
 
@@ -54,7 +55,7 @@ export function describeCodec<Value extends object>(name: string, codec: CodecUn
         fc.property(bytes, (some) => {
           const value = decode(some);
           if (!('bad' in value)) expect(decode(encode(value))).toEqual(value);
-          else expect(value.bad.length).toBeLessThan(200);
+          else assert.ok(value.bad.length < 200, value.bad);
         }),
         { numRuns: 300 },
       );

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import {
   decodeClient,
@@ -40,7 +41,7 @@ describe.each(UNIONS)('$name', ({ frames, encode, decode }) => {
       // How many a fan-out is for is told by the length of its frame: cut between two of them it is another fan-out.
       const fanOut = 'to' in frame;
       for (const part of prefixes(bytes)) {
-        if (!fanOut || part.length % 8 !== 1) expect(decode(part)).toBeUndefined();
+        if (!fanOut || part.length % 8 !== 1) assert.equal(decode(part), undefined);
       }
       expect(decode(Uint8Array.from([...bytes, 0]))).toBeUndefined();
     }

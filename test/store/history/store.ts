@@ -1,4 +1,5 @@
 /** Files that never change, in memory, and work on them that is done at once. */
+import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { Erasure, type Floor, type StoredErasure } from '../../../src/chat/erasure';
 import type { ChatEvent } from '../../../src/chat/events';
@@ -29,7 +30,7 @@ export class Store {
         let offset = start;
         return lengths.map((length) => {
           const chunk = this.chunkAt(name, offset);
-          expect(chunk).toHaveLength(length);
+          assert.equal(chunk.length, length);
           this.bytesRead += length;
           offset += CHUNK_EXTRA_BYTES + length;
           return chunk;
