@@ -131,11 +131,15 @@ testPage(
     // What an admin does about a person.
     await press(olga, /^Members/);
     await press(olga, /^bob/);
-    const inviteButton = bob.locator('button', { hasText: 'Invite people' });
+    await press(bob, /^Rooms/);
+    await bob.getByRole('button', { name: 'Browse rooms' }).waitFor();
+    const inviteButton = bob.getByRole('button', { name: 'Invite people' });
     expect(await inviteButton.count()).toBe(0);
     await olga.getByRole('spinbutton', { name: 'Invitations left' }).fill('2');
     await olga.keyboard.press('Enter');
-    await inviteButton.waitFor({ state: 'attached' });
+    await inviteButton.waitFor();
+    await press(bob, 'Close');
+    await isClosed(bob);
     await flip(olga, /^Muted here/);
     await sees(bob, /muted/);
     await inspect(olga, 'person');

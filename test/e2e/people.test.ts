@@ -193,6 +193,7 @@ test('of somebody who is removed nothing gets in any more, until that is undone'
   const back = cluster.client('alice', await run('people', 'recover', 'alice'), ...device('alice'));
   expect(await back.until(({ type }) => type === 'welcome', 'a welcome')).toMatchObject({ rooms: ['lobby', '@ann'] });
   expect((await audited('alice')).slice(2)).toEqual([
+    'ann: gave alice 1 invitation',
     'alice: invited friend',
     'ann: removed alice: has left',
     'ann: let alice back in',
