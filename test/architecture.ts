@@ -221,7 +221,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
   monitor: {
     lib: 'all',
     'protocol/wire': ['client', 'frames'],
-    'config/keys': ['public-keys'],
+    'config/keys': ['holders', 'public-keys'],
     client: ['text/cluster'],
     config: 'types',
     'protocol/transport': ['lookup', 'names', 'security', 'transport'],

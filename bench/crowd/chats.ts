@@ -69,7 +69,7 @@ export class Synod extends RealCluster implements Chat {
     if (way === 'irc') return;
     const config = loadConfig(this.file);
     const { limits, cluster, balancers } = config;
-    const { security } = statusKeys(config, {}, () => {});
+    const { security } = statusKeys(config);
     const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
     const endpoints = balancers.map(({ clients }) => clients);
     const where = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };

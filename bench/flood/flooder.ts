@@ -34,7 +34,7 @@ if (!Object.hasOwn(FLOODS, kind)) throw new Error(`no flood ${kind}`);
 
 const config = loadConfig(file);
 const codec = createClientCodec(config.cluster);
-const security = clientSecurity(config, undefined, {}, () => {});
+const security = clientSecurity(config);
 const { transport: limits, client: clientLimits } = config.limits;
 const sockets = createZeroMqTransport({
   // Who does not read does not read in the library either.

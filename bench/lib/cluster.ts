@@ -80,7 +80,7 @@ export class BenchCluster extends RealCluster {
       if (isUnlimited) Object.assign(written.limits, { postsPerSecond: 1_000_000, postBurst: 1_000_000 });
     });
     const config = loadConfig(cluster.file);
-    const { security } = statusKeys(config, {}, () => {});
+    const { security } = statusKeys(config);
     const transport = createZeroMqTransport({ limits: config.limits.transport, random: seededRandom(1), security });
     let clients = 0;
     const client = clientsOf(config, transport, () => people[++clients % people.length] as Signer);

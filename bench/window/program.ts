@@ -36,7 +36,7 @@ function watch(event: ClientEvent): void {
 
 async function run(): Promise<void> {
   const config = loadConfig(file);
-  const { security } = statusKeys(config, {}, () => {});
+  const { security } = statusKeys(config);
   const transport = createZeroMqTransport({ limits: config.limits.transport, random: seededRandom(2), security });
   let client: Client | undefined;
   const shown = showWindow({

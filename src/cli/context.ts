@@ -12,7 +12,7 @@ import { ownName } from '../lib/processes';
 import { Throttle } from '../lib/rate';
 import { ROOT } from '../lib/version';
 import type { OnName } from '../protocol/transport/names';
-import type { SocketSecurity } from '../protocol/transport/security';
+import type { Security } from '../protocol/transport/security';
 import type { Transport } from '../protocol/transport/transport';
 import { createZeroMqTransport } from '../protocol/transport/zeromq';
 
@@ -24,8 +24,6 @@ export const DEFAULT_CONFIG = path.join(ROOT, 'config/cluster-3.json');
 
 export interface ConfigFlags {
   readonly config?: string;
-  readonly storage?: ClusterConfig['storage'];
-  readonly insecure?: boolean;
 }
 
 export interface ReportFlags extends ConfigFlags {
@@ -44,8 +42,7 @@ export function configOf(flags: ConfigFlags): ClusterConfig {
       'no configuration: name one with --config, create one with synod init, or join with synod chat LINK',
     ]);
   }
-  const config = loadConfig(isFolder(named) ? path.join(named, 'cluster.json') : named);
-  return { ...config, storage: flags.storage ?? config.storage };
+  return loadConfig(isFolder(named) ? path.join(named, 'cluster.json') : named);
 }
 
 /** Returns false if `stat` fails, so that the caller goes on to read the path and reports that clearer error. */
@@ -58,9 +55,9 @@ function isFolder(file: string): boolean {
 }
 
 /** The shell command that opens a chat on this cluster when run in the current working directory. */
-export function chatCommand({ file }: Pick<ClusterConfig, 'file'>, { insecure }: ConfigFlags): string {
-  if (path.resolve(file) === DEFAULT_CONFIG) return insecure ? 'npm run chat -- --insecure' : 'npm run chat';
-  return `${ownName()} chat --config ${shellWord(file)}${insecure ? ' --insecure' : ''}`;
+export function chatCommand({ file }: Pick<ClusterConfig, 'file'>): string {
+  if (path.resolve(file) === DEFAULT_CONFIG) return 'npm run chat';
+  return `${ownName()} chat --config ${shellWord(file)}`;
 }
 
 export function idsOf({ servers }: ClusterConfig): string {
@@ -90,7 +87,7 @@ export function tell(text: string): void {
 }
 
 /** Creates the ZeroMQ transport with the configured limits. Warnings about dropped messages and refused connections are rate-limited. */
-export function transportOf(config: ClusterConfig, security: SocketSecurity): Transport {
+export function transportOf(config: ClusterConfig, security: Security): Transport {
   const log = logOf('sockets');
   const onDrop = warnEvery(1000, log);
   const onRefusal = warnEvery(10_000, log);

@@ -56,11 +56,6 @@ const MAX_INDEX = 2 ** 52;
 /** The long-running commands, which get the options for metrics and log format. */
 const SERVICES = ['run', 'server', 'balancer', 'gateway'];
 
-const insecure = () =>
-  new Option('--insecure', 'use no keys and no encryption; only allowed for addresses of this host');
-const storage = () =>
-  new Option('--storage <kind>', 'where to keep the log; overrides the configuration').choices(['disk', 'memory']);
-
 /** A callback that receives the exit status of the command that ran. */
 type OnEnd = (status: number) => void;
 
@@ -95,7 +90,6 @@ function chatCommands(program: Command, onEnd: OnEnd): void {
     .argument('[link]', "the chat's URL to sign in, an invitation, or a synod:// link to a message")
     .option('--connect <endpoint>', CONNECT)
     .option('--key <file>', KEY)
-    .addOption(insecure())
     .action(async (link, flags) => onEnd(await (await import('./chat/chat')).chat({ ...flags, link })));
   userCommand(program, 'post', 'post a message from arguments, standard input or a file')
     .argument('[text...]', 'the message (default: standard input; if that is too long, only its end is posted)')
@@ -221,7 +215,7 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     .option('--balancers <n>', 'the number of balancers (default: 1, on several hosts 2)', wholeNumber(1, 7))
     .option('--base-port <port>', 'the first of the ports to use', wholeNumber(1, 65_535), 7400)
     .option('--out <folder>', 'the folder for cluster.json (default with --url: named after its host)')
-    .addOption(storage())
+    .addOption(new Option('--storage <kind>', 'where to keep the log').choices(['disk', 'memory']))
     .option('--cluster <name>', 'the name of the cluster')
     .option('--open', 'let in everybody who has its keys/client.key, and not only people who are invited')
     .option(
@@ -243,15 +237,12 @@ function runCommands(program: Command, onEnd: OnEnd): void {
 /** Adds the commands that `synod run` starts as child processes. They can also be started one by one, as the Procfile does. */
 function partCommands(program: Command, onEnd: OnEnd): void {
   clusterCommand(program, 'server', 'run one server of the cluster')
-    .addOption(storage())
     .requiredOption('--id <n>', 'its id in the configuration', wholeNumber(1, 65_535))
     .option('--keygen', KEYGEN)
-    .addOption(insecure())
     .action(async (flags) => onEnd(await (await import('./run/server')).server(flags)));
   clusterCommand(program, 'balancer', 'run one balancer of the cluster')
     .option('--id <n>', 'its id in the configuration (default: the first one there)', wholeNumber(1, 65_535))
     .option('--keygen', KEYGEN)
-    .addOption(insecure())
     .action(async (flags) => onEnd(await (await import('./run/balancer')).balancer(flags)));
   clusterCommand(program, 'gateway', 'run the gateway for browsers, IRC clients and the HTTP API')
     .option('--connect <endpoint>', CONNECT)
@@ -335,13 +326,11 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
   );
   clusterCommand(program, 'status', 'show the state of all servers and everything that is wrong')
     .option('--json', 'print one JSON object per line')
-    .option('-w, --watch', 'update every second, with plots of posts, time to agree and lag')
+    .option('-w, --watch', 'update every second')
     .option('--check', 'for monitoring: print one line, and exit with 0 only if everything is well')
-    .addOption(insecure())
     .action(async (flags) => onEnd(await (await import('./maintain/status')).status(flags)));
   clusterCommand(program, 'doctor', 'check ports, keys, clocks, disks, certificates and single sign-on; suggest fixes')
     .option('--json', 'print one JSON object per line')
-    .addOption(insecure())
     .action(async (flags) => onEnd(await (await import('./maintain/doctor')).doctor(flags)));
   clusterCommand(program, 'members', 'list, add, remove or replace the servers of a running cluster')
     .addArgument(new Argument('[action]').choices(['add', 'remove', 'replace']))
@@ -353,7 +342,6 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
       'exit with 75 after this time; run the same command again to continue',
       wholeNumber(1, 86_400),
     )
-    .addOption(insecure())
     .addHelpText('after', MEMBERS_EXAMPLES)
     .action(async (action, servers, flags) => (await import('./maintain/members')).members(action, servers, flags));
   clusterCommand(program, 'keygen', 'create the keys of a cluster, or replace one of them')
@@ -389,7 +377,6 @@ function dataCommands(program: Command): void {
         .conflicts('withoutMajority'),
     )
     .option('--before <round>', 'with --id: leave out this round and all later ones', wholeNumber(1, MAX_INDEX))
-    .addOption(insecure())
     .action(async (folder, flags) => printLine(await (await import('./data/backup')).backup(folder, flags)));
   clusterCommand(program, 'restore', 'fill the empty data folders on this host from a backup')
     .argument('<folder>', 'a folder written by synod backup or synod import')
@@ -432,8 +419,7 @@ function sessionCommand(...definition: Parameters<typeof clusterCommand>): Comma
   return clusterCommand(...definition)
     .option('--connect <endpoint>', CONNECT)
     .option('--key <file>', KEY)
-    .option('--identity <file>', IDENTITY)
-    .addOption(insecure());
+    .option('--identity <file>', IDENTITY);
 }
 
 function serviceOptions(command: Command): void {

@@ -6,34 +6,22 @@ import { pairOf, readClientKey, readKeyFile } from '../config/keys/key-file';
 import { Keyring } from '../config/keys/keyring';
 import { keysAreChanging, type PublicKeys, readPublicKeys } from '../config/keys/public-keys';
 import { ConfigError } from '../config/problems';
-import { type ClusterConfig, endpointsOf, listeningAddresses } from '../config/schema';
+import type { ClusterConfig } from '../config/schema';
 import type { Logger } from '../lib/log';
-import { INSECURE, type KeyPair, type SocketSecurity } from '../protocol/transport/security';
-import { type ConfigFlags, tell } from './context';
-import { usageError } from './errors';
+import type { KeyPair } from '../protocol/transport/security';
 
-/** Matches loopback IP addresses only, not names, because a name may resolve to any host. */
-const LOOPBACK = /^tcp:\/\/(?:127(?:\.(?:\d|[1-9]\d|1\d\d|2[0-4]\d|25[0-5])){3}|\[::1\]):\d+$/;
 /** A logger that discards everything, because clients do not log key changes. */
 const SILENT = { info: () => {}, warn: () => {} };
 /** How long to wait for another process to finish changing the key files. */
 const CHANGE_MS = 3000;
 const RETRY_MS = 50;
-/** The warning for --insecure, shown both on standard error and in the chat window. */
-export const INSECURE_WARNING = 'INSECURE: nothing is encrypted, and nobody has to prove who they are (--insecure)';
 
 /**
  * Loads the keys with which a server or balancer authenticates its connections, and reloads the public keys when they change.
  * @param holder `balancer` or `server-N`
- * @throws ConfigError, ExitError
+ * @throws ConfigError
  */
-export async function securityOf(
-  config: ClusterConfig,
-  holder: string,
-  { insecure }: ConfigFlags,
-  log: Logger,
-): Promise<SocketSecurity> {
-  if (insecure) return insecureOn(config, log.warn);
+export async function securityOf(config: ClusterConfig, holder: string, log: Logger): Promise<Keyring> {
   const { known, keys } = await settledKeys(config, holder);
   const keyring = new Keyring(config, known, { servers: keys, clients: keys }, neededBy(config, holder));
   keyring.onChange(() => {
@@ -63,22 +51,15 @@ async function settledKeys(config: ClusterConfig, holder: string): Promise<{ kno
 /**
  * Loads the keys with which a client authenticates its connection to a balancer.
  * @param file the client's key file; by default the one that belongs to the configuration
- * @throws ConfigError, ExitError
+ * @throws ConfigError
  */
-export function clientSecurity(
-  config: ClusterConfig,
-  file: string | undefined,
-  { insecure }: ConfigFlags,
-  warn = tell,
-): SocketSecurity {
-  if (insecure) return insecureOn(config, warn);
+export function clientSecurity(config: ClusterConfig, file = keyFileOf(config, CLIENT)): Keyring {
   const needed = neededBy(config, CLIENT);
   const known = readPublicKeys(config, needed);
-  const path = file ?? keyFileOf(config, CLIENT);
-  const key = readClientKey(path);
+  const key = readClientKey(file);
   if (key.cluster !== config.cluster) {
     const found = `found a key for cluster ${key.cluster}, but ${config.file} is for ${config.cluster}`;
-    throw new ConfigError([`${path}: ${found}; use a key of that cluster`]);
+    throw new ConfigError([`${file}: ${found}; use a key of that cluster`]);
   }
   const keyring = new Keyring(config, known, { clients: pairOf(key) }, needed);
   keyring.follow(SILENT);
@@ -87,7 +68,7 @@ export function clientSecurity(
 
 /** The keys for `synod status`, and whether they permit requests to the servers and to the balancers. */
 export interface StatusKeys {
-  readonly security: SocketSecurity;
+  readonly security: Keyring;
   readonly servers: boolean;
   readonly balancer: boolean;
 }
@@ -96,8 +77,7 @@ export interface StatusKeys {
  * Loads the keys on this host. A server key permits requests to the servers, and the client key to the balancers.
  * @throws ConfigError if there are none
  */
-export function statusKeys(config: ClusterConfig, { insecure }: ConfigFlags, warn = tell): StatusKeys {
-  if (insecure) return { security: insecureOn(config, warn), servers: true, balancer: true };
+export function statusKeys(config: ClusterConfig): StatusKeys {
   const holders = [...config.servers.map(({ id }) => serverHolder(id)), CLIENT];
   const first = holders.find((holder) => existsSync(keyFileOf(config, holder)));
   const needed = neededBy(config, first ?? CLIENT);
@@ -116,8 +96,8 @@ export function statusKeys(config: ClusterConfig, { insecure }: ConfigFlags, war
 }
 
 /** Like `statusKeys`, for a command that must reach the servers. @throws ConfigError if this host has no server key */
-export function serverKeys(config: ClusterConfig, flags: ConfigFlags): StatusKeys {
-  const keys = statusKeys(config, flags);
+export function serverKeys(config: ClusterConfig): StatusKeys {
+  const keys = statusKeys(config);
   if (keys.servers) return keys;
   throw new ConfigError([`${config.keys}: found no key of a server; run this command on a server's host`]);
 }
@@ -133,25 +113,4 @@ function readKeyPair(config: ClusterConfig, holder: string): KeyPair {
 function wrongKey(config: ClusterConfig, holder: string): string {
   const file = keyFileOf(config, holder);
   return `${file}: not the key that public.json has for ${holder}; one of the two files is outdated, so copy its current version here`;
-}
-
-/** Permits --insecure, with a warning. @throws ExitError unless all configured addresses are loopback addresses */
-export function insecureOn(config: ClusterConfig, warn: (text: string) => void): typeof INSECURE {
-  const addresses = [...endpointsOf(config), ...addressesForServers(config)];
-  return insecureAt([...addresses, ...listeningAddresses(config).values()], warn);
-}
-
-/** The addresses to which only servers connect. */
-export function addressesForServers({ balancers, servers }: ClusterConfig): readonly string[] {
-  return [...balancers.map((balancer) => balancer.servers), ...servers.flatMap(({ pub, rep }) => [pub, rep])];
-}
-
-/** @throws ExitError if one of the addresses does not belong to the loopback interface */
-export function insecureAt(addresses: readonly string[], warn: (text: string) => void): typeof INSECURE {
-  const open = addresses.find((address) => !LOOPBACK.test(address));
-  if (open !== undefined) {
-    throw usageError(`--insecure: only allowed if all addresses are 127.0.0.1 or [::1], found ${open}`);
-  }
-  warn(INSECURE_WARNING);
-  return INSECURE;
 }

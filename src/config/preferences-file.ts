@@ -5,10 +5,8 @@
 import { randomBytes } from 'node:crypto';
 import { existsSync, readFileSync, realpathSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import * as z from 'zod';
 import { makeFolder } from '../lib/directories';
 import { xdgFolder } from '../lib/files';
-import { MAX_PAGE_MESSAGES } from './client-limits';
 import { parseJson } from './json';
 import {
   DEFAULT_PREFERENCES,
@@ -22,43 +20,10 @@ import { showProblem, showUnknownKey } from './problems';
 /** The size limit for the preferences file, far above any real one. */
 const MAX_FILE_BYTES = 256 * 1024;
 const FILE_MODE = 0o600;
-const MAX_NAME_CHARS = 64;
 /** The maximum number of problems reported for one file. */
 const MAX_PROBLEMS = 8;
 /** A user who types this as the value of a preference resets it to its default. */
 const RESET = '-';
-
-/** How one preference is validated, and parsed from user input. */
-interface Preference {
-  readonly schema: z.ZodType;
-  /** A description of the allowed values, for error messages. */
-  readonly allowed: string;
-  /** Parses what the user typed into the JSON value to store. */
-  readonly read: (text: string) => unknown;
-}
-
-const asTyped = (text: string) => text;
-const name = z.string().min(1).max(MAX_NAME_CHARS).regex(/^\S+$/);
-
-const KNOWN: Readonly<Record<PreferenceName, Preference>> = {
-  theme: oneOf(PREFERENCE_CHOICES.theme),
-  timestamps: oneOf(PREFERENCE_CHOICES.timestamps),
-  panes: oneOf(PREFERENCE_CHOICES.panes),
-  joins: oneOf(PREFERENCE_CHOICES.joins),
-  mouse: oneOf(PREFERENCE_CHOICES.mouse),
-  notify: oneOf(PREFERENCE_CHOICES.notify),
-  nick: { schema: name, allowed: 'a nick', read: asTyped },
-  room: { schema: name, allowed: 'a room', read: asTyped },
-  history: {
-    schema: z.number().int().min(0).max(MAX_PAGE_MESSAGES),
-    allowed: `0 to ${MAX_PAGE_MESSAGES}`,
-    read: (text) => (/^\d{1,9}$/.test(text) ? Number(text) : text),
-  },
-};
-
-function oneOf(values: readonly string[]): Preference {
-  return { schema: z.enum(values), allowed: values.join(', '), read: asTyped };
-}
 
 /** `synod/config.json` in the configuration folder of the XDG Base Directory Specification. */
 export function preferencesFile(environment: NodeJS.ProcessEnv = process.env): string {
@@ -100,7 +65,7 @@ export function changePreference(
   text: string,
 ): Preferences | { readonly problem: string } {
   if (!isKnown(key)) return { problem: showUnknownKey(key, key, PREFERENCE_NAMES) };
-  const value = text === RESET ? undefined : KNOWN[key].read(text);
+  const value = text === RESET ? undefined : text;
   const problem = value === undefined ? undefined : problemOf(key, value);
   if (problem !== undefined) return { problem };
   const failure = update(file, { [key]: value });
@@ -121,14 +86,14 @@ function update(file: string, changes: object): string {
 }
 
 function isKnown(key: string): key is PreferenceName {
-  return Object.hasOwn(KNOWN, key);
+  return Object.hasOwn(PREFERENCE_CHOICES, key);
 }
 
 /** The error message for an unknown key or an invalid value; undefined if both are valid. */
 function problemOf(key: string, value: unknown): string | undefined {
   if (!isKnown(key)) return showUnknownKey(key, key, PREFERENCE_NAMES);
-  const { schema, allowed } = KNOWN[key];
-  return schema.safeParse(value).success ? undefined : showProblem(key, value, allowed);
+  const allowed: readonly unknown[] = PREFERENCE_CHOICES[key];
+  return allowed.includes(value) ? undefined : showProblem(key, value, allowed.join(', '));
 }
 
 type Content = { readonly content: Readonly<Record<string, unknown>> } | { readonly problem: string };

@@ -1,6 +1,6 @@
 /** The preferences of one device, the same for all clusters. What follows a person is in chat/features/settings.ts. */
 
-/** The allowed values of the preferences that are a choice from a list. */
+/** The allowed values of each preference. */
 export const PREFERENCE_CHOICES = {
   theme: ['dark', 'light', '16', 'none'],
   /** The timestamp shown before each message; `position` shows its position in the log. */
@@ -15,19 +15,9 @@ export const PREFERENCE_CHOICES = {
   notify: ['off', 'bell', 'desktop'],
 } as const;
 
-type Choices = { readonly [Name in keyof typeof PREFERENCE_CHOICES]: (typeof PREFERENCE_CHOICES)[Name][number] };
-export type ThemeName = Choices['theme'];
-
-export interface Preferences extends Choices {
-  /** The default for `--nick`. */
-  readonly nick?: string;
-  /** The default for `--room`: the room to open first. */
-  readonly room?: string;
-  /** The default for `--history`: how many earlier messages to show on joining a room. */
-  readonly history?: number;
-}
-
-export type PreferenceName = keyof Preferences;
+export type PreferenceName = keyof typeof PREFERENCE_CHOICES;
+export type Preferences = { readonly [Name in PreferenceName]: (typeof PREFERENCE_CHOICES)[Name][number] };
+export type ThemeName = Preferences['theme'];
 
 export const DEFAULT_PREFERENCES: Preferences = {
   theme: 'dark',
@@ -39,4 +29,4 @@ export const DEFAULT_PREFERENCES: Preferences = {
 };
 
 /** All preferences, in the order in which the chat lists them. */
-export const PREFERENCE_NAMES = [...Object.keys(DEFAULT_PREFERENCES), 'nick', 'room', 'history'] as PreferenceName[];
+export const PREFERENCE_NAMES = Object.keys(DEFAULT_PREFERENCES) as PreferenceName[];

@@ -1,12 +1,12 @@
 /** The checks of one host for `synod doctor`. They run on the host of the command, and on each server on request. */
 import { createHash } from 'node:crypto';
+import { type Port, portsOf } from '../config/keys/holders';
 import { readPublicKeys } from '../config/keys/public-keys';
 import type { ClusterConfig } from '../config/schema';
-import { balancerName } from '../lib/format';
 import { VERSION } from '../lib/version';
 import { answered, lookUp } from '../protocol/transport/lookup';
 import { firstToAccept, type HostAndPort, isName, partsOf, troubleOf } from '../protocol/transport/names';
-import type { Domain, RefusalReason } from '../protocol/transport/security';
+import type { RefusalReason } from '../protocol/transport/security';
 import type { OnConnectionChange, Transport } from '../protocol/transport/transport';
 import { PROTOCOL_VERSION } from '../protocol/wire/frames';
 import type { Checkup, Reach } from '../protocol/wire/peer';
@@ -23,31 +23,6 @@ const REACH_OF_REFUSAL: Readonly<Record<RefusalReason, Reach>> = {
   'unknown name': 'unknown-name',
   'slow name': 'slow-name',
 };
-
-export interface Port {
-  /** The name of the process that listens on the port, such as `server 2`. */
-  readonly owner: string;
-  readonly address: string;
-  readonly domain: Domain;
-  readonly publishes?: boolean;
-}
-
-/** All ports of a cluster. */
-export function portsOf({ servers, balancers }: ClusterConfig): readonly Port[] {
-  return [
-    ...servers.flatMap(({ id, pub, rep }): Port[] => [
-      { owner: `server ${id}`, address: pub, domain: 'servers', publishes: true },
-      { owner: `server ${id}`, address: rep, domain: 'servers' },
-    ]),
-    ...balancers.flatMap((balancer) =>
-      (['clients', 'servers'] as const).map((domain) => ({
-        owner: balancerName(balancer.id, balancers.length),
-        address: balancer[domain],
-        domain,
-      })),
-    ),
-  ];
-}
 
 /** The ports to which a server connects. */
 export function portsUsedBy(id: number, config: ClusterConfig): readonly Port[] {

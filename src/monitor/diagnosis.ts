@@ -1,7 +1,8 @@
 /** Turns the results of the hosts' checks into the findings and advice that `synod doctor` prints. */
+
+import type { Port } from '../config/keys/holders';
 import { counted, formatDuration } from '../lib/format';
 import type { Checkup, DiskCheck, Reach } from '../protocol/wire/peer';
-import type { Port } from './checkup';
 import { formatValidity, isExpiring, type Validity } from './validity';
 import type { WebProbe } from './web-probe';
 
@@ -102,7 +103,7 @@ const REACH_TEXTS: Readonly<Record<Exclude<Reach, 'open'>, readonly [string, str
   'other-key': ['it does not have the expected key', `${SAME_KEYS}, and restart it if it got a new key`],
   'no-handshake': [
     'the port is open, but there is no handshake',
-    'see whether it hangs, runs with --insecure, or another program has the port',
+    'see whether it hangs, or another program has the port',
   ],
 };
 

@@ -454,9 +454,6 @@ export class ServerCore {
       clockAheadMs: this.logClock.ownAheadMs,
       files: chat.table(Files).size,
       fileBytes: chat.table(Files).used,
-      posts: this.counters.posts,
-      rounds: this.counters.agreements.count,
-      agreeUs: Math.round(1000 * this.counters.agreements.sumMs),
       fileQuota: chat.limits.fileQuota,
     };
   }

@@ -42,7 +42,7 @@ const file =
   () => [gone(name)(), fs.writeFileSync(at(name), text, { mode: 0o600 })];
 const folder = (name: string) => () => [gone(name)(), fs.mkdirSync(at(name), 0o700)];
 
-const useKeys = () => statusKeys(loadConfig(at('cluster.json')), {}, nothing);
+const useKeys = () => statusKeys(loadConfig(at('cluster.json')));
 const chatWith = (key: string) => () => targetOf({ key: at(key) });
 const newKey = (holder?: string) => () => keygen({ config, ...(holder && { for: holder }) });
 const initOn = (hosts: string) => () => init({ hosts, basePort: 7400, out: at('new'), identity: at('me.pem') });

@@ -1,7 +1,6 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { configOf } from '../../src/cli/context';
 import { loadConfig } from '../../src/config/load';
 import { ConfigError } from '../../src/config/problems';
 import { REMOVED_SETTINGS } from '../../src/config/removed-settings';
@@ -130,14 +129,6 @@ describe('a configuration is accepted', () => {
   test('with a byte order mark, as some editors write it', () => {
     expect(load(`\ufeff${written()}`).cluster).toBe('synod-3');
   });
-});
-
-test('--storage overrides the file', () => {
-  writeFileSync(file, written());
-  expect([configOf({ config: file }).storage, configOf({ config: file, storage: 'memory' }).storage]).toEqual([
-    'disk',
-    'memory',
-  ]);
 });
 
 describe('the address where a process listens', () => {

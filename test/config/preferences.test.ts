@@ -45,13 +45,13 @@ test('without a file, all preferences have their defaults', () => {
 });
 
 test('invalid and unknown preferences are reported with file and key, and the others are used', () => {
-  written('{"theme":"pink","timestamps":"seconds","histroy":5,"history":-1}');
+  written('{"theme":"pink","timestamps":"seconds","notfy":"off","mouse":1}');
   const { preferences, problems } = readPreferences(file);
   expect(preferences).toEqual({ ...DEFAULT_PREFERENCES, timestamps: 'seconds' });
   expect(problems).toEqual([
     `${file}: theme: found "pink", allowed: dark, light, 16, none`,
-    `${file}: histroy: unknown key, allowed: ${PREFERENCE_NAMES.join(', ')}; did you mean history?`,
-    `${file}: history: found -1, allowed: 0 to 500`,
+    `${file}: notfy: unknown key, allowed: ${PREFERENCE_NAMES.join(', ')}; did you mean notify?`,
+    `${file}: mouse: found 1, allowed: on, off`,
   ]);
 });
 
@@ -81,18 +81,18 @@ test('a change keeps unknown keys, and what another window changed', () => {
   written('{"of-tomorrow":[1],"theme":"16"}');
   const before = readPreferences(file).preferences;
   writeFileSync(file, '{"of-tomorrow":[1],"theme":"16","notify":"off"}');
-  changePreference(file, before, 'history', '7');
+  changePreference(file, before, 'mouse', 'on');
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({
     'of-tomorrow': [1],
     theme: '16',
     notify: 'off',
-    history: 7,
+    mouse: 'on',
   });
 });
 
 test('- restores the default', () => {
-  written('{"theme":"16","nick":"zoe"}');
-  expect(changed('nick', '-')).toEqual({ ...DEFAULT_PREFERENCES, theme: '16', nick: undefined });
+  written('{"theme":"16","mouse":"on"}');
+  expect(changed('mouse', '-')).toEqual({ ...DEFAULT_PREFERENCES, theme: '16' });
   expect(changed('theme', '-')).toMatchObject({ theme: 'dark' });
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual({});
 });
@@ -100,7 +100,6 @@ test('- restores the default', () => {
 test.each([
   ['colour', 'x', /^colour: unknown key, allowed: theme/],
   ['theme', 'pink', /^theme: found "pink", allowed: dark, light/],
-  ['history', 'many', /^history: found "many", allowed: 0 to 500/],
   ['__proto__', 'x', /^__proto__: unknown key/],
 ])('%s %s is refused, and nothing is written', (key, text, problem) => {
   expect(changed(key, text)).toEqual({ problem: expect.stringMatching(problem) });

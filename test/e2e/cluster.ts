@@ -6,7 +6,6 @@ import path from 'node:path';
 import { fetchReport } from '../../src/cli/maintain/status';
 import { statusKeys } from '../../src/cli/security';
 import { votes } from '../../src/client/text/cluster';
-import { Keyring } from '../../src/config/keys/keyring';
 import { loadConfig } from '../../src/config/load';
 import { freshRandom } from '../../src/lib/machine';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
@@ -75,9 +74,6 @@ export interface ClusterSettings {
   readonly initFlags?: readonly string[];
   readonly servers?: number;
   readonly balancers?: number;
-  readonly storage?: 'disk' | 'memory';
-  /** Without keys. */
-  readonly insecure?: boolean;
   /** Each process under one that starts it again. */
   readonly supervised?: boolean;
   /** Whether its clients post as fast as others may, not as fast as they can. */
@@ -122,19 +118,14 @@ export class Cluster extends RealCluster {
     return cluster;
   }
 
-  private get security(): readonly string[] {
-    return this.settings.insecure ? ['--insecure'] : [];
-  }
-
   protected override launchOf(name: string): Launch {
-    const { storage, supervised = false } = this.settings;
+    const { supervised = false } = this.settings;
     const [disk, clock] = [this.disks.get(name), this.clocks.get(name)];
-    const stored = storage && name.startsWith('server') ? ['--storage', storage] : [];
     return {
       supervised,
       nodeFlags: V8_FLAGS,
       env: this.environments.get(name) ?? {},
-      flags: [...stored, ...this.security, ...(this.options.get(name) ?? [])],
+      flags: this.options.get(name) ?? [],
       ...(disk && { preload: FAULTY_DISK, env: { FAULTY_DISK_FILE: disk.file } }),
       ...(clock && { preload: WRONG_CLOCK, env: clock }),
     };
@@ -191,22 +182,22 @@ export class Cluster extends RealCluster {
   client(nick: string, ...flags: string[]): JsonClient {
     // A link leaves its key in the data folder, where other tests would find it.
     const env = flags.some((flag) => flag.includes('#join=')) ? { XDG_DATA_HOME: this.folder } : {};
-    const client = new JsonClient(this.config, nick, [...flags, ...this.security], this.bin, env);
+    const client = new JsonClient(this.config, nick, flags, this.bin, env);
     this.clients.push(client);
     return client;
   }
 
   async status(): Promise<StatusReport> {
-    const { stdout } = await synod(['status', '--config', this.config, '--json', ...this.security]);
+    const { stdout } = await synod(['status', '--config', this.config, '--json']);
     return JSON.parse(stdout) as StatusReport;
   }
 
   /** The same without a process of its own, which would cost more than all that is waited for. */
   private async fetchReport(): Promise<StatusReport> {
     const config = loadConfig(this.config);
-    const keys = statusKeys(config, { insecure: this.settings.insecure === true }, () => {});
+    const keys = statusKeys(config);
     const { security } = keys;
-    if (security instanceof Keyring) security.unfollow();
+    security.unfollow();
     const transport = createZeroMqTransport({ limits: config.limits.transport, random: freshRandom(), security });
     return (await fetchReport(config, transport, keys).finally(() => transport.close())) as unknown as StatusReport;
   }

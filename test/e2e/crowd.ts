@@ -20,7 +20,7 @@ export class Crowd {
     this.transport ??= createZeroMqTransport({
       limits: limits.transport,
       random: seededRandom(count),
-      security: clientSecurity(config, undefined, {}, () => {}),
+      security: clientSecurity(config),
     });
     const transport = this.transport;
     const online = Array.from({ length: count }, () => {

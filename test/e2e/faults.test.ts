@@ -125,7 +125,7 @@ describe('on disks', () => {
 });
 
 describe('in memory', () => {
-  shareCluster({ storage: 'memory' });
+  shareCluster({ initFlags: ['--storage=memory'] });
 
   test('f servers may lose everything, and nothing is lost', async () => {
     await load.acks(100);

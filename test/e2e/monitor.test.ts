@@ -36,22 +36,18 @@ afterAll(() => cluster.stop());
 
 test('posts show in status --watch and in the metrics', async () => {
   const watch = spawn(process.execPath, [BIN, 'status', '--config', cluster.config, '--watch', '--json']);
-  const rates: number[] = [];
-  let posts = 0;
-  createInterface(watch.stdout).on('line', (line) => rates.push(JSON.parse(line).postsPerSec));
+  const rounds: number[] = [];
+  createInterface(watch.stdout).on('line', (line) => rounds.push(JSON.parse(line).servers[0].committed ?? 0));
   try {
-    await until('it watches', () => rates.includes(0));
-    // An interval in which the leader changes or answers late has no rate, so one pair of posts may go unseen.
-    await until('it has seen posts', async () => {
-      const posted = await synod(['chat', '--config', cluster.config, '--plain', '--nick', 'alice'], 'one\ntwo\n');
-      expect(posted).toMatchObject({ status: 0 });
-      posts += 2;
-      return rates.some((rate) => rate > 0);
-    });
+    await until('it watches', () => rounds.some((committed) => committed > 0));
+    const before = Math.max(...rounds);
+    const posted = await synod(['chat', '--config', cluster.config, '--plain', '--nick', 'alice'], 'one\ntwo\n');
+    expect(posted).toMatchObject({ status: 0 });
+    await until('it has seen new rounds', () => Math.max(...rounds) > before);
   } finally {
     watch.kill();
   }
-  const counted = new RegExp(`^synod_server_posts_total ${posts}$.*^synod_server_sync_seconds_count [1-9]`, 'ms');
+  const counted = /^synod_server_posts_total 2$.*^synod_server_sync_seconds_count [1-9]/ms;
   await untilAnswer('server 1', 'metrics', counted);
 });
 

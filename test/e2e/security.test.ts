@@ -8,10 +8,8 @@ import { changeLock, publicKeysFile, readPublicKeys } from '../../src/config/key
 import { loadConfig } from '../../src/config/load';
 import { readMonitor } from '../../src/protocol/transport/connection';
 import { type KeyPair, newKeyPair } from '../../src/protocol/transport/security';
-import { Shell } from '../client/terminal/shell';
 import { until } from '../protocol/transport/until';
 import { Cluster, synod } from './cluster';
-import { BIN } from './constants';
 import { checkTranscripts, Load } from './load';
 
 jest.setTimeout(240_000);
@@ -156,8 +154,6 @@ test('a client whose key was replaced, or who has none, is told so', async () =>
   const refused = await chat('--key', key, '--nick', 'alice');
   const expected = `${config.balancers[0].clients} does not admit this client's key: is it on the list of this cluster?`;
   expect([refused.status, refused.stderr]).toEqual([69, `synod: no server reachable: ${expected}\n`]);
-  const clear = await chat('--connect', config.balancers[0].clients, '--insecure');
-  expect([clear.status, clear.stderr]).toEqual([69, expect.stringContaining('does one of them run with --insecure?')]);
   expect((await chat('--config', cluster.config)).status).toBe(0);
 });
 
@@ -219,40 +215,6 @@ test('without keys nothing starts, nor with those that others may read', async (
   rmSync(keys, { recursive: true });
   const expected = `synod: ${publicKeysFile(config)}: not found; create the keys with: npx synod keygen --config ${cluster.config}\n`;
   for (const { status, stderr } of await results()) expect([status, stderr]).toEqual([78, expected]);
-});
-
-test('--insecure says so loudly, works on one host, and nowhere else', async () => {
-  cluster = await Cluster.create({ insecure: true });
-  const { keys } = loadConfig(cluster.config);
-  rmSync(keys, { recursive: true });
-  cluster.startAll();
-  await cluster.untilServing();
-  expect(cluster.logs.get('server 1')).toContain('INSECURE: nothing is encrypted');
-  expect(cluster.logs.get('balancer')).toContain('INSECURE: nothing is encrypted');
-  const {
-    balancers: [balancer],
-  } = loadConfig(cluster.config);
-  const chat = await synod(['chat', '--plain', '--insecure', '--connect', balancer.clients], 'hello\n');
-  expect([chat.status, chat.stderr]).toEqual([0, expect.stringContaining('INSECURE')]);
-  const shell = new Shell();
-  try {
-    await shell.until(/prompt\$/, false);
-    shell.write(`'${process.execPath}' '${BIN}' chat --insecure --connect ${balancer.clients}\r`);
-    await shell.until(/INSECURE: nothing is encrypted/, true);
-  } finally {
-    await shell.dispose();
-  }
-  cluster.configure((config) => {
-    (config.servers as { pub: string }[])[1] = {
-      ...(config.servers as { pub: string }[])[1],
-      pub: 'tcp://10.0.0.7:7100',
-    };
-  });
-  const open = await synod(['server', '--config', cluster.config, '--id', '1', '--insecure']);
-  expect([open.status, open.stderr]).toEqual([
-    2,
-    'synod: --insecure: only allowed if all addresses are 127.0.0.1 or [::1], found tcp://10.0.0.7:7100\n',
-  ]);
 });
 
 test('a server that starts while its key is being changed waits for the list', async () => {
@@ -318,7 +280,7 @@ test('status asks those for whom there is a key, and says whom it did not ask', 
   ]);
 });
 
-test('an address that is not for clients, and keys together with none, are usage errors', async () => {
+test('an address that is not for clients is a usage error', async () => {
   cluster = await Cluster.create();
   const config = loadConfig(cluster.config);
   const flags = ['chat', '--plain', '--config', cluster.config];
@@ -329,15 +291,6 @@ test('an address that is not for clients, and keys together with none, are usage
       expect.stringMatching(/only servers connect there; clients connect to tcp:.*\n$/),
     ]);
   }
-  const both = await synod([...flags, '--insecure', '--key', keyFileOf(config, 'client')]);
-  expect([both.status, both.stderr]).toEqual([2, 'synod: --insecure and --key: use only one of them\n']);
-  const withName = `${cluster.config}.named`;
-  writeFileSync(
-    withName,
-    readFileSync(cluster.config, 'utf8').replace(config.balancers[0].servers, 'tcp://localhost:7101'),
-  );
-  const named = await synod(['server', '--config', withName, '--id', '1', '--insecure']);
-  expect([named.status, named.stderr]).toEqual([2, expect.stringContaining('found tcp://localhost:7101')]);
 });
 
 function secretsIn({ config }: Cluster): readonly string[] {

@@ -133,7 +133,7 @@ function beGreedy(file: string): void {
 
 function seatsAt(file: string): (nick: string, number: number) => Seat {
   const config = loadConfig(file);
-  const security = clientSecurity(config, undefined, {}, () => {});
+  const security = clientSecurity(config);
   const transport = createZeroMqTransport({ limits: config.limits.transport, random: seededRandom(1), security });
   return (nick, number) => ({ nick, signer: person(number), config, transport, machine: thisMachine });
 }

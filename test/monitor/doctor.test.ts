@@ -12,7 +12,12 @@ import { ServerHarness } from '../server/harness';
 const GIB = 1024 ** 3;
 const DISK = { syncUs: 900, error: '', freeBytes: 50 * GIB, sizeBytes: 100 * GIB, isMemory: false };
 const WELL: Checkup = { version: '1.0.0', protocol: 13, keys: 'k', settings: 's', ports: [], disk: DISK };
-const PORTS = ['tcp://a:1', 'tcp://a:2'].map((address) => ({ owner: 'server 1', address, domain: 'servers' as const }));
+const PORTS = ['tcp://a:1', 'tcp://a:2'].map((address) => ({
+  owner: 'server 1',
+  holder: 'server-1',
+  address,
+  domain: 'servers' as const,
+}));
 
 /** What is not well if server 3 is like this. */
 function found(third: Partial<Host>, all: Partial<Host> = {}): readonly string[] {

@@ -54,7 +54,7 @@ export async function withRole(
     });
   if (hasRole) return;
   const code = newCode('add-bot', thisMachine);
-  await rescue(hostConfig, {}, { nick: HOST_ADMIN_NICK, code });
+  await rescue(hostConfig, { nick: HOST_ADMIN_NICK, code });
   tell('using the key of the server on this host');
   await withUserSession({ ...target, byToken: identityOfToken(code) }, flags, 'command', work);
 }

@@ -2,7 +2,7 @@
 
 import { hostname } from 'node:os';
 import path from 'node:path';
-import { DEFAULT_ROOM, fold, roomName } from '../../chat/names';
+import { DEFAULT_ROOM, fold } from '../../chat/names';
 import { parseLink } from '../../client/commands/history-location';
 import { jsonFormat, plainFormat } from '../../client/headless/formats';
 import { type HeadlessOptions, runHeadless } from '../../client/headless/headless';
@@ -20,11 +20,9 @@ import { writeError } from '../../lib/log';
 import { freshRandom, thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
 import { fileProblem } from '../../lib/system-errors';
-import { INSECURE } from '../../protocol/transport/security';
 import { createZeroMqTransport } from '../../protocol/transport/zeromq';
 import { tell } from '../context';
 import { usageError } from '../errors';
-import { INSECURE_WARNING } from '../security';
 import { defaultNicks, identityFilesOf, nickOf, signerFor, signersFor } from './identity';
 import { chatTargetOf, joinedKey, roomOf, type Target } from './target';
 import type { SessionFlags } from './user-session';
@@ -71,7 +69,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
   // --json ignores the user's preferences, so that a script behaves the same for every user.
   const { preferences = DEFAULT_PREFERENCES, problems = [] } = flags.json ? {} : readPreferences(file);
   const ignored = problems.map((problem) => `${problem}; this setting is ignored`);
-  const { mode, nick, spareNicks, ...rooms } = settingsOf(flags, limits, keyText(signers.signer.key), preferences);
+  const { mode, nick, spareNicks, ...rooms } = settingsOf(flags, limits, keyText(signers.signer.key));
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const keeping: Promise<string>[] = [];
   const connect: Omit<ConnectOptions, 'onEvent'> = {
@@ -88,19 +86,16 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
     baseLink: () => baseLink,
     hasPersonalLinks: true,
     onFirstWelcome: () => void keeping.push(keepKey(key)),
-    history: flags.history ?? preferences.history ?? DEFAULT_HISTORY[mode],
+    history: flags.history ?? DEFAULT_HISTORY[mode],
     limits: limits.client,
     transport,
     machine: thisMachine,
   };
   try {
     if (mode === 'window') {
-      // The full-screen window hides earlier output on standard error, so repeat the warning inside it.
-      const warnings = security === INSECURE ? [INSECURE_WARNING] : [];
       const { runWindow } = await import('../../client/terminal/window');
       const { outbox, drafts } = isTemporary ? {} : openSavedState(target, flags, nick);
-      const kept = [...(outbox?.warnings ?? []), ...(drafts?.warnings ?? [])];
-      const warned = [...warnings, ...kept, ...ignored];
+      const warned = [...(outbox?.warnings ?? []), ...(drafts?.warnings ?? []), ...ignored];
       const stopTouching = thisMachine.timers.every(TOUCH_MS, () => {
         outbox?.touch();
         drafts?.touch();
@@ -204,15 +199,14 @@ function plainOptions(preferences: Preferences): Pick<HeadlessOptions, 'format' 
 }
 
 /** Validates the flags, and derives the mode, rooms and nicks from them. @param key the user's public key @throws ExitError */
-export function settingsOf(flags: ChatFlags, limits: Limits, key = '', preferences = DEFAULT_PREFERENCES) {
+export function settingsOf(flags: ChatFlags, limits: Limits, key = '') {
   const mode = modeOf(flags);
-  const preferred = preferences.room === undefined ? undefined : roomName(preferences.room, limits.chat);
   const { link } = flags;
   const requested = link === undefined ? (flags.room ?? []) : [roomOfLink(link, flags.room, mode)];
-  const [room = preferred ?? DEFAULT_ROOM, ...otherRooms] = requested.map((name) => roomOf(name, limits, link));
+  const [room = DEFAULT_ROOM, ...otherRooms] = requested.map((name) => roomOf(name, limits, link));
   const isDefaultRoom = requested.length === 0;
   const settings = { mode, room, otherRooms, isDefaultRoom };
-  if (flags.nick === undefined) return { ...settings, ...defaultNicks(limits.chat, key, preferences.nick) };
+  if (flags.nick === undefined) return { ...settings, ...defaultNicks(limits.chat, key) };
   return { ...settings, nick: nickOf(flags.nick, limits.chat), spareNicks: [] };
 }
 

@@ -74,7 +74,7 @@ function inviteBrowser(config: string, webPort: number, ownNick: string): string
   // A short invitation code keeps the link on one terminal row. It is safe because the gateway rate-limits guesses.
   const code = newCode('invite', thisMachine);
   // A failure is ignored here, because the chat window reports what is wrong with the cluster.
-  rescue(configOf({ config }), {}, { nick, code }).catch(() => {});
+  rescue(configOf({ config }), { nick, code }).catch(() => {});
   return linkOf(`http://localhost:${webPort}/`, { join: code, nick });
 }
 

@@ -76,9 +76,8 @@ const SPARE_NICKS = 8;
 export function defaultNicks(
   chat: ChatLimits,
   key: string,
-  preferred = userName(),
 ): { readonly nick: string; readonly spareNicks: readonly string[] } {
-  const nick = nickName(preferred, chat) ?? DEFAULT_NICK;
+  const nick = nickName(userName(), chat) ?? DEFAULT_NICK;
   const numbers = Array.from({ length: SPARE_NICKS }, (_, index) => `${nick}-${index + 2}`);
   // The last fallback ends with six hex digits of the key, so it is almost certainly free.
   const suffix = Buffer.from(key, 'base64url').toString('hex').slice(0, 6);

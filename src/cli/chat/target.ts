@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { badRoom, roomName } from '../../chat/names';
 import { explain } from '../../chat/refusals';
-import { CLIENT, keyFileOf } from '../../config/keys/holders';
+import { CLIENT, keyFileOf, portsOf } from '../../config/keys/holders';
 import { baseLinkOf, DEFAULT_URL, joinedKeyFile } from '../../config/keys/invitation-link';
 import { type KeyFile, readClientKey, targetOfKey } from '../../config/keys/key-file';
 import { identityOfToken, parseToken } from '../../config/keys/token';
@@ -18,12 +18,10 @@ import {
   MAX_BALANCERS,
 } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
-import type { SocketSecurity } from '../../protocol/transport/security';
-import { type ConfigFlags, configOf, DEFAULT_CONFIG, tell } from '../context';
+import type { Security } from '../../protocol/transport/security';
+import { type ConfigFlags, configOf, DEFAULT_CONFIG } from '../context';
 import { usageError } from '../errors';
-import { addressesForServers, clientSecurity, hasServerKey, insecureAt } from '../security';
-
-const NEEDS_KEY = 'add the key of a client of that cluster with --key FILE, or --insecure if the cluster runs that way';
+import { clientSecurity, hasServerKey } from '../security';
 
 export interface TargetFlags extends ConfigFlags {
   /** Addresses of balancers, separated by commas. */
@@ -40,10 +38,10 @@ export interface Target {
   /** The expected cluster name; '' accepts any cluster. */
   readonly cluster: string;
   readonly limits: Limits;
-  readonly security: SocketSecurity;
+  readonly security: Security;
   /** The base of every invitation link to this cluster: web app URL, endpoints and client key (config/keys/invitation-link.ts). */
   readonly baseLink: string;
-  /** The cluster's configuration. Set only if this host has a server key, and neither --key nor --insecure is given. */
+  /** The cluster's configuration. Set only if this host has a server key, and --key is not given. */
   readonly hostConfig?: ClusterConfig | undefined;
   readonly signIn?: ClusterConfig['signIn'];
   /** The bot's identity, if SYNOD_TOKEN is set. */
@@ -73,7 +71,7 @@ export function chatTargetOf(
 
 /**
  * Finds the cluster to connect to.
- * @param linked the client key from an invitation link or token; ignored with --config, --key or --insecure
+ * @param linked the client key from an invitation link or token; ignored with --config or --key
  * @throws ConfigError, ExitError
  */
 export function targetOf(flags: TargetFlags, linked?: KeyFile): Target {
@@ -86,20 +84,13 @@ export function targetOf(flags: TargetFlags, linked?: KeyFile): Target {
   if (named && !named.every(isAddress)) {
     throw usageError(`--connect ${connect}: not an address; write it like tcp://127.0.0.1:7300`);
   }
-  if (flags.insecure && flags.key !== undefined) {
-    throw usageError('--insecure and --key: use only one of them');
-  }
-  if (linked && config === undefined && flags.key === undefined && !flags.insecure)
-    return byKeyFile('the link', linked, flags, named);
+  if (linked && config === undefined && flags.key === undefined) return byKeyFile('the link', linked, flags, named);
   const hasConfig = config !== undefined || (process.env.SYNOD_CONFIG ?? '') !== '';
   const defaultKey = () => process.env.SYNOD_KEY || (hasConfig ? undefined : joinedKey());
-  const key = flags.insecure ? undefined : (flags.key ?? defaultKey());
+  const key = flags.key ?? defaultKey();
   if (hasConfig || (connect === undefined && key === undefined)) return byConfiguration(flags, key, named);
   if (key !== undefined) return byKeyFile(key, readClientKey(key), flags, named);
-  if (!flags.insecure) throw usageError(`--connect ${connect}: ${NEEDS_KEY}`);
-  const endpoints = named ?? [];
-  const baseLink = baseLinkOf(url ?? DEFAULT_URL, endpoints, undefined);
-  return { endpoints, cluster: '', security: insecureAt(endpoints, tell), limits: limitsWithoutConfig(), baseLink };
+  throw usageError(`--connect ${connect}: add the key of a client of that cluster with --key FILE, or use --config`);
 }
 
 /**
@@ -117,14 +108,14 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
   // List the --connect addresses as additional balancers, so that they are authenticated with the balancers' public key.
   const elsewhere = (named ?? []).map((clients) => ({ ...written.balancers[0], clients }));
   const config = { ...written, balancers: [...written.balancers, ...elsewhere] as const };
-  if (addressesForServers(written).some((address) => endpoints.includes(address))) {
+  if (portsOf(written).some(({ domain, address }) => domain === 'servers' && endpoints.includes(address))) {
     const where = endpointsOf(written).join(' or ');
     throw usageError(`--connect ${flags.connect}: only servers connect there; clients connect to ${where}`);
   }
-  const security = clientSecurity(config, key, flags);
-  const clientKey = flags.insecure ? undefined : readClientKey(key ?? keyFileOf(config, CLIENT));
+  const security = clientSecurity(config, key);
+  const clientKey = readClientKey(key ?? keyFileOf(config, CLIENT));
   const baseLink = baseLinkOf(flags.url ?? config.url ?? DEFAULT_URL, named ?? linkedEndpointsOf(written), clientKey);
-  const hostConfig = !flags.insecure && flags.key === undefined && hasServerKey(written) ? written : undefined;
+  const hostConfig = flags.key === undefined && hasServerKey(written) ? written : undefined;
   return {
     endpoints,
     cluster: config.cluster,

@@ -41,7 +41,7 @@ export async function backup(folder: string, flags: BackupFlags): Promise<string
   if (flags.before !== undefined) {
     throw usageError('--before needs the data folder of a stopped server; name that server with --id');
   }
-  const transport = transportOf(config, serverKeys(config, flags).security);
+  const transport = transportOf(config, serverKeys(config).security);
   try {
     const { withoutMajority = false } = flags;
     const servers = new Map(config.servers.map(({ id, rep }) => [id, transport.connectRequester(rep)]));

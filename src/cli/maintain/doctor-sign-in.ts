@@ -12,7 +12,6 @@ import { ok, problem, type Verdict, warning } from '../../monitor/diagnosis';
 import { createZeroMqTransport } from '../../protocol/transport/zeromq';
 import { SIGN_IN_HEADER } from '../../protocol/wire/sign-in';
 import { targetOf } from '../chat/target';
-import type { ReportFlags } from '../context';
 import { connectAsGateway } from '../run/gateway-cluster';
 
 const TIMEOUT_MS = 5000;
@@ -20,12 +19,12 @@ const ELSEWHERE = 'each gateway needs it; if none runs here, run synod doctor on
 /** Stands in for a device's key, a token and a nonce. */
 const UNKNOWN = keyText(thisMachine.randomBytes(32));
 
-export async function checkSignIn(config: ClusterConfig, oidc: OidcConfig, flags: ReportFlags): Promise<Verdict[]> {
+export async function checkSignIn(config: ClusterConfig, oidc: OidcConfig): Promise<Verdict[]> {
   const url = config.url ?? (config.gateway ? `http://localhost:${config.gateway.webPort}` : DEFAULT_URL);
   const redirectUri = redirectUriOf(webAppAddress(url));
   const text = `the redirect URI is ${redirectUri}`;
   const verdicts = [config.url ? ok(text) : warning(text, 'set "url" to the address at which browsers reach the chat')];
-  for (const check of [checkProvider(oidc, redirectUri), checkGateway(redirectUri), checkServers(config, flags)]) {
+  for (const check of [checkProvider(oidc, redirectUri), checkGateway(redirectUri), checkServers(config)]) {
     try {
       for await (const verdict of check) verdicts.push(verdict);
     } catch (error) {
@@ -78,11 +77,11 @@ async function* checkGateway(redirectUri: string): AsyncGenerator<Verdict> {
     );
 }
 
-async function* checkServers(config: ClusterConfig, flags: ReportFlags): AsyncGenerator<Verdict> {
+async function* checkServers(config: ClusterConfig): AsyncGenerator<Verdict> {
   const file = gatewaySecretFile(config);
   if (!existsSync(file)) return yield warning(`the gateway secret ${file} is not found`, ELSEWHERE);
   const secret = readGatewaySecret(file);
-  const { endpoints, cluster, limits, security } = targetOf({ ...flags, config: config.file });
+  const { endpoints, cluster, limits, security } = targetOf({ config: config.file });
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
   const connection = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
   const session = new GatewaySession(connectAsGateway(connection, secret));

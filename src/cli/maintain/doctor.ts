@@ -2,11 +2,12 @@
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { portsOf } from '../../config/keys/holders';
 import { webAppAddress } from '../../config/keys/invitation-link';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import { EXIT } from '../../lib/exit';
 import { freshRandom, systemClock } from '../../lib/machine';
-import { checkHost, portsOf } from '../../monitor/checkup';
+import { checkHost } from '../../monitor/checkup';
 import { diagnose, type GatewayCheck, type Host, showFindings } from '../../monitor/diagnosis';
 import { validityOf } from '../../monitor/validity';
 import { probeWebApp } from '../../monitor/web-probe';
@@ -26,7 +27,7 @@ const POLLS = 60;
 /** @returns the exit status: 0 if there are no findings, or only warnings */
 export async function doctor(flags: ReportFlags): Promise<number> {
   const config = configOf(flags);
-  const keys = serverKeys(config, flags);
+  const keys = serverKeys(config);
   const { limits } = config;
   const oidc = config.signIn?.oidc;
   // Do not log refused connections: `synod doctor` lists them in its report instead.
@@ -35,7 +36,7 @@ export async function doctor(flags: ReportFlags): Promise<number> {
   const withKey = ports.filter(({ domain }) => domain === 'servers' || keys.balancer);
   const [gateway, signIn, report, checkup, ...servers] = await Promise.all([
     checkGateway(config),
-    oidc && import('./doctor-sign-in').then(({ checkSignIn }) => checkSignIn(config, oidc, flags)),
+    oidc && import('./doctor-sign-in').then(({ checkSignIn }) => checkSignIn(config, oidc)),
     fetchReport(config, transport, keys),
     checkHost(config, transport, withKey),
     ...config.servers.map((server) => examine(config, server, transport)),

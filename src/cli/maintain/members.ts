@@ -54,14 +54,14 @@ export async function members(
   flags: MembersFlags,
 ): Promise<void> {
   let config = configOf(flags);
-  if (action === undefined) return show(config, await firstPoll(config, flags), flags);
+  if (action === undefined) return show(config, await firstPoll(config), flags);
   const moved = flags.thisHost === undefined ? undefined : await movedTo(flags.thisHost.toLowerCase(), config);
   const { newcomers, leavers } = parse(action, servers, moved ? checkConfig(config.file, moved.content) : config);
   const change = new ChangeOfMembers(
     newcomers.map(({ server }) => server.id),
     leavers,
   );
-  const reports = await firstPoll(config, flags, leavers);
+  const reports = await firstPoll(config, leavers);
   refuseOlderFile(config, reports);
   const known = [...config.servers.map(({ id }) => id), ...reports.flatMap(({ used }) => used)];
   const unknownId = leavers.find((id) => !known.includes(id));
@@ -69,9 +69,9 @@ export async function members(
     ? `there is no server ${unknownId}; synod members lists the ids`
     : change.objection(reports);
   if (objection !== undefined) throw new ExitError(EXIT.failure, `${config.cluster}: ${objection}`);
-  if (moved) config = await move(config, moved.host, moved.content, flags);
-  config = await admit(config, newcomers, flags, moved !== undefined);
-  const transport = transportOf(config, serverKeys(config, flags).security);
+  if (moved) config = await move(config, moved.host, moved.content);
+  config = await admit(config, newcomers, moved !== undefined);
+  const transport = transportOf(config, serverKeys(config).security);
   const done = await execute(change, config, transport, flags).finally(() => transport.close());
   await rewrite(config, (all) => all.filter(({ id }) => !leavers.includes(id)), done);
   print(`The members are ${done.members.join(', ')}.`);
@@ -138,13 +138,9 @@ function isOnOneHost({ servers }: ClusterConfig): boolean {
  * Asks each server for its view of the membership. Retries all but the servers being removed (`leavers`), which are often down.
  * @throws ExitError if no server answers
  */
-async function firstPoll(
-  config: ClusterConfig,
-  flags: MembersFlags,
-  leavers: readonly number[] = [],
-): Promise<readonly MemberReport[]> {
+async function firstPoll(config: ClusterConfig, leavers: readonly number[] = []): Promise<readonly MemberReport[]> {
   const reports: MemberReport[] = [];
-  const transport = transportOf(config, serverKeys(config, flags).security);
+  const transport = transportOf(config, serverKeys(config).security);
   try {
     for (let poll = 0; poll < FIRST_POLLS; poll += 1) {
       const silent = config.servers.map(({ id }) => id).filter((id) => !reports.some((report) => report.id === id));
@@ -243,24 +239,24 @@ async function requireLocalHost(host: string): Promise<void> {
 }
 
 /** Writes the configuration with addresses that other hosts can reach. Running processes use them only after a restart. */
-async function move({ file }: ClusterConfig, host: string, content: unknown, flags: MembersFlags) {
+async function move({ file }: ClusterConfig, host: string, content: unknown) {
   await nameHost(path.dirname(file), host);
   await writeAtomically(realpathSync(file), content, statSync(file).mode);
   const config = checkConfig(file, content);
-  if (!flags.insecure) await updateAddresses(config);
+  await updateAddresses(config);
   print(`This host is ${host} now. Reload what runs here: systemctl reload synod, or kill -HUP for synod run.`);
   return config;
 }
 
 /** Adds the new servers and their keys to the configuration, and prints how to start them. Idempotent. */
-async function admit(before: ClusterConfig, newcomers: readonly Newcomer[], flags: MembersFlags, wasAlone: boolean) {
+async function admit(before: ClusterConfig, newcomers: readonly Newcomer[], wasAlone: boolean) {
   const unknown = newcomers
     .map(({ server }) => server)
     .filter(({ id }) => !before.servers.some((one) => one.id === id));
   const edit: Edit = (all) => [...all, ...unknown];
   // Create the keys first: a server refuses to start if its configuration lists a server without a key.
   const next = checkConfig(before.file, edited(before, edit));
-  for (const holder of flags.insecure ? [] : unknown.map(({ id }) => serverHolder(id))) {
+  for (const holder of unknown.map(({ id }) => serverHolder(id))) {
     if (!readPublicKeys(next, []).has(holder)) await makeKeyFor(next, holder);
   }
   const config = await rewrite(before, edit);

@@ -184,7 +184,7 @@ export function recover(nick: string, flags: RemovalFlags): Promise<void> {
 async function recoverByServerKey(nick: string, flags: SessionFlags): Promise<void> {
   const [config, { baseLink }] = [configOf(flags), targetOf(flags)];
   const code = newCode('recover', thisMachine);
-  await rescue(config, flags, { nick, code });
+  await rescue(config, { nick, code });
   const text = `${formatInvitation({ what: 'recover', nick })}; ${nick} is an admin`;
   printLink(nick, linkOf(baseLink, { join: code, nick }), text, flags);
   tell(`any webhooks and bots of ${nick} have stopped; synod webhook take-over and synod bot renew restore them`);

@@ -7,7 +7,6 @@ import { EXIT, ExitError } from '../../lib/exit';
 import { freshRandom } from '../../lib/machine';
 import { createZeroMqTransport } from '../../protocol/transport/zeromq';
 import { hashOfCode } from '../../protocol/wire/proof';
-import type { ConfigFlags } from '../context';
 import { serverKeys } from '../security';
 import { requestFrom } from './server-requests';
 
@@ -26,8 +25,8 @@ export class RescueRefused extends ExitError {
  * @param wanted contains the plaintext code with which the admin will log in; only its hash is sent
  * @throws ConfigError, RescueRefused, ExitError
  */
-export async function rescue(config: ClusterConfig, flags: ConfigFlags, wanted: Rescue): Promise<void> {
-  const { security } = serverKeys(config, flags);
+export async function rescue(config: ClusterConfig, wanted: Rescue): Promise<void> {
+  const { security } = serverKeys(config);
   const ids = config.servers.map(({ id }) => id);
   const request = { type: 'RescueRequest', rescue: { ...wanted, code: hashOfCode(wanted.code) } } as const;
   const transport = createZeroMqTransport({ limits: config.limits.transport, random: freshRandom(), security });

@@ -8,7 +8,6 @@ import { ConfigError } from '../../config/problems';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../../config/schema';
 import { EXIT } from '../../lib/exit';
 import { balancerName, formatBytes, formatDuration } from '../../lib/format';
-import { Plots } from '../../monitor/plots';
 import type { Transport } from '../../protocol/transport/transport';
 import { type BalancerInfo, decodeToClient, encodeClient } from '../../protocol/wire/frames';
 import type { ServerStatus } from '../../protocol/wire/peer';
@@ -56,17 +55,15 @@ export async function status(flags: StatusFlags): Promise<number> {
   if (flags.check && flags.watch) throw usageError('--check and --watch: use only one of them');
   const config = configOf(flags);
   await checkDataFolders(config);
-  const keys = statusKeys(config, flags);
+  const keys = statusKeys(config);
   const transport = transportOf(config, keys.security);
-  const plots = flags.watch && keys.servers ? new Plots() : undefined;
   try {
     do {
       const report = await fetchReport(config, transport, keys);
       const problems = problemsOf(report, config.limits.server.servingLagRounds);
-      const rates = plots?.add(sampleOf(report));
-      if (flags.json) print(JSON.stringify({ ...report, problems, ...rates }));
+      if (flags.json) print(JSON.stringify({ ...report, problems }));
       else if (flags.check) print(checkLine(report, problems));
-      else printSections([showReport(report), plots?.lines(process.stdout.columns || 80) ?? [], problems], flags);
+      else printReport(report, problems, flags);
       if (!flags.watch) return statusOf(report, flags.check ? problems : []);
       await sleep(WATCH_MS);
     } while (!hasOtherServers(config, flags));
@@ -80,7 +77,7 @@ export async function status(flags: StatusFlags): Promise<number> {
 function hasOtherServers(config: ClusterConfig, flags: StatusFlags): boolean {
   try {
     const now = configOf(flags);
-    if (!flags.insecure) readPublicKeys(now);
+    readPublicKeys(now);
     return idsOf(now) !== idsOf(config);
   } catch (error) {
     if (error instanceof ConfigError) return false;
@@ -171,10 +168,10 @@ function statusOf({ balancer, servers }: ClusterReport, problems: readonly strin
   return problems.length === 0 ? EXIT.ok : EXIT.failure;
 }
 
-function printSections(sections: readonly (readonly string[])[], { watch }: StatusFlags): void {
+function printReport(report: ClusterReport, problems: readonly string[], { watch }: StatusFlags): void {
   const clearScreen = watch && process.stdout.isTTY ? '\u001b[H\u001b[J' : '';
-  const texts = sections.filter((lines) => lines.length > 0).map((lines) => lines.join('\n'));
-  print(clearScreen + texts.join('\n\n'));
+  print(clearScreen + showReport(report).join('\n'));
+  if (problems.length > 0) print('', ...problems);
 }
 
 /** One line in the form that Nagios and similar tools show. */
@@ -228,14 +225,6 @@ function showBalancer(balancer: BalancerReport): string {
   const { phase, clients, connected, uptimeMs, pid } = balancer;
   const servers = connected.join(' ') || 'none';
   return `${phase}   clients ${clients}   servers ${servers}   up ${formatDuration(uptimeMs)}   pid ${pid}`;
-}
-
-/** Takes one sample for the plots of --watch: each server's lag, and the leader's traffic counters. */
-function sampleOf({ leader, servers }: ClusterReport) {
-  const answered = servers.filter((server) => 'pid' in server);
-  const max = Math.max(...answered.map(({ committed }) => committed));
-  const lags = new Map(servers.map((server) => [server.id, 'pid' in server ? max - server.committed : undefined]));
-  return { lags, traffic: answered.find(({ id }) => id === leader) };
 }
 
 // ---- problems -------------------------------------------------------------------------------------------------------

@@ -41,9 +41,9 @@ export async function startBalancer(flags: BalancerFlags, config: ClusterConfig)
   // Only warn if the data folders belong to a different set of servers than is configured: a balancer does not use them.
   const problem = await otherMembers(config);
   if (problem !== undefined) log.warn(problem);
-  const security = await securityOf(config, BALANCER, flags, log);
+  const security = await securityOf(config, BALANCER, log);
   const transport = transportOf(config, security);
-  const onOpened = () => isChildOfRun() || logOf('synod').info(`ready. Chat with: ${chatCommand(config, flags)}`);
+  const onOpened = () => isChildOfRun() || logOf('synod').info(`ready. Chat with: ${chatCommand(config)}`);
   const watch = await monitor('balancer', flags, log);
   const running = await runBalancer({ config, self, transport, machine: thisMachine, log, onOpened });
   watch({ health: () => balancerHealth(running.figures()), metrics: async () => balancerMetrics(running.figures()) });

@@ -10,7 +10,7 @@ import { RescueRefused, rescue } from '../maintain/rescue';
 export async function inviteFirstAdmin(config: ClusterConfig, nick: string, json: boolean, log: Logger): Promise<void> {
   try {
     const code = newCode('recover', thisMachine);
-    await rescue(config, {}, { nick, code, isFirst: true });
+    await rescue(config, { nick, code, isFirst: true });
     const text = `open this link to be ${nick}, the first admin. It works once, within a week; until then each start replaces it`;
     printLink(nick, linkOf(targetOf({ config: config.file }).baseLink, { join: code, nick }), text, { json });
   } catch (error) {

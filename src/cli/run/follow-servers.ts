@@ -1,15 +1,13 @@
 /** Watches the configuration file, so that a running server or balancer picks up the servers that `synod members` adds or removes. */
 import { watchFile } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import { Keyring } from '../../config/keys/keyring';
+import type { Keyring } from '../../config/keys/keyring';
 import { loadConfig } from '../../config/load';
 import { ConfigError } from '../../config/problems';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import type { Logger } from '../../lib/log';
 import { Alarm, thisMachine } from '../../lib/machine';
-import type { SocketSecurity } from '../../protocol/transport/security';
 import { idsOf } from '../context';
-import { insecureOn } from '../security';
 
 const CHECK_MS = 1000;
 
@@ -19,15 +17,14 @@ const CHECK_MS = 1000;
  */
 export function followServers(
   first: ClusterConfig,
-  security: SocketSecurity,
+  keyring: Keyring,
   log: Logger,
   onChange: (config: ClusterConfig) => void,
 ): void {
   let [config, used, warned] = [first, '', ''];
   const adopt = (next: ClusterConfig) => {
     if (idsOf(next) !== idsOf(config)) {
-      if (security instanceof Keyring) security.setServers(next);
-      else insecureOn(next, () => {});
+      keyring.setServers(next);
       log.info(`the servers in ${config.file} are now ${idsOf(next)}`);
     }
     config = next;

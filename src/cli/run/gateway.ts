@@ -21,7 +21,7 @@ import { type Running, untilSignal } from './lifetime';
 import { isChildOfRun, type MonitorFlags, monitor } from './monitor';
 import { exitWithParent } from './supervise';
 
-export interface GatewayFlags extends Omit<TargetFlags, 'insecure'>, MonitorFlags {
+export interface GatewayFlags extends TargetFlags, MonitorFlags {
   readonly host: string;
   readonly port: number;
   readonly name?: string;

@@ -188,7 +188,7 @@ class Host {
     const { config } = this;
     await this.until(() => !this.isEnding && this.health().isReady);
     const hasGateway = this.wanted.some(({ kind }) => kind === 'gateway');
-    log.info(hasGateway && config.url ? `ready at ${config.url}` : `ready. Chat with: ${chatCommand(config, {})}`);
+    log.info(hasGateway && config.url ? `ready at ${config.url}` : `ready. Chat with: ${chatCommand(config)}`);
     if (!hasGateway || config.firstNick === undefined) return;
     const { inviteFirstAdmin } = await import('./first-admin');
     await inviteFirstAdmin(config, config.firstNick, this.flags.log === 'json', log);

@@ -71,7 +71,7 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
   if (flags.keygen) await keygen({ config: config.file });
   const access = flags.keygen ? accessWithLocalKeys(config) : config.access;
   const log = logOf(`server ${self.id}`);
-  const security = await securityOf(config, serverHolder(self.id), flags, log);
+  const security = await securityOf(config, serverHolder(self.id), log);
   followServers(config, security, log, (next) => {
     config = next;
     running?.setServers(next.servers);

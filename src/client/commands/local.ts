@@ -2,7 +2,7 @@
 import { needs, window } from './actions';
 import { type CommandEntry, onlyInWindow } from './entry';
 
-const NO_SETTINGS = onlyInWindow('set nick, room, history and notify in config.json');
+const NO_SETTINGS = onlyInWindow('set notify in config.json');
 
 export const LOCAL: readonly CommandEntry[] = [
   {

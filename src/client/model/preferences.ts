@@ -27,6 +27,5 @@ export function onPreferenceSet(model: ChatModel, key: string, result: Preferenc
 }
 
 function formatPreference(preferences: Preferences, key: string): string {
-  const value = Object.hasOwn(preferences, key) ? preferences[key as keyof Preferences] : undefined;
-  return `${key}: ${value ?? 'not set'}`;
+  return `${key}: ${preferences[key as keyof Preferences]}`;
 }

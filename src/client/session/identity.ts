@@ -33,7 +33,7 @@ export interface IdentityOptions {
   readonly passkey?: PasskeyProof;
   /** Generates the random salt from which a new session's ID is derived. */
   readonly newSalt: () => Uint8Array;
-  /** The balancer's public key in Z85, which may change; '' in an insecure cluster. */
+  /** The balancer's public key in Z85, which may change; '' on a transport without keys. */
   readonly balancerKey: () => string;
 }
 

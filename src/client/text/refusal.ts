@@ -15,7 +15,7 @@ export function formatRefusal({ address, bound, why }: Refusal, self = 'this pro
     case 'key':
       return `${address} does not admit ${self}'s key: is it on the list of this cluster?`;
     case 'mechanism':
-      return `${address} and ${self} do not agree on encryption: does one of them run with --insecure?`;
+      return `${address} and ${self} do not agree on encryption: does another program use that port?`;
     case 'other key':
     case 'broken off':
       return `${address} has a different key than ${self} expects, or is shutting down`;

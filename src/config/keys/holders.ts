@@ -3,6 +3,7 @@
  * but not logging in. Who may log in is recorded in the replicated log.
  */
 import path from 'node:path';
+import { balancerName } from '../../lib/format';
 import type { Domain } from '../../protocol/transport/security';
 import type { ClusterConfig } from '../schema';
 
@@ -53,4 +54,32 @@ export function holdersOf(config: ClusterConfig): readonly string[] {
 /** The path of a secret key file. @param holder the key's owner: `balancer`, `server-N` or `client` */
 export function keyFileOf({ keys }: Pick<ClusterConfig, 'keys'>, holder: string): string {
   return path.join(keys, `${holder}.key`);
+}
+
+export interface Port {
+  /** The name of the process that listens on the port, such as `server 2`. */
+  readonly owner: string;
+  /** The name of that process's key, such as `server-2`. */
+  readonly holder: string;
+  readonly address: string;
+  readonly domain: Domain;
+  readonly publishes?: boolean;
+}
+
+/** All ports of a cluster. */
+export function portsOf({ servers, balancers }: ClusterConfig): readonly Port[] {
+  return [
+    ...servers.flatMap(({ id, pub, rep }): Port[] => [
+      { owner: `server ${id}`, holder: serverHolder(id), address: pub, domain: 'servers', publishes: true },
+      { owner: `server ${id}`, holder: serverHolder(id), address: rep, domain: 'servers' },
+    ]),
+    ...balancers.flatMap((balancer) =>
+      (['clients', 'servers'] as const).map((domain) => ({
+        owner: balancerName(balancer.id, balancers.length),
+        holder: BALANCER,
+        address: balancer[domain],
+        domain,
+      })),
+    ),
+  ];
 }

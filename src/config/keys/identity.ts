@@ -10,7 +10,7 @@ import path from 'node:path';
 import { makeFolder } from '../../lib/directories';
 import { errorCode, fileName, xdgFolder } from '../../lib/files';
 import { type Signer, signerOf } from '../../lib/signer';
-import { INSECURE, type SocketSecurity } from '../../protocol/transport/security';
+import type { Security } from '../../protocol/transport/security';
 import { ConfigError } from '../problems';
 import { createSecretFile, requireOwnerOnly, textOf } from './text-file';
 
@@ -32,7 +32,7 @@ export function identityFile(nick = '', environment: NodeJS.ProcessEnv = process
 export interface ChatAddress {
   readonly cluster: string;
   readonly endpoints: readonly string[];
-  readonly security: SocketSecurity;
+  readonly security: Security;
 }
 
 /**
@@ -41,7 +41,6 @@ export interface ChatAddress {
  */
 export function chatKeyFiles(file: string, { cluster, endpoints, security }: ChatAddress): readonly string[] {
   const addresses = endpoints.toSorted().join();
-  if (security === INSECURE) return [beside(file, addresses)];
   return [security.connecting(endpoints[0] ?? '').theirs, addresses].map((one) => beside(file, `${cluster} ${one}`));
 }
 

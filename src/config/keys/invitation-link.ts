@@ -25,7 +25,7 @@ export interface Invitation {
   readonly code: string;
   readonly nick: string | undefined;
   readonly room: string | undefined;
-  /** The client key and balancer addresses from the link; undefined if its cluster runs without keys. */
+  /** The client key and balancer addresses from the link; undefined if it has none. */
   readonly key: KeyFile | undefined;
 }
 

@@ -6,20 +6,14 @@ import type { Logger } from '../../lib/log';
 import { DOMAINS, type Domain, type KeyPair, type Security } from '../../protocol/transport/security';
 import { ConfigError } from '../problems';
 import type { ClusterConfig } from '../schema';
-import { ADMITTED_ROLE, BALANCER, isAdmitted, partsOf, roleOf, serverHolder } from './holders';
+import { ADMITTED_ROLE, isAdmitted, type Port, partsOf, portsOf, roleOf } from './holders';
 import { type PublicKeys, publicKeysFile, readPublicKeys } from './public-keys';
 
 /** How often to check whether the list of public keys has changed, milliseconds. */
 const CHECK_MS = 1000;
 
-/** A listening port: its owner, such as `server-2` or `balancer`, and whether servers or clients connect to it. */
-interface Port {
-  readonly holder: string;
-  readonly domain: Domain;
-}
-
 export class Keyring implements Security {
-  private ports: ReadonlyMap<string, Port>;
+  private ports: readonly Port[];
   private readonly onChanges: ((revoked: readonly Domain[]) => void)[] = [];
   private checking: NodeJS.Timeout | undefined;
   /** Identifies the version of the file that was read last. */
@@ -57,7 +51,7 @@ export class Keyring implements Security {
     this.needed = partsOf(config);
     this.config = config;
     // Keep the ports of removed servers, because a server that is still starting may try to connect to them.
-    this.ports = new Map([...this.ports, ...portsOf(config)]);
+    this.ports = [...portsOf(config), ...this.ports];
   }
 
   binding(address: string): { readonly own: KeyPair; readonly domain: Domain } {
@@ -124,7 +118,7 @@ export class Keyring implements Security {
   }
 
   private portAt(address: string): Port {
-    const port = this.ports.get(address);
+    const port = this.ports.find((one) => one.address === address);
     invariant(port !== undefined, `${address} is not an address in the configuration`);
     return port;
   }
@@ -134,16 +128,4 @@ export class Keyring implements Security {
     invariant(pair !== undefined, `this process has no key pair for the ports to which ${domain} connect`);
     return pair;
   }
-}
-
-function portsOf({ balancers, servers }: ClusterConfig): ReadonlyMap<string, Port> {
-  return new Map<string, Port>([
-    ...balancers.flatMap((balancer) =>
-      DOMAINS.map((domain) => [balancer[domain], { holder: BALANCER, domain }] as const),
-    ),
-    ...servers.flatMap(({ id, pub, rep }) => {
-      const port: Port = { holder: serverHolder(id), domain: 'servers' };
-      return [[pub, port] as const, [rep, port] as const];
-    }),
-  ]);
 }

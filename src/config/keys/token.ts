@@ -15,7 +15,7 @@ import type { KeyFile } from './key-file';
 
 export interface Token {
   readonly secret: string;
-  /** The client key and balancer addresses in the token; undefined if it has no LINK part, or its cluster runs without keys. */
+  /** The client key and balancer addresses in the token; undefined if it has no LINK part. */
   readonly clientKey: KeyFile | undefined;
 }
 

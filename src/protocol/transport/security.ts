@@ -29,7 +29,7 @@ export interface Security {
   onChange(act: (revoked: readonly Domain[]) => void): void;
 }
 
-/** Used instead of keys: no encryption, and anybody may connect. Only for the loopback interface. */
+/** Used instead of keys: no encryption, and anybody may connect. Only tests use it. */
 export const INSECURE = 'insecure';
 
 export type SocketSecurity = Security | typeof INSECURE;

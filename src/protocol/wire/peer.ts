@@ -65,10 +65,6 @@ export const ServerStatus = record({
   files: count,
   fileBytes: count,
   fileQuota: count,
-  /** Counters since the server started. `agreeUs` is the total time that it took to agree on the counted rounds. */
-  posts: count,
-  rounds: count,
-  agreeUs: count,
 });
 export type ServerStatus = Of<typeof ServerStatus>;
 

@@ -3,6 +3,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { type IPty, spawn } from '@lydell/node-pty';
+import { writeKeyFile } from '../../../src/config/keys/key-file';
+import { newKeyPair } from '../../../src/protocol/transport/security';
 import { until } from '../../protocol/transport/until';
 
 const SYNOD = `'${process.execPath}' '${path.join(__dirname, '../../../src/bin.js')}'`;
@@ -12,7 +14,10 @@ test.each(['', '--plain', '--json'])(
   async (mode) => {
     const folder = mkdtempSync(path.join(tmpdir(), 'synod-terminal-'));
     const status = path.join(folder, 'status');
-    const chat = `${SYNOD} chat --connect tcp://127.0.0.1:9 --insecure --connect-timeout 600 ${mode}`;
+    const key = path.join(folder, 'client.key');
+    const balancer = { address: 'tcp://127.0.0.1:9', publicKey: newKeyPair().publicKey };
+    await writeKeyFile(key, { cluster: 'test', holder: 'client', ...newKeyPair(), balancer });
+    const chat = `${SYNOD} chat --key '${key}' --connect-timeout 600 ${mode}`;
     const env = { ...process.env, XDG_DATA_HOME: folder, XDG_STATE_HOME: folder, TERM: 'xterm' };
     const pty = spawn('sh', ['-c', `trap '' HUP; ${chat}; echo $? > '${status}'`], { env }) as IPty & {
       destroy(): void;

@@ -97,7 +97,6 @@ test.each(CHANGES)(
           () =>
             server({ config, id }),
       ),
-      () => server({ config, id: 1, storage: 'memory' }),
       () => log({ config, id: 1 }),
       () => verify({ config }),
       () => status({ config }),

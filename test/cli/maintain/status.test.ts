@@ -68,9 +68,6 @@ function server(id: number, fields: Partial<ServerStatus> = {}): ServerStatus {
     files: 0,
     fileBytes: 0,
     fileQuota: 2 ** 30,
-    posts: 0,
-    rounds: 0,
-    agreeUs: 0,
     ...fields,
   };
 }

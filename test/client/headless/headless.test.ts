@@ -94,7 +94,7 @@ describe('a refused line', () => {
     ['x'.repeat(501), 'line 2: the text has 501 bytes, at most 500 are allowed'],
     ['/me', 'line 2: /me needs TEXT'],
     ['/parley', 'line 2: there is no command /parley; /help lists the commands; to post it as text, begin with //'],
-    ['/theme dark', 'line 2: there is no /set here: set nick, room, history and notify in config.json'],
+    ['/theme dark', 'line 2: there is no /set here: set notify in config.json'],
     ['/RETRY all', 'line 2: there is no /retry here: send the failed message again yourself'],
     ['/leave attic', 'line 2: you are not in attic; /join it first'],
   ])('%.20s gives an error with its number, and the status 1', async (line, expected) => {

@@ -40,7 +40,7 @@ test.each([
   ['/join d', '/join dev |'],
   ['/j d', '/j dev |'],
   ['/w car', '/w carla |'],
-  ['/set his', '/set history |'],
+  ['/set mou', '/set mouse |'],
   ['/theme li', '/theme light |'],
   ['/set theme da', '/set theme dark |'],
   ['/set timestamps se', '/set timestamps seconds |'],

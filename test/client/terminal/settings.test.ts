@@ -43,8 +43,7 @@ function notifications(story: Story): readonly string[] {
 describe('/set', () => {
   test('lists all settings, or shows one', () => {
     expect(lastNotice(Story.online().enter('/set'))).toBe(
-      'your settings\n  theme: dark\n  timestamps: time\n  panes: on\n  joins: on\n  mouse: off\n  notify: bell\n' +
-        '  nick: not set\n  room: not set\n  history: not set',
+      'your settings\n  theme: dark\n  timestamps: time\n  panes: on\n  joins: on\n  mouse: off\n  notify: bell',
     );
     expect(lastNotice(Story.online().enter('/set notify'))).toBe('notify: bell');
     expect(lastNotice(Story.online().enter('/theme'))).toBe('theme: dark');

@@ -25,7 +25,7 @@ test.each([
   expect(link).not.toMatch(/[[\]\s]/);
 });
 
-test('a link to a cluster without keys has only the code and the nick', () => {
+test('a link without keys has only the code and the nick', () => {
   const link = linkOf(baseLinkOf(DEFAULT_URL, ['tcp://node1:7400'], undefined), { join: 'ABCD', nick: 'bob' });
   expect([link, parseInvitation(link)]).toEqual([`${DEFAULT_URL}/#join=ABCD/nick=bob`, { code: 'ABCD', nick: 'bob' }]);
 });

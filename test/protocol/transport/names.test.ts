@@ -196,7 +196,9 @@ onLinux('lookups that hang hold up neither another name nor the disk, and the do
   await Promise.all(hanging.map(({ slow }) => slow));
   expect(await lookUp('127.1').answer).toEqual({ addresses: ['127.0.0.1'] });
   const config = loadConfig(DEFAULT_CONFIG);
-  const { ports } = await checkHost(config, create(), [{ owner: '', address: at('silent-0'), domain: 'servers' }]);
+  const { ports } = await checkHost(config, create(), [
+    { owner: '', holder: '', address: at('silent-0'), domain: 'servers' },
+  ]);
   expect(ports).toEqual([{ address: at('silent-0'), reach: 'slow-name' }]);
   await rm(folder, { recursive: true });
   expect(await Promise.race([...hanging.map(({ answer }) => answer), 'all hang'])).toBe('all hang');

@@ -9,7 +9,6 @@ import { Dealer } from 'zeromq';
 import { runBalancer } from '../../../src/balancer/process';
 import { init } from '../../../src/cli/run/init';
 import { securityOf } from '../../../src/cli/security';
-import type { Keyring } from '../../../src/config/keys/keyring';
 import { loadConfig } from '../../../src/config/load';
 import { createLogger } from '../../../src/lib/log';
 import { thisMachine } from '../../../src/lib/machine';
@@ -51,7 +50,7 @@ async function startCluster() {
   const config = loadConfig(path.join(out, 'cluster.json'));
   const log = createLogger('test', 'error', (line) => process.stderr.write(line));
   const optionsOf = async (holder: string) => {
-    const keys = (await securityOf(config, holder, {}, log)) as Keyring;
+    const keys = await securityOf(config, holder, log);
     keys.unfollow();
     return { config, log, machine: thisMachine, transport: createTestTransport({}, undefined, keys) };
   };
