@@ -76,9 +76,14 @@ export function print(...lines: readonly string[]): void {
   process.stdout.write(lines.map((line) => `${line}\n`).join(''));
 }
 
-/** Prints the result of a command: `json` with --json, otherwise `text`. */
-export function printResult(flags: ReportFlags, json: object, text: string): void {
-  print(flags.json ? JSON.stringify(json) : text);
+/** Prints the result of a command: with --json a line for each object, otherwise the lines of text. */
+export function printResult(
+  flags: ReportFlags,
+  json: object | readonly object[],
+  text: string | readonly string[],
+): void {
+  const lines = flags.json ? [json].flat().map((one) => JSON.stringify(one)) : [text].flat();
+  for (const line of lines) print(line);
 }
 
 /** Prints an informational message on standard error. */

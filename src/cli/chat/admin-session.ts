@@ -1,5 +1,6 @@
 /** Opens the session for a command that manages accounts. On a server's host, it also works for an operator without an account. */
 import { existsSync } from 'node:fs';
+import type { Command } from '../../chat/commands';
 import { HOST_ADMIN_NICK } from '../../chat/names';
 import { newCode } from '../../client/session/invitations';
 import { identityFile } from '../../config/keys/identity';
@@ -18,6 +19,11 @@ type Work = (user: UserSession) => Promise<void>;
 
 export function asAdmin(flags: SessionFlags, visit: 'reading' | 'command', work: Work): Promise<void> {
   return withRole(() => false, targetOf(flags), flags, visit, work);
+}
+
+/** Sends one command as an admin, and waits until it is confirmed. */
+export function postAsAdmin(flags: SessionFlags, command: Command): Promise<void> {
+  return asAdmin(flags, 'command', async ({ session, done }) => void (await done(session.post(command))));
 }
 
 export function asMember(target: Target, flags: SessionFlags, visit: 'reading' | 'command', work: Work): Promise<void> {

@@ -1,6 +1,6 @@
 /** Commands that add, list, renew and remove bots and webhooks. A new token or URL goes to standard output without other text. */
 import { HOST_ADMIN_NICK, nickName } from '../../chat/names';
-import type { AnswerEvent, InvitedEvent } from '../../client/session/events';
+import type { InvitedEvent } from '../../client/session/events';
 import { table } from '../../client/text/cluster';
 import { dateOf } from '../../client/text/dates';
 import { invitationLines } from '../../client/text/events';
@@ -9,7 +9,7 @@ import { CONSUMER } from '../../gateway/slack/ids';
 import { EXIT, ExitError } from '../../lib/exit';
 import { baseUrlOf } from '../../lib/format';
 import { print, printResult, tell } from '../context';
-import { asAdmin, asMember } from './admin-session';
+import { asAdmin, asMember, postAsAdmin } from './admin-session';
 import { roomOf, type Target, targetOf } from './target';
 import { type SessionFlags, type UserSession, withUserSession } from './user-session';
 
@@ -45,10 +45,8 @@ export function addWebhook(requested: string, flags: SessionFlags & { readonly n
 }
 
 export function list(kind: Kind, flags: SessionFlags): Promise<void> {
-  return asMember(targetOf(flags), flags, 'reading', async ({ session, done }) => {
-    const { rows } = (await done(
-      session.sendQuery({ type: 'query', what: `${kind}s`, name: '' }),
-    )) as AnswerEvent<'bots'>;
+  return asMember(targetOf(flags), flags, 'reading', async ({ query }) => {
+    const { rows } = await query(`${kind}s`);
     if (flags.json) return print(...rows.map((row) => JSON.stringify(row)));
     if (rows.length === 0) return tell(`you have no ${kind}s; synod ${kind} add makes one`);
     const cells = rows.map(({ name, rooms, owner, hasToken, online, lastUse }) => {
@@ -83,12 +81,10 @@ export function takeOver(nick: string, flags: SessionFlags): Promise<void> {
   });
 }
 
-export function setBudget(nick: string, budget: 'own' | 'owner', flags: SessionFlags): Promise<void> {
-  return asAdmin(flags, 'command', async ({ session, done }) => {
-    await done(session.post({ type: 'set-bot-budget', nick, own: budget === 'own' }));
-    const text = budget === 'own' ? 'has rates and quotas of its own' : 'shares the rates and quotas of its owner';
-    printResult(flags, { nick, budget }, `${nick} ${text}`);
-  });
+export async function setBudget(nick: string, budget: 'own' | 'owner', flags: SessionFlags): Promise<void> {
+  await postAsAdmin(flags, { type: 'set-bot-budget', nick, own: budget === 'own' });
+  const text = budget === 'own' ? 'has rates and quotas of its own' : 'shares the rates and quotas of its owner';
+  printResult(flags, { nick, budget }, `${nick} ${text}`);
 }
 
 /**

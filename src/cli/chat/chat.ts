@@ -17,14 +17,13 @@ import { changePreference, preferencesFile, readPreferences } from '../../config
 import { makeFolder } from '../../lib/directories';
 import { shellWord } from '../../lib/format';
 import { writeError } from '../../lib/log';
-import { freshRandom, thisMachine } from '../../lib/machine';
+import { thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
 import { fileProblem } from '../../lib/system-errors';
-import { createZeroMqTransport } from '../../protocol/transport/zeromq';
 import { tell } from '../context';
 import { usageError } from '../errors';
 import { defaultNicks, identityFilesOf, nickOf, signerFor, signersFor } from './identity';
-import { chatTargetOf, joinedKey, roomOf, type Target } from './target';
+import { chatTargetOf, connectionTo, joinedKey, roomOf, type Target } from './target';
 import type { SessionFlags } from './user-session';
 
 export interface ChatFlags extends SessionFlags {
@@ -61,7 +60,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
   const isDemo = demoGreeting !== undefined;
   const { flags, key, greeting = demoGreeting ?? [] } = await resolveLink(given);
   const target = chatTargetOf(flags, key);
-  const { endpoints, cluster, limits, security, baseLink, byToken } = target;
+  const { limits, baseLink, byToken } = target;
   const isTemporary = isDemo || flags.anonymous === true || byToken !== undefined;
   if (flags.join && !flags.anonymous) await (await import('./sign-in')).prepareKeys(target, flags, flags.join);
   const signers = byToken ?? signersFor(flags, flags.nick ?? '', target);
@@ -70,11 +69,10 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
   const { preferences = DEFAULT_PREFERENCES, problems = [] } = flags.json ? {} : readPreferences(file);
   const ignored = problems.map((problem) => `${problem}; this setting is ignored`);
   const { mode, nick, spareNicks, ...rooms } = settingsOf(flags, limits, keyText(signers.signer.key));
-  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
+  const connection = connectionTo(target);
   const keeping: Promise<string>[] = [];
   const connect: Omit<ConnectOptions, 'onEvent'> = {
-    endpoints,
-    cluster,
+    ...connection,
     nick,
     spareNicks,
     nickAdvice: NICK_ADVICE,
@@ -87,9 +85,6 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
     hasPersonalLinks: true,
     onFirstWelcome: () => void keeping.push(keepKey(key)),
     history: flags.history ?? DEFAULT_HISTORY[mode],
-    limits: limits.client,
-    transport,
-    machine: thisMachine,
   };
   try {
     if (mode === 'window') {
@@ -131,7 +126,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
       connectTimeoutMs: (flags.connectTimeout ?? DEFAULT_CONNECT_TIMEOUT_S) * 1000,
     });
   } finally {
-    await transport.close(100);
+    await connection.transport.close(100);
     for (const advice of await Promise.all(keeping)) if (advice !== '') tell(advice);
   }
 }

@@ -82,8 +82,11 @@ class RoomReader {
 
   /** Yields the messages with indexes `from` to `to`, inclusive, in order and one page at a time. */
   async *messages(from: number, to: number): AsyncGenerator<readonly MessageEvent[]> {
+    const { session, done } = this.user;
     const end = Math.min(to, (await this.before(0, 1)).at(-1)?.index ?? 0);
-    for (let next = await this.firstKept(from, end); next <= end; next += MAX_HISTORY) {
+    // Retention may have deleted the room's first messages.
+    const oldest = await done(session.sendQuery({ type: 'place', room: this.room, time: 0, position: 0 }));
+    for (let next = Math.max(from, oldest.index); next <= end; next += MAX_HISTORY) {
       yield await this.page(next, Math.min(next + MAX_HISTORY - 1, end));
     }
   }
@@ -97,18 +100,6 @@ class RoomReader {
       messages = [...some.filter(({ index }) => index >= from), ...messages];
     }
     return messages;
-  }
-
-  /** Binary search for the oldest remaining message with an index of at least `from`. Older ones may have been deleted. */
-  private async firstKept(from: number, end: number): Promise<number> {
-    let [low, high] = [from, end + 1];
-    if (low < high && (await this.before(low + 1, 1)).length > 0) return low;
-    while (low < high) {
-      const middle = Math.floor((low + high) / 2);
-      if ((await this.before(middle + 1, 1)).length > 0) high = middle;
-      else low = middle + 1;
-    }
-    return low;
   }
 
   /** Fetches up to `limit` messages just before `index`. With index 0, fetches the room's latest messages. */

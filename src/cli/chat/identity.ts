@@ -5,7 +5,6 @@ import { badNick, fold, nickName } from '../../chat/names';
 import { explain } from '../../chat/refusals';
 import type { IdentityOptions } from '../../client/session/identity';
 import {
-  type ChatAddress,
   chatKeyFiles,
   identityFile,
   identityIn,
@@ -13,6 +12,7 @@ import {
   readOrMakeIdentity,
   shareIdentity,
 } from '../../config/keys/identity';
+import type { KeyTarget } from '../../config/keys/key-file';
 import { keyText, type Signer } from '../../lib/signer';
 import { userName } from '../../lib/system-errors';
 import { tell } from '../context';
@@ -25,7 +25,7 @@ export interface IdentityFlags {
 }
 
 /** The key of the user, created now if there is none. @param chat undefined for one that is being created @throws ConfigError */
-export function signerFor({ identity = identityFile() }: IdentityFlags, chat?: ChatAddress): Signer {
+export function signerFor({ identity = identityFile() }: IdentityFlags, chat?: KeyTarget): Signer {
   return readOrMakeIdentity(chat ? identityIn(chat, identity) : identity);
 }
 
@@ -36,7 +36,7 @@ export function signerFor({ identity = identityFile() }: IdentityFlags, chat?: C
 export function signersFor(
   flags: IdentityFlags & { readonly anonymous?: boolean },
   nick: string,
-  chat: ChatAddress,
+  chat: KeyTarget,
 ): Pick<IdentityOptions, 'signer' | 'otherSigner' | 'onOtherNick'> {
   if (flags.anonymous) return { signer: makeSigner() };
   if (flags.identity !== undefined) return { signer: signerFor(flags, chat) };

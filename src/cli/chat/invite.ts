@@ -3,8 +3,8 @@ import { encode } from 'uqr';
 import { fold } from '../../chat/names';
 import { endOfDay } from '../../client/text/dates';
 import { formatInvitation } from '../../client/text/events';
-import { EXIT, ExitError } from '../../lib/exit';
 import { print, tell } from '../context';
+import { usageError } from '../errors';
 import { withRole } from './admin-session';
 import { roomOf, targetOf } from './target';
 import type { SessionFlags, UserSession } from './user-session';
@@ -20,7 +20,7 @@ export async function invite(nick: string, flags: InviteFlags): Promise<void> {
   const target = targetOf(flags);
   const room = flags.room === undefined ? undefined : roomOf(flags.room, target.limits);
   const until = endDateOf(flags.until, flags.guest === true);
-  if (flags.guest && room === undefined) throw new ExitError(EXIT.usage, 'a guest needs a room; add --room ROOM');
+  if (flags.guest && room === undefined) throw usageError('a guest needs a room; add --room ROOM');
   const mayInvite = async ({ session, inTime }: UserSession) =>
     fold(nick) === fold(session.nick) || (await inTime(session.query('profiles', '')))?.[0]?.mayInvite === true;
   await withRole(mayInvite, target, flags, 'command', async (user) => {
@@ -43,8 +43,8 @@ export async function invite(nick: string, flags: InviteFlags): Promise<void> {
 /** Parses `--until`. @returns the end of that day in this host's time zone; 0 without the flag */
 export function endDateOf(day: string | undefined, isGuest: boolean): number {
   const until = day === undefined ? 0 : endOfDay(day);
-  if (until === undefined) throw new ExitError(EXIT.usage, `--until ${day} is not a day; write it as YYYY-MM-DD`);
-  if (until > 0 && !isGuest) throw new ExitError(EXIT.usage, '--until is only for guests');
+  if (until === undefined) throw usageError(`--until ${day} is not a day; write it as YYYY-MM-DD`);
+  if (until > 0 && !isGuest) throw usageError('--until is only for guests');
   return until;
 }
 

@@ -2,9 +2,9 @@
 
 import { JOIN_LINKS } from '../../chat/limits';
 import { answerLines, formatInvitation } from '../../client/text/events';
-import { print, tell } from '../context';
+import { printResult, tell } from '../context';
 import { usageError } from '../errors';
-import { asAdmin } from './admin-session';
+import { asAdmin, postAsAdmin } from './admin-session';
 import { printLink } from './invite';
 import type { SessionFlags } from './user-session';
 
@@ -18,15 +18,13 @@ export function add(flags: SessionFlags & { days: number; uses: number; room?: r
 }
 
 export function list(flags: SessionFlags): Promise<void> {
-  return asAdmin(flags, 'reading', async ({ session, done }) => {
-    const answer = await done(session.sendQuery({ type: 'query', what: 'join-links', name: '' }));
-    for (const line of flags.json ? answer.rows.map((row) => JSON.stringify(row)) : answerLines(answer)) print(line);
+  return asAdmin(flags, 'reading', async ({ query }) => {
+    const answer = await query('join-links');
+    printResult(flags, answer.rows, answerLines(answer));
   });
 }
 
-export function revoke(number: number, flags: SessionFlags): Promise<void> {
-  return asAdmin(flags, 'command', async ({ session, done }) => {
-    await done(session.post({ type: 'revoke-join-link', number }));
-    tell(`join link ${number} no longer works; those who came by it stay`);
-  });
+export async function revoke(number: number, flags: SessionFlags): Promise<void> {
+  await postAsAdmin(flags, { type: 'revoke-join-link', number });
+  tell(`join link ${number} no longer works; those who came by it stay`);
 }

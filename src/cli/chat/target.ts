@@ -4,7 +4,7 @@ import { badRoom, roomName } from '../../chat/names';
 import { explain } from '../../chat/refusals';
 import { CLIENT, keyFileOf, portsOf } from '../../config/keys/holders';
 import { baseLinkOf, DEFAULT_URL, joinedKeyFile } from '../../config/keys/invitation-link';
-import { type KeyFile, readClientKey, targetOfKey } from '../../config/keys/key-file';
+import { type KeyFile, type KeyTarget, readClientKey, targetOfKey } from '../../config/keys/key-file';
 import { identityOfToken, parseToken } from '../../config/keys/token';
 import { type Limits, limitsWithoutConfig } from '../../config/limits';
 import { loadConfig } from '../../config/load';
@@ -18,7 +18,9 @@ import {
   MAX_BALANCERS,
 } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
-import type { Security } from '../../protocol/transport/security';
+import { freshRandom, thisMachine } from '../../lib/machine';
+import type { OnName } from '../../protocol/transport/names';
+import { createZeroMqTransport } from '../../protocol/transport/zeromq';
 import { type ConfigFlags, configOf, DEFAULT_CONFIG } from '../context';
 import { usageError } from '../errors';
 import { clientSecurity, hasServerKey } from '../security';
@@ -32,13 +34,8 @@ export interface TargetFlags extends ConfigFlags {
   readonly url?: string;
 }
 
-export interface Target {
-  /** The balancers' addresses for clients. */
-  readonly endpoints: readonly string[];
-  /** The expected cluster name; '' accepts any cluster. */
-  readonly cluster: string;
+export interface Target extends KeyTarget {
   readonly limits: Limits;
-  readonly security: Security;
   /** The base of every invitation link to this cluster: web app URL, endpoints and client key (config/keys/invitation-link.ts). */
   readonly baseLink: string;
   /** The cluster's configuration. Set only if this host has a server key, and --key is not given. */
@@ -137,6 +134,12 @@ function byKeyFile(from: string, key: KeyFile, { url }: TargetFlags, named?: rea
     limits: limitsWithoutConfig(),
     baseLink: baseLinkOf(url ?? key.url ?? DEFAULT_URL, endpoints, key),
   };
+}
+
+/** The options with which a client connects to the target. The caller closes the transport. */
+export function connectionTo({ endpoints, cluster, limits, security }: Target, onName: OnName = () => {}) {
+  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
+  return { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
 }
 
 /** Validates and normalizes a room's name. @param source the argument that the error names @throws ExitError */

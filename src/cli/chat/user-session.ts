@@ -2,16 +2,16 @@
 
 import { hostname } from 'node:os';
 import type { Visit } from '../../chat/commands';
+import type { QueryKind } from '../../chat/queries';
 import { ChatSession } from '../../client/session/chat-session';
 import { Client } from '../../client/session/client';
-import type { ClientEvent, ErrorEvent } from '../../client/session/events';
+import type { AnswerEvent, ClientEvent, ErrorEvent } from '../../client/session/events';
 import { EXIT, ExitError } from '../../lib/exit';
-import { freshRandom, settledWithin, thisMachine } from '../../lib/machine';
+import { settledWithin, thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
-import { createZeroMqTransport } from '../../protocol/transport/zeromq';
 import type { ReportFlags } from '../context';
 import { defaultNicks, type IdentityFlags, signerFor, signersFor } from './identity';
-import type { Target, TargetFlags } from './target';
+import { connectionTo, type Target, type TargetFlags } from './target';
 
 /** How long to wait for an answer, including the time to connect. Seconds. */
 const ANSWER_S = 10;
@@ -36,6 +36,8 @@ export interface UserSession {
   inTime<Result>(answer: Promise<Result>, seconds?: number): Promise<Result>;
   /** Awaits a command's result with a timeout. @throws ExitError on timeout, or if the result is an error */
   done<Event extends ClientEvent>(outcome: Promise<Event>, seconds?: number): Promise<Exclude<Event, ErrorEvent>>;
+  /** Sends a query, and awaits its answer like `done`. */
+  query<What extends QueryKind>(what: What, name?: string): Promise<AnswerEvent<What>>;
 }
 
 /**
@@ -49,17 +51,17 @@ export async function withUserSession<Result>(
   visit: Exclude<Visit, 'passer-by'> | 'chat',
   work: (user: UserSession) => Promise<Result>,
 ): Promise<Result> {
-  const { endpoints, cluster, limits, security, baseLink, byToken, hostConfig } = target;
-  const who = {
+  const { endpoints, baseLink, byToken, hostConfig } = target;
+  const options = {
+    ...connectionTo(target),
     ...(byToken ?? personOf(flags, target)),
     device: hostname(),
     ...(flags.join !== undefined && { code: flags.join }),
     ...(visit !== 'chat' && { visit }),
     baseLink: () => baseLink,
     hasPersonalLinks: true,
+    history: 0,
   };
-  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
-  const options = { ...who, endpoints, cluster, history: 0, limits: limits.client, transport, machine: thisMachine };
   const listeners: ((event: ClientEvent) => void)[] = [];
   const listen: UserSession['listen'] = (listener) => void listeners.push(listener);
   const onEvent = (event: ClientEvent) => {
@@ -81,16 +83,18 @@ export async function withUserSession<Result>(
     if (event.type === 'error') throw new ExitError(EXIT.failure, (event as ErrorEvent).message, { cause: event });
     return event as Exclude<typeof event, ErrorEvent>;
   };
+  const query: UserSession['query'] = async (what, name = '') =>
+    (await done(session.sendQuery({ type: 'query', what, name }))) as AnswerEvent<typeof what>;
   try {
     const opened = await inTime(session.opened, flags.connectTimeout);
     if (hostConfig && opened.type === 'error' && opened.code === 'not-invited')
       throw new ExitError(EXIT.failure, NO_ACCOUNT, { cause: opened });
     await done(session.opened);
-    return await work({ session, listen, inTime, done });
+    return await work({ session, listen, inTime, done, query });
   } finally {
     await settledWithin(CLOSE_MS, session.close());
     session.drop();
-    await transport.close(0);
+    await options.transport.close(0);
   }
 }
 

@@ -6,12 +6,11 @@ import { requireOwnerOnly } from '../../config/keys/text-file';
 import { type ClusterConfig, type OidcConfig, redirectUriOf } from '../../config/schema';
 import { GatewaySession } from '../../gateway/gateway-session';
 import { describeError, Provider } from '../../gateway/sign-in/provider';
-import { freshRandom, settledWithin, thisMachine } from '../../lib/machine';
+import { settledWithin, thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
 import { ok, problem, type Verdict, warning } from '../../monitor/diagnosis';
-import { createZeroMqTransport } from '../../protocol/transport/zeromq';
 import { SIGN_IN_HEADER } from '../../protocol/wire/sign-in';
-import { targetOf } from '../chat/target';
+import { connectionTo, targetOf } from '../chat/target';
 import { connectAsGateway } from '../run/gateway-cluster';
 
 const TIMEOUT_MS = 5000;
@@ -81,15 +80,13 @@ async function* checkServers(config: ClusterConfig): AsyncGenerator<Verdict> {
   const file = gatewaySecretFile(config);
   if (!existsSync(file)) return yield warning(`the gateway secret ${file} is not found`, ELSEWHERE);
   const secret = readGatewaySecret(file);
-  const { endpoints, cluster, limits, security } = targetOf({ config: config.file });
-  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
-  const connection = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
+  const connection = connectionTo(targetOf({ config: config.file }));
   const session = new GatewaySession(connectAsGateway(connection, secret));
   const name = `${UNKNOWN} doctor ${config.signIn?.rules.issuer}`;
   const query = session.get().sendQuery({ type: 'query', what: 'may-vouch', name });
   const answer = await Promise.race([query, settledWithin(TIMEOUT_MS, query)]);
   session.close();
-  await transport.close();
+  await connection.transport.close();
   if (!answer)
     yield warning('the servers do not answer, so the gateway key was not checked', 'try again when they serve');
   else if (answer.type !== 'error') yield ok('the servers accept the issuer and the gateway key');

@@ -13,7 +13,7 @@ import { validityOf } from '../../monitor/validity';
 import { probeWebApp } from '../../monitor/web-probe';
 import type { Transport } from '../../protocol/transport/transport';
 import { createZeroMqTransport } from '../../protocol/transport/zeromq';
-import { configOf, print, type ReportFlags } from '../context';
+import { configOf, printResult, type ReportFlags } from '../context';
 import { serverKeys } from '../security';
 import { type SendRequest, withServer } from './server-requests';
 import { fetchReport, problemsOf } from './status';
@@ -49,8 +49,7 @@ export async function doctor(flags: ReportFlags): Promise<number> {
     gateway,
     signIn,
   });
-  const lines = flags.json ? findings.map((finding) => JSON.stringify(finding)) : showFindings(findings);
-  print(...lines);
+  printResult(flags, findings, showFindings(findings));
   if (!servers.some(({ clock }) => clock)) return EXIT.unreachable;
   return findings.some(({ level }) => level === 'problem') ? EXIT.failure : EXIT.ok;
 }

@@ -4,14 +4,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { CSV_HEADER, csvLine, expiryOf } from '../../backup/import/invitations';
 import { type Command, needsConfirmation } from '../../chat/commands';
 import type { RowOf } from '../../chat/queries';
-import type { AnswerEvent, ErasedEvent } from '../../client/session/events';
+import type { ErasedEvent } from '../../client/session/events';
 import { linkOf, newCode } from '../../client/session/invitations';
 import { table } from '../../client/text/cluster';
 import { dateOf } from '../../client/text/dates';
 import { answerLines, erasedText, formatInvitation } from '../../client/text/events';
 import { EXIT, ExitError } from '../../lib/exit';
 import { thisMachine } from '../../lib/machine';
-import { asAdmin } from '../chat/admin-session';
+import { asAdmin, postAsAdmin } from '../chat/admin-session';
 import { endDateOf, printLink } from '../chat/invite';
 import { targetOf } from '../chat/target';
 import type { SessionFlags, UserSession } from '../chat/user-session';
@@ -33,7 +33,7 @@ const ERASE_MS = 120_000;
 async function allAccounts(user: UserSession): Promise<readonly RowOf<'accounts'>[]> {
   const all: RowOf<'accounts'>[] = [];
   for (;;) {
-    const { rows, more } = await sendQuery(user, 'accounts', all.at(-1)?.name ?? '');
+    const { rows, more } = await user.query('accounts', all.at(-1)?.name ?? '');
     all.push(...rows);
     if (!more) return all;
   }
@@ -47,8 +47,8 @@ export function inviteAll(flags: SessionFlags): Promise<void> {
     print(CSV_HEADER);
     for (const { name: nick, role, state, inviter, linkUntil } of accounts) {
       if (state !== 'invited' || (linkUntil > 0 && ![session.nick, ''].includes(inviter))) continue;
-      const name = (await sendQuery(user, 'profiles', nick)).rows[0]?.name ?? '';
-      const email = (await sendQuery(user, 'sign-on', nick)).rows[0]?.email ?? '';
+      const name = (await user.query('profiles', nick)).rows[0]?.name ?? '';
+      const email = (await user.query('sign-on', nick)).rows[0]?.email ?? '';
       const invited = await inTime(session.invite({ type: 'invite-person', nick }));
       if (invited.type === 'error') tell(`no link for ${nick}: ${invited.message}`);
       else print(csvLine(nick, name, email, role, invited.link ?? '', expiryOf(thisMachine.clock.wallMs())));
@@ -62,68 +62,52 @@ export function list(flags: SessionFlags): Promise<void> {
     const rows = all.map(({ name, role, state, online, lastUse, inviter }) => {
       return [name, role, state, online ? 'now' : lastUse > 0 ? dateOf(lastUse) : '-', inviter || '-'];
     });
-    const lines = flags.json
-      ? all.map((row) => JSON.stringify(row))
-      : table(['nick', 'role', 'state', 'last here', 'invited by'], rows);
-    for (const line of lines) print(line);
+    printResult(flags, all, table(['nick', 'role', 'state', 'last here', 'invited by'], rows));
   });
 }
 
 export function show(nick: string, flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'reading', async (user) => {
-    const answer = await sendQuery(user, 'account', nick);
+    const answer = await user.query('account', nick);
     if (flags.json) return print(JSON.stringify(answer.rows[0]));
-    const bots = await sendQuery(user, 'owned-bots', nick);
+    const bots = await user.query('owned-bots', nick);
     print(...answerLines(answer), ...(bots.rows.length > 0 ? answerLines(bots) : []));
-    if (answer.rows[0]?.role === 'guest') print(...answerLines(await sendQuery(user, 'guests', nick)).slice(1));
+    if (answer.rows[0]?.role === 'guest') print(...answerLines(await user.query('guests', nick)).slice(1));
   });
 }
 
-export function role(
+export async function role(
   nick: string,
   wanted: 'admin' | 'member' | 'guest',
   flags: SessionFlags & { readonly until?: string },
 ): Promise<void> {
   const until = endDateOf(flags.until, wanted === 'guest');
-  return asAdmin(flags, 'command', async ({ session, done }) => {
-    await done(
-      session.post(
-        wanted === 'guest' ? { type: 'make-guest', who: nick, until } : { type: 'role', who: nick, role: wanted },
-      ),
-    );
-    printResult(flags, { nick, role: wanted }, `${nick} is ${wanted === 'admin' ? 'an' : 'a'} ${wanted} now`);
-  });
+  await postAsAdmin(
+    flags,
+    wanted === 'guest' ? { type: 'make-guest', who: nick, until } : { type: 'role', who: nick, role: wanted },
+  );
+  printResult(flags, { nick, role: wanted }, `${nick} is ${wanted === 'admin' ? 'an' : 'a'} ${wanted} now`);
 }
 
-export function invitations(nick: string, count: number, flags: SessionFlags): Promise<void> {
-  return asAdmin(flags, 'command', async ({ session, done }) => {
-    await done(session.post({ type: 'set-invitations', who: nick, count }));
-    printResult(flags, { nick, invitationsLeft: count }, `${nick} can invite ${count} more`);
-  });
+export async function invitations(nick: string, count: number, flags: SessionFlags): Promise<void> {
+  await postAsAdmin(flags, { type: 'set-invitations', who: nick, count });
+  printResult(flags, { nick, invitationsLeft: count }, `${nick} can invite ${count} more`);
 }
 
-export function email(nick: string, address: string, flags: SessionFlags): Promise<void> {
-  return asAdmin(flags, 'command', async ({ session, done }) => {
-    await done(session.post({ type: 'set-email', who: nick, email: address }));
-    printResult(
-      flags,
-      { nick, email: address },
-      `${nick} has ${address ? `the address ${address}` : 'no address'} now`,
-    );
-  });
+export async function email(nick: string, address: string, flags: SessionFlags): Promise<void> {
+  await postAsAdmin(flags, { type: 'set-email', who: nick, email: address });
+  printResult(flags, { nick, email: address }, `${nick} has ${address ? `the address ${address}` : 'no address'} now`);
 }
 
-export function unlink(nick: string, flags: SessionFlags): Promise<void> {
-  return asAdmin(flags, 'command', async ({ session, done }) => {
-    await done(session.post({ type: 'unlink-identity', who: nick }));
-    printResult(flags, { nick, status: 'not linked' }, `${nick} no longer uses single sign-on`);
-  });
+export async function unlink(nick: string, flags: SessionFlags): Promise<void> {
+  await postAsAdmin(flags, { type: 'unlink-identity', who: nick });
+  printResult(flags, { nick, status: 'not linked' }, `${nick} no longer uses single sign-on`);
 }
 
 export function signOn(nick: string, flags: SessionFlags): Promise<void> {
   return asAdmin(flags, 'reading', async (user) => {
-    const answer = await sendQuery(user, 'sign-on', nick);
-    for (const line of flags.json ? answer.rows.map((row) => JSON.stringify(row)) : answerLines(answer)) print(line);
+    const answer = await user.query('sign-on', nick);
+    printResult(flags, answer.rows, answerLines(answer));
   });
 }
 
@@ -188,12 +172,4 @@ async function recoverByServerKey(nick: string, flags: SessionFlags): Promise<vo
   const text = `${formatInvitation({ what: 'recover', nick })}; ${nick} is an admin`;
   printLink(nick, linkOf(baseLink, { join: code, nick }), text, flags);
   tell(`any webhooks and bots of ${nick} have stopped; synod webhook take-over and synod bot renew restore them`);
-}
-
-async function sendQuery<What extends 'accounts' | 'account' | 'owned-bots' | 'guests' | 'sign-on' | 'profiles'>(
-  { session, done }: UserSession,
-  what: What,
-  name: string,
-) {
-  return (await done(session.sendQuery({ type: 'query', what, name }))) as AnswerEvent<What>;
 }

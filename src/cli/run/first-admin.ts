@@ -1,3 +1,4 @@
+/** The invitation link that `synod run` prints for the first admin. None is printed once an admin exists, as others may read the log. */
 import { linkOf, newCode } from '../../client/session/invitations';
 import type { ClusterConfig } from '../../config/schema';
 import type { Logger } from '../../lib/log';

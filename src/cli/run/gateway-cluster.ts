@@ -23,22 +23,19 @@ import { type Deliver, PushSender } from '../../gateway/push/sender';
 import { webMessage } from '../../gateway/push/web-message';
 import { GatewayConnection } from '../../gateway/shared-connection';
 import { type Logger, logOf } from '../../lib/log';
-import { freshRandom, thisMachine } from '../../lib/machine';
-import { createZeroMqTransport } from '../../protocol/transport/zeromq';
-import type { Target } from '../chat/target';
+import { thisMachine } from '../../lib/machine';
+import { connectionTo, type Target } from '../chat/target';
 import { configOf, namesTo, tell } from '../context';
 import type { GatewayFlags } from './gateway';
 
 /** Connects to the cluster, and creates the handler for each protocol. @throws ConfigError, ExitError */
 export async function connectGateway(target: Target, flags: GatewayFlags, log: Logger) {
-  const { endpoints, cluster, limits, security, signIn } = target;
-  const onName = namesTo(log);
-  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
-  const balancers = { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
+  const { cluster, limits, signIn } = target;
+  const balancers = connectionTo(target, namesTo(log));
   const url = gatewayLinkOf(target, flags);
   const connection = { ...balancers, sharedConnection: new GatewayConnection(balancers), baseLink: () => url };
   connection.sharedConnection.connect();
-  const name = flags.name ?? `${cluster || 'chat'}.synod`;
+  const name = flags.name ?? `${cluster}.synod`;
   const secret = secretOf(flags);
   const pushes = pushSenderOf(connection, secret, url, name);
   const gatewaySession = new GatewaySession(connectAsGateway(connection, secret));
@@ -46,7 +43,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     ...(flags.webPort !== undefined && { uploadUrl: new URL('upload/', url).href }),
     name,
     pushes,
-    network: cluster || 'Synod',
+    network: cluster,
     names: limits.chat,
     textBytes: limits.client.textBytes,
     authenticator: new Authenticator(secret, thisMachine.timers),

@@ -15,6 +15,7 @@ import { Certificates } from '../../monitor/certificates';
 import { gatewayHealth, gatewayMetrics } from '../../monitor/metrics';
 import { type Target, type TargetFlags, targetOf } from '../chat/target';
 import { configOf } from '../context';
+import { usageError } from '../errors';
 import { keygen } from '../maintain/keygen';
 import { connectGateway } from './gateway-cluster';
 import { type Running, untilSignal } from './lifetime';
@@ -155,25 +156,19 @@ export function checkGateway(flags: GatewayFlags): void {
 /** @throws ExitError if the flags conflict, or if passwords would cross the network unencrypted */
 function checkFlags({ host, port, webPort, name, tlsCert, tlsKey, tlsPort, proxy }: GatewayFlags): void {
   if (port !== 0 && webPort === port)
-    throw new ExitError(
-      EXIT.usage,
-      `--web-port ${webPort}: this port is already used for IRC (--port); choose another one`,
-    );
+    throw usageError(`--web-port ${webPort}: this port is already used for IRC (--port); choose another one`);
   if (name !== undefined && !SERVER_NAME.test(name))
-    throw new ExitError(EXIT.usage, `--name ${name}: IRC allows letters, digits, dots and dashes, up to 63 characters`);
+    throw usageError(`--name ${name}: IRC allows letters, digits, dots and dashes, up to 63 characters`);
   if ((tlsCert === undefined) !== (tlsKey === undefined)) {
-    throw new ExitError(EXIT.usage, '--tls-cert and --tls-key: each needs the other; give both');
+    throw usageError('--tls-cert and --tls-key: each needs the other; give both');
   }
   if (tlsPort !== undefined && (tlsCert === undefined || (tlsPort !== 0 && [port, webPort].includes(tlsPort))))
-    throw new ExitError(EXIT.usage, `--tls-port ${tlsPort}: needs a port of its own, --tls-cert and --tls-key`);
+    throw usageError(`--tls-port ${tlsPort}: needs a port of its own, --tls-cert and --tls-key`);
   if (proxy !== undefined && !proxy.split(',').every(isNetwork))
-    throw new ExitError(EXIT.usage, `--proxy ${proxy}: expected ${A_NETWORK}; separate several with commas`);
+    throw usageError(`--proxy ${proxy}: expected ${A_NETWORK}; separate several with commas`);
   if (isLoopback(host)) return;
   if (proxy === undefined && (tlsCert === undefined || tlsPort !== undefined)) {
     const advice = tlsCert === undefined ? 'add --tls-cert and --tls-key' : 'leave out --tls-port';
-    throw new ExitError(
-      EXIT.usage,
-      `--host ${host}: passwords would travel unencrypted; ${advice}, or name a proxy with --proxy`,
-    );
+    throw usageError(`--host ${host}: passwords would travel unencrypted; ${advice}, or name a proxy with --proxy`);
   }
 }

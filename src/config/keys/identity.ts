@@ -10,8 +10,8 @@ import path from 'node:path';
 import { makeFolder } from '../../lib/directories';
 import { errorCode, fileName, xdgFolder } from '../../lib/files';
 import { type Signer, signerOf } from '../../lib/signer';
-import type { Security } from '../../protocol/transport/security';
 import { ConfigError } from '../problems';
+import type { KeyTarget } from './key-file';
 import { createSecretFile, requireOwnerOnly, textOf } from './text-file';
 
 /** The advice in error messages about an unusable identity file. */
@@ -29,17 +29,11 @@ export function identityFile(nick = '', environment: NodeJS.ProcessEnv = process
   return path.join(dir, `${name}-${fileName(nick)}${ext}`);
 }
 
-export interface ChatAddress {
-  readonly cluster: string;
-  readonly endpoints: readonly string[];
-  readonly security: Security;
-}
-
 /**
  * The two paths of the key that takes the place of `file` in one chat. Chats may have the same name, so one path depends on
  * the balancers' key and one on their addresses. The key is then still found after either has changed.
  */
-export function chatKeyFiles(file: string, { cluster, endpoints, security }: ChatAddress): readonly string[] {
+export function chatKeyFiles(file: string, { cluster, endpoints, security }: KeyTarget): readonly string[] {
   const addresses = endpoints.toSorted().join();
   return [security.connecting(endpoints[0] ?? '').theirs, addresses].map((one) => beside(file, `${cluster} ${one}`));
 }
@@ -49,7 +43,7 @@ function beside(file: string, purpose: string): string {
 }
 
 /** The path of the key to use in a chat: the one made for its latest link, or else `file`. */
-export function identityIn(chat: ChatAddress, file: string): string {
+export function identityIn(chat: KeyTarget, file: string): string {
   const paths = chatKeyFiles(file, chat);
   const found = paths.find((one) => existsSync(one));
   if (found) for (const other of paths) shareIdentity(found, other);
@@ -60,7 +54,7 @@ export function identityIn(chat: ChatAddress, file: string): string {
  * Saves a new key for a link, and makes it the one to use in its chat. The key also stays under a path that depends on the code.
  * So a retry after a crash, or a second process, gets the same key, and no later link deletes it.
  */
-export function makeIdentityForLink(chat: ChatAddress, file: string, code: string): void {
+export function makeIdentityForLink(chat: KeyTarget, file: string, code: string): void {
   const made = beside(file, `${chat.cluster} ${code}`);
   readOrMakeIdentity(made);
   for (const other of chatKeyFiles(file, chat)) {

@@ -11,13 +11,8 @@ import {
 } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
-import {
-  type ChatAddress,
-  identityFile,
-  identityIn,
-  makeIdentityForLink,
-  readOrMakeIdentity,
-} from '../../../src/config/keys/identity';
+import { identityFile, identityIn, makeIdentityForLink, readOrMakeIdentity } from '../../../src/config/keys/identity';
+import type { KeyTarget } from '../../../src/config/keys/key-file';
 import { ConfigError } from '../../../src/config/problems';
 import { isSignature, keyText } from '../../../src/lib/signer';
 import { synod } from '../../e2e/cluster';
@@ -107,8 +102,8 @@ test('the key is where the XDG Base Directory Specification says, or where the u
 test("a link's key serves only its chat, also after that has got a new address and then a new balancer key", () => {
   const file = path.join(root, 'linked.pem');
   const chat = (address: string, theirs: string) =>
-    ({ cluster: 'team', endpoints: [address], security: { connecting: () => ({ theirs }) } }) as unknown as ChatAddress;
-  const keyIn = (one: ChatAddress) => readOrMakeIdentity(identityIn(one, file)).key;
+    ({ cluster: 'team', endpoints: [address], security: { connecting: () => ({ theirs }) } }) as unknown as KeyTarget;
+  const keyIn = (one: KeyTarget) => readOrMakeIdentity(identityIn(one, file)).key;
   const shared = keyIn(chat('a', 'A'));
   const [first, retried, second] = ['one', 'one', 'two'].map((code) => {
     makeIdentityForLink(chat('a', 'A'), file, code);
