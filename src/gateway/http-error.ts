@@ -13,3 +13,8 @@ export class HttpError extends Error implements Problem {
     this.code = code;
   }
 }
+
+/** Ends the handling of a request with an error response. */
+export function fail(code: string, message: string): never {
+  throw new HttpError({ code, message });
+}

@@ -11,7 +11,7 @@ import type { Content, FileToSend, TransferError } from '../../client/session/tr
 import { pause } from '../../lib/machine';
 import { TICKET, TICKET_COOKIE } from '../../protocol/wire/ticket';
 import type { ClusterConnection } from '../cluster-connection';
-import { HttpError, type Problem } from '../http-error';
+import { fail, HttpError, type Problem } from '../http-error';
 import { bearerOf, type Callers } from './api/callers';
 import { respond, statusOf } from './api/responses';
 import { FairBudget, FairQueue } from './fairness';
@@ -194,7 +194,7 @@ export function rangeOf(header: string | undefined, size: number): readonly [num
 async function receive(request: PendingRequest, token: string, { sessionOf }: FileOptions): Promise<Response> {
   const session = sessionOf(token);
   const message = 'this upload URL expired when its IRC connection closed; reconnect to get a new one';
-  if (!session) throw new HttpError({ code: 'not-allowed', message });
+  if (!session) fail('not-allowed', message);
   request.http.admit();
   request.setTimeout();
   const name = nameIn(request.http.incoming.headers['content-disposition'] ?? '');
@@ -243,8 +243,7 @@ export function inMemory(content: Buffer): FileContent {
 /** The request body as file content that is read on demand, which applies backpressure. @throws HttpError 411 */
 export function streamedBody(request: PendingRequest): FileContent {
   const declared = request.http.incoming.headers['content-length'] ?? '';
-  if (!/^\d{1,15}$/.test(declared))
-    throw new HttpError({ code: 'length-needed', message: 'send the size of the file in a Content-Length header' });
+  if (!/^\d{1,15}$/.test(declared)) fail('length-needed', 'send the size of the file in a Content-Length header');
   return { bytes: Number(declared), read: readerOf(request) };
 }
 
@@ -260,11 +259,7 @@ export function readerOf(request: PendingRequest): FileContent['read'] {
     const part = Buffer.alloc(length);
     for (let size = 0; size < length; ) {
       if (rest.length === 0) rest = (await source.next().catch(() => undefined))?.value;
-      if (!rest)
-        throw new HttpError({
-          code: 'bad-request',
-          message: 'the request body ended before the whole file had arrived',
-        });
+      if (!rest) fail('bad-request', 'the request body ended before the whole file had arrived');
       const copied = rest.copy(part, size);
       size += copied;
       rest = rest.subarray(copied);

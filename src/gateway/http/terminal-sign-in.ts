@@ -8,7 +8,7 @@ import { SchemaError } from '../../lib/schema';
 import { hashOfCode } from '../../protocol/wire/proof';
 import type { ClusterConnection } from '../cluster-connection';
 import type { GatewaySession } from '../gateway-session';
-import { HttpError } from '../http-error';
+import { fail } from '../http-error';
 import { LoginThrottle } from '../login-throttle';
 import { bearerOf } from './api/callers';
 import { json, tooMany } from './api/responses';
@@ -30,7 +30,7 @@ export function terminalRoutes(connection: ClusterConnection, requests: Requests
     const shown = codeOfBytes(Buffer.from(sha256(Buffer.from(`${hash} ${device}`)), 'hex').subarray(0, CODE_CHARS));
     const [code, session] = [shown.replaceAll('-', ''), gateway.get()];
     const rows = await session.query('terminal-stage', `${code} ${hash} ${device}`);
-    if (!rows) throw new HttpError({ code: 'unavailable', message: REFUSED });
+    if (!rows) fail('unavailable', REFUSED);
     const { stage, nick = '' } = rows[0] ?? {};
     if (stage === 'expected') await session.post({ type: 'announce-terminal', code, hash, device });
     // The link contains the client key and the balancers' addresses, which strangers must not get.

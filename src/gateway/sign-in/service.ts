@@ -19,7 +19,7 @@ import type { GatewaySession } from '../gateway-session';
 import { json, orThrow, problem, respond, statusOf, tooMany } from '../http/api/responses';
 import { GRACE_MS, type PendingRequest, type Requests } from '../http/requests';
 import type { Bindings } from '../http/server';
-import { HttpError, type Problem } from '../http-error';
+import { fail, type Problem } from '../http-error';
 import { LoginThrottle } from '../login-throttle';
 import { Sealer } from '../sealer';
 import { checkBatch, sealGrant } from './checker';
@@ -139,22 +139,14 @@ export class SingleSignOn {
   }
 
   private async finish(given: URLSearchParams, request: PendingRequest): Promise<Response> {
-    const {
-      oidc,
-      rules: { issuer },
-      gatewaySession,
-    } = this.options;
+    const { oidc, gatewaySession } = this.options;
+    const { issuer } = this.options.rules;
     const field = (name: string) => given.get(name) ?? '';
     const callback = new URL(`${this.redirectUri}?${field('answer')}`);
     const state = callback.searchParams.get('state') ?? '';
     const { id: attempt, key } = this.attemptOf(state);
-    if (
-      !isSignature(
-        Buffer.from(key, 'base64url'),
-        signedAnswer(field('answer')),
-        Buffer.from(field('signature'), 'base64url'),
-      )
-    )
+    const signature = Buffer.from(field('signature'), 'base64url');
+    if (!isSignature(Buffer.from(key, 'base64url'), signedAnswer(field('answer')), signature))
       throw new SchemaError(BAD_STATE);
     await request.wait(this.requireUnused(key, attempt));
     const { subject, claims, grant } = await (await this.discover())
@@ -163,21 +155,15 @@ export class SingleSignOn {
         throw new SchemaError(`the sign-in with ${this.name} failed: ${describeError(error)}`);
       });
     if (!isInRequiredGroups(oidc, claims))
-      throw new HttpError({
-        code: 'not-allowed',
-        message: `you are in no group at ${this.name} that may use this chat; ask an admin`,
-      });
+      fail('not-allowed', `you are in no group at ${this.name} that may use this chat; ask an admin`);
     const id = createHash('sha256').update(`${issuer} ${subject}`).digest('hex');
     const token = sealGrant(this.sealer, id, grant);
     if (token === '')
       this.warn('it gave no refresh token, so a disabled person keeps access for days; allow offline_access there');
     const browser = { key, device: clipped(field('device'), MAX_NAME_UNITS), consent: clipped(field('consent'), 32) };
     request.markSubmitted();
-    orThrow(
-      await request.wait(
-        gatewaySession.get().post({ type: 'vouch', issuer, id, attempt, token, ...browser, ...personIn(oidc, claims) }),
-      ),
-    );
+    const vouch = { type: 'vouch', issuer, id, attempt, token, ...browser, ...personIn(oidc, claims) } as const;
+    orThrow(await request.wait(gatewaySession.get().post(vouch)));
     return json({});
   }
 
@@ -191,11 +177,8 @@ export class SingleSignOn {
       .sendQuery({ type: 'query', what: 'may-vouch', name: `${key} ${attempt} ${rules.issuer}` });
     this.unanswered -= 1;
     if (answer.type !== 'error') return;
-    if (answer.code === 'not-found') throw new HttpError({ code: 'not-allowed', message: answer.message });
-    throw new HttpError({
-      code: 'unavailable',
-      message: 'the servers refuse this gateway, so an admin must check people.gatewayKey',
-    });
+    if (answer.code === 'not-found') fail('not-allowed', answer.message);
+    fail('unavailable', 'the servers refuse this gateway, so an admin must check people.gatewayKey');
   }
 
   private attemptOf(state: string): Attempt {
@@ -220,7 +203,7 @@ export class SingleSignOn {
           error instanceof ConfigError
             ? 'this gateway cannot read the client secret for single sign-on; tell an admin'
             : `the identity provider, ${this.name}, cannot be reached. Try again later. Devices that are signed in keep working`;
-        throw new HttpError({ code: 'provider-down', message });
+        fail('provider-down', message);
       })
       .finally(() => (this.discovery = undefined));
     return this.discovery;

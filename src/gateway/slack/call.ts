@@ -4,10 +4,10 @@ import type { MessageEvent } from '../../client/session/events';
 import type { Caller } from '../http/api/callers';
 import { orThrow } from '../http/api/responses';
 import type { PendingRequest } from '../http/requests';
+import { fail } from '../http-error';
 import { type Fields, stringOf, truncateJson } from '../webhooks/json';
 import { cleanText } from '../webhooks/parse';
 import { plainMessage } from '../webhooks/slack-message';
-import { fail } from './errors';
 import { personOf, roomQueryOf } from './ids';
 import { Lookup } from './lookup';
 

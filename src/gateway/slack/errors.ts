@@ -1,6 +1,6 @@
 /** Errors in the form of Slack's Web API. */
 import { respond, statusOf } from '../http/api/responses';
-import { HttpError, type Problem } from '../http-error';
+import type { Problem } from '../http-error';
 
 /** Slack's names for our error codes. Any other code keeps its words. */
 const ERRORS: Readonly<Record<string, string>> = {
@@ -23,11 +23,6 @@ const ERRORS: Readonly<Record<string, string>> = {
   unconfirmed: 'fatal_error',
 };
 const UNCONFIRMED = 'the servers did not confirm the call in time; it may still take effect';
-
-/** @param code Slack's name of the error @throws HttpError */
-export function fail(code: string, message: string): never {
-  throw new HttpError({ code, message });
-}
 
 /** Slack's JavaScript client repeats a call after any status but 200, so only calls that are safe to repeat get another status. */
 export function slackError({ code, message }: Problem): Response {

@@ -6,7 +6,7 @@ import { pause } from '../../lib/machine';
 import type { Caller } from '../http/api/callers';
 import { orThrow } from '../http/api/responses';
 import { LOOKUP_RETRY_MS } from '../http/files';
-import { fail } from './errors';
+import { fail } from '../http-error';
 import { parseTs, personOf, type RoomRow, roomQueryOf, TS_INDEXES, tsOf } from './ids';
 import { messageObject } from './objects';
 

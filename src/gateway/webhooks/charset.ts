@@ -1,5 +1,5 @@
 /** Decodes the bytes of a body as text. Pure. */
-import { HttpError } from '../http-error';
+import { fail } from '../http-error';
 
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
 const BYTE_ORDER_MARKS: Readonly<Record<string, string>> = { '255,254': 'utf-16le', '254,255': 'utf-16be' };
@@ -18,10 +18,7 @@ export function decodeText(bytes: Uint8Array, contentType: string): string {
     if (!/\0.?\0/s.test(text)) return text;
   } catch (error) {
     if ((error as { code?: string }).code === 'ERR_ENCODING_NOT_SUPPORTED')
-      throw new HttpError({ code: 'unsupported-type', message: `the charset ${charset} is unknown; send UTF-8` });
+      fail('unsupported-type', `the charset ${charset} is unknown; send UTF-8`);
   }
-  throw new HttpError({
-    code: 'bad-request',
-    message: `the body is not text in ${charset}; name its charset in Content-Type`,
-  });
+  fail('bad-request', `the body is not text in ${charset}; name its charset in Content-Type`);
 }

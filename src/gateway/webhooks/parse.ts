@@ -4,7 +4,7 @@
  */
 import { isLongerThan, shorten, utf8Length } from '../../chat/text';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
-import { HttpError } from '../http-error';
+import { fail } from '../http-error';
 import { decodeText } from './charset';
 import { type CodeHostEvent, hostEventText, isHostPayload } from './code-hosts';
 import { jsonText, TEXT_FIELDS } from './formats';
@@ -29,13 +29,9 @@ const MAX_FIELDS = 1000;
 /** The media types with which a body may be bare text. */
 const TEXT_TYPES = /^(?:$|text\/(?:plain|markdown)|application\/(?:x-www-form-urlencoded|octet-stream)|[^;]*json)/i;
 
-const BAD_JSON = badRequest(
-  'The body begins like JSON, but is not valid JSON. Check its quotes and line breaks, or send bare text.',
-);
-const BAD_TYPE = new HttpError({
-  code: 'unsupported-type',
-  message: 'This Content-Type is not supported. Send JSON, a form or bare text, and files in a multipart form.',
-});
+const BAD_JSON =
+  'The body begins like JSON, but is not valid JSON. Check its quotes and line breaks, or send bare text.';
+const BAD_TYPE = 'This Content-Type is not supported. Send JSON, a form or bare text, and files in a multipart form.';
 
 /**
  * @param maxBytes the maximum size of a message; at least 64
@@ -54,11 +50,11 @@ export function readWebhook(
   const saysJson = /json/i.test(contentType);
   if (typeof json === 'object' || (typeof json === 'string' && saysJson)) return readJson(json, maxBytes, event);
   if (MEANT_AS_JSON.test(source) || (saysJson && (UNQUOTED_JSON.test(source) || JSON_LIST.test(source))))
-    throw BAD_JSON;
-  if (MULTIPART.test(source)) throw BAD_TYPE;
+    fail('bad-request', BAD_JSON);
+  if (MULTIPART.test(source)) fail('unsupported-type', BAD_TYPE);
   const fields = urlEncodedForm(source, contentType);
   if (fields) return readJson(jsonOf(fields), maxBytes, event);
-  if (!TEXT_TYPES.test(contentType)) throw BAD_TYPE;
+  if (!TEXT_TYPES.test(contentType)) fail('unsupported-type', BAD_TYPE);
   return nonEmpty(messageOf(decoded, false, maxBytes));
 }
 
@@ -80,7 +76,7 @@ function readJson(json: unknown, maxBytes: number, event: CodeHostEvent | undefi
 function jsonOf(fields: Readonly<Record<string, string>>): unknown {
   const payload = payloadOf(fields);
   const json = payload === undefined ? fields : parseJson(payload);
-  if (json === undefined) throw BAD_JSON;
+  if (json === undefined) fail('bad-request', BAD_JSON);
   return json;
 }
 
@@ -92,7 +88,7 @@ function payloadOf({ payload = '', payload_json }: Readonly<Record<string, strin
 function urlEncodedForm(source: string, contentType: string): Record<string, string> | undefined {
   const [before, ...parts] = source.split(FIELD_NAME, 2 * MAX_FIELDS + 2);
   if (before !== '' || parts.length === 0) return undefined;
-  if (parts.length > 2 * MAX_FIELDS) throw badRequest(`A form has at most ${MAX_FIELDS} fields.`);
+  if (parts.length > 2 * MAX_FIELDS) fail('bad-request', `A form has at most ${MAX_FIELDS} fields.`);
   const values = new Map<string, string>();
   for (let at = 0; at < parts.length; at += 2) {
     const [name = '', value = ''] = parts.slice(at, at + 2).map((part) => unescaped(part, contentType));
@@ -121,12 +117,8 @@ function messageOf(content: unknown, isJson: boolean, maxBytes: number): string 
 }
 
 function nonEmpty(text: string): string {
-  if (text === '') throw badRequest('The message is empty. Send bare text, or JSON like {"text": "backup done"}.');
+  if (text === '') fail('bad-request', 'The message is empty. Send bare text, or JSON like {"text": "backup done"}.');
   return text;
-}
-
-function badRequest(message: string): HttpError {
-  return new HttpError({ code: 'bad-request', message });
 }
 
 /** Strips colours, and leading and trailing blank lines. The first line keeps its indentation, which a table may need. */

@@ -7,7 +7,7 @@ import { deferred } from '../../../lib/deferred';
 import type { Cancel } from '../../../lib/machine';
 import { TokenBucket } from '../../../lib/rate';
 import { SchemaError } from '../../../lib/schema';
-import { HttpError } from '../../http-error';
+import { fail, HttpError } from '../../http-error';
 import { closeSoon } from '../../listen';
 import type { PendingRequest } from '../requests';
 import type { Caller } from './callers';
@@ -127,5 +127,5 @@ async function startOf(request: PendingRequest, { session }: Caller): Promise<nu
   if (consumer === undefined) return undefined;
   const [found] = (await session.query('consumers', consumer as string)) ?? [];
   if (found) return found.position;
-  throw new HttpError({ code: 'no-such-consumer', message: `you have no consumer ${consumer}; add it first` });
+  fail('no-such-consumer', `you have no consumer ${consumer}; add it first`);
 }

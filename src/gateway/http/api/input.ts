@@ -3,7 +3,7 @@ import { pipeline } from 'node:stream/promises';
 import { gunzipSync, inflateRawSync, inflateSync } from 'node:zlib';
 import { Dicer } from '@fastify/busboy';
 import { type Fields, SchemaError } from '../../../lib/schema';
-import { HttpError, type Problem } from '../../http-error';
+import { fail, HttpError, type Problem } from '../../http-error';
 import { decodeText } from '../../webhooks/charset';
 import { type FileContent, nameIn, readerOf } from '../files';
 import type { PendingRequest } from '../requests';
@@ -77,7 +77,7 @@ export async function readBody(
 ): Promise<Buffer> {
   const maxBytes = isMultipart(request) ? MAX_FORM_BYTES : maxBodyBytes;
   const hold = (bytes: number) => {
-    if (bytes > maxBytes) throw new HttpError({ code: 'too-large', message: `the body exceeds ${maxBytes} bytes` });
+    if (bytes > maxBytes) fail('too-large', `the body exceeds ${maxBytes} bytes`);
     caller.hold(request, REQUEST_BYTES + bytes);
   };
   const declared = Number(request.http.incoming.headers['content-length'] ?? 0);
@@ -103,7 +103,7 @@ export async function readBody(
 export async function readBodyWithToken(request: PendingRequest, callers: Callers): Promise<Buffer> {
   const hold = (bytes: number) => {
     const message = `with a body of more than ${EAGER_BYTES} bytes, send the token as Authorization: Bearer TOKEN`;
-    if (bytes > EAGER_BYTES) throw new HttpError({ code: 'too-large', message });
+    if (bytes > EAGER_BYTES) fail('too-large', message);
     if (!request.isAnswered) callers.holdWithoutToken(request, REQUEST_BYTES + bytes);
   };
   request.setTimeout(BODY_MS, TOO_SLOW);
@@ -142,8 +142,7 @@ function decompress(body: Buffer, encoding: string, maxOutputLength: number): Bu
   // Some clients send `deflate` without the zlib header.
   const deflate = (body[0] ?? 0) % 16 === 8 ? inflateSync : inflateRawSync;
   const inflate = encoding === 'deflate' ? deflate : /^(?:x-)?gzip$/.test(encoding) && gunzipSync;
-  if (!inflate)
-    throw new HttpError({ code: 'unsupported-type', message: 'Content-Encoding has to be gzip or deflate' });
+  if (!inflate) fail('unsupported-type', 'Content-Encoding has to be gzip or deflate');
   try {
     return inflate(body, { maxOutputLength });
   } catch (error) {
@@ -160,7 +159,7 @@ export async function parseForm(body: Buffer, contentType: string): Promise<Form
     const header = (name: string) => headers[name]?.[0]?.trim() ?? '';
     const content = Buffer.concat(chunks);
     if (!/^(?:|[78]bit|binary)$/i.test(header('content-transfer-encoding')))
-      throw new HttpError({ code: 'unsupported-type', message: 'send form parts without a Content-Transfer-Encoding' });
+      fail('unsupported-type', 'send form parts without a Content-Transfer-Encoding');
     const disposition = header('content-disposition');
     const name = parameterOf('name', disposition);
     const isFile = /;\s*filename\*?=/i.test(disposition) && name !== 'payload_json';

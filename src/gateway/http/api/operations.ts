@@ -26,7 +26,7 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../../lib/schema';
-import { HttpError } from '../../http-error';
+import { fail, HttpError } from '../../http-error';
 import type { Caller } from './callers';
 import { type JsonSchema, objectOf } from './json-schema';
 import { detailsOf, orThrow } from './responses';
@@ -137,7 +137,7 @@ function command(
     result: objectOf({ position: count, ...extraFields }),
     async run(caller, values, key) {
       const action = actionOf(form, values);
-      if (action.type === 'problem') throw new HttpError({ code: 'bad-input', message: action.message });
+      if (action.type === 'problem') fail('bad-input', action.message);
       const command = commandOf(action);
       const { position } = orThrow(await caller.post(command, key, () => caller.hashOf(JSON.stringify(command))));
       return { position, ...(await extraResult?.(caller, values, position)) };
@@ -170,17 +170,14 @@ async function forgetClaim({ isLostByClaim }: Caller, values: Values): Promise<o
 async function claimOf({ session, isLostByClaim }: Caller, values: Values): Promise<object> {
   const key = claimKey(values);
   if (isLostByClaim.get(key))
-    throw new HttpError({
-      code: 'no-claim',
-      message: 'the cluster was rolled back, so you have lost the lock; stop the work that it protects, and unlock it',
-    });
+    fail(
+      'no-claim',
+      'the cluster was rolled back, so you have lost the lock; stop the work that it protects, and unlock it',
+    );
   setBounded(isLostByClaim, key, false, REMEMBERED_CLAIMS);
   const rows = await session.query('locks', values.name as string);
   if (!rows)
-    throw new HttpError({
-      code: 'unconfirmed',
-      message: 'the lock was requested, but it is unknown whether you hold it; send the request again',
-    });
+    fail('unconfirmed', 'the lock was requested, but it is unknown whether you hold it; send the request again');
   const claimed = rows.find(({ nick, claim }) => nick === session.nick && claim === values.claim);
   return { holds: claimed?.holds ?? false, fence: claimed?.fence ?? 0 };
 }

@@ -4,6 +4,7 @@ import { pushTo } from '../../../lib/multimap';
 import { SchemaError } from '../../../lib/schema';
 import type { Problem } from '../../http-error';
 import { decodeText } from '../../webhooks/charset';
+import { parseJson } from '../../webhooks/json';
 import type { PendingRequest, Requests } from '../requests';
 import type { Bindings } from '../server';
 import { bearerOf, type Caller, type Callers } from './callers';
@@ -88,10 +89,7 @@ async function command(operation: Operation, request: PendingRequest, caller: Ca
 
 /** Parses a JSON body. Ignores the media type, so that `curl -d` works. @throws HttpError 415, SchemaError */
 function jsonOf(body: Buffer, contentType = ''): unknown {
-  const text = decodeText(body, contentType);
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw new SchemaError('the body is not JSON; send a JSON object, or {} if the operation has no parameters');
-  }
+  const value = parseJson(decodeText(body, contentType));
+  if (value !== undefined) return value;
+  throw new SchemaError('the body is not JSON; send a JSON object, or {} if the operation has no parameters');
 }

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { safeName, urlOfFile } from '../../../chat/attachments';
 import type { PictureUse } from '../../../chat/features/pictures';
 import { SchemaError, type ValuesOf } from '../../../lib/schema';
-import { HttpError } from '../../http-error';
+import { fail, HttpError } from '../../http-error';
 import { type FileContent, inMemory, storeFile, streamedBody } from '../files';
 import { type PendingRequest, STALL_MS, STALLED } from '../requests';
 import type { Caller } from './callers';
@@ -62,7 +62,7 @@ async function sourceOf(request: PendingRequest, caller: Caller): Promise<{ quer
   if (!isMultipart(request)) {
     await caller.until('writable', request);
     if (encodingOf(request) === '') return { query: queryOf(request), content: streamedBody(request) };
-    throw new HttpError({ code: 'unsupported-type', message: 'send the file without a Content-Encoding' });
+    fail('unsupported-type', 'send the file without a Content-Encoding');
   }
   const body = await readBody(request, caller);
   const { fields, files } = await parseForm(body, request.http.incoming.headers['content-type'] ?? '');

@@ -7,7 +7,7 @@ import { safeName } from '../../../chat/attachments';
 import type { CommandOf, PlainCommand } from '../../../chat/commands';
 import type { AckEvent } from '../../../client/session/events';
 import { toDate } from '../../../lib/format';
-import { HttpError, type Problem } from '../../http-error';
+import { fail, HttpError, type Problem } from '../../http-error';
 import { hostEventOf } from '../../webhooks/code-hosts';
 import { readForm, readWebhook, truncateText } from '../../webhooks/parse';
 import { inMemory, storeFile } from '../files';
@@ -85,7 +85,7 @@ async function postAll(
       .map((command, at) => caller.post(command, key && caller.hashOf(key, String(at + 1)), () => digest)),
   );
   const failed = outcomes.find((one) => one.type === 'error');
-  if (failed) throw new HttpError({ code: 'unconfirmed', message: failed.message });
+  if (failed) fail('unconfirmed', failed.message);
   return first;
 }
 
