@@ -190,8 +190,6 @@ export class Chat {
     this.pins.shown = undefined;
     const wasOnlyAssumed = connecting && cause;
     this.navigation.leave(wasOnlyAssumed || !findRoom(this.model, current.name) ? undefined : current.name);
-    const { name } = this.model.current;
-    if (name === NO_ROOM || isConversation(name)) this.navigation.closeAll(({ type }) => type === 'members');
   }
 
   /** Shows the model's notices as a toast. Lists and new invitation links or tokens get a dialog, so that they stay on screen. */

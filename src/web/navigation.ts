@@ -8,7 +8,7 @@ import type { Dialog } from './dialogs/catalog';
 import { screenSize } from './screen';
 import type { Choice } from './view/menu';
 
-const PANELS = ['thread', 'search', 'inbox', 'members', 'pins'] as const;
+const PANELS = ['thread', 'search', 'inbox', 'pins'] as const;
 /** A panel appears beside the room on a wide screen, and replaces it on smaller ones. Only the topmost one is shown. */
 export type Panel = {
   readonly type: (typeof PANELS)[number];

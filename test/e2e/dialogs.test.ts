@@ -77,13 +77,7 @@ testPage(
     // A member is offered only what a member may do.
     await press(bob.locator('h1'), /launch-plan/);
     await says(bob, 'Who can post');
-    expect(await bob.locator('dialog :is(input, button.danger)').allTextContents()).toEqual(['', 'Leave']);
-    expect(
-      await bob
-        .locator('dialog')
-        .getByLabel(/^Favourite/)
-        .count(),
-    ).toBe(1);
+    expect(await bob.locator('dialog :is(input, button.danger)').allTextContents()).toEqual(['Leave']);
     await press(bob, /^Locks/);
     await submit(bob, 'Lock', 'staging');
     await says(bob, 'holds it');
@@ -127,6 +121,16 @@ testPage(
     expect(await olga.getByRole('alertdialog').count()).toBe(0);
     await submit(olga, 'Name', 'launch');
     await sees(bob, /^#?launch$/, 'h1');
+
+    // In an Announcements room, a member's message menu has no Pin.
+    await bob.locator('.message', { hasText: 'the last line' }).press('Enter');
+    const pin = bob.locator('.menu').getByRole('button', { name: 'Pin', exact: true });
+    await pin.waitFor();
+    await flip(olga, /^Announcements/);
+    await pin.waitFor({ state: 'detached' });
+    await flip(olga, /^Announcements/);
+    await pin.waitFor();
+    await bob.keyboard.press('Escape');
 
     // What an admin does about a person.
     await press(olga, /^Members/);

@@ -20,7 +20,6 @@ const BUTTONS: Readonly<Record<string, readonly [dialog: string, ...labels: stri
   options: ['room', 'Private', 'Announcements', 'New people join automatically', 'Archive'],
   rename: ['room', 'Rename'],
   'delete-room': ['room', 'Delete'],
-  level: ['room', 'Notify me of'],
   names: ['members', 'Find a member'],
   invite: ['members', 'Add', 'Revoke'],
   msg: ['person', 'Message'],
@@ -33,11 +32,10 @@ const BUTTONS: Readonly<Record<string, readonly [dialog: string, ...labels: stri
   nick: ['profile', 'Username'],
   away: ['profile', 'Set away', 'I am back'],
   set: ['profile', 'Notify me', 'Show who joins and leaves'],
-  favourite: ['room', 'Favourite'],
   keyword: ['profile', 'New keyword', 'Remove'],
   pause: ['profile', 'Pause notifications', 'Resume'],
   'quiet-hours': ['profile', 'Quiet hours'],
-  ignore: ['profile', 'Ignore', 'Stop ignoring'],
+  ignore: ['person', 'Ignore'],
   status: ['profile', 'servers'],
   audit: ['profile', 'audit'],
   devices: ['devices', 'Add a device', 'Get a recovery code', 'Remove', 'Create password', 'Create token'],
@@ -52,6 +50,7 @@ const BUTTONS: Readonly<Record<string, readonly [dialog: string, ...labels: stri
 };
 
 const TALKING = 'it is part of talking, and is beside the messages or the input';
+const BELL = 'it is in the menu of the bell in the header of a room';
 const PROGRAMS = 'only programs need it';
 
 const NOT_IN_DIALOGS: Readonly<Record<string, string>> = {
@@ -59,6 +58,7 @@ const NOT_IN_DIALOGS: Readonly<Record<string, string>> = {
     COMMANDS.flatMap(({ name, onMessage }) => (onMessage ? [[name, 'it is in the menu of a message']] : [])),
   ),
   ...{ upload: TALKING, save: TALKING, inbox: TALKING, search: TALKING, retry: TALKING, cancel: TALKING },
+  ...{ level: BELL, favourite: BELL },
   also: 'it is a checkbox below the input of a thread',
   unpin: 'it is in the menu of a message',
   pins: 'it is in the header of a room',
@@ -81,6 +81,7 @@ const NOT_SENT: Readonly<Record<string, string>> = {
   ...{ once: PROGRAMS, advance: PROGRAMS, renew: PROGRAMS, 'add-consumer': PROGRAMS, 'remove-consumer': PROGRAMS },
   ...{ subscribe: PUSHES, unsubscribe: PUSHES, 'send-pushes': PUSHES, 'add-notification': PUSHES, pushed: PUSHES },
   ...{ 'mark-unread': TALKING, 'close-conversation': TALKING },
+  ...{ level: BELL, favourite: BELL },
   'add-passkey': 'the Devices dialog sends it through sign-in/passkey.ts',
   ...Object.fromEntries(['vouch', 'claim-checks', 'report-check'].map((type) => [type, 'only gateways send it'])),
   'announce-terminal': 'only gateways send it',

@@ -27,7 +27,7 @@ export interface CommandEntry {
   readonly onMessage?: MessageAction;
 }
 
-/** How the interactive clients offer a command as an action on a message. The index 0 stands for the selected message. */
+/** How the terminal offers a command as an action on a message. The index 0 stands for the selected message. */
 export interface MessageAction {
   /** The label of the action's button. */
   readonly title: string;
@@ -35,8 +35,6 @@ export interface MessageAction {
   readonly key: string;
   /** Returns the text with which to prefill the draft. If undefined, the command needs no input and runs immediately. */
   readonly start?: (message: MessageEvent) => string;
-  /** The label in the web app's message menu, where a click runs the command at once. Omitted if it has a dedicated button. */
-  readonly menuLabel?: (message: MessageEvent) => string;
   /** With `own`, the action defaults to the user's own last message if none is selected. */
   readonly of?: 'own';
 }

@@ -115,7 +115,6 @@ export const MESSAGING: readonly CommandEntry[] = [
       title: 'Pin or unpin',
       key: 'p',
       start: ({ index, pinnedBy }) => `/${pinnedBy ? 'unpin' : 'pin'} #${index}`,
-      menuLabel: ({ pinnedBy }) => (pinnedBy ? 'Unpin' : 'Pin'),
     },
   },
   {
@@ -138,7 +137,7 @@ export const MESSAGING: readonly CommandEntry[] = [
   {
     ...takingIndex('unread', (room, index) => post({ type: 'mark-unread', room, index })),
     help: 'mark the selected or last message as unread, with all later ones',
-    onMessage: { title: 'Mark unread', key: 'u', menuLabel: () => 'Mark unread' },
+    onMessage: { title: 'Mark unread', key: 'u' },
   },
   {
     name: 'upload',

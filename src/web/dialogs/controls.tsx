@@ -13,34 +13,31 @@ export type Outcome = AckEvent | InvitedEvent | ErrorEvent | undefined;
 /** The action of a control. `confirmed`: the user has confirmed a prompt. `reason`: the reason that they entered there. */
 type ControlAction = (how: { readonly confirmed: boolean; readonly reason: string }) => Promise<Outcome>;
 
-interface ConfirmationPrompt {
-  /** The text of the confirmation prompt, which describes the consequences. */
+interface Prompt {
+  /** Describes the consequences of the action. */
   readonly text: string;
-  /** Whether the prompt has a field for a reason. */
-  readonly hasReason?: boolean | undefined;
+  /** @param reason what the user entered, possibly ''; undefined if they cancel */
+  onAnswer(reason?: string): void;
 }
-
-/** A prompt that is shown. `onAnswer` gets the entered reason, or undefined if the user cancels. */
-type OpenPrompt = ConfirmationPrompt & { onAnswer(reason?: string): void };
 
 /** Runs a control's action. Render the returned `note` to show errors and prompts. @param verb the confirm button's label */
 function useAction(verb: string, details?: ComponentChildren) {
   const { chat, onActionDone } = useDialogContext();
   const [isBusy, setBusy] = useState(false);
   const [refusal, setRefusal] = useState('');
-  const [confirmation, setConfirmation] = useState<OpenPrompt>();
+  const [confirmation, setConfirmation] = useState<Prompt>();
 
   /** Shows the confirmation prompt. @returns the reason entered, possibly ''; undefined if the user cancelled */
-  async function confirm(confirmation: ConfirmationPrompt): Promise<string | undefined> {
+  async function confirm(text: string): Promise<string | undefined> {
     const opener = document.activeElement as HTMLElement | null;
-    const reason = await new Promise<string | undefined>((onAnswer) => setConfirmation({ ...confirmation, onAnswer }));
+    const reason = await new Promise<string | undefined>((onAnswer) => setConfirmation({ text, onAnswer }));
     setConfirmation(undefined);
     opener?.focus();
     return reason;
   }
 
   /** Runs the action, after confirmation if `prompt` is set. A second call cancels an open prompt. @returns whether it succeeded */
-  async function run(action: ControlAction, prompt?: ConfirmationPrompt): Promise<boolean> {
+  async function run(action: ControlAction, prompt?: string | false): Promise<boolean> {
     setRefusal('');
     if (confirmation) {
       confirmation.onAnswer(undefined);
@@ -49,10 +46,10 @@ function useAction(verb: string, details?: ComponentChildren) {
     const reason = prompt ? await confirm(prompt) : '';
     if (reason === undefined) return false;
     setBusy(true);
-    const outcome = await action({ confirmed: prompt !== undefined, reason });
+    const outcome = await action({ confirmed: Boolean(prompt), reason });
     setBusy(false);
     if (outcome?.type !== 'error') onActionDone(outcome?.type === 'invited' ? outcome : undefined);
-    else if (needsConfirmation(outcome.code)) return run(action, { text: formatRefusalMessage(outcome.message) });
+    else if (needsConfirmation(outcome.code)) return run(action, formatRefusalMessage(outcome.message));
     else setRefusal(formatRefusalMessage(outcome.message));
     return outcome?.type !== 'error';
   }
@@ -79,7 +76,7 @@ function useAction(verb: string, details?: ComponentChildren) {
   return { run, isBusy, note };
 }
 
-function Confirmation({ text, hasReason, verb, onAnswer, children }: RenderableProps<OpenPrompt & { verb: string }>) {
+function Confirmation({ text, verb, onAnswer, children }: RenderableProps<Prompt & { verb: string }>) {
   const [id, box] = [useId(), useRef<HTMLDivElement>(null)];
   useLayoutEffect(() => {
     box.current?.querySelector<HTMLElement>(':scope > label input, :scope > button')?.focus();
@@ -99,7 +96,6 @@ function Confirmation({ text, hasReason, verb, onAnswer, children }: RenderableP
     <div class="confirmation" role="alertdialog" aria-labelledby={id} ref={box} onKeyDown={onKeyDown}>
       <p id={id}>{text}</p>
       {children}
-      {hasReason && <Field label="Reason (optional)" name="reason" autocapitalize="sentences" />}
       <button type="button" onClick={() => onAnswer()}>
         Cancel
       </button>
@@ -117,6 +113,7 @@ interface ButtonProps {
   readonly action: ControlAction;
   /** The text of a confirmation prompt, for irreversible actions. */
   readonly confirmText?: string | false | undefined;
+  /** Whether the prompt has a field for a reason. */
   readonly hasReason?: boolean;
   /** Extra content for the confirmation prompt. */
   readonly details?: ComponentChildren;
@@ -124,7 +121,8 @@ interface ButtonProps {
 }
 
 export function Button({ label, of, action, confirmText, hasReason, details, look }: ButtonProps) {
-  const { run, isBusy, note } = useAction(label, details);
+  const reason = hasReason && <Field label="Reason (optional)" name="reason" autocapitalize="sentences" />;
+  const { run, isBusy, note } = useAction(label, [details, reason]);
   return (
     <>
       <button
@@ -132,7 +130,7 @@ export function Button({ label, of, action, confirmText, hasReason, details, loo
         class={look}
         aria-label={of && `${label}: ${of}`}
         aria-disabled={isBusy}
-        onClick={() => isBusy || run(action, confirmText ? { text: confirmText, hasReason } : undefined)}
+        onClick={() => isBusy || run(action, confirmText)}
       >
         {label}
       </button>
@@ -181,6 +179,11 @@ export function Form({ label, of, action, done, look, children }: FormProps) {
   );
 }
 
+/** A form that edits a setting. */
+export function SaveForm(props: Pick<FormProps, 'of' | 'action' | 'children'>) {
+  return <Form label="Save" done="Saved." {...props} />;
+}
+
 export function Field({
   label,
   focusOnMount,
@@ -194,18 +197,6 @@ export function Field({
   );
 }
 
-/** Optimistic update of a setting: shows the chosen value at once, and rolls it back if the change is refused. */
-export function useSetting<Value>(value: Value, set: (value: Value) => Promise<Outcome>, verb = '') {
-  const { run, note } = useAction(verb);
-  const [wanted, setWanted] = useState<Value>();
-  useEffect(() => setWanted(undefined), [value]);
-  const choose = async (chosen: Value, confirmText?: string) => {
-    setWanted(chosen);
-    if (!(await run(() => set(chosen), confirmText ? { text: confirmText } : undefined))) setWanted(undefined);
-  };
-  return { shown: wanted ?? value, choose, note };
-}
-
 interface SwitchProps {
   readonly title: string;
   readonly detail?: string;
@@ -216,9 +207,16 @@ interface SwitchProps {
   set(value: boolean): Promise<Outcome>;
 }
 
+/** Shows the chosen value at once, and rolls it back if the change is refused. */
 export function Switch({ title, detail, value, confirmOn, confirmOff, set }: SwitchProps) {
-  const { shown, choose, note } = useSetting(value, set, value ? 'Turn off' : 'Turn on');
-  const toggle = () => choose(!shown, shown ? confirmOff : confirmOn);
+  const { run, note } = useAction(value ? 'Turn off' : 'Turn on');
+  const [wanted, setWanted] = useState<boolean>();
+  useEffect(() => setWanted(undefined), [value]);
+  const shown = wanted ?? value;
+  const toggle = async () => {
+    setWanted(!shown);
+    if (!(await run(() => set(!shown), shown ? confirmOff : confirmOn))) setWanted(undefined);
+  };
   return (
     <div class="entry">
       <label class="setting">

@@ -1,7 +1,7 @@
 /** The controls for a guest's role and end date. */
 
 import { dateOf, endOfDay } from '../../client/text/dates';
-import { Field, Form, Switch } from './controls';
+import { Field, SaveForm, Switch } from './controls';
 import { useDialogContext, useRows } from './queries';
 
 /** A form's field `until`. Browsers submit it as a valid day, or empty. */
@@ -28,9 +28,9 @@ export function GuestAccess({ who, isGuest }: { who: string; isGuest: boolean })
         set={(on) => (on ? makeGuest() : requests.post({ type: 'role', who, role: 'member' }))}
       />
       {isGuest && guest && (
-        <Form label="Save" of="Last day" done="Saved." action={(value) => makeGuest(endOfDay(value('until')))}>
+        <SaveForm of="Last day" action={(value) => makeGuest(endOfDay(value('until')))}>
           <LastDayField until={guest.until} />
-        </Form>
+        </SaveForm>
       )}
     </>
   );

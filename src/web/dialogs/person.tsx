@@ -8,7 +8,7 @@ import { isIgnored } from '../../client/text/relevance';
 import { Avatar } from '../view/avatar';
 import { AffectedBots } from './bots';
 import { DialogButton, isGuest } from './catalog';
-import { Button, Field, Form, Switch } from './controls';
+import { Button, Field, SaveForm, Switch } from './controls';
 import { formatDevice, relative } from './format';
 import { GuestAccess } from './guests';
 import { DialogHeader, Entry, Group, Placeholder } from './layout';
@@ -173,12 +173,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
           />
         )}
         {role === 'member' && !isRemoved && (
-          <Form
-            label="Save"
-            of="Invitations left"
-            done="Saved."
-            action={(value) => setInvitations(Number(value('count')))}
-          >
+          <SaveForm of="Invitations left" action={(value) => setInvitations(Number(value('count')))}>
             <Field
               label="Invitations left"
               name="count"
@@ -187,7 +182,7 @@ function Account({ account, isSelf }: { account: RowOf<'account'>; isSelf: boole
               max={MAX_INVITATIONS}
               defaultValue={`${account.invitationsLeft}`}
             />
-          </Form>
+          </SaveForm>
         )}
         {program && (
           <Switch

@@ -2,7 +2,7 @@
 
 import { chatIcon, chatName } from '../branding';
 import type { Chat } from '../chat';
-import { Button, Field, Form, type Outcome } from './controls';
+import { Button, Field, type Outcome, SaveForm } from './controls';
 import { Entry, Group } from './layout';
 import { useDialogContext } from './queries';
 
@@ -27,14 +27,9 @@ export function Branding() {
   const { model, requests } = chat;
   return (
     <Group hint="They appear in the tab, the installed app and notifications. Anybody can see them on the sign-in page.">
-      <Form
-        label="Save"
-        of="Name"
-        done="Saved."
-        action={(value) => requests.post({ type: 'set-chat-name', name: value('name') })}
-      >
+      <SaveForm of="Name" action={(value) => requests.post({ type: 'set-chat-name', name: value('name') })}>
         <Field label="Name of the chat" name="name" defaultValue={chatName(model)} autocapitalize="words" />
-      </Form>
+      </SaveForm>
       <Entry title="Icon" picture={<img class="tile" src={chatIcon(model)} alt="" />}>
         {model.branding?.icon && (
           <Button label="Remove" of="Icon" action={() => requests.post({ type: 'remove-chat-icon' })} />

@@ -1,8 +1,6 @@
 /** The dialogs for the user's own profile and notification settings. */
 
 import { MAX_PROFILE_UNITS } from '../../chat/display-names';
-import { fold, roomLabel } from '../../chat/names';
-import { NO_ROOM, roomsOf } from '../../client/model/rooms';
 import { formatPauseEnd } from '../../client/model/settings';
 import { localTimeZone } from '../../client/text/dates';
 import type { Chat } from '../chat';
@@ -10,9 +8,9 @@ import { type PushState, pushState } from '../push';
 import { Avatar } from '../view/avatar';
 import { canNotify } from '../view/bell';
 import { isGuest } from './catalog';
-import { Button, Field, Form, type Outcome, Switch, useSetting } from './controls';
+import { Button, Field, Form, type Outcome, SaveForm, Switch } from './controls';
 import { formatPresence, roleOf } from './format';
-import { DialogHeader, DialogLink, Entry, Group, List, normalizeName, Summary } from './layout';
+import { DialogHeader, DialogLink, Entry, Group, normalizeName } from './layout';
 import { PhotoEntry } from './pictures';
 import { useDialogContext, useRows } from './queries';
 
@@ -33,14 +31,12 @@ export function Profile() {
       <Group>
         <PhotoEntry />
         {!isGuest(chat) && (
-          <Form
-            label="Save"
+          <SaveForm
             of="Username"
-            done="Saved."
             action={(value) => requests.post({ type: 'nick', nick: normalizeName(value('nick')) })}
           >
             <Field label="Username" name="nick" required defaultValue={nick} />
-          </Form>
+          </SaveForm>
         )}
         {me?.away ? (
           <Entry title="You are away" detail={me.away}>
@@ -81,7 +77,7 @@ export function ProfileForm({ nick }: { nick: string }) {
   if (!profile) return null;
   return (
     <Group>
-      <Form label="Save" of="Profile" done="Saved." action={save}>
+      <SaveForm of="Profile" action={save}>
         <Field label="Full name" name="name" defaultValue={profile.name} {...input} />
         <Field label="Title" name="title" defaultValue={profile.title} placeholder="Designer" {...input} />
         <Field label="Time zone" name="zone" defaultValue={zone} list="zones" />
@@ -90,7 +86,7 @@ export function ProfileForm({ nick }: { nick: string }) {
             <option key={one} value={one} />
           ))}
         </datalist>
-      </Form>
+      </SaveForm>
     </Group>
   );
 }
@@ -98,26 +94,6 @@ export function ProfileForm({ nick }: { nick: string }) {
 async function prefer(chat: Chat, key: string, text: string): Promise<Outcome> {
   const message = await chat.prefer(key, text, true);
   return message === '' ? undefined : { type: 'error', code: 'not-set', message };
-}
-
-/** The drop-down for a room's notification level. */
-export function LevelChoice({ room, title }: { room: string; title: string }) {
-  const { model, requests } = useDialogContext().chat;
-  const value = model.rooms.get(fold(room))?.level ?? 'mentions';
-  const { shown, choose, note } = useSetting(value, (level) => requests.post({ type: 'level', room, level }));
-  return (
-    <div class="entry">
-      <label class="setting">
-        <Summary title={title} />
-        <select value={shown} onChange={({ currentTarget }) => choose(currentTarget.value as typeof value)}>
-          <option value="all">All messages</option>
-          <option value="mentions">Mentions</option>
-          <option value="muted">Nothing</option>
-        </select>
-      </label>
-      {note}
-    </div>
-  );
 }
 
 const REACH: Readonly<Record<PushState, string>> = {
@@ -137,7 +113,7 @@ export function Notifications() {
       <Group title="In this browser">
         <Switch
           title="Notify me"
-          detail={`About mentions, direct messages, and the rooms that you choose below${REACH[pushState]}`}
+          detail={`About mentions, direct messages, and what you choose with a room’s bell${REACH[pushState]}`}
           value={canNotify(model)}
           set={(on) => prefer(chat, 'notify', on ? 'desktop' : 'off')}
         />
@@ -168,26 +144,13 @@ export function Notifications() {
           <Field label="New keyword" name="word" placeholder="outage" required />
         </Form>
       </Group>
-      <List
-        title="Rooms, on all your devices"
-        rows={roomsOf(chat.model).filter(({ name }) => name !== NO_ROOM)}
-        empty="You are not in any room."
-        filter="Find a room"
-      >
-        {({ name }) => <LevelChoice room={name} title={roomLabel(name)} />}
-      </List>
       <Group title="People you ignore" hint="Their messages are hidden on all your devices. They are not told.">
         {ignored.map(({ nick }) => (
           <Entry key={nick} picture={<Avatar nick={nick} />} title={nick} isPerson>
             <Button label="Stop ignoring" of={nick} action={() => requests.post({ type: 'ignore', nick, on: false })} />
           </Entry>
         ))}
-        <Form
-          label="Ignore"
-          action={(value) => requests.post({ type: 'ignore', nick: normalizeName(value('nick')), on: true })}
-        >
-          <Field label="Username to ignore" name="nick" required />
-        </Form>
+        {ignored.length === 0 && <p class="nothing">To ignore somebody, click their name.</p>}
       </Group>
     </>
   );
@@ -227,10 +190,10 @@ function QuietHours() {
         set={(on) => (on ? set('22:00', '07:00') : set('', ''))}
       />
       {quietHours && (
-        <Form label="Save" of="Quiet hours" done="Saved." action={(value) => set(value('from'), value('to'))}>
+        <SaveForm of="Quiet hours" action={(value) => set(value('from'), value('to'))}>
           <Field label="From" name="from" type="time" required defaultValue={quietHours.from} />
           <Field label="To" name="to" type="time" required defaultValue={quietHours.to} />
-        </Form>
+        </SaveForm>
       )}
     </>
   );

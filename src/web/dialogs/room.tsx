@@ -1,16 +1,14 @@
 /** The dialog for the current room's settings. The servers report what the user may change. */
 
 import { DAY_MS } from '../../chat/limits';
-import { fold, isConversation } from '../../chat/names';
+import { isConversation } from '../../chat/names';
 import type { RowOf } from '../../chat/queries';
 import { leaveRoom } from '../../client/model/drafts';
 import { NO_ROOM } from '../../client/model/rooms';
-import { isFavourite } from '../../client/model/settings';
 import { counted } from '../../lib/format';
 import { focusRoom } from '../view/focus';
-import { Button, Field, Form, type Outcome, Switch } from './controls';
+import { Button, Field, Form, type Outcome, SaveForm, Switch } from './controls';
 import { DialogHeader, DialogLink, Entry, Group, normalizeName, Placeholder } from './layout';
-import { LevelChoice } from './profile';
 import { useDialogContext, useRows } from './queries';
 
 type Settings = RowOf<'settings'>;
@@ -48,25 +46,13 @@ export function Room() {
         tags={[isPrivate ? 'private' : 'public', settings?.options.includes('archived') && 'archived']}
         detail={topic}
       />
-      <Group>
-        {settings?.mayModerate && (
-          <Form
-            label="Save"
-            of="Topic"
-            done="Saved."
-            action={(value) => requests.post({ type: 'topic', room, text: value('topic') })}
-          >
+      {settings?.mayModerate && (
+        <Group>
+          <SaveForm of="Topic" action={(value) => requests.post({ type: 'topic', room, text: value('topic') })}>
             <Field label="Topic" defaultValue={topic} {...TOPIC_INPUT} />
-          </Form>
-        )}
-        <LevelChoice room={room} title="Notify me of" />
-        <Switch
-          title="Favourite"
-          detail="Listed first, on all your devices"
-          value={isFavourite(chat.model, { key: fold(room) })}
-          set={(on) => chat.requests.post({ type: 'favourite', room, on })}
-        />
-      </Group>
+          </SaveForm>
+        </Group>
+      )}
       <Group>
         <DialogLink to="members" detail={counted(people.length, 'member')} />
         <DialogLink to="bots" detail="Let programs post here" />
@@ -123,7 +109,7 @@ function Options({ name: room, options, retentionMs }: Settings) {
         {me?.admin && <Switch title="New people join automatically" {...option('auto-join')} />}
       </Group>
       <Group title="Keep at most" hint="Older messages are deleted for everybody. Leave the field empty for no limit.">
-        <Form label="Save" of="Message retention" done="Saved." action={retain}>
+        <SaveForm of="Message retention" action={retain}>
           <Field
             name="days"
             label="Days"
@@ -134,7 +120,7 @@ function Options({ name: room, options, retentionMs }: Settings) {
             placeholder="No limit"
             defaultValue={retentionMs > 0 ? String(inDays(retentionMs)) : ''}
           />
-        </Form>
+        </SaveForm>
       </Group>
     </>
   );

@@ -3,7 +3,7 @@
 import type { RowOf } from '../../chat/queries';
 import { startSignIn, useProvider } from '../sign-in/provider';
 import { deviceKey } from '../storage';
-import { Button, Field, Form } from './controls';
+import { Button, Field, SaveForm } from './controls';
 import { relative } from './format';
 import { Entry, Group } from './layout';
 import { useDialogContext, useRows } from './queries';
@@ -57,10 +57,8 @@ export function SignOnOf({ who }: { who: string }) {
           />
         )}
       </Entry>
-      <Form
-        label="Save"
+      <SaveForm
         of="E-mail address"
-        done="Saved"
         action={(value) => requests.post({ type: 'set-email', who, email: value('email') })}
       >
         <Field
@@ -71,7 +69,7 @@ export function SignOnOf({ who }: { who: string }) {
           maxLength={254}
           defaultValue={row.email}
         />
-      </Form>
+      </SaveForm>
     </Group>
   );
 }

@@ -25,7 +25,6 @@ import { applyPendingFocus, focusRoom } from './focus';
 import { Header } from './header';
 import { Inbox } from './inbox';
 import { lazy } from './lazy';
-import { Members } from './members';
 import { Overlays } from './overlays';
 import { closePanel } from './panel';
 import { PinsView } from './pins';
@@ -166,8 +165,6 @@ function panelOf(chat: Chat, notices: ComponentChildren) {
       return <Inbox chat={chat} />;
     case 'pins':
       return chat.pins.shown && <PinsView chat={chat} list={chat.pins.shown} />;
-    case 'members':
-      return <Members chat={chat} />;
     case undefined:
       return null;
   }

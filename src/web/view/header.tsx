@@ -23,7 +23,6 @@ export function Header({ chat }: { chat: Chat }) {
   const presence = nick ? presenceOf(findPerson(model, nick)) : undefined;
   const title =
     name === NO_ROOM ? chatName(chat.model) : <RoomName name={name} isPrivate={isPrivate} presence={presence} />;
-  const toggleMembers = () => (navigation.panel === 'members' ? navigation.close() : showPanel(chat, 'members'));
   const leave = () => chat.post({ type: 'leave', room: name, text: '' });
   return (
     <header class="bar">
@@ -46,13 +45,7 @@ export function Header({ chat }: { chat: Chat }) {
         )}
       </div>
       {isRoom && people.length > 0 && (
-        <button
-          type="button"
-          class="icon-button members"
-          title="Members"
-          aria-expanded={navigation.panel === 'members'}
-          onClick={toggleMembers}
-        >
+        <button type="button" class="icon-button members" title="Members" onClick={() => chat.show('members')}>
           <Icon name="people" label="Members" />
           <small>{people.length}</small>
         </button>

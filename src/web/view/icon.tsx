@@ -54,10 +54,6 @@ const PATHS = {
 
 export type IconName = keyof typeof PATHS;
 
-export function isIconName(name: string): name is IconName {
-  return Object.hasOwn(PATHS, name);
-}
-
 /** @param label the accessible name; omit it if adjacent text says the same */
 export function Icon({ name, label }: { name: IconName; label?: string }) {
   return (

@@ -1,8 +1,6 @@
 /** The actions on a message: the common ones in a hover toolbar, and all of them in a menu. */
 
 import { linkTo } from '../../client/commands/history-location';
-import { parseInput } from '../../client/commands/input';
-import { MESSAGE_COMMANDS } from '../../client/commands/table';
 import { answeredBy } from '../../client/model/message-changes';
 import { shownNick } from '../../client/model/messages';
 import { openThread } from '../../client/model/thread';
@@ -14,7 +12,7 @@ import { sanitizeLine } from '../../client/text/sanitize';
 import type { Chat } from '../chat';
 import { isTouch } from '../screen';
 import { focusInput, focusSoon } from './focus';
-import { IconButton, type IconName, isIconName } from './icon';
+import { IconButton, type IconName } from './icon';
 import { boundsOf, type Choice, Menu } from './menu';
 import { Modal } from './modal';
 
@@ -117,6 +115,10 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   const [exists, isOwn] = [!message.deleted, message.author === person];
   // The room's moderators may also delete other people's messages.
   const mayDelete = isOwn || current.people.some((one) => one.moderator && one.nick === nick);
+  const mayPin = !current.counted?.repliesOnly;
+  // The room's read marker does not cover the replies that stay in a thread.
+  const isInRoom = answeredBy(current, { target: message.index }) && !message.threadOnly;
+  const post = (type: 'pin' | 'unpin' | 'mark-unread') => chat.post({ type, room: current.name, index: message.index });
   const link = `${location.origin}${location.pathname}#${linkTo(current.name, message.position, nick)}`;
   const [copied, author] = [copiedOf(message.text), shownNick(message)];
   const choices: Choice[] = [];
@@ -124,7 +126,8 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   if (exists) add('reply', 'Reply', () => beginReply(chat, message));
   if (chat.drafts.paneOf(message.index) === 'room') add('thread', 'Open the thread', () => showThread(chat, message));
   if (exists && isOwn) add('edit', 'Edit', () => beginEdit(chat, message));
-  if (exists) choices.push(...commandChoices(chat, message));
+  if (exists && mayPin) add('pin', message.pinnedBy ? 'Unpin' : 'Pin', () => post(message.pinnedBy ? 'unpin' : 'pin'));
+  if (exists && isInRoom) add('unread', 'Mark unread', () => post('mark-unread'));
   if (exists) add('copy', 'Copy text', () => chat.copy(message.text));
   if (copied !== message.text) add('code', 'Copy code', () => chat.copy(copied));
   add('link', 'Copy link', () => chat.copy(link));
@@ -132,18 +135,6 @@ function choicesFor(chat: Chat, message: MessageEvent): readonly Choice[] {
   const confirmDelete = () => chat.navigation.open({ type: 'delete', message });
   if (exists && mayDelete) choices.push({ icon: 'trash', label: 'Delete', act: confirmDelete, isDangerous: true });
   return choices;
-}
-
-/** Menu entries for the slash commands that define a `menuLabel`, such as /pin. Each uses the icon named like the command, if any. */
-function commandChoices(chat: Chat, message: MessageEvent): readonly Choice[] {
-  return MESSAGE_COMMANDS.flatMap(({ name, start, menuLabel }) => {
-    // The room's read marker does not cover the replies that stay in a thread.
-    const isInRoom = answeredBy(chat.model.current, { target: message.index }) && !message.threadOnly;
-    if (!menuLabel || (name === 'unread' && !isInRoom)) return [];
-    const act = () =>
-      chat.run(parseInput(start?.(message) ?? `/${name} #${message.index}`, chat.model.current.name, 'window'));
-    return [{ icon: isIconName(name) ? name : 'next', label: menuLabel(message), act }];
-  });
 }
 
 export function DeleteMessage({ chat, message }: Props) {

@@ -4,10 +4,10 @@ import { useState } from 'preact/hooks';
 import { MAX_IN_CONVERSATION } from '../../chat/limits';
 import { namesOf, personFilter } from '../../client/text/names';
 import type { Chat } from '../chat';
+import { Avatar, Nick } from './avatar';
 import { Filter } from './filter';
-import { PersonRow } from './members';
 import { Modal } from './modal';
-import { usePeople } from './people';
+import { presenceOf, usePeople } from './people';
 import { goTo } from './sidebar';
 
 const MAX_SHOWN = 50;
@@ -34,7 +34,11 @@ export function NewConversation({ chat }: { chat: Chat }) {
           {found.length === 0 && <p class="empty">{name ? 'Nobody has that name.' : 'Nobody else is here yet.'}</p>}
           {found.slice(0, MAX_SHOWN).map((person) => (
             <label key={person.nick} class="item">
-              <PersonRow person={person} />
+              <Avatar nick={person.nick} bot={person.bot} presence={presenceOf(person)} />
+              <span>
+                <Nick nick={person.nick} bot={person.bot} />{' '}
+                <small>{person.offline ? !person.bot && 'offline' : person.away && 'away'}</small>
+              </span>
               <input
                 type="checkbox"
                 checked={chosen.includes(person.nick)}

@@ -36,7 +36,7 @@ export function usePeople(chat: Chat, typed: string): readonly Person[] {
   return [...all.values()].sort(onlineFirst);
 }
 
-export function onlineFirst(one: Person, other: Person): number {
+function onlineFirst(one: Person, other: Person): number {
   return Number(one.offline) - Number(other.offline) || (one.nick.toLowerCase() < other.nick.toLowerCase() ? -1 : 1);
 }
 
