@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { sentence } from '../../src/web/notice-text';
 
@@ -26,11 +26,10 @@ test('somebody who types commands is told of them', () => {
 });
 
 test('no refusal of the chat names a command in a way that the web app would show', () => {
-  const folder = path.join(__dirname, '../../src/chat');
-  const refusals = readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((file) => file.endsWith('.ts'))
-    .flatMap((file) => [...readFileSync(path.join(folder, file), 'utf8').matchAll(/message(?::| =)\s+(['`])(.+)\1/g)])
-    .map(([, , text = '']) => text.replace(/\$\{.*?\}/g, 'x'));
+  const source = readFileSync(path.join(__dirname, '../../src/chat/refusal-texts.ts'), 'utf8');
+  const refusals = [...source.replace(/\/\*\*.*?\*\//gs, '').matchAll(/(['"`])(.+?)\1/g)].map(([, , text = '']) =>
+    text.replace(/\$\{.*?\}/g, 'x'),
+  );
   const namesCommand = (text: string) => /[ (]\/[a-z]|synod [a-z]/.test(text);
   expect(refusals.filter(namesCommand).length).toBeGreaterThan(15);
   expect(refusals.map((text) => sentence(text)).filter(namesCommand)).toEqual([]);
