@@ -26,6 +26,8 @@ export interface OutstandingCommand {
   sends: number;
   /** Set if the command needs a newer protocol version than the cluster runs. A placeholder is then sent in its place. */
   isTooNew?: true;
+  /** Set if the user lost the command's room after sending it, so that a replay may omit the command's event. */
+  mayBeHidden?: true;
   /** Set if a session that has since ended sent the command, which may therefore be in the log already. */
   readonly before: EarlierSend | undefined;
 }
@@ -119,8 +121,8 @@ export class Outstanding {
     return this.uncertain > 0;
   }
 
-  /** Removes a command that an earlier session turns out to have committed. @returns it; undefined if it is not pending here */
-  removeCommitted({ session, seq }: EarlierSend): OutstandingCommand | undefined {
+  /** Removes a command that an earlier session sent, so that it is not resent. @returns it; undefined if it is not pending here */
+  removeEarlier({ session, seq }: EarlierSend): OutstandingCommand | undefined {
     const found = this.remove(({ before }) => before?.seq === seq && before.session === session);
     if (found) this.uncertain -= 1;
     return found;

@@ -21,7 +21,7 @@ import type { AckRun, WireEvent, WireRun } from '../../protocol/wire/client';
 import { countedFrames, OLDEST_VERSION } from '../../protocol/wire/frames';
 import type { EffectQueue } from './effects';
 import { type AckEvent, NO_ORIGIN, NOT_POSTED, type Origin, type Refusal, UNCONFIRMED } from './events';
-import { Outstanding, type OutstandingCommand, type SavedCommands } from './outstanding';
+import { type EarlierSend, Outstanding, type OutstandingCommand, type SavedCommands } from './outstanding';
 import { Retry } from './retry';
 
 /** The message of the error `unconfirmed`. */
@@ -110,11 +110,37 @@ export class Posts {
    */
   onEvent({ session, seq, position, round }: WireEvent, nowMs: number): number {
     const found =
-      this.outstanding.isUncertain && seq > 0 ? this.outstanding.removeCommitted({ session, seq }) : undefined;
+      this.outstanding.isUncertain && seq > 0 ? this.outstanding.removeEarlier({ session, seq }) : undefined;
     if (!found) return 0;
     this.onRemoved(found.seq);
     this.onOutcome({ ...found, seq }, position, round, nowMs);
     return found.seq;
+  }
+
+  /** Called when the user has lost a room. @param isLost whether a name is none of the user's remaining rooms */
+  onRoomLost(isLost: (room: string) => boolean): void {
+    for (const open of this.outstanding.pending) {
+      const { command, sends } = open;
+      if (sends > 0 && command.type !== 'join' && 'room' in command && isLost(command.room)) open.mayBeHidden = true;
+    }
+  }
+
+  /**
+   * Reports as unconfirmed the commands of ended sessions that the replay may have omitted. Resending one could post it twice, or
+   * report a posted message as refused.
+   * @param onRemoved receives each removed command's sequence number (later commands are renumbered)
+   * @returns how many of them are posts
+   */
+  giveUpHidden(onRemoved: (seq: number) => void): number {
+    const hidden = this.outstanding.pending.filter(({ before, mayBeHidden }) => before && mayBeHidden);
+    for (const { before, seq } of hidden) {
+      this.outstanding.removeEarlier(before as EarlierSend);
+      this.onRemoved(seq);
+      onRemoved(seq);
+    }
+    const posts = this.emitLost(hidden, MAYBE_POSTED);
+    this.unconfirmed -= posts;
+    return posts;
   }
 
   /**

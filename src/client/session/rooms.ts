@@ -101,6 +101,11 @@ export class Rooms {
     return [...this.joined];
   }
 
+  /** Whether this is the name of a room that the user is not in. A former name counts as such. */
+  isOutside(room: string): boolean {
+    return room !== '' && !isConversation(room) && !this.names.some((name) => keyOf(name) === keyOf(room));
+  }
+
   /** Restores the user's rooms from a saved session. */
   restore(rooms: readonly string[]): void {
     for (const room of rooms) this.joined.add(room);

@@ -673,6 +673,7 @@ export class ClientSession {
     const before = this.identity.onLive();
     if (before !== undefined) this.emitNick(before, this.reader.position);
     this.rooms.enter();
+    this.outages.onPostsLost(this.posts.giveUpHidden((seq) => this.queries.onRemoved(seq)));
     this.outages.onSentAgain(this.posts.resolve());
     this.sendPosts();
     // Changes of the sidebar are not replayed, and a new server does not know of the subscription.
@@ -695,6 +696,8 @@ export class ClientSession {
     if (found > 0) this.queries.onRemoved(found);
     this.gaps.onEvent(event, isOwn, event.session === identity.session);
     this.rooms.onEvent(event, isOwn);
+    if (event.kind === 'room-deleted' || (isOwn && (event.kind === 'kick' || event.kind === 'leave')))
+      this.posts.onRoomLost((room) => this.rooms.isOutside(room));
     if (event.session === identity.session && MAY_MENTION.has(event.kind))
       this.mentions.onOwnMessage(event, this.nowMs);
     if (event.kind === 'renamed') this.markers.onNameFreed(event.room, event.text);

@@ -1,5 +1,6 @@
 import { runOf } from '../../../src/chat/events';
 import { decodeGroup } from '../../../src/protocol/wire/batch';
+import type { WireEvent } from '../../../src/protocol/wire/client';
 import { person, salt, sessionId } from '../../people';
 import {
   eventsIn,
@@ -307,6 +308,51 @@ describe('resuming', () => {
     expect(groupsIn(script.page({ after: 7, through: 30, live: true, events: [another] }).look())).toEqual([
       { session: NEXT_SESSION, firstSeq: 1, texts: ['b', 'c', 'waiting', 'new'] },
     ]);
+  });
+
+  test.each<[string, Partial<WireEvent>[]]>([
+    ['was kicked from', [{ kind: 'kick', nick: 'alice' }]],
+    ['left on another device', [{ kind: 'leave', nick: 'alice' }]],
+    ['lost by its deletion', [{ kind: 'room-deleted' }]],
+    [
+      'was kicked from under a new name',
+      [
+        { kind: 'renamed', text: 'hall' },
+        { kind: 'kick', nick: 'alice', room: 'hall' },
+      ],
+    ],
+    [
+      'was kicked from and added to again',
+      [
+        { kind: 'kick', nick: 'alice' },
+        { kind: 'join', nick: 'alice' },
+      ],
+    ],
+  ])('a post of an ended session to a room that the user %s is unconfirmed, and is not sent again', (_, changes) => {
+    const script = new Script().online().deliver(ownJoin(1, 0)).post('a');
+    script.command({ type: 'say', room: 'Attic', text: 'elsewhere', kind: 'message' });
+    script.command({ type: 'direct', nick: 'bob', text: 'psst', kind: 'message' }).flush();
+    script.refused('session-gone').welcome().post('new').look();
+    const events = [ownJoin(2, 0, 'attic'), ...changes.map((change, at) => message(5 + at, 1, change))];
+    const read = script.page({ after: 1, through: 9, live: true, events }).look();
+    expect(eventsIn(read, 'error')).toMatchObject([{ id: 'a', code: 'unconfirmed' }]);
+    expect(groupsIn(read)).toMatchObject([{ firstSeq: 1, texts: ['elsewhere', 'psst', 'new'] }]);
+    expect(script.session.unconfirmedMessages).toBe(3);
+  });
+
+  test('a post is unconfirmed if the session ends after the kick was read, and no query waits for the post', () => {
+    const script = new Script()
+      .online()
+      .deliver(ownJoin(1, 0))
+      .post('a')
+      .command({ type: 'join', room: 'attic' })
+      .flush();
+    script
+      .deliver(message(5, 1, { kind: 'kick', nick: 'alice' }))
+      .sendQuery({ type: 'query', what: 'names', name: 'attic' });
+    const read = script.refused('session-gone').welcome().page({ after: 5, through: 5, live: true }).look();
+    expect(eventsIn(read, 'error')).toMatchObject([{ id: 'a', code: 'unconfirmed' }]);
+    expect(requestsIn(script.acks(1, 1, 6).look(), 'query')).toHaveLength(1);
   });
 
   test('a query waits for the commands before it, also if some of them turn out to be in the log', () => {
