@@ -16,7 +16,7 @@ import type { VisibleMessages } from '../client/model/read-markers';
 import { errorNotice, findRoom, NO_ROOM, notice, showRoom, viewerOf } from '../client/model/rooms';
 import { run } from '../client/model/run-command';
 import { closeThread, inThread, openThread, threadAsCurrent } from '../client/model/thread';
-import { afterChange, onFocus, onTick, opening } from '../client/model/update';
+import { afterChange, onFocus, opening } from '../client/model/update';
 import { Client, type ConnectOptions } from '../client/session/client';
 import {
   type AnswerEvent,
@@ -318,7 +318,8 @@ export class Chat {
     addEventListener('paste', (event) => this.takeFiles(event, event.clipboardData));
     addEventListener('hashchange', () => this.followLink());
     setInterval(() => {
-      if (!this.ending) this.act((model) => onTick(model, this.client.nextTryMs));
+      // An update without a change advances the model's time, which ends typing indicators and pauses.
+      if (!this.ending) this.act((model) => model);
       this.saveDrafts();
     }, 1000);
     this.onViewChange();

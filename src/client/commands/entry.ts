@@ -15,8 +15,8 @@ export interface CommandEntry {
   readonly help: string;
   /** Set if only admins may use the command. `/help` lists such commands separately. */
   readonly admins?: true;
-  /** The modes in which the command is unavailable, and the advice to show there instead. */
-  readonly missing?: { readonly in: readonly Mode[]; readonly instead: string };
+  /** Set if `--plain` and `--json` lack the command: the advice to show there instead. */
+  readonly onlyInWindow?: string;
   /**
    * @param first,second the arguments; '' if one was left out
    * @param room the current room, '' for none
@@ -53,8 +53,4 @@ export function jsonForm<const Described extends Fields>(
   action: (fields: ValuesOf<Described>, room: string) => Action,
 ): JsonForm {
   return { type, fields, action: action as JsonForm['action'] };
-}
-
-export function onlyInWindow(instead: string): Pick<CommandEntry, 'missing'> {
-  return { missing: { in: ['plain', 'json'], instead } };
 }

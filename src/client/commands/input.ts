@@ -166,6 +166,6 @@ export function withUsage({ name, usage }: CommandEntry): string {
 }
 
 /** The error text for a command that is unavailable in this mode; undefined if it is available. */
-function whyUnavailable({ name, missing }: CommandEntry, mode: Mode): string | undefined {
-  return missing?.in.includes(mode) ? `there is no /${name} here: ${missing.instead}` : undefined;
+function whyUnavailable({ name, onlyInWindow }: CommandEntry, mode: Mode): string | undefined {
+  return onlyInWindow && mode !== 'window' ? `there is no /${name} here: ${onlyInWindow}` : undefined;
 }

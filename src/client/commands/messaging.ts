@@ -17,7 +17,7 @@ import {
   sendQuery,
   window,
 } from './actions';
-import { type CommandEntry, jsonForm, onlyInWindow } from './entry';
+import { type CommandEntry, jsonForm } from './entry';
 
 const MESSAGE_NUMBER = /^(#?[1-9]\d{0,14})?$/;
 
@@ -130,7 +130,7 @@ export const MESSAGING: readonly CommandEntry[] = [
   },
   {
     ...takingIndex('copy', (_room, index) => window({ type: 'copy', index })),
-    ...onlyInWindow('synod history --json has the exact text'),
+    onlyInWindow: 'synod history --json has the exact text',
     help: 'copy the code of the selected or last message, or its text if it has no code',
     onMessage: { title: 'Copy', key: 'w' },
   },
@@ -142,14 +142,14 @@ export const MESSAGING: readonly CommandEntry[] = [
   {
     name: 'upload',
     usage: 'PATH',
-    ...onlyInWindow('use synod post --file PATH'),
+    onlyInWindow: 'use synod post --file PATH',
     help: 'upload a file; /cancel stops the upload',
     action: (path, _, room) => inRoom(room, () => window({ type: 'upload', path })),
   },
   {
     name: 'save',
     usage: '[#INDEX] [PATH]',
-    ...onlyInWindow('download the file from the link in its message'),
+    onlyInWindow: 'download the file from the link in its message',
     help: 'save the file of the selected message, or the last file; by default in your downloads folder',
     action: (typed) => {
       const [, index = '0', path = ''] = /^(?:#(\d{1,15})(?: +|$))?(.*)$/s.exec(typed) ?? [];
@@ -158,7 +158,7 @@ export const MESSAGING: readonly CommandEntry[] = [
   },
   {
     ...takingIndex('more', (_room, index) => window({ type: 'fold', index })),
-    ...onlyInWindow('long messages are printed whole'),
+    onlyInWindow: 'long messages are printed whole',
     help: 'expand or collapse a long message',
     onMessage: { title: 'More', key: 'm' },
   },
@@ -208,14 +208,14 @@ export const UNSENT_MESSAGES: readonly CommandEntry[] = [
   {
     name: 'retry',
     usage: '[all|NUMBER]',
-    ...onlyInWindow('send the failed message again yourself'),
+    onlyInWindow: 'send the failed message again yourself',
     help: 'resend failed messages: the last one, or all; NUMBER counts back from the last',
     action: (which) => ({ type: 'retry', which }),
   },
   {
     name: 'cancel',
     usage: '[all|NUMBER]',
-    ...onlyInWindow('each line is posted as soon as it is read'),
+    onlyInWindow: 'each line is posted as soon as it is read',
     help: 'cancel unsent messages: the last one, or all; NUMBER counts back from the last',
     action: (which) => ({ type: 'cancel', which }),
   },

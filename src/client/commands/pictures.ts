@@ -1,12 +1,12 @@
 /** The commands for one's photo, and for the chat's name and icon. */
 import { bareNick, needs, post, queryRows, window } from './actions';
-import { type CommandEntry, jsonForm, onlyInWindow } from './entry';
+import { type CommandEntry, jsonForm } from './entry';
 
 export const PICTURES: readonly CommandEntry[] = [
   {
     name: 'photo',
     usage: 'PATH|remove',
-    ...onlyInWindow('use the web app, or POST /api/photo'),
+    onlyInWindow: 'use the web app, or POST /api/photo',
     help: 'set or remove your photo; admins can add a NICK to remove',
     action: (path) => {
       const [isRemoval, who = ''] = /^remove(?: +(\S+))?$/.exec(path) ?? [];
@@ -26,7 +26,7 @@ export const PICTURES: readonly CommandEntry[] = [
     name: 'chat-icon',
     usage: 'PATH',
     admins: true,
-    ...onlyInWindow('use the web app, or POST /api/chat-icon'),
+    onlyInWindow: 'use the web app, or POST /api/chat-icon',
     help: "set the chat's icon; /chat-icon remove restores the default",
     action: (path) =>
       path === 'remove' ? post({ type: 'remove-chat-icon' }) : window({ type: 'picture', use: 'chat-icon', path }),

@@ -14,8 +14,6 @@ export interface Connection {
   readonly troubleSince: number | undefined;
   /** Set until the client first comes online. Before `connecting.until`, being offline is not shown as an error. */
   readonly connecting: FirstConnection | undefined;
-  /** When the client next tries to reconnect, in milliseconds since the epoch; undefined if no retry is scheduled. */
-  readonly nextTry: number | undefined;
   /** The latest warning that messages failed to reach this client; undefined if there was none, or the user dismissed it. */
   readonly alarm: DiscontinuityEvent | undefined;
 }
@@ -39,7 +37,6 @@ export function firstConnection(time: number, startsCluster = false): Connection
     connecting: startsCluster
       ? { what: 'starting the cluster', until: time + START_MS }
       : { what: 'connecting', until: time + CONNECT_MS },
-    nextTry: undefined,
     alarm: undefined,
   };
 }
@@ -51,7 +48,6 @@ export function onStatus(model: ChatModel, connection: StatusEvent): Updated {
     connection,
     troubleSince: isOnline ? undefined : (model.troubleSince ?? model.time),
     connecting: isOnline ? undefined : model.connecting,
-    nextTry: undefined,
   };
   if (!isOnline || model.connection.state === 'online') return noEffects(next);
   // The row of the room on screen comes first, so that opening it does not wait until all rooms are counted.

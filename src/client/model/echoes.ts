@@ -2,7 +2,9 @@
  * Local echoes: the user's posts, shown immediately at the end of the timeline with a delivery state. An echo is removed when its
  * message arrives from the log. A refused post becomes a failed entry, which `/retry` posts again. Pure.
  */
-import type { AckEvent, CancelledEvent, MessageEvent, RestoredPost, SentEvent } from '../session/events';
+
+import type { AckEvent, CancelledEvent, MessageEvent, SentEvent } from '../session/events';
+import type { PostCommand } from '../session/posts';
 import { marksOf } from '../session/rooms';
 import { List } from './list';
 import { appendNotice, type DisplayedMessage, type FailedEntry, type RoomEntry, scrollToEnd } from './messages';
@@ -21,9 +23,6 @@ export interface Echo extends DisplayedMessage {
 
 /** Max failed posts that a room keeps for `/retry`. */
 const MAX_FAILED = 200;
-
-/** A command that posts a text, to a room or to one person. */
-export type PostCommand = RestoredPost['command'];
 
 /** The room in which a post is shown. */
 export function roomOfPost(command: PostCommand): string {

@@ -79,14 +79,12 @@ export function fetchToFillScreen(model: ChatModel): Updated {
   let shown = 0;
   for (let at = 0; at < end && shown < SCREEN_ENTRIES; at += 1) if (!isThreadOnly(room.entries.at(at))) shown += 1;
   if (shown === SCREEN_ENTRIES || shown === end) return noEffects(model);
-  return fetchEarlier(
-    changeCurrent(model, (same) => ({ ...same, isSparse: true })),
-    room,
-    GAP_MESSAGES,
-  );
+  const sparse = changeCurrent(model, (same) => ({ ...same, isSparse: true }));
+  return fetchEarlier(sparse, GAP_MESSAGES);
 }
 
-function fetchEarlier(model: ChatModel, room = model.current, limit = HISTORY_MESSAGES): Updated {
+function fetchEarlier(model: ChatModel, limit = HISTORY_MESSAGES): Updated {
+  const room = model.current;
   if (room.root || room.name === NO_ROOM || earlierMessages(room) !== 'maybe') return noEffects(model);
   const next = changeRoom(model, room.name, (same) => ({ ...same, earlier: 'requested' }));
   const oldest = firstLoggedEntry(room.entries);

@@ -3,7 +3,7 @@
 import { fold, isConversation, roomLabel } from '../../chat/names';
 import type { RoomEvent, WelcomeEvent } from '../session/events';
 import { moveDraftToRoom } from './drafts';
-import { type Effect, joinRoom, noEffects, sendQuery, type Updated } from './effects';
+import { joinRoom, noEffects, type Updated } from './effects';
 import type { ChatModel } from './model';
 import {
   changeRoom,
@@ -17,7 +17,6 @@ import {
   roomsOf,
   showRoom,
 } from './rooms';
-import { querySidebar } from './sidebar';
 
 export interface Joining {
   /** The room to join if the server reports that the user is in no room; undefined after that report. */
@@ -28,11 +27,6 @@ export interface Joining {
   readonly joinedFrom: string | undefined;
   /** The keys of the rooms that are joined at the start without being shown. */
   readonly otherRooms: readonly string[];
-}
-
-/** The queries for a room's members, topic and read marker. */
-export function queriesAbout(name: string): readonly Effect[] {
-  return [sendQuery({ type: 'query', what: 'names', name }), querySidebar(name)];
 }
 
 /** Handles the user's join of a room, on this or another device: switches to the room, or else adds a notice. */

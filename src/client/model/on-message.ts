@@ -13,10 +13,10 @@ import { isIgnored, isOfOthers, NOTIFY_PAUSE_MS, notifies } from '../text/releva
 import { sanitizeLine } from '../text/sanitize';
 import { onTyping } from './attention';
 import { leaveRoom } from './drafts';
-import { andThen, type Effect, noEffects, type Updated } from './effects';
+import { andThen, type Effect, noEffects, sendQuery, type Updated } from './effects';
 import { fetchNewGap } from './fetch-messages';
 import { resumeAfterJoin } from './goto';
-import { onEntered, queriesAbout, showJoined } from './joining';
+import { onEntered, showJoined } from './joining';
 import { changeMessages, changeTarget } from './message-changes';
 import { appendNotice, lastLoggedEntry, messageAt } from './messages';
 import type { ChatModel } from './model';
@@ -35,7 +35,7 @@ import {
   viewerOf,
   withCurrentName,
 } from './rooms';
-import { isIdle, MAX_CONVERSATIONS, recountOnServer } from './sidebar';
+import { isIdle, MAX_CONVERSATIONS, querySidebar, recountOnServer } from './sidebar';
 
 /** The longest notification, in characters. It is only a hint, not the whole message. */
 const MAX_NOTIFICATION_CHARS = 120;
@@ -174,7 +174,7 @@ export function onRoomEvent(before: ChatModel, event: RoomEvent): Updated {
   };
   if (event.event === 'renamed') return noEffects(renameRoom(model, event.room, event.text));
   if (!isOwnAction || event.event !== 'join') return noEffects(model);
-  const effects = queriesAbout(event.room);
+  const effects = [sendQuery({ type: 'query', what: 'names', name: event.room }), querySidebar(event.room)];
   // A room that already has a member list was joined before, so there is no need to switch to it or announce it.
   if (room?.people.length) return { model, effects };
   return andThen({ model: onEntered(inDisplayOrder(model), event), effects }, (next) =>

@@ -103,7 +103,7 @@ export function enter(model: ChatModel): Updated {
   const action = parseInput(draft, name, 'window');
   const problem = tooLong(action, model.maxTextBytes);
   if (problem !== '') return noEffects(errorNotice(model, problem));
-  const prompted = promptFirst(model, [action]);
+  const prompted = promptFirst(model, action);
   if (prompted) return noEffects(prompted);
   const next = setDraft({ ...model, outsiders: undefined }, '', 0);
   const deletes = action.type === 'command' && 'confirmed' in action.command && action.command;
@@ -119,12 +119,10 @@ export function enter(model: ChatModel): Updated {
   return { ...done, model: { ...warnIfOffline(done, draft), entered } };
 }
 
-/** Shows the prompt that the draft's actions need. @returns undefined if there is none, or if it was shown for this draft */
-export function promptFirst(model: ChatModel, actions: readonly Action[]): ChatModel | undefined {
+/** Shows the prompt that the draft's action needs. @returns undefined if there is none, or if it was shown for this draft */
+function promptFirst(model: ChatModel, action: Action): ChatModel | undefined {
   const { name: room, draft: typed } = model.current;
-  const prompt = actions
-    .map((action) => channelConfirmation(model, action) || privateRoomConfirmation(model, action))
-    .find(Boolean);
+  const prompt = channelConfirmation(model, action) || privateRoomConfirmation(model, action);
   if (!prompt || (model.confirmation?.typed === typed && model.confirmation.room === room)) return undefined;
   return notice({ ...model, confirmation: { typed, room, id: '', isWarned: true } }, prompt);
 }

@@ -124,11 +124,6 @@ export function afterChange(
   );
 }
 
-/** Called once a second. @param nextTryMs time until the client's next attempt to reconnect, if one is scheduled */
-export function onTick(model: ChatModel, nextTryMs: number | undefined): Updated {
-  return noEffects({ ...model, nextTry: nextTryMs === undefined ? undefined : model.time + nextTryMs });
-}
-
 /** Sends read markers when the view loses the focus, because the user may go on reading on another device. */
 export function onFocus(model: ChatModel, focused: boolean): Updated {
   const next = { ...model, focused };

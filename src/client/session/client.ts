@@ -121,11 +121,6 @@ export class Client {
     return this.session;
   }
 
-  /** Milliseconds until the next attempt to find a server or to send posts again; undefined if none is due. */
-  get nextTryMs(): number | undefined {
-    return this.session.nextTryMs(this.now());
-  }
-
   /** The file that keeps unconfirmed posts for the next process; '' for none. */
   get savedIn(): string {
     return this.saveError === '' ? (this.options.outbox?.file ?? '') : '';

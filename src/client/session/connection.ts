@@ -67,11 +67,6 @@ export class Connection {
     this.helloRetry = new Retry(limits.silenceMs, limits.resendMaxMs, random);
   }
 
-  /** Milliseconds until the next attempt to reach the balancer; undefined if none is due. */
-  nextTryMs(nowMs: number): number | undefined {
-    return this.phase === 'connecting' ? this.helloRetry.leftMs(nowMs) : undefined;
-  }
-
   /** Estimates when the balancer was lost: the time of the first unanswered send, or when this process was suspended, or else now. */
   goneSinceMs(nowMs: number): number {
     this.onAwake(nowMs);

@@ -34,9 +34,10 @@ export class Erasures {
     if (!this.awaited || this.isQuerying || nowMs < this.queryAtMs) return;
     this.isQuerying = true;
     this.queryAtMs = nowMs + POLL_MS;
-    this.queries.queryServers((servers) => {
+    this.queries.queryQuietly({ type: 'cluster' }, (answer) => {
       this.isQuerying = false;
-      if (!this.awaited || servers.length === 0) return;
+      if (!this.awaited || answer.type !== 'cluster') return;
+      const { servers } = answer;
       const { position, sinceMs } = this.awaited;
       const others = servers.filter(({ erased }) => erased < position);
       if (others.some(({ state }) => state !== 'silent') && nowMs - sinceMs < ERASURE_TIMEOUT_MS) return;

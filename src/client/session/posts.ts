@@ -207,11 +207,6 @@ export class Posts {
     this.outstanding.sendAgain();
   }
 
-  /** Milliseconds until commands are sent again; undefined if no sent command waits for an outcome. */
-  nextTryMs(nowMs: number): number | undefined {
-    return this.outstanding.awaiting ? this.retry.leftMs(nowMs) : undefined;
-  }
-
   /**
    * Sends commands that the rate limiter held back. If the oldest command times out, resends all pending ones, because the
    * servers refuse every command that follows a lost one.

@@ -13,13 +13,7 @@ import { MAX_THREAD_MESSAGES } from '../../chat/replies';
 import { type ClientLimits, isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import { showBallot } from '../../paxos/ballot';
-import {
-  type ClientRequest,
-  type ServerMessage,
-  type ServerSummary,
-  TOO_MANY_QUERIES,
-  type WireEvent,
-} from '../../protocol/wire/client';
+import { type ClientRequest, type ServerMessage, TOO_MANY_QUERIES, type WireEvent } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';
 import {
   type AnswerEvent,
@@ -154,12 +148,6 @@ export class Queries {
     return this.sendQuery({ type: 'history', ...page }, { onError: () => onEvents([], []) }, ({ runs, later }) =>
       onEvents(eventsOf(runs), eventsOf(later)),
     );
-  }
-
-  /** Fetches the state of all servers without emitting it. @param onServers receives an empty list if the query fails */
-  queryServers(onServers: (servers: readonly ServerSummary[]) => void): void {
-    if (this.pending.size >= MAX_QUERIES) onServers([]);
-    else this.sendQuery({ type: 'cluster' }, { onError: () => onServers([]) }, ({ servers }) => onServers(servers));
   }
 
   thread({ before = 0, after = 0, limit = MAX_THREAD_MESSAGES, ...query }: ThreadQuery, options: QueryOptions): void {

@@ -18,11 +18,6 @@ export class Retry {
     return this.dueMs !== Number.POSITIVE_INFINITY;
   }
 
-  /** Milliseconds until the next attempt; undefined if none is planned. */
-  leftMs(nowMs: number): number | undefined {
-    return this.armed ? Math.max(0, this.dueMs - nowMs) : undefined;
-  }
-
   /** Starts the timer and resets the backoff. Called when a request is sent or an answer arrives. */
   arm(nowMs: number): void {
     this.pauseMs = this.firstMs;

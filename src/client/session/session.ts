@@ -207,15 +207,6 @@ export class ClientSession {
     return this.queries.size;
   }
 
-  /**
-   * Milliseconds until the next attempt to reach the balancer, open the session or resend posts. undefined if no retry is
-   * scheduled, or if the balancer will notify the client when a server is available.
-   */
-  nextTryMs(nowMs: number): number | undefined {
-    if (this.stage === 'opening') return this.openRetry.leftMs(nowMs);
-    return this.stage === 'reading' ? this.posts.nextTryMs(nowMs) : this.connection.nextTryMs(nowMs);
-  }
-
   /** Milliseconds from the last call until the next `tick` is due; may be Infinity. */
   get tickMs(): number {
     const { stage, reader, outstanding, queries, erasures, markers, sidebar } = this;

@@ -7,7 +7,8 @@ import type { RoomModel } from '../model/room';
 import { roomsOf } from '../model/rooms';
 import { inThread } from '../model/thread';
 import type { ClusterEvent } from '../session/events';
-import { cursorIn, draftIn, type Editor, editorWith, followDraft, type KillRing } from './input/editor';
+import { textOf } from './input/draft';
+import { cursorIn, type Editor, editorWith, followDraft, type KillRing } from './input/editor';
 import type { UnreadThreads } from './unread-threads';
 import type { Overlay } from './view/overlay';
 
@@ -33,8 +34,6 @@ export interface WindowState {
   readonly bareRoom: RoomModel | undefined;
   /** The latest cluster status report, for the cluster pane (F2), and when it arrived. */
   readonly servers: { readonly event: ClusterEvent; readonly time: number } | undefined;
-  /** The digits of a room's number typed after Alt-J; undefined if none is being typed. */
-  readonly roomNumber: string | undefined;
   /** True after a first Ctrl-C, so that a second one quits. */
   readonly quitWarned: boolean;
 }
@@ -70,7 +69,7 @@ export function editorOf(
 /** Stores a room's editor and copies its draft to the chat model. Also drops the editors of closed rooms. */
 export function withEditor(state: WindowState, editor: Editor, room = focusOf(state.chat)): WindowState {
   if (editor === editorOf(state, room)) return state;
-  const store = (model: ChatModel) => setDraft(model, draftIn(editor), cursorIn(editor), room);
+  const store = (model: ChatModel) => setDraft(model, textOf(editor), cursorIn(editor), room);
   const chat = room.root ? inThread(state.chat, (model) => noEffects(store(model))).model : store(state.chat);
   const open = new Set(roomsOf(chat).map(({ draftId }) => draftId));
   const editors = new Map([...state.editors].filter(([id]) => open.has(id) || id === chat.thread?.roomId)).set(

@@ -3,7 +3,7 @@
  * model, and user input goes to `input/`. `view/` renders the resulting state as rows.
  */
 
-import { fold, isConversation, roomLabel } from '../../chat/names';
+import { isConversation, roomLabel } from '../../chat/names';
 import { formatTyping } from '../model/attention';
 import { prefetchNames } from '../model/completion';
 import { andThen, noEffects, sendQuery } from '../model/effects';
@@ -11,13 +11,12 @@ import { answeredBy, changeMessages } from '../model/message-changes';
 import type { ChatModel } from '../model/model';
 import { onEvent } from '../model/on-event';
 import { onPreferenceSet, type PreferenceResult } from '../model/preferences';
-import { withNotice as addNotice, findRoom, notice, viewerOf } from '../model/rooms';
+import { withNotice as addNotice, findRoom, notice } from '../model/rooms';
 import { closeThread, inThread } from '../model/thread';
-import { afterChange, type Opening, onFocus, onTick, opening } from '../model/update';
+import { afterChange, type Opening, onFocus, opening } from '../model/update';
 import type { ClientEvent, RoomEvent } from '../session/events';
 import { clusterLines } from '../text/cluster';
 import { answerLines } from '../text/events';
-import { isOfOthers } from '../text/relevance';
 import { EMPTY_KILL_RING } from './input/editor';
 import type { Key, Mouse } from './input/keys';
 import { type EditedDraft, onEditedDraft, onKey, onPaste } from './input/on-key';
@@ -43,8 +42,8 @@ export type WindowEvent =
   | ({ readonly type: 'draft-edited'; readonly time: number } & EditedDraft)
   | { readonly type: 'profiles'; readonly profiles: ChatModel['profiles'] }
   | { readonly type: 'resize'; readonly size: Size }
-  /** Sent once a second. `nextTryMs` is the time until the next attempt to reconnect, if one is scheduled. */
-  | { readonly type: 'tick'; readonly time: number; readonly nextTryMs: number | undefined }
+  /** Sent once a second. */
+  | { readonly type: 'tick'; readonly time: number }
   /** The terminal got or lost the focus. */
   | { readonly type: 'focus'; readonly focused: boolean }
   /** The result of an effect `set-preference`. */
@@ -65,7 +64,6 @@ export function openWindow(options: Opening, size: Size, time: number): WindowUp
     unreadThreads: NO_UNREAD_THREADS,
     bareRoom: undefined,
     servers: undefined,
-    roomNumber: undefined,
     quitWarned: false,
   };
   return withChat(state, opened);
@@ -135,7 +133,7 @@ function handle(state: WindowState, event: WindowEvent): WindowUpdated {
     case 'resize':
       return noEffects({ ...state, size: event.size });
     case 'tick':
-      return andThen(queryCluster(state), (next) => withChat(next, onTick(chat, event.nextTryMs)));
+      return queryCluster(state);
     case 'focus':
       return withChat(state, onFocus(chat, event.focused));
     case 'preference-set':
@@ -190,9 +188,7 @@ function keyHint(chat: ChatModel, event: ClientEvent): string | undefined {
     return `Alt-V adds ${chat.outsiders.nicks.join(', ')}`;
   if (event.type === 'invited' && (event.link ?? event.token))
     return `F3 lets you copy the ${event.token ? 'token' : 'link'}`;
-  if (event.type !== 'message' || event.invitation === undefined) return undefined;
-  const isUnseen = isOfOthers(viewerOf(chat), event) && fold(event.room) !== chat.current.key;
-  return isUnseen ? `${event.nick} invites you to #${event.invitation}: Alt-G joins` : undefined;
+  return undefined;
 }
 
 /** Removes a deleted message from the copy view (F3). If the user wrote it, also clears the input history, which has its text. */

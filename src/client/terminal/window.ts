@@ -30,16 +30,9 @@ import { ASCII_GLYPHS, UNICODE_GLYPHS } from './view/style';
 import { view } from './view/view';
 
 /** What the window needs of a session: a `Client`, or a fake one in a test. */
-export interface WindowClient extends SessionOfView {
+export interface WindowClient extends SessionOfView, Pick<Client, 'savedIn' | 'active' | 'dispose'> {
   readonly state: Pick<Client['state'], 'unconfirmedMessages'>;
-  /** Milliseconds until the next attempt to reconnect; undefined if none is scheduled. */
-  readonly nextTryMs: number | undefined;
-  /** The path of the outbox file, which keeps unconfirmed posts for the next run; '' if there is none. */
-  readonly savedIn: string;
   readonly transfers: Pick<Transfers, 'upload' | 'download'>;
-  /** Reports user activity, for idle detection. */
-  active(): void;
-  dispose(): void;
 }
 
 /** Writes the user's local files: preferences and drafts. */
@@ -215,7 +208,7 @@ class ChatWindow {
 
   private tick(): void {
     if (!needsTick(this.state)) return;
-    this.handle({ type: 'tick', time: this.parts.wallMs(), nextTryMs: this.client.nextTryMs });
+    this.handle({ type: 'tick', time: this.parts.wallMs() });
   }
 
   private readonly onStop = () => this.suspend();

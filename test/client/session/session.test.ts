@@ -237,20 +237,6 @@ test('a server that welcomes the session has a majority until it says otherwise'
   expect(eventsIn(script.look(), 'status').at(-1)).toMatchObject({ state: 'online', server: 2 });
 });
 
-test('the time of the next attempt is known for the balancer, the session and posts', () => {
-  const next = ({ session, nowMs }: Script) => session.nextTryMs(nowMs);
-  const script = new Script();
-  expect(next(script)).toBeGreaterThan(1000);
-  expect(next(script.assigned(1))).toBeGreaterThan(1000);
-  expect(next(script.welcome().page({ after: 0, through: 0, live: true }))).toBeUndefined();
-  const requested = next(script.post('a')) ?? 0;
-  expect(requested).toBeGreaterThan(1000);
-  script.nowMs += 500;
-  expect(next(script)).toBe(requested - 500);
-  expect(next(script.acks(1, 1, 1))).toBeUndefined();
-  expect(next(script.post('b').frame({ type: 'wait', reason: 'no-server', connected: 1, needed: 2 }))).toBeUndefined();
-});
-
 describe('resuming', () => {
   test('after a move, unacknowledged posts are sent again in order, and reading continues', () => {
     const script = new Script().online();

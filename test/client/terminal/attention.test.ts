@@ -119,8 +119,6 @@ describe('attention', () => {
       .hear(...joins)
       .enter('@channel lunch');
     expect([ofType(story, 'post').length, ofType(story.press('return'), 'post').length]).toEqual([0, 1]);
-    story.happen({ type: 'paste', text: '@channel menu\na\nb\nc\nd\ne', time: TIME });
-    expect([1, 2].map(() => ofType(story.press('M-s'), 'post').length)).toEqual([0, 6]);
   });
 
   test('an edit that adds the user notifies once, and is counted until they look at the room', () => {
@@ -170,27 +168,23 @@ describe('attention', () => {
     const story = Story.online().hear(typing);
     expect(bare(shown(story).status)).toMatch(/ bob is typing$/);
     expect(formatTyping(story.hear(said('hi')).chat)).toBe('');
-    expect(
-      formatTyping(story.hear(typing).happen({ type: 'tick', time: TIME + 6000, nextTryMs: undefined }).chat),
-    ).toBe('');
+    expect(formatTyping(story.hear(typing).happen({ type: 'tick', time: TIME + 6000 }).chat)).toBe('');
   });
 
   test('an idle window gets ticks until its typing indicator has expired', () => {
     const story = Story.online().hear({ type: 'typing', room: 'lobby', nick: 'bob', author: 2, on: true });
     expect(needsTick(story.state)).toBe(true);
-    expect(needsTick(story.happen({ type: 'tick', time: TIME + 6000, nextTryMs: undefined }).state)).toBe(false);
+    expect(needsTick(story.happen({ type: 'tick', time: TIME + 6000 }).state)).toBe(false);
   });
 });
 
-test('an invitation is confirmed, and taken with one key', () => {
+test('an invitation is confirmed, and is an unread direct message for its recipient', () => {
   const invitation = { room: '@bob', invitation: 'plans', index: 1, position: 2 };
   expect(rows(Story.online().hear(message({ ...invitation, nick: 'alice', session: OWN }))).at(-1)).toContain(
     'you invited bob to #plans',
   );
   const story = Story.online().hear(message(invitation));
-  expect(rows(story).at(-1)).toContain('bob invites you to #plans: Alt-G joins');
-  expect(ofType(story.press('M-g'), 'post')).toMatchObject([{ command: { type: 'join', room: 'plans' } }]);
-  expect(story.rooms.map(({ unread }) => unread)).toEqual([0, 0]);
+  expect(story.rooms.map(({ unread }) => unread)).toEqual([0, 1]);
 });
 
 test('a private room has a mark', () => {

@@ -8,7 +8,7 @@ import {
   EMPTY_KILL_RING,
   edit,
   enterLine,
-  insert,
+  paste,
   replaceDraft,
 } from '../../../src/client/terminal/input/editor';
 import type { Key } from '../../../src/client/terminal/input/keys';
@@ -168,7 +168,7 @@ describe('the kill ring', () => {
     for (let index = 0; index < 40; index += 1) now = pressing(now, 'x', 'C-u', 'left');
     expect(now.kills.texts).toHaveLength(32);
     for (let index = 0; index < 6; index += 1)
-      now = pressing({ ...now, editor: insert(now.editor, 'y'.repeat(60_000)) }, 'C-u', 'left');
+      now = pressing({ ...now, editor: paste(now.editor, 'y'.repeat(60_000)) }, 'C-u', 'left');
     expect(now.kills.texts.map(({ length }) => length)).toEqual([60_000, 60_000, 60_000, 60_000]);
   });
 });
@@ -179,7 +179,7 @@ describe('undo', () => {
     expect(shown(typing)).toBe('onz|e');
     expect(shown(pressed(typing, 'C-_'))).toBe('on|e');
     expect(shown(pressed(typing, 'C-_', 'C-_'))).toBe('onxy|e');
-    expect(shown(pressed(typing, 'C-_', 'C-x', 'C-u', 'C-_'))).toBe('on|e');
+    expect(shown(pressed(typing, 'C-_', 'C-_', 'C-_'))).toBe('on|e');
     expect(shown(pressed(typing, 'C-_', 'C-_', 'C-_', 'C-_'))).toBe('|');
     expect(shown(pressed(typing, 'C-_', 'C-_', 'C-_', 'C-_', 'C-_'))).toBe('|');
   });
@@ -204,7 +204,7 @@ describe('undo', () => {
 
   test('is limited in number and in length', () => {
     let editor = EMPTY_EDITOR;
-    for (let index = 0; index < 300; index += 1) editor = insert(editor, 'x');
+    for (let index = 0; index < 300; index += 1) editor = paste(editor, 'x');
     expect(editor.undos).toHaveLength(200);
     for (let index = 0; index < 10; index += 1) editor = replaceDraft(editor, String(index).repeat(60_000));
     expect(editor.undos).toHaveLength(4);
@@ -232,15 +232,15 @@ test('up from the end of a full row goes to the row above', () => {
 });
 
 test('text that would make the draft too long is not inserted', () => {
-  const full = insert(EMPTY_EDITOR, 'x'.repeat(MAX_DRAFT_UNITS));
+  const full = paste(EMPTY_EDITOR, 'x'.repeat(MAX_DRAFT_UNITS));
   expect(pressed(full, 'y').before).toHaveLength(MAX_DRAFT_UNITS);
-  expect(textOf(pressed(insert(EMPTY_EDITOR, 'ß'.repeat(MAX_DRAFT_UNITS)), 'home', 'M-u'))).toBe(
+  expect(textOf(pressed(paste(EMPTY_EDITOR, 'ß'.repeat(MAX_DRAFT_UNITS)), 'home', 'M-u'))).toBe(
     'ß'.repeat(MAX_DRAFT_UNITS),
   );
 });
 
 test('a paste is one undo step, at the cursor', () => {
-  expect(shown(insert(line('a|b'), '1\n2'))).toBe('a1\n2|b');
+  expect(shown(paste(line('a|b'), '1\n2'))).toBe('a1\n2|b');
 });
 
 describe('the cursor is never inside of a grapheme, also when one forms around it', () => {
@@ -354,7 +354,7 @@ describe('whatever is pressed', () => {
 
   function happened(now: Edited, { type, value }: { type: string; value: string }): Edited {
     if (type === 'enter') return { ...now, editor: enterLine(now.editor) };
-    if (type === 'paste') return { ...now, editor: insert(now.editor, value) };
+    if (type === 'paste') return { ...now, editor: paste(now.editor, value) };
     return edit(now.editor, now.kills, names.includes(value) ? keyOf(value) : { sequence: value }, 5) ?? now;
   }
 

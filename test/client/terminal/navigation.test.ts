@@ -37,6 +37,23 @@ function serve(story: Story, last = 3): Story {
 const inThread = (columns = 80, last = 3) =>
   serve(Story.online({ columns, rows: 24 }).hear(ROOT).press('C-up', 'return'), last);
 
+test.each([
+  ['a room', () => Story.online().hear({ ...ROOT, position: 42 }), 'synod://lobby/42'],
+  ['a thread', () => inThread(), 'synod://lobby/3'],
+  [
+    'a direct message',
+    () =>
+      Story.online()
+        .hear(message({ room: '@bob', index: 1, position: 7 }))
+        .press('M-2'),
+    'synod://alice+bob/7',
+  ],
+])('Copy link copies and prints the link of the selected message in %s', (_, open, link) => {
+  const story = open().press('C-up', 'C-k').type('link').press('return');
+  expect(story.effects()).toContainEqual({ type: 'copy', text: link });
+  expect(text(story)).toContain(link);
+});
+
 describe('a thread', () => {
   test('is live, beside its room in a wide window and in its place otherwise', () => {
     const story = inThread(120).hear(reply(4), message({ index: 5, text: 'lunch' }));
@@ -87,7 +104,7 @@ describe('a thread', () => {
   test('sends a read marker that was held back, even if nothing else happens', () => {
     const story = inThread().hear(reply(4));
     expect(needsTick(story.state)).toBe(true);
-    story.happen({ type: 'tick', time: TIME + 1000, nextTryMs: undefined });
+    story.happen({ type: 'tick', time: TIME + 1000 });
     expect(posted(story)).toMatchObject([{ type: 'read-thread', index: 4 }]);
     expect(needsTick(story.state)).toBe(false);
   });

@@ -33,18 +33,18 @@ test('F2 shows the servers and how many may fail, and keeps asking while it is o
   const story = open();
   expect(story.effects()).toEqual([QUERY]);
   expect(bare(shown(story).conversation)).toContain('asking the servers');
-  story.happen({ type: 'tick', time: TIME, nextTryMs: undefined });
+  story.happen({ type: 'tick', time: TIME });
   expect(story.effects()).toEqual([]);
   const rows = bare(shown(story.hear(CLUSTER)).conversation);
   expect(rows[0]).toBe(' Cluster: Esc or F2 closes');
   expect(rows[1]).toBe('2 of 3 servers are up; one more failure stops posting');
   expect(rows.join('\n')).toMatch(/3 +silent +20 +20 +0 +9 s/);
-  expect(story.happen({ type: 'tick', time: TIME + 1000, nextTryMs: undefined }).effects()).toEqual([QUERY]);
+  expect(story.happen({ type: 'tick', time: TIME + 1000 }).effects()).toEqual([QUERY]);
 });
 
 test('F2 says how old its report is when no server answers', () => {
   const story = open().hear(CLUSTER);
-  story.happen({ type: 'tick', time: TIME + 12_000, nextTryMs: undefined });
+  story.happen({ type: 'tick', time: TIME + 12_000 });
   expect(bare(shown(story).conversation)[0]).toMatch(/^ Cluster 12 s ago: /);
 });
 
@@ -52,13 +52,13 @@ test('after an error F2 asks again', () => {
   const story = open();
   story.effects();
   story.hear({ type: 'error', code: 'x', message: 'not now', id: 'cluster pane' });
-  expect(story.happen({ type: 'tick', time: TIME, nextTryMs: undefined }).effects()).toEqual([QUERY]);
+  expect(story.happen({ type: 'tick', time: TIME }).effects()).toEqual([QUERY]);
 });
 
 test.each(['f2', 'escape'])('%s closes it, and nobody is asked any more', (key) => {
   const story = open().press(key);
   story.effects();
-  expect(story.happen({ type: 'tick', time: TIME, nextTryMs: undefined }).effects()).toEqual([]);
+  expect(story.happen({ type: 'tick', time: TIME }).effects()).toEqual([]);
   expect(bare(shown(story.hear(CLUSTER)).conversation).join('\n')).not.toContain('servers');
 });
 
@@ -82,7 +82,7 @@ describe('when posting has stopped', () => {
   test('without a server F2 says what the balancer reports, above the latest report', () => {
     const reason = '1 of 3 servers connected, 2 needed; what you post waits';
     const story = open().hear(CLUSTER, { ...LOST, server: 0, reason });
-    story.happen({ type: 'tick', time: TIME + 12_000, nextTryMs: undefined });
+    story.happen({ type: 'tick', time: TIME + 12_000 });
     const text = paneOf(story).join(' ').replace(/ +/g, ' ');
     expect(text).toContain(`no majority for 12 s: ${reason}`);
     expect(text).toMatch(/the latest report: .*2 of 3 servers are up/);

@@ -124,25 +124,27 @@ test('a change of the settings is announced, but not those that the person alrea
   expect(lastNotice(Story.online().hear(ignoring('bob')))).toBe('ignored: bob');
 });
 
-test('Alt-T changes the timestamps, and wrapped rows stay aligned with their text', () => {
+test('with each kind of timestamp, wrapped rows stay aligned with their text', () => {
   const story = Story.online({ columns: 40, rows: 12 }).hear(
     message({ text: 'one two three four five six', index: 2 }),
   );
   story.enter('said');
   expect(conversation(story).slice(2)).toEqual(['09:10   bob: one two three four five six', '      ◦ alice: said']);
-  expect(conversation(story.press('M-t')).slice(2)).toEqual([
+  expect(conversation(story.prefer({ timestamps: 'seconds' })).slice(2)).toEqual([
     '09:10:00   bob: one two three four five',
     '           ┊ six',
     '         ◦ alice: said',
   ]);
   const positions = ['   2   bob: one two three four five six', '     ◦ alice: said'];
-  expect(conversation(story.press('M-t')).slice(2)).toEqual(positions);
-  expect(conversation(story.press('M-t')).slice(2)).toEqual(['  bob: one two three four five six', '◦ alice: said']);
-  expect(story.press('M-t').chat.preferences.timestamps).toBe('time');
+  expect(conversation(story.prefer({ timestamps: 'position' })).slice(2)).toEqual(positions);
+  expect(conversation(story.prefer({ timestamps: 'off' })).slice(2)).toEqual([
+    '  bob: one two three four five six',
+    '◦ alice: said',
+  ]);
 });
 
 test('positions before messages are aligned, and notices have none', () => {
-  const story = Story.online({ columns: 60, rows: 12 }).press('M-t', 'M-t');
+  const story = Story.online({ columns: 60, rows: 12 }).prefer({ timestamps: 'position' });
   story.hear(message({ index: 2, position: 9999 }), message({ index: 3, position: 123_456, text: 'a\nb' }));
   story.enter('/theme');
   expect(conversation(story).slice(1)).toEqual([

@@ -45,7 +45,6 @@ export const STORIES: Readonly<Record<string, (story: Story) => Story>> = {
   help: (story) => story.press('f1'),
   'candidates of a completion': (story) => evening(story).press('C-u').type('/re').press('tab', 'tab'),
   'a long paste': (story) => evening(story).happen({ type: 'paste', text: 'x\n'.repeat(6), time: TIME }),
-  'searching the history': (story) => evening(story).press('C-u', 'C-r').type('way'),
   'a gap': (story) => story.hear(message({ index: 2 }), message({ index: 5002, text: 'much later' })),
   'new messages': (story) => {
     story.hear(message({ index: 2, text: 'seen' })).happen({ type: 'focus', focused: false });
@@ -66,7 +65,7 @@ export const STORIES: Readonly<Record<string, (story: Story) => Story>> = {
     story.hear({ type: 'error', id: '1', code: 'no', message: 'this room is shut' });
     return story.hear({ type: 'sent', posts: [{ id: '2' }] });
   },
-  'timestamps off': (story) => evening(story).press('M-t', 'M-t', 'M-t'),
+  'timestamps off': (story) => evening(story).prefer({ timestamps: 'off' }),
 };
 
 /** F2, with these servers silent. */

@@ -314,11 +314,9 @@ printf '%s\\n' "$answer" >> "$1"
   });
 });
 
-test('a long paste asks first, and sends nothing', async () => {
+test('a long paste goes into the draft, and is sent by Enter', async () => {
   const [shell] = await started();
   shell.write('\u001b[200~one\rtwo\rthree\rfour\rfive\rsix\r\u001b[201~');
-  await shell.until(/^ 6 lines pasted/m, true);
-  shell.write('\r');
   await shell.until(/^> one\n {2}two\n {2}three\n {2}four\n {2}five\n {2}six$/m, true);
   expect(shell.text).not.toContain('(said)');
   shell.write('\r');

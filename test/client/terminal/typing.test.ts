@@ -1,4 +1,4 @@
-/** Typing, pasting, searching, and editing elsewhere, as a person sees it in the window. */
+/** Typing, pasting,  and editing elsewhere, as a person sees it in the window. */
 
 import { draftsToSave } from '../../../src/client/terminal/draft-saver';
 import { MAX_DRAFT_UNITS } from '../../../src/client/terminal/input/draft';
@@ -47,9 +47,6 @@ test('a text that is too long stays in the draft, and the window says how much t
   expect(lastNotice(story)).toBe('the message is 3 bytes too long: shorten it to 10 and press Enter again');
   expect(input(story)).toEqual(['> ümlaute 👍']);
   expect(story.press('backspace', 'return').effects()).toHaveLength(1);
-  paste(story, `${'x'.repeat(11)}\n`.repeat(6)).press('M-s');
-  expect(story.effects()).toEqual([]);
-  expect(input(story)[0]).toMatch(/^ 6 lines/);
 });
 
 test('a command that needs a connection says that it waits; posts and commands of the window do not', () => {
@@ -67,139 +64,17 @@ test('a command that needs a connection says that it waits; posts and commands o
 });
 
 describe('a paste', () => {
-  test('of four lines is inserted, of five lines raises a prompt', () => {
-    expect(input(paste(Story.online(), 'a\nb\nc\nd\n'))).toEqual(['> a', '  b', '  c', '  d']);
-    expect(input(paste(Story.online(), 'a\nb\nc\nd\ne'))[0]).toMatch(/^ 5 lines pasted/);
-  });
-
   test('is inserted as one undo step, and not sent', () => {
-    const story = paste(Story.online().type('x').press('left'), SIX).press('return');
+    const story = paste(Story.online().type('x').press('left'), SIX);
     expect(input(story)).toEqual(['> one', '  two', '  ', '  /quit', '  five', '  sixx']);
     expect(input(story.press('C-_'))).toEqual(['> x']);
     expect(story.effects()).toEqual([]);
-  });
-
-  test('is sent line by line with Alt-S, and the draft stays', () => {
-    const story = paste(Story.online().type('draft'), SIX).press('M-s');
-    const said = ['one', 'two', '/quit', 'five', 'six'];
-    expect(story.effects()).toEqual(
-      said.map((text, at) => ({
-        type: 'post',
-        command: { type: 'say', room: 'lobby', text, kind: 'message' },
-        id: `${at + 1}`,
-      })),
-    );
-    expect(input(story)).toEqual(['> draft']);
-  });
-
-  test('is discarded with Esc', () => {
-    const story = paste(Story.online().type('draft'), SIX).press('escape');
-    expect(story.effects()).toEqual([]);
-    expect(input(story)).toEqual(['> draft']);
-  });
-
-  test('waits for an answer, whatever else happens in the window', () => {
-    const story = paste(two().type('draft'), SIX);
-    const requested = input(story);
-    story.type('xyzs').press('tab', 'C-d', 'backspace', 'C-u', 'C-y', 'up', 'C-r', 'pageup', 'pagedown', 'C-c', 'C-l');
-    story.hear(message({ text: 'meanwhile', index: 2 }));
-    expect(input(story)).toEqual(requested);
-    expect(view(story.state, UNICODE_GLYPHS).conversation.at(-1)).toContain('meanwhile');
-    expect(story.effects()).toEqual([expect.objectContaining({ type: 'query' }), { type: 'repaint' }]);
-    expect(input(story.press('M-2').type('here'))).toEqual(['> here']);
-    expect(input(story.press('M-1'))).toEqual(requested);
-    expect(rooms(story.press('M-2'))[0]).toBe('1 #lobby       ✎');
-  });
-
-  test('is joined with another one that comes before the answer', () => {
-    const story = paste(paste(Story.online(), SIX), SIX);
-    expect(input(story)[0]).toMatch(/^ 12 lines pasted/);
-  });
-
-  test('is neither sent nor lost while the person is in no room', () => {
-    const story = Story.online().hear(roomEvent({ nick: 'alice', session: OWN, event: 'leave', index: 2 }));
-    paste(story, SIX).effects();
-    expect(story.press('M-s').effects()).toEqual([]);
-    expect(lastNotice(story)).toBe('join a room first: /join NAME');
-    expect(input(story)[0]).toMatch(/^ 6 lines/);
-  });
-
-  test('of too many lines cannot be sent', () => {
-    const story = paste(Story.online(), 'x\n'.repeat(201));
-    expect(input(story)[0]).toBe(' 201 lines pasted, 402 characters: Enter inserts them, Esc discards them');
-    expect(story.press('M-s').effects()).toEqual([]);
-    expect(input(story)[0]).toMatch(/^ 201 lines/);
   });
 
   test('that is too long is refused, and the draft stays', () => {
     const story = paste(Story.online().type('draft'), 'x\n'.repeat(MAX_DRAFT_UNITS));
     expect(lastNotice(story)).toBe('the paste is too long: 131072 characters, at most 65536');
     expect(input(story)).toEqual(['> draft']);
-  });
-
-  test.each([
-    [20, '6: Enter/Alt-S/Esc'],
-    [50, ' 6 lines: Enter inserts, Alt-S sends, Esc discards'],
-    [80, ' 6 lines pasted: Enter inserts them, Alt-S sends each, Esc discards them'],
-    [140, ' 6 lines pasted, 24 characters: Enter inserts them, Alt-S sends each line as a message, Esc discards them'],
-  ])('explains its keys in a window of %i columns', (columns, expected) => {
-    expect(input(paste(Story.online({ columns, rows: 24 }), SIX))[0]).toBe(expected);
-  });
-});
-
-describe('searching the history', () => {
-  function requesting(): Story {
-    return Story.online()
-      .enter('make tea')
-      .enter('Tea is ready')
-      .enter('coffee')
-      .enter('coffee')
-      .type('draft')
-      .press('C-r');
-  }
-
-  test('shows the newest match, then older ones, then newer ones', () => {
-    const story = requesting();
-    expect(input(story)).toEqual([' search:  | Ctrl-R older, Ctrl-S newer, Enter accepts, Esc cancels', '> draft']);
-    expect(input(story.type('tea'))[1]).toBe('> Tea is ready');
-    expect(input(story.press('C-r'))[1]).toBe('> make tea');
-    expect(view(story.state, UNICODE_GLYPHS).cursor).toEqual({ row: 1, column: 7 });
-    const missing = ' no more matches: tea | Ctrl-R older, Ctrl-S newer, Enter accepts, Esc cancels';
-    expect(input(story.press('C-r'))).toEqual([missing, '> make tea']);
-    expect(input(story.press('C-s'))[1]).toBe('> Tea is ready');
-  });
-
-  test('Enter accepts the match, and undo restores the draft', () => {
-    const story = requesting().type('mak').press('return');
-    expect(story.effects().filter(({ type }) => type === 'post')).toHaveLength(4);
-    expect(input(story)).toEqual(['> make tea']);
-    expect(input(story.press('C-_'))).toEqual(['> draft']);
-    expect(input(requesting().type('mak').press('return', 'down', 'down', 'down'))).toEqual(['> draft']);
-  });
-
-  test.each(['escape', 'C-g'])('%s goes back', (key) => {
-    expect(input(requesting().type('tea').press('C-r', key))).toEqual(['> draft']);
-  });
-
-  test('any other key accepts the match and then does what it always does', () => {
-    expect(input(requesting().type('mak').press('C-k'))).toEqual(['> ']);
-    expect(input(requesting().type('tea').press('C-r').press('C-e').type('!'))).toEqual(['> make tea!']);
-    const story = requesting().type('tea').press('C-l');
-    expect(input(story)).toEqual(['> Tea is ready']);
-    expect(input(paste(requesting().type('mak'), 'x'))).toEqual(['> xmake tea']);
-  });
-
-  test('a shorter query starts again from the newest line', () => {
-    const story = requesting().type('tea').press('C-r', 'backspace', 'backspace', 'backspace', 'backspace');
-    expect(input(story)[1]).toBe('> draft');
-    expect(input(story.type('zzz'))[0]).toMatch(/^ no more matches: zzz/);
-    expect(input(story.press('backspace', 'backspace', 'backspace').press('return'))).toEqual(['> draft']);
-  });
-
-  test('equal lines count as one match', () => {
-    const story = Story.online().enter('a').enter('b').enter('a').press('C-r', 'C-r', 'C-r');
-    expect(input(story)[1]).toBe('> b');
-    expect(input(Story.online().enter('a').enter('a').press('C-r', 'C-r', 'C-r'))[0]).toMatch(/no more matches/);
   });
 });
 
@@ -283,10 +158,8 @@ test('a joined room keeps the draft that an earlier window left in it', () => {
   expect(input(story.press('C-y'))).toEqual(['> preciousnowhere']);
 });
 
-test('saved drafts include one below a recalled line, and a paste that waits', () => {
+test('saved drafts include one below a recalled line', () => {
   const story = Story.online().enter('earlier').type('my draft').press('up');
   expect(draftsToSave(story.state)).toEqual([{ name: 'lobby', text: 'my draft' }]);
   expect(draftsToSave(story.type('!').state)).toEqual([{ name: 'lobby', text: 'my draft\nearlier!' }]);
-  story.happen({ type: 'paste', text: SIX, time: TIME });
-  expect(draftsToSave(story.state)[0]?.text).toBe(`my draft\nearlier!\n${SIX}`);
 });

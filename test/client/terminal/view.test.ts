@@ -59,7 +59,7 @@ test('nothing is ever wider or higher than its pane', () => {
     text.map((said) => ({ what: 'topic', said })),
     text.map((said) => ({ what: 'status', said })),
     fc
-      .constantFrom('pageup', 'pagedown', 'return', 'tab', 'C-c', 'left', 'home', 'C-r', 'escape', 'up', 'M-return')
+      .constantFrom('pageup', 'pagedown', 'return', 'tab', 'C-c', 'left', 'home', 'escape', 'up', 'M-return')
       .map((said) => ({ what: 'key', said })),
     fc.tuple(fc.integer({ min: 1, max: 200 }), fc.integer({ min: 1, max: 60 })).map(([columns, rows]) => ({
       what: 'resize',
@@ -239,7 +239,7 @@ describe('the banner', () => {
 
   test('is calm during the first connection, and becomes an alarm when that takes too long', () => {
     const { model } = openWindow({ nick: 'alice', room: 'lobby', greeting: [] }, { columns: 80, rows: 24 }, TIME);
-    const at = (time: number) => update(model, { type: 'tick', time, nextTryMs: undefined }).model;
+    const at = (time: number) => update(model, { type: 'tick', time }).model;
     expect(
       shownOf(at(TIME + 4999))
         .banner.map(bare)
@@ -261,19 +261,19 @@ describe('the banner', () => {
     expect(shownOf(story.state).banner[0]).toContain(`${RED} Reconnecting`);
   });
 
-  test('has details that say for how long, also after the reason changed, and when the next try is', () => {
+  test('has details that say for how long, also after the reason changed', () => {
     const story = Story.online().hear({ type: 'status', state: 'connecting', server: 0, reason: 'lost' });
-    story.happen({ type: 'tick', time: TIME + 75_400, nextTryMs: 4100 });
-    expect(detailsOf(story)).toBe('not connected for 75 s, next try in 4 s: lost');
+    story.happen({ type: 'tick', time: TIME + 75_400 });
+    expect(detailsOf(story)).toBe('not connected for 75 s: lost');
     story.happen({
       type: 'client',
       event: { type: 'status', state: 'waiting', server: 0, reason: 'x' },
       time: TIME + 80_000,
     });
     expect(detailsOf(story)).toBe('no server available for 80 s: x');
-    story.happen({ type: 'tick', time: TIME + 3_600_000, nextTryMs: undefined });
+    story.happen({ type: 'tick', time: TIME + 3_600_000 });
     expect(detailsOf(story)).toBe('no server available for 60 min: x');
-    story.happen({ type: 'tick', time: TIME + 90_000_000, nextTryMs: undefined });
+    story.happen({ type: 'tick', time: TIME + 90_000_000 });
     expect(detailsOf(story)).toBe('no server available for 25 h: x');
   });
 
@@ -292,7 +292,7 @@ describe('the banner', () => {
     [7200, '2 h'],
   ])('formats %d s for people', (seconds, expected) => {
     const story = Story.online().hear({ type: 'status', state: 'waiting', server: 0, reason: 'x' });
-    story.happen({ type: 'tick', time: TIME + seconds * 1000, nextTryMs: undefined });
+    story.happen({ type: 'tick', time: TIME + seconds * 1000 });
     expect(detailsOf(story)).toBe(`no server available for ${expected}: x`);
   });
 

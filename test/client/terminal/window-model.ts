@@ -124,6 +124,11 @@ export class Story {
     return this.chat.current.name;
   }
 
+  prefer(change: Partial<ChatModel['preferences']>): this {
+    this.change({ preferences: { ...this.chat.preferences, ...change } });
+    return this;
+  }
+
   /** Sets fields of the model. */
   change(fields: Partial<ChatModel>): this {
     this.state = { ...this.state, chat: { ...this.chat, ...fields } };

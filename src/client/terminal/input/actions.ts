@@ -2,12 +2,15 @@
 
 import { usualLevel } from '../../../chat/notification-levels';
 import { type Action, post, sendQuery } from '../../commands/actions';
+import { linkTo } from '../../commands/history-location';
 import { MESSAGE_COMMANDS } from '../../commands/table';
-import type { Updated } from '../../model/effects';
+import { noEffects, type Updated } from '../../model/effects';
 import { goToFirstUnread } from '../../model/goto';
+import { messageAt } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
 import { jumpToLatest, markEverythingRead } from '../../model/read-markers';
-import { beginCommand, run } from '../../model/run-command';
+import { notice } from '../../model/rooms';
+import { beginCommand, pick, run } from '../../model/run-command';
 import { isFavourite } from '../../model/settings';
 import { closeThread, inThread } from '../../model/thread';
 
@@ -22,11 +25,22 @@ export interface Choice {
 /** What can be done with the selected message; nothing if none is selected. */
 export function messageActions({ thread, current }: ChatModel): readonly Choice[] {
   if ((thread ?? current).highlighted === undefined) return [];
-  return MESSAGE_COMMANDS.map((command) => ({
-    label: command.title,
-    note: `Alt-${command.key.toUpperCase()}`,
-    act: (chat) => inThread(chat, (focused) => beginCommand(focused, command)),
-  }));
+  const commands = MESSAGE_COMMANDS.map(
+    (command): Choice => ({
+      label: command.title,
+      note: `Alt-${command.key.toUpperCase()}`,
+      act: (chat) => inThread(chat, (focused) => beginCommand(focused, command)),
+    }),
+  );
+  return [...commands, { label: 'Copy link', note: '', act: (chat) => inThread(chat, copyLink) }];
+}
+
+/** Copies the selected message's link. The link is printed too, because not every terminal lets a program set the clipboard. */
+function copyLink(chat: ChatModel): Updated {
+  const message = messageAt(chat.current, chat.current.highlighted);
+  if (!message) return noEffects(chat);
+  const text = linkTo(chat.current.name, message.position, chat.nick);
+  return { model: notice(pick(chat, undefined), text), effects: [{ type: 'copy', text }] };
 }
 
 export function generalActions(chat: ChatModel): readonly Choice[] {

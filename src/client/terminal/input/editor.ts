@@ -34,8 +34,6 @@ export interface Editor extends Draft {
   readonly historyAt: number;
   /** The user's own draft, stashed while they browse the input history. */
   readonly unsent: string;
-  /** The open prompt (history search or paste confirmation), if any. While it is open, keys go to it instead of the draft. */
-  readonly prompt: HistorySearch | PastePrompt | undefined;
 }
 
 /** An undo step: a draft, and the index of the history entry that was shown with it. */
@@ -76,7 +74,6 @@ export const EMPTY_EDITOR: Editor = {
   history: [],
   historyAt: 0,
   unsent: '',
-  prompt: undefined,
 };
 
 /** Creates an editor with this draft, and without history or undo steps. */
@@ -84,40 +81,23 @@ export function editorWith(draft: string, cursor: number): Editor {
   return draft === '' ? EMPTY_EDITOR : { ...EMPTY_EDITOR, ...draftOf(draft, cursor) };
 }
 
-/** The draft text to store in the chat model: the input, followed by any paste that awaits confirmation. */
-export function draftIn(editor: Editor): string {
-  return joined(textOf(editor), waitingPaste(editor));
-}
-
 /** The cursor's offset in UTF-16 units. */
 export function cursorIn({ before }: Editor): number {
   return before.join('').length;
 }
 
-/**
- * Copies a changed draft from the chat model into the editor, as one undo step.
- * An open prompt to confirm a paste is closed, because `draft` already includes the pasted text.
- */
+/** Copies a changed draft from the chat model into the editor, as one undo step. */
 export function followDraft(editor: Editor, draft: string, cursor: number): Editor {
-  if (draft === draftIn(editor) && cursor === cursorIn(editor)) return editor;
-  const prompt = editor.prompt?.type === 'paste' ? undefined : editor.prompt;
-  return changeDraft({ ...editor, prompt }, draftOf(draft, cursor));
+  if (draft === textOf(editor) && cursor === cursorIn(editor)) return editor;
+  return changeDraft(editor, draftOf(draft, cursor));
 }
 
 /** The text to save at exit: the user's draft, plus any line that they recalled from the input history and then edited. */
 export function unsentIn(editor: Editor): string {
   const { history, historyAt, unsent } = editor;
-  if (historyAt === history.length) return draftIn(editor);
+  if (historyAt === history.length) return textOf(editor);
   const line = textOf(editor);
-  return joined(unsent, line === history[historyAt] ? '' : line, waitingPaste(editor));
-}
-
-function waitingPaste({ prompt }: Editor): string {
-  return prompt?.type === 'paste' ? prompt.text : '';
-}
-
-function joined(...parts: readonly string[]): string {
-  return parts.filter((part) => part !== '').join('\n');
+  return [unsent, line === history[historyAt] ? '' : line].filter(Boolean).join('\n');
 }
 
 /** Computes where a key moves or deletes to, as a position in graphemes from the start of the draft. */
@@ -161,8 +141,7 @@ const CHANGES: ReadonlyMap<string, (draft: Draft) => Draft> = keyTable([
 export function edit(editor: Editor, kills: KillRing, key: Key, width: number): Edited | undefined {
   const chord = chordOf(key);
   const { lastAction } = editor;
-  if (lastAction.type === 'ctrl-x')
-    return { editor: chord === 'C-u' ? restoreStep(editor, 'undos') : endAction(editor), kills };
+  if (lastAction.type === 'ctrl-x') return { editor: endAction(editor), kills };
   const killed = KILLS.get(chord);
   if (killed) return kill(editor, kills, killed(editor));
   if (chord === 'C-y') return yank(editor, kills, editor);
@@ -188,18 +167,11 @@ function editWithoutKills(editor: Editor, chord: string, key: Key, width: number
       return restoreStep(editor, 'redos');
     case 'C-x':
       return { ...editor, lastAction: { type: 'ctrl-x' } };
-    case 'C-r':
-      return { ...endAction(editor), prompt: newSearch(editor.history) };
     default: {
       const text = typedBy(key);
       return text === '' ? undefined : changeDraft(editor, insertText(editor, text), { type: 'typing' });
     }
   }
-}
-
-/** Inserts text at the cursor, as one undo step. */
-export function insert(editor: Editor, text: string): Editor {
-  return changeDraft(editor, insertText(editor, text));
 }
 
 /** Replaces the draft, as one undo step, with the cursor at its end. */
@@ -330,38 +302,6 @@ function rotateKillRing({ texts, at }: KillRing): KillRing {
   return { texts, at: at > 0 ? at - 1 : texts.length - 1 };
 }
 
-// The editor's prompts: the confirmation of a long paste, and the search in the input history.
-
-/** A long paste that waits for the user to insert, send or discard it. */
-export interface PastePrompt {
-  readonly type: 'paste';
-  readonly text: string;
-}
-
-/** Ctrl-R: searches the history while the person types what to look for. */
-export interface HistorySearch {
-  readonly type: 'search';
-  readonly query: string;
-  /** The index of the line that is shown; `history.length` if there is none yet. */
-  readonly at: number;
-  /** Whether there is no further match. */
-  readonly isExhausted: boolean;
-}
-
-/** The result of a key that a prompt has handled. */
-export interface PromptResult {
-  readonly editor: Editor;
-  /** Pasted lines to post verbatim, one message each. */
-  readonly messages: readonly string[];
-}
-
-/** A paste with more lines than this needs confirmation. */
-const MAX_UNCONFIRMED_LINES = 4;
-/** The most messages that one paste can be sent as. A larger number is almost certainly a mistake. */
-export const MAX_PASTED_MESSAGES = 200;
-/** The longest search query, in UTF-16 units. */
-const MAX_QUERY_UNITS = 256;
-
 /** Sanitizes pasted or externally edited text: normalizes line breaks, and removes colours and control characters except tabs. */
 export function cleanText(text: string): string {
   return sanitizeWithTabs(text.replace(/\r\n?/g, '\n'));
@@ -372,135 +312,7 @@ export function draftInFile(file: string): string {
   return cleanText(file).replace(/\n$/, '');
 }
 
-/** Inserts a paste, or opens a confirmation prompt if it is long. A paste during that prompt is appended to the pending one. */
+/** Inserts a paste as one undo step, without its last line break, which comes along when somebody copies a whole line. */
 export function paste(editor: Editor, text: string): Editor {
-  const { prompt } = editor;
-  if (prompt?.type === 'paste') return { ...editor, prompt: { type: 'paste', text: prompt.text + text } };
-  const accepted = acceptMatch(editor);
-  if (pastedLines(text).length <= MAX_UNCONFIRMED_LINES) return insertPaste(accepted, text);
-  return { ...endAction(accepted), prompt: { type: 'paste', text } };
-}
-
-/** Inserts a paste without its last line break, which comes along when somebody copies a whole line. */
-function insertPaste(editor: Editor, text: string): Editor {
-  return insert(editor, text.replace(/\n$/, ''));
-}
-
-export function pastedLines(text: string): readonly string[] {
-  return text.replace(/\n$/, '').split('\n');
-}
-
-/** The lines of a paste that can be posted: all that are not blank. */
-export function pastedMessages({ text }: PastePrompt): readonly string[] {
-  return pastedLines(text).filter((line) => line.trim() !== '');
-}
-
-/** The length of the draft plus any pasted text that awaits the user's confirmation, in UTF-16 units. */
-export function draftUnits(editor: Editor): number {
-  return textOf(editor).length + waitingPaste(editor).length;
-}
-
-/** The text to display in the input: the draft, or the current match during a history search. */
-export function visibleDraft(editor: Editor): Draft {
-  const { prompt, history } = editor;
-  const line = prompt?.type === 'search' ? history[prompt.at] : undefined;
-  return prompt?.type === 'search' && line !== undefined ? draftOf(line, matchIn(line, prompt.query)) : editor;
-}
-
-/** Ends a history search, making its match the draft. A paste prompt stays open. */
-export function acceptMatch(editor: Editor): Editor {
-  const { prompt, history } = editor;
-  if (prompt?.type !== 'search') return editor;
-  const done = { ...editor, prompt: undefined };
-  if (prompt.at === history.length) return done;
-  const { before, after } = visibleDraft(editor);
-  return { ...recallLine(done, prompt.at), before, after };
-}
-
-/** Passes a key to the open prompt. @returns undefined if there is no prompt, or if it does not handle this key */
-export function answerPrompt(editor: Editor, key: Key): PromptResult | undefined {
-  const { prompt } = editor;
-  if (prompt?.type === 'paste') return answerPaste(editor, prompt, key);
-  const next = prompt && continueSearch(editor, prompt, key);
-  return next && { editor: next, messages: [] };
-}
-
-function answerPaste(editor: Editor, prompt: PastePrompt, key: Key): PromptResult | undefined {
-  const done = { ...editor, prompt: undefined };
-  switch (chordOf(key) || typedBy(key)) {
-    case 'return':
-      return { editor: insertPaste(done, prompt.text), messages: [] };
-    // The key for sending is Alt-S rather than S, so that a user who keeps typing does not send the paste by accident.
-    case 'M-s': {
-      const messages = pastedMessages(prompt);
-      return messages.length > MAX_PASTED_MESSAGES ? { editor, messages: [] } : { editor: done, messages };
-    }
-    case 'escape':
-    case 'C-g':
-      return { editor: done, messages: [] };
-    // Swallow these keys: Tab would change the draft, and Ctrl-D would quit if the draft is empty.
-    case 'tab':
-    case 'C-d':
-      return { editor, messages: [] };
-    default:
-      return undefined;
-  }
-}
-
-function continueSearch(editor: Editor, search: HistorySearch, key: Key): Editor | undefined {
-  const { history } = editor;
-  switch (chordOf(key)) {
-    case 'C-r':
-      return { ...editor, prompt: nextMatch(search, history, -1) };
-    case 'C-s':
-      return { ...editor, prompt: nextMatch(search, history, 1) };
-    case 'backspace':
-    case 'C-h':
-      return { ...editor, prompt: shortenQuery(search, history) };
-    case 'return':
-      return acceptMatch(editor);
-    case 'escape':
-    case 'C-g':
-      return { ...editor, prompt: undefined };
-    default: {
-      const typed = typedBy(key);
-      return typed === '' ? undefined : { ...editor, prompt: extendQuery(search, history, typed) };
-    }
-  }
-}
-
-function newSearch(history: readonly string[]): HistorySearch {
-  return { type: 'search', query: '', at: history.length, isExhausted: false };
-}
-
-/** Appends typed text to the history search. The current match stays selected if it still matches. */
-function extendQuery(search: HistorySearch, history: readonly string[], typed: string): HistorySearch {
-  const query = search.query + typed;
-  return query.length > MAX_QUERY_UNITS ? search : findMatch({ ...search, query }, history, search.at, -1);
-}
-
-/** Removes the last character of the query, and searches again from the newest line. */
-function shortenQuery({ query }: HistorySearch, history: readonly string[]): HistorySearch {
-  const shorter = [...query].slice(0, -1).join('');
-  const search = newSearch(history);
-  return shorter === '' ? search : findMatch({ ...search, query: shorter }, history, history.length - 1, -1);
-}
-
-/** Finds the next matching line that differs from the shown one. @param by -1: older, 1: newer */
-function nextMatch(search: HistorySearch, history: readonly string[], by: -1 | 1): HistorySearch {
-  let start = search.at + by;
-  while (history[start] !== undefined && history[start] === history[search.at]) start += by;
-  return findMatch(search, history, start, by);
-}
-
-function findMatch(search: HistorySearch, history: readonly string[], start: number, by: -1 | 1): HistorySearch {
-  for (let at = Math.min(start, by < 0 ? history.length - 1 : start); history[at] !== undefined; at += by) {
-    if (matchIn(history[at] as string, search.query) >= 0) return { ...search, at, isExhausted: false };
-  }
-  return { ...search, isExhausted: true };
-}
-
-/** Where the match starts, in UTF-16 units; -1 if there is none. Ignores upper and lower case. */
-function matchIn(line: string, query: string): number {
-  return line.toLowerCase().indexOf(query.toLowerCase());
+  return changeDraft(editor, insertText(editor, text.replace(/\n$/, '')));
 }

@@ -1,26 +1,23 @@
 /** Updates the window's state for user input: key presses, pastes, and drafts returned from the external editor. Pure. */
 
-import { fold, isConversation } from '../../../chat/names';
-import { type Action, post as postCommand, say, sendQuery } from '../../commands/actions';
+import { sendQuery } from '../../commands/actions';
 import { isCommand } from '../../commands/input';
 import { EDIT_COMMAND, MESSAGE_COMMANDS } from '../../commands/table';
 import { addOutsiders, countsOf } from '../../model/attention';
 import { cancelCompletion, complete } from '../../model/completion';
 import { keepOrphanedDraft } from '../../model/drafts';
-import { andThen, noEffects, type Updated } from '../../model/effects';
+import { andThen, noEffects } from '../../model/effects';
 import { fetchNearestGap } from '../../model/fetch-messages';
 import { goToFirstUnread } from '../../model/goto';
-import { lastMessageOf, messagesIn } from '../../model/messages';
+import { lastMessageOf } from '../../model/messages';
 import type { ChatModel } from '../../model/model';
 import { jumpToLatest } from '../../model/read-markers';
 import type { RoomModel } from '../../model/room';
-import { changeRoom, findRoom, notice, roomsOf, showRoom, viewerOf } from '../../model/rooms';
-import { beginCommand, enter, pick, promptFirst, quit, run, tooLong } from '../../model/run-command';
+import { findRoom, notice, showRoom } from '../../model/rooms';
+import { beginCommand, enter, pick, quit, run } from '../../model/run-command';
 import { roomsBySection } from '../../model/settings';
 import { closeThread, openThread, setInRoom, toggleFollow } from '../../model/thread';
-import { markAllRead } from '../../model/unread';
 import { isInCodeBlock } from '../../text/code';
-import { isOfOthers } from '../../text/relevance';
 import { inFocus, leaveThread, pickNext, scroll, withChat, withNotice } from '../model-adapter';
 import { editorOf, focusOf, type WindowState, type WindowUpdated, withEditor } from '../state';
 import { unreadThreadsIn } from '../unread-threads';
@@ -30,17 +27,7 @@ import { onOverlayKey, openCluster, uncover } from '../view/overlay';
 import { isGapVisible } from '../view/room-view';
 import { isAlarmShown } from '../view/status';
 import { MAX_DRAFT_UNITS, textOf } from './draft';
-import {
-  acceptMatch,
-  answerPrompt,
-  cleanText,
-  draftUnits,
-  edit,
-  endAction,
-  enterLine,
-  paste,
-  replaceDraft,
-} from './editor';
+import { cleanText, edit, endAction, enterLine, paste, replaceDraft } from './editor';
 import { chordOf, type Key } from './keys';
 import { openSwitcher, setTyped } from './switcher';
 
@@ -52,9 +39,6 @@ export interface EditedDraft {
   /** An error message; '' on success. */
   readonly problem: string;
 }
-
-const ROOM_NUMBER_DIGITS = 2;
-const NEXT_TIMESTAMPS = { off: 'time', time: 'seconds', seconds: 'position', position: 'off' } as const;
 
 export function onKey(state: WindowState, key: Key): WindowUpdated {
   const { name = '' } = key;
@@ -76,20 +60,17 @@ function showCopyView(state: WindowState): WindowState {
   return { ...state, bareRoom: focusOf(state.chat) };
 }
 
-/** Passes a key to the first handler that uses it: an overlay, a prompt, completion, the window, or the draft's editor. */
+/** Passes a key to the first handler that uses it: an overlay, completion, the window, or the draft's editor. */
 function dispatchKey(before: WindowState, key: Key): WindowUpdated {
   if (key.ctrl === true && key.name === 'c') return onCtrlC(before);
   const state = { ...before, quitWarned: false };
   const special =
     (state.overlay && onOverlayKey(state, state.overlay, key)) ??
-    inFocus(state, (focused) => onEditorKey(focused, key) ?? onPromptKey(focused, key)) ??
-    onRoomNumberKey(state, key) ??
-    inFocus(state, (focused) => onCompletionKey(focused, key));
+    inFocus(state, (focused) => onEditorKey(focused, key) ?? onCompletionKey(focused, key));
   if (special) return special;
-  // Any other key accepts the text that is shown: the candidate of a completion, or the match of a search.
-  const editor = acceptMatch(editorOf(state));
-  const accepted = withEditor({ ...state, chat: { ...state.chat, menu: undefined }, roomNumber: undefined }, editor);
-  const ready = withEditor(accepted, endAction(editor));
+  // Any other key accepts the candidate of a completion.
+  const accepted = { ...state, chat: { ...state.chat, menu: undefined } };
+  const ready = withEditor(accepted, endAction(editorOf(state)));
   const done =
     onThreadKey(ready, key) ?? onRoomKey(ready, key) ?? inFocus(ready, (focused) => onWindowKey(focused, key));
   if (done) return { ...done, model: uncover(state, done.model, key) };
@@ -110,43 +91,6 @@ function onEditorKey(state: WindowState, key: Key): WindowUpdated | undefined {
     model: withEditor(state, endAction(editor)),
     effects: [{ type: 'edit-draft', room: state.chat.current.name, text: textOf(editor) }],
   };
-}
-
-/** Handles a key for the editor's open prompt. Pasted lines are posted verbatim, even if they start with `/`. */
-function onPromptKey(state: WindowState, key: Key): WindowUpdated | undefined {
-  const answer = answerPrompt(editorOf(state), key);
-  if (!answer) return undefined;
-  const posts = answer.messages.map((text) => say(state.chat.current.name, text, 'message'));
-  const problem = posts.find(({ type }) => type === 'problem');
-  if (problem) return withChat(state, run(state.chat, problem));
-  const long = posts.map((post) => tooLong(post, state.chat.maxTextBytes)).find((text) => text !== '');
-  if (long !== undefined) return withNotice(state, long);
-  const prompted = promptFirst(state.chat, posts);
-  if (prompted) return withChat(state, prompted);
-  const answered = withEditor({ ...state, chat: { ...state.chat, confirmation: undefined } }, answer.editor);
-  const post = (done: Updated, action: Action) => andThen(done, (chat) => run(chat, action));
-  return withChat(answered, posts.reduce(post, noEffects(answered.chat)));
-}
-
-/** Reads the number of a room after Alt-J: two digits, or one digit and Enter. */
-function onRoomNumberKey(state: WindowState, key: Key): WindowUpdated | undefined {
-  const { roomNumber } = state;
-  const { name = '', meta, ctrl } = key;
-  if (roomNumber === undefined) return meta && name === 'j' ? noEffects({ ...state, roomNumber: '' }) : undefined;
-  const done = { ...state, roomNumber: undefined };
-  if (name === 'escape') return noEffects(done);
-  if ((name === 'return' || name === 'enter') && roomNumber !== '') return showNumber(done, roomNumber);
-  if (ctrl || meta || !/^\d$/.test(name)) return undefined;
-  const digits = roomNumber + name;
-  const isComplete = digits.length >= ROOM_NUMBER_DIGITS;
-  return isComplete ? showNumber(done, digits) : noEffects({ ...state, roomNumber: digits });
-}
-
-function showNumber(state: WindowState, digits: string): WindowUpdated {
-  const room = roomsBySection(state.chat)[Number(digits) - 1];
-  return room
-    ? withChat(state, showRoom(closeThread(state.chat), room.key))
-    : withNotice(state, `there is no room number ${Number(digits)}`);
 }
 
 /** Tab opens the menu of a completion and moves in it, Esc restores the draft. */
@@ -196,8 +140,6 @@ function onRoomKey(state: WindowState, key: Key): WindowUpdated | undefined {
       return withChat(state, showRoom(chat, chat.previous));
     case 'M-a':
       return showNextUnread(state);
-    case 'M-g':
-      return withChat(state, acceptInvitation(chat));
     case 'M-n':
       return withChat(state, goToFirstUnread(chat));
     case 'M-end':
@@ -224,8 +166,6 @@ function onWindowKey(state: WindowState, key: Key): WindowUpdated | undefined {
       return scroll(state, Number.POSITIVE_INFINITY);
     case 'M-v':
       return withChat(state, addOutsiders(chat));
-    case 'M-t':
-      return withChat(state, nextTimestamps(chat));
     case 'C-d':
       return textOf(editorOf(state)) === '' ? withChat(state, quit(chat)) : undefined;
     case 'C-l':
@@ -275,8 +215,6 @@ function editLastMessage(state: WindowState): WindowUpdated | undefined {
 /** Enter: submits the draft and adds it to the input history. Without a draft, loads a gap or opens the selected thread. */
 function onEnter(state: WindowState): WindowUpdated {
   const editor = editorOf(state);
-  // Ignore Enter while a paste awaits confirmation.
-  if (editor.prompt) return noEffects(state);
   const { draft, draftId, name, highlighted, root } = state.chat.current;
   if (isInCodeBlock(draft)) return noEffects(onDraftKey(state, { name: 'return', meta: true }));
   const entered = withEditor(state, enterLine(editor));
@@ -310,33 +248,8 @@ function showNextUnread(state: WindowState): WindowUpdated {
   return withChat(state, next.scrolled || next === state.chat.current ? goToFirstUnread(shown) : shown);
 }
 
-/** Alt-G: joins the room of the selected invitation, or else of the latest invitation to a room that is not open yet. */
-function acceptInvitation(chat: ChatModel): Updated {
-  const viewer = viewerOf(chat);
-  const all = roomsOf(chat)
-    .filter(({ name }) => isConversation(name))
-    .flatMap(({ entries }) => messagesIn(entries))
-    .filter((message) => message.invitation !== undefined && isOfOthers(viewer, message))
-    .sort((a, b) => b.position - a.position);
-  const picked = all.find(({ room, index }) => fold(room) === chat.current.key && index === chat.current.highlighted);
-  const taken = picked ?? all.find(({ invitation = '' }) => !findRoom(chat, invitation));
-  if (taken?.invitation === undefined) return noEffects(notice(chat, 'you have no pending invitation'));
-  const read = changeRoom(chat, taken.room, (room) =>
-    room.unread === 1 && taken.index > (room.readThrough ?? 0) ? markAllRead(room) : room,
-  );
-  return run(read, postCommand({ type: 'join', room: taken.invitation }));
-}
-
-/** Cycles to the next timestamp format, without saving it as a preference. */
-function nextTimestamps(chat: ChatModel): ChatModel {
-  const { preferences } = chat;
-  return { ...chat, preferences: { ...preferences, timestamps: NEXT_TIMESTAMPS[preferences.timestamps] } };
-}
-
 function onDraftKey(state: WindowState, key: Key): WindowState {
   const editor = editorOf(state);
-  // While a prompt is open, ignore the keys that it did not handle.
-  if (editor.prompt) return state;
   const edited = edit(editor, state.kills, key, inputWidth(state.size));
   return edited ? { ...withEditor(state, edited.editor), kills: edited.kills } : withEditor(state, endAction(editor));
 }
@@ -347,7 +260,8 @@ export function onPaste(before: WindowState, text: string): WindowUpdated {
   const pasted = cleanText(text);
   if (state.overlay?.type === 'switcher') return setTyped(state, state.overlay, state.overlay.typed + pasted);
   const editor = editorOf(state);
-  if (draftUnits(editor) + pasted.length <= MAX_DRAFT_UNITS) return noEffects(withEditor(state, paste(editor, pasted)));
+  if (textOf(editor).length + pasted.length <= MAX_DRAFT_UNITS)
+    return noEffects(withEditor(state, paste(editor, pasted)));
   return withNotice(state, `the paste is too long: ${pasted.length} characters, at most ${MAX_DRAFT_UNITS}`);
 }
 

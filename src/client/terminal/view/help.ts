@@ -65,7 +65,6 @@ export const KEYS: Sections = {
         `${title.toLowerCase()}: the selected message, or ${of === 'own' ? 'your' : 'the'} last one`,
       ],
     ),
-    ['Alt-T', 'switch timestamps: time, seconds, log position'],
     ['Enter', 'on an empty line: open the selected thread, or load a gap'],
     ['Alt-V', 'add those whom you mentioned, but who are not in the room'],
   ],
@@ -76,15 +75,13 @@ export const KEYS: Sections = {
   ],
   'Keys: rooms': [
     ['Ctrl-K Alt-K', 'find a room, a person or an action; in a draft only Alt-K'],
-    ['Alt-1…9 Ctrl-N Ctrl-P', 'room 1 to 9, next, previous; Alt-J 12 is room 12'],
-    ['Alt-G', 'join the room that you were invited to'],
+    ['Alt-1…9 Ctrl-N Ctrl-P', 'room 1 to 9, next, previous'],
     ['Alt-/', 'return to the room you were in before'],
     ['Alt-A, Alt-N', 'the next unread room or thread; the first unread message'],
   ],
   'Keys: editing': [
     ['Tab Shift-Tab', 'complete a command, username, room or :emoji:'],
     ['Up Down', 'edit your last message; move by a row, or through your input history'],
-    ['Ctrl-R Ctrl-S', 'search your input history: older, newer'],
     ['Alt-Enter', 'insert a line break; so does Enter after ```'],
     ['Ctrl-X Ctrl-E', 'edit the draft in $VISUAL or $EDITOR'],
     ['Ctrl-A Ctrl-E, Alt-< Alt->', 'go to the start, end of the line; of the draft'],
@@ -92,7 +89,7 @@ export const KEYS: Sections = {
     ['Ctrl-H Ctrl-D', 'delete the character before, after the cursor'],
     ['Ctrl-W Alt-D Ctrl-U Ctrl-K', 'cut the word before, after; to the line start, end'],
     ['Ctrl-Y Alt-Y', 'insert what was cut last; what was cut before it'],
-    ['Ctrl-_ Alt-_', 'undo, redo; Ctrl-X Ctrl-U undoes, too'],
+    ['Ctrl-_ Alt-_', 'undo, redo'],
     ['Ctrl-T, Alt-U Alt-L Alt-C', 'swap characters; make a word UPPER, lower, Capital'],
   ],
   'Keys: window': [

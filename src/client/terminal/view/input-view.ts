@@ -2,18 +2,9 @@
 
 import type { ThreadModel } from '../../model/thread';
 import { placeOf, printedRow, rowsOfText, type ScreenPosition } from '../input/draft';
-import {
-  type Editor,
-  editorWith,
-  type HistorySearch,
-  MAX_PASTED_MESSAGES,
-  type PastePrompt,
-  pastedLines,
-  pastedMessages,
-  visibleDraft,
-} from '../input/editor';
+import { editorWith } from '../input/editor';
 import { editorOf, type Size, type WindowState } from '../state';
-import { cellsOf, printableLine, truncate } from './cells';
+import { cellsOf, truncate } from './cells';
 import { type Glyphs, moreMark, SGR } from './style';
 
 export interface InputView {
@@ -35,14 +26,14 @@ export function inputWidth({ columns }: Size): number {
 export function inputView(state: WindowState, glyphs: Glyphs): InputView {
   const { size, overlay } = state;
   const editor = overlay?.type === 'switcher' ? editorWith(overlay.typed, overlay.typed.length) : editorOf(state);
-  const { before, after } = visibleDraft(editor);
+  const { before, after } = editor;
   const text = [...before, ...after];
   const rows = rowsOfText(text, inputWidth(size));
   const cursor = placeOf(text, rows, before.length);
   const height = Math.min(rows.length, MAX_ROWS, Math.max(1, Math.floor(size.rows / 3)));
   const first = Math.max(0, cursor.row - height + 1);
   const visible = rows.slice(first, first + height);
-  const prompt = promptRows(state, editor);
+  const prompt = promptRows(state);
   // Each row starts with `>` if it is the first of the draft, or with an arrow if more rows are hidden above or below.
   const markOf = (at: number) => moreMark(at, first, height, rows.length, glyphs) || (first + at === 0 ? '>' : ' ');
   const shown = visible.map((row, at) => `${markOf(at)} ${printedRow(text, row)}`);
@@ -53,19 +44,17 @@ export function inputView(state: WindowState, glyphs: Glyphs): InputView {
 }
 
 /** Renders the open prompt with its key hints; no rows if there is no prompt. */
-function promptRows(state: WindowState, editor: Editor): readonly string[] {
+function promptRows(state: WindowState): readonly string[] {
   const { columns } = state.size;
-  const texts = promptTexts(state, editor);
+  const texts = promptTexts(state);
   if (texts.length === 0) return [];
   const text = texts.find((each) => cellsOf(each) <= columns) ?? truncate(texts.at(-1) ?? '', columns);
   return [`${SGR.bold}${text}${SGR.reset}`];
 }
 
 /** The prompt's text in several lengths, longest first. The first one that fits is shown. */
-function promptTexts({ roomNumber, overlay, chat }: WindowState, { prompt }: Editor): readonly string[] {
-  if (roomNumber !== undefined) return roomNumberTexts(roomNumber);
+function promptTexts({ overlay, chat }: WindowState): readonly string[] {
   if (overlay?.type === 'switcher') return [' Type a few letters of a room, a person or an action', ' Go to'];
-  if (prompt) return prompt.type === 'paste' ? pasteTexts(prompt) : searchTexts(prompt);
   const repliesOnly = chat.current.counted?.repliesOnly;
   if (chat.thread) return threadTexts(chat.thread, repliesOnly);
   return repliesOnly
@@ -80,31 +69,5 @@ function threadTexts({ inRoom, isFollowed }: ThreadModel, repliesOnly = false): 
     ` Reply | ${room} also send to the room: Alt-S | ${follow} follow: Alt-I | Esc closes`,
     ` Reply | ${room} to room: Alt-S | ${follow} follow: Alt-I | Esc`,
     ` Reply${inRoom ? ', also to room' : ''} | Esc closes`,
-  ];
-}
-
-function roomNumberTexts(digits: string): readonly string[] {
-  const room = ` room number: ${digits.padEnd(2, '_')}`;
-  return [`${room} | two digits, or one and Enter; Esc cancels`, room];
-}
-
-function pasteTexts(prompt: PastePrompt): readonly string[] {
-  const lines = pastedLines(prompt.text).length;
-  const { length } = prompt.text;
-  const canSend = pastedMessages(prompt).length <= MAX_PASTED_MESSAGES;
-  return [
-    ` ${lines} lines pasted, ${length} characters: Enter inserts them, ${canSend ? 'Alt-S sends each line as a message, ' : ''}Esc discards them`,
-    ` ${lines} lines pasted: Enter inserts them, ${canSend ? 'Alt-S sends each, ' : ''}Esc discards them`,
-    ` ${lines} lines: Enter inserts, ${canSend ? 'Alt-S sends, ' : ''}Esc discards`,
-    `${lines}: Enter/${canSend ? 'Alt-S/' : ''}Esc`,
-  ];
-}
-
-function searchTexts({ query, isExhausted }: HistorySearch): readonly string[] {
-  const search = ` ${isExhausted ? 'no more matches' : 'search'}: ${printableLine(query)}`;
-  return [
-    `${search} | Ctrl-R older, Ctrl-S newer, Enter accepts, Esc cancels`,
-    `${search} | Enter accepts, Esc cancels`,
-    search,
   ];
 }

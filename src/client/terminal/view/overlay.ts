@@ -10,7 +10,7 @@ import { continueSearch, foundItems, openFound } from '../../model/search';
 import { closeThread } from '../../model/thread';
 import type { ClusterEvent, StatusEvent } from '../../session/events';
 import { clusterLines } from '../../text/cluster';
-import { clockOf, clockOrDateOf, dateOf, isSameDay } from '../../text/dates';
+import { clockOrDateOf } from '../../text/dates';
 import { botMark, formatFound, formatUnreadMessages, foundParts } from '../../text/events';
 import { nameOf } from '../../text/names';
 import { chordOf, type Key } from '../input/keys';
@@ -229,7 +229,7 @@ function foundRows({ chat }: WindowState, chosen: number, width: number): readon
   const { search, time } = chat;
   const items = foundItems(chat);
   const rows = items.map((message, at) => {
-    const when = isSameDay(message.time, time) ? clockOf(message.time) : dateOf(message.time);
+    const when = clockOrDateOf(message.time, time);
     const head = printableLine(
       `${at === chosen ? '>' : ' '} ${when} ${roomLabel(message.room)} ${nameOf(chat.profiles, message)}${botMark(message)}: `,
     );
@@ -249,10 +249,9 @@ function foundRows({ chat }: WindowState, chosen: number, width: number): readon
 
 /** The lines of the cluster pane (F2): any connection problem, followed by the latest cluster report. */
 function serverLines({ chat, servers }: WindowState, width: number): readonly string[] {
-  const { connection, troubleSince, nextTry, time } = chat;
+  const { connection, troubleSince, time } = chat;
   const report = servers ? clusterLines(servers.event, width) : [];
   if (troubleSince === undefined) return servers ? report : ['asking the servers'];
-  const next = nextTry === undefined ? '' : `, next try in ${formatDuration(nextTry - time)}`;
-  const trouble = `${CONNECTION_PROBLEMS[connection.state]} for ${formatDuration(time - troubleSince)}${next}: ${printableLine(connection.reason)}`;
+  const trouble = `${CONNECTION_PROBLEMS[connection.state]} for ${formatDuration(time - troubleSince)}: ${printableLine(connection.reason)}`;
   return servers ? [trouble, '', 'the latest report:', ...report] : [trouble];
 }

@@ -31,7 +31,7 @@ import { clockOf, clockOrDateOf, formatDay, isSameDay } from '../../text/dates';
 import { botMark, eventText, outageText, shownText } from '../../text/events';
 import { markLinks } from '../../text/links';
 import { guestMark, nameOf, namesOf } from '../../text/names';
-import { badgesFor, isIgnored, isMention, isOwn, type Viewer } from '../../text/relevance';
+import { badgesFor, isIgnored, isMention, type Viewer } from '../../text/relevance';
 import { sanitize, sanitizeLine, sanitizeWithTabs } from '../../text/sanitize';
 import type { Size } from '../state';
 import { cellsOf, normalizeWidth, printable, printableLine, truncate, wrap } from './cells';
@@ -345,11 +345,9 @@ function entryRows(room: RoomModel, entry: RoomEntry, pane: Pane): readonly stri
         rowStyle: isHighlighted ? SGR.bold : entry.deleted ? SGR.dim : '',
         isUnfolded: room.unfolded.includes(entry.index),
       });
-      const hint = entry.invitation !== undefined && !isOwn(pane, entry) ? footerRows('Alt-G joins', pane) : [];
       return [
         ...quoteRows(room, entry, pane),
         ...post,
-        ...hint,
         ...badgeRows(entry, pane, isHighlighted),
         ...threadRows(room, entry, pane),
       ];
