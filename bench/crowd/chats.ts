@@ -7,12 +7,9 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { statusKeys } from '../../src/cli/security';
-import { ChatSession } from '../../src/client/session/chat-session';
 import { readGatewaySecret } from '../../src/config/keys/gateway-secret';
 import { loadConfig } from '../../src/config/load';
 import { keyOfPassword } from '../../src/gateway/accounts';
-import { connectOver } from '../../src/gateway/cluster-connection';
-import { GatewayConnection } from '../../src/gateway/shared-connection';
 import { freshRandom, thisMachine } from '../../src/lib/machine';
 import { newKey, signerOfKey } from '../../src/lib/secret-keys';
 import { createZeroMqTransport } from '../../src/protocol/transport/zeromq';
@@ -35,6 +32,22 @@ export interface Chat {
 
 const PASSWORD = 'open sesame';
 const run = promisify(execFile);
+
+type ClientModules = typeof import('../../src/client/session/chat-session') &
+  typeof import('../../src/client/session/client') &
+  typeof import('../../src/gateway/cluster-connection') &
+  typeof import('../../src/gateway/shared-connection');
+
+/** The client code of the build with this `bin`, which may speak another protocol version than this one. */
+function clientModulesOf(bin: string): ClientModules {
+  const load = (module: string) => require(path.join(bin, '../../dist', module));
+  return {
+    ...load('client/session/chat-session'),
+    ...load('client/session/client'),
+    ...load('gateway/cluster-connection'),
+    ...load('gateway/shared-connection'),
+  };
+}
 
 export class Synod extends RealCluster implements Chat {
   private port = 0;
@@ -67,6 +80,7 @@ export class Synod extends RealCluster implements Chat {
   async expect(count: number, way: Way): Promise<void> {
     this.way = way;
     if (way === 'irc') return;
+    const { ChatSession, connectOver, GatewayConnection } = clientModulesOf(this.bin);
     const config = loadConfig(this.file);
     const { limits, cluster, balancers } = config;
     const { security } = statusKeys(config);
@@ -94,7 +108,8 @@ export class Synod extends RealCluster implements Chat {
 
   enter(visitor: Visitor): Seat {
     const key = this.keys.get(visitor.nick);
-    if (key && this.way === 'web') return webSeat(this.port + 1, visitor, signerOfKey(key));
+    if (key && this.way === 'web')
+      return webSeat(clientModulesOf(this.bin).Client, this.port + 1, visitor, signerOfKey(key));
     return ircSeat(this.port, visitor, key && PASSWORD);
   }
 

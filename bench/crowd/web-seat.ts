@@ -1,6 +1,6 @@
 /** Somebody of a crowd with the web app: the real client, over a WebSocket to the gateway (src/web/socket.ts). */
 import { WebSocket } from 'ws';
-import { Client } from '../../src/client/session/client';
+import type { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
 import type { ClientLimits } from '../../src/config/client-limits';
 import { thisMachine } from '../../src/lib/machine';
@@ -11,7 +11,13 @@ import type { Seat, Visitor } from './people';
 
 const AGAIN_MS = 200;
 
-export function webSeat(port: number, { nick, rooms, onText }: Visitor, signer: Signer): Seat {
+/** @param BuildsClient the client of the build that the gateway runs */
+export function webSeat(
+  BuildsClient: typeof Client,
+  port: number,
+  { nick, rooms, onText }: Visitor,
+  signer: Signer,
+): Seat {
   let socket: WebSocket;
   let client: Client | undefined;
   let connection: { readonly onFrames: (frames: Frames) => unknown; readonly onConnectionChange: OnConnectionChange };
@@ -34,7 +40,15 @@ export function webSeat(port: number, { nick, rooms, onText }: Visitor, signer: 
       },
     };
     const where = { endpoints: ['the gateway'], cluster, limits, transport, machine: thisMachine };
-    client = new Client({ ...where, transportHasHeartbeat: true, nick, signer, device: 'web', history: 0, onEvent });
+    client = new BuildsClient({
+      ...where,
+      transportHasHeartbeat: true,
+      nick,
+      signer,
+      device: 'web',
+      history: 0,
+      onEvent,
+    });
     for (const room of rooms) client.post({ type: 'join', room });
   };
   const dial = () => {
