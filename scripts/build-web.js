@@ -61,6 +61,8 @@ const withoutRules = {
 
 /** The `apply` of each command, the `answer` and `scans` of each query and the list of members of each table, in the order of the text. */
 function rulesIn(node) {
+  // Servers put refusals into words, so the web app needs only their names.
+  if (ts.isVariableDeclaration(node) && node.name.text === 'REFUSAL_TEXTS') return functionsIn(node);
   if (ts.isClassDeclaration(node) && node.members.some(({ name }) => name?.text === 'format')) return [node.members];
   const name = ts.isCallExpression(node) && node.expression.text;
   if (/^(\w+C|c)ommand$/.test(name) && node.arguments.length === 3 && ts.isArrowFunction(node.arguments[2]))
@@ -71,6 +73,13 @@ function rulesIn(node) {
     );
   const found = [];
   node.forEachChild((child) => void found.push(...rulesIn(child)));
+  return found;
+}
+
+function functionsIn(node) {
+  if (ts.isArrowFunction(node)) return [node];
+  const found = [];
+  node.forEachChild((child) => void found.push(...functionsIn(child)));
   return found;
 }
 

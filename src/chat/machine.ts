@@ -201,5 +201,5 @@ function nextChain(
  */
 function addRun(digest: Digest, { kind, room, index, session, nick, author, seq, texts, target = 0 }: EventRun): void {
   digest.text(kind).text(room).text(session).text(nick);
-  digest.number(index).number(author).number(seq).number(texts.count).number(target);
+  digest.number(index).number(author).number(seq).number(texts.count).number(texts.bytes.length).number(target);
 }

@@ -1,3 +1,8 @@
+/**
+ * Named locks that are announced in a room (ADR 45). Log order decides the holder, and other claims wait in a queue. A person's
+ * claim lasts until it is released. A program's claim is a lease, which the leader expires unless it is renewed in time
+ * (server/leases.ts).
+ */
 import { addTo, removeFrom } from '../../lib/multimap';
 import {
   count,

@@ -1,3 +1,4 @@
+/** Moderation: kicking and muting. The audit room records the actions of admins, and only admins can read it. */
 import { type Fields, flag, text, type ValuesOf, withDefault } from '../../lib/schema';
 import type { Request } from '../application';
 import { announceStopped, removeBotsOf, workingBotsOf } from '../bot-owners';
