@@ -8,12 +8,13 @@
  * a claim to a lock stays with the payer that it had when it was made.
  */
 
-import { type Of, record, SchemaError } from '../lib/schema';
+import { type Of, record } from '../lib/schema';
 import { PersonKey } from './ids';
+import { KeyedTable } from './keyed-table';
 import { isBot } from './people';
 import type { Session } from './sessions';
 import type { ChatState } from './state';
-import type { Table, TableFormat } from './table';
+import type { TableFormat } from './table';
 
 /** All bots of one owner share a limit on joined rooms. It is this multiple of the limit for one person. */
 export const BOTS_FACTOR = 4;
@@ -25,27 +26,12 @@ const OwnBudget = record({ key: PersonKey });
 type OwnBudget = Of<typeof OwnBudget>;
 
 /** The bots and webhooks that have their own budget. By default they share their owner's. */
-export class OwnBudgets implements Table<OwnBudget> {
+export class OwnBudgets extends KeyedTable<OwnBudget> {
   static readonly format: TableFormat<OwnBudget> = {
     name: 'ownBudgets',
     row: OwnBudget,
-    check({ key }, snapshot) {
-      snapshot.once('budget', key);
-      if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has a quota for an account that does not exist');
-    },
+    check: ({ key }, snapshot) => snapshot.oncePerPerson('budget', key),
   };
-
-  private readonly byKey = new Map<PersonKey, OwnBudget>();
-
-  constructor(private readonly state: ChatState) {}
-
-  rows(): readonly OwnBudget[] {
-    return [...this.byKey.values()];
-  }
-
-  restore(rows: readonly OwnBudget[]): void {
-    for (const row of rows) this.byKey.set(row.key, row);
-  }
 
   has(key: PersonKey): boolean {
     return this.byKey.has(key);

@@ -1,34 +1,19 @@
 /** When guests are removed from the chat. An end date is a day in the calendar, so it is in the log's wall-clock time. */
 
-import { count, type Of, record, SchemaError } from '../lib/schema';
+import { count, type Of, record } from '../lib/schema';
 import { PersonKey } from './ids';
-import type { ChatState } from './state';
-import type { Table, TableFormat } from './table';
+import { KeyedTable } from './keyed-table';
+import type { TableFormat } from './table';
 
 const EndDate = record({ key: PersonKey, until: count });
 type EndDate = Of<typeof EndDate>;
 
-export class GuestEndDates implements Table<EndDate> {
+export class GuestEndDates extends KeyedTable<EndDate> {
   static readonly format: TableFormat<EndDate> = {
     name: 'guestEndDates',
     row: EndDate,
-    check({ key }, snapshot) {
-      snapshot.once('end date', key);
-      if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has an end date for an unknown guest');
-    },
+    check: ({ key }, snapshot) => snapshot.oncePerPerson('guest end date', key),
   };
-
-  private readonly byKey = new Map<PersonKey, EndDate>();
-
-  constructor(private readonly state: ChatState) {}
-
-  rows(): readonly EndDate[] {
-    return [...this.byKey.values()];
-  }
-
-  restore(rows: readonly EndDate[]): void {
-    for (const row of rows) this.byKey.set(row.key, row);
-  }
 
   /** @returns milliseconds since the epoch; 0 for no end date */
   of(key: PersonKey): number {

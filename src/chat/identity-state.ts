@@ -1,5 +1,5 @@
 /** The tables of single sign-on (ADR 56). features/identities.ts has the commands that change them. */
-import { count, flag, listOf, type Of, oneOf, record, SchemaError, textLike, textTo } from '../lib/schema';
+import { count, flag, listOf, type Of, oneOf, record, textLike, textTo } from '../lib/schema';
 import { ISSUER, NO_SIGN_IN, SignInRules } from './access';
 import { confirmedAt, PROVIDER_HEALTH, Standing } from './identity-policy';
 import { PersonKey } from './ids';
@@ -125,8 +125,7 @@ class UniqueTable<Row extends UniqueRow> implements Table<Row> {
 
 function checkUnique(what: string, { person, id }: UniqueRow, snapshot: SnapshotCheck): void {
   snapshot.once(what, id);
-  snapshot.once(`owner of an ${what}`, person);
-  if (!snapshot.isPerson(person)) throw new SchemaError(`the snapshot has an ${what} of a person who does not exist`);
+  snapshot.oncePerPerson(`linked ${what}`, person);
 }
 
 /** A removed person keeps their row, so that they cannot sign in as somebody new. */

@@ -279,7 +279,7 @@ class Consistency implements SnapshotCheck {
     return this.messages.get(room) ?? 0;
   }
 
-  isPerson(key: PersonKey): boolean {
+  private isPerson(key: PersonKey): boolean {
     return this.seen.get('person')?.has(key) ?? false;
   }
 
@@ -287,6 +287,11 @@ class Consistency implements SnapshotCheck {
     const keys = this.seen.get(what) ?? new Set();
     if (keys.has(key)) throw new SchemaError(`the snapshot has a ${what} twice`);
     this.seen.set(what, keys.add(key));
+  }
+
+  oncePerPerson(what: string, key: PersonKey): void {
+    this.once(what, key);
+    if (!this.isPerson(key)) throw new SchemaError(`the snapshot has a ${what} of a person who does not exist`);
   }
 }
 

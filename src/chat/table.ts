@@ -90,9 +90,10 @@ export interface TableFormat<Row = unknown> {
 
 /** Lets a table validate its rows against the part of the snapshot that has been read so far. */
 export interface SnapshotCheck {
-  isPerson(key: PersonKey): boolean;
   /** How many messages a room has; 0 if it does not exist. */
   messagesOf(room: string): number;
   /** Rejects duplicates. @param what the kind of item, such as "nick" @throws SchemaError if this `key` was seen for that kind */
   once(what: string, key: string): void;
+  /** Like `once`, and also rejects the key of a person who does not exist. */
+  oncePerPerson(what: string, key: PersonKey): void;
 }

@@ -139,7 +139,7 @@ const QUERIES = `
   search             R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   search:all         R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
   content            R..     RPC    RP.      R..      R..   .P.  ...   R..    ...      ...    ...     ...
-  download           R..    RPC    RP.    R..    R..    .P.    ...    ...    ...    ...    ...    ...
+  content:ticket     R..    RPC    RP.    R..    R..    .P.    ...    ...    ...    ...    ...    ...
   branding           yes    yes    yes    yes    yes    yes    .      yes    yes    yes    yes    yes
   content:guessed     .       .      .        .        .     .    .     .      .        .      .       .
   chunk              yes     yes    yes      yes      yes   yes   .     .      .        .      .       .
@@ -578,12 +578,12 @@ function shows(server: ServerHarness, who: Kind, kind: string, room: string): bo
     case 'search:all':
       return textsIn(runQuery(searchRequest('said', kind === 'search' ? { room } : {}))).includes(`said in ${room}`);
     case 'content':
-    case 'download':
+    case 'content:ticket':
     case 'content:guessed': {
       const part = { id: 1, file: idOfSecret(secretOf(room)), isPreview: false, offset: 0, length: 99 };
       const signer = person(numberOf(who));
       const ticket = ticketForAllFiles(signer.key, signer.sign(ticketBytes()));
-      return runQuery({ type: kind === 'download' ? kind : 'content', ...part, ticket }).some(
+      return runQuery({ type: 'content', ...part, ticket: kind === 'content:ticket' ? ticket : undefined }).some(
         ({ type }) => type === 'content',
       );
     }

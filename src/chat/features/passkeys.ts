@@ -3,12 +3,12 @@ import { flag, type Of, record, text, textLike, textTo } from '../../lib/schema'
 import { command, feature, internal, query, type Result } from '../feature';
 import { refuseOtherSignIn } from '../identity-state';
 import { CODE_HASH, isPasskey, isRecoveryCode, Name, PersonKey, passkeyKey, recoveryCodeKey } from '../ids';
+import { KeyedTable } from '../keyed-table';
 import { freeDeviceName, isBot, refuseDevice, refuseNewKey } from '../people';
 import { refuseCode } from '../preconditions';
 import { refuse } from '../refusals';
 import { hasProvider, revokeRecoveryCode } from '../sign-in';
-import type { ChatState } from '../state';
-import type { Table, TableFormat } from '../table';
+import type { TableFormat } from '../table';
 
 export const MAX_PASSKEYS = 16;
 export const MAX_ORIGIN_UNITS = 270;
@@ -21,24 +21,12 @@ const PUBLIC_PART = { origin: textTo(MAX_ORIGIN_UNITS), publicKey: textTo(MAX_PU
 const Passkey = record({ key: PersonKey, ...PUBLIC_PART });
 export type Passkey = Of<typeof Passkey>;
 
-export class Passkeys implements Table<Passkey> {
+export class Passkeys extends KeyedTable<Passkey> {
   static readonly format: TableFormat<Passkey> = {
     name: 'passkeys',
     row: Passkey,
     check: ({ key }, snapshot) => snapshot.once('passkey', key),
   };
-
-  private readonly byKey = new Map<PersonKey, Passkey>();
-
-  constructor(private readonly state: ChatState) {}
-
-  rows(): readonly Passkey[] {
-    return [...this.byKey.values()];
-  }
-
-  restore(rows: readonly Passkey[]): void {
-    for (const row of rows) this.byKey.set(row.key, row);
-  }
 
   get(key: PersonKey): Passkey | undefined {
     return this.byKey.get(key);

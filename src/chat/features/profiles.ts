@@ -4,22 +4,12 @@
  */
 
 import { addTo, removeFrom } from '../../lib/multimap';
-import {
-  count,
-  flag,
-  type Of,
-  optional,
-  record,
-  SchemaError,
-  text,
-  textTo,
-  type ValuesOf,
-  withDefault,
-} from '../../lib/schema';
+import { count, flag, type Of, optional, record, text, textTo, type ValuesOf, withDefault } from '../../lib/schema';
 import { mayInvite } from '../allowances';
 import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS, simplify, skeletonsOfName } from '../display-names';
 import { command, feature, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
+import { KeyedTable } from '../keyed-table';
 import { MAX_NAME_UNITS } from '../limits';
 import { skeletonsOf } from '../names';
 import { findPresent } from '../nicks';
@@ -27,7 +17,7 @@ import type { Person } from '../people';
 import { mayManageBot, noSuchRoom, readableRoom, refuseMuted, requireAdmin } from '../preconditions';
 import { refuse } from '../refusals';
 import type { ChatState } from '../state';
-import type { Table, TableFormat } from '../table';
+import type { TableFormat } from '../table';
 import { visiblePerson } from '../visibility';
 import { Pushes } from './push';
 import { refuseTimeZone, Settings, TimeZone } from './settings';
@@ -52,38 +42,26 @@ interface NameForms {
   readonly asNicks: readonly string[];
 }
 
-export class Profiles implements Table<StoredProfile> {
+export class Profiles extends KeyedTable<StoredProfile> {
   static readonly format: TableFormat<StoredProfile> = {
     name: 'profiles',
     row: StoredProfile,
-    check({ key }, snapshot) {
-      snapshot.once('person with a profile', key);
-      if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has a profile of a person who does not exist');
-    },
+    check: ({ key }, snapshot) => snapshot.oncePerPerson('profile', key),
   };
 
   /** The people whose `profileRow` may have changed in the last round. Not part of the replicated state. */
   readonly changed = new Set<PersonKey>();
-  private readonly table = new Map<PersonKey, StoredProfile>();
   // Two indexes of the names. Applying a round must not use them, as they depend on the Unicode version.
   private readonly forms = new Map<PersonKey, NameForms>();
   private readonly bySkeleton = new Map<string, Set<PersonKey>>();
 
-  constructor(private readonly state: ChatState) {}
-
-  rows(): readonly StoredProfile[] {
-    return [...this.table.values()];
-  }
-
-  restore(rows: readonly StoredProfile[]): void {
-    for (const row of rows) {
-      this.table.set(row.key, row);
-      this.index(row.key, row.name);
-    }
+  override restore(rows: readonly StoredProfile[]): void {
+    super.restore(rows);
+    for (const row of rows) this.index(row.key, row.name);
   }
 
   of(key: PersonKey): ProfileFields {
-    return this.table.get(key) ?? EMPTY;
+    return this.byKey.get(key) ?? EMPTY;
   }
 
   /** Changes the given fields. It accepts any text, such as an identity provider's: a name is cut off at its first `@`. */
@@ -96,8 +74,8 @@ export class Profiles implements Table<StoredProfile> {
       title: cleanProfileText(change.title ?? before.title),
       photo: change.photo ?? before.photo,
     };
-    if (row.name || row.title || row.photo) this.table.set(key, row);
-    else this.table.delete(key);
+    if (row.name || row.title || row.photo) this.byKey.set(key, row);
+    else this.byKey.delete(key);
     if (name !== before.name) this.index(key, name);
     this.changed.add(key);
     this.state.note(`profile ${JSON.stringify(row)}`);
@@ -159,7 +137,7 @@ export class Profiles implements Table<StoredProfile> {
   }
 
   onPersonForgotten(key: PersonKey): void {
-    if (this.table.has(key)) this.set(key, EMPTY);
+    if (this.byKey.has(key)) this.set(key, EMPTY);
     this.changed.add(key);
   }
 }

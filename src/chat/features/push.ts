@@ -3,19 +3,7 @@
  * notifications, each subscriber's last activity, and which gateway is the sender. It holds no message text. Which messages
  * notify whom is computed outside the state machine (server/push).
  */
-import {
-  count,
-  flag,
-  listOf,
-  type Of,
-  oneOf,
-  record,
-  SchemaError,
-  text,
-  textTo,
-  typed,
-  type ValuesOf,
-} from '../../lib/schema';
+import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed, type ValuesOf } from '../../lib/schema';
 import type { Application, Request } from '../application';
 import { command, feature, internal, query, type Result } from '../feature';
 import { PersonKey, SessionId } from '../ids';
@@ -105,9 +93,7 @@ export class Pushes implements Table<Subscriber> {
     row: Subscriber,
     head: PushSender,
     check({ person, subscriptions }, snapshot) {
-      snapshot.once('subscriber', person);
-      if (!snapshot.isPerson(person))
-        throw new SchemaError('the snapshot has a push subscription of a person who does not exist');
+      snapshot.oncePerPerson('push subscriber', person);
       for (const { number } of subscriptions) snapshot.once('subscription', String(number));
     },
     bounds: () => ({

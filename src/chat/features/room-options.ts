@@ -198,7 +198,7 @@ export function refuseAdding(state: ChatState, by: Person, person: Person, room:
     rooms.size + past.length < state.limits.roomsPerPerson / 2 &&
     founded.length < MAX_ADDED_BY_FOUNDER &&
     (role === 'guest' || !past.some((one) => one.room === room.key)) &&
-    !state.table(Settings).of(key).ignored.includes(by.number);
+    !state.table(Settings).ignores(key, by.number);
   if (isWelcome || state.isAdmin(by.key)) return undefined;
   return refuse('cannot-add', nick, room.name);
 }

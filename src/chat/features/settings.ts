@@ -11,7 +11,6 @@ import {
   type Of,
   optional,
   record,
-  SchemaError,
   text,
   textTo,
   type ValuesOf,
@@ -20,6 +19,7 @@ import {
 import type { Request } from '../application';
 import { command, type DateOf, feature, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
+import { KeyedTable } from '../keyed-table';
 import { KeywordIndex } from '../keywords';
 import { fold, isConversation, roomLabel } from '../names';
 import { isBot } from '../people';
@@ -27,7 +27,7 @@ import { notInRoom, roomOrConversation } from '../preconditions';
 import { type Refusal, refuse } from '../refusals';
 import { conversationOf, maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
-import type { Table, TableFormat } from '../table';
+import type { TableFormat } from '../table';
 import { refuseNote } from '../text';
 import { visibleAuthor, visiblePerson } from '../visibility';
 import { Pushes } from './push';
@@ -72,14 +72,11 @@ export const DEFAULT_SETTINGS = {
   timeZone: '',
 } as const;
 
-export class Settings implements Table<PersonalSettings> {
+export class Settings extends KeyedTable<PersonalSettings> {
   static readonly format: TableFormat<PersonalSettings> = {
     name: 'settings',
     row: PersonalSettings,
-    check({ key }, snapshot) {
-      snapshot.once('person with settings', key);
-      if (!snapshot.isPerson(key)) throw new SchemaError('the snapshot has settings of a person who does not exist');
-    },
+    check: ({ key }, snapshot) => snapshot.oncePerPerson('row of settings', key),
     bounds: (limits) => ({ 'settings.favourites[]': maxRoomKeyUnits(limits) }),
   };
 
@@ -87,25 +84,16 @@ export class Settings implements Table<PersonalSettings> {
   readonly changed = new Set<PersonKey>();
   /** An index for the server that receives a message. Applying a round must not use it, as it depends on the Unicode version. */
   readonly keywords = new KeywordIndex<PersonKey>();
-  private readonly table = new Map<PersonKey, PersonalSettings>();
   /** Everybody who has ever changed a setting. A row stays after a reset, so that devices that were offline learn of the reset. */
-  readonly byPerson: ReadonlyMap<PersonKey, PersonalSettings> = this.table;
+  readonly byPerson: ReadonlyMap<PersonKey, PersonalSettings> = this.byKey;
 
-  constructor(private readonly state: ChatState) {}
-
-  rows(): readonly PersonalSettings[] {
-    return [...this.table.values()];
-  }
-
-  restore(rows: readonly PersonalSettings[]): void {
-    for (const row of rows) {
-      this.table.set(row.key, row);
-      this.keywords.set(row.key, row.keywords);
-    }
+  override restore(rows: readonly PersonalSettings[]): void {
+    super.restore(rows);
+    for (const row of rows) this.keywords.set(row.key, row.keywords);
   }
 
   of(key: PersonKey): Omit<PersonalSettings, 'key'> {
-    return this.table.get(key) ?? DEFAULT_SETTINGS;
+    return this.byKey.get(key) ?? DEFAULT_SETTINGS;
   }
 
   /** @param author a person's number */
@@ -114,7 +102,7 @@ export class Settings implements Table<PersonalSettings> {
   }
 
   set(key: PersonKey, change: Partial<PersonalSettings>): void {
-    this.table.set(key, { ...this.of(key), ...change, key });
+    this.byKey.set(key, { ...this.of(key), ...change, key });
     if (change.keywords) this.keywords.set(key, change.keywords);
     this.changed.add(key);
     this.state.note(`settings ${key} ${JSON.stringify(Object.entries(change))}`);
@@ -141,7 +129,7 @@ export class Settings implements Table<PersonalSettings> {
   }
 
   onPersonForgotten(key: PersonKey): void {
-    this.table.delete(key);
+    this.byKey.delete(key);
     this.keywords.set(key, []);
   }
 }

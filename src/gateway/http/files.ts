@@ -172,7 +172,7 @@ export class Downloads {
     const { transfers } = this.client();
     const [content, withdraw] = this.queue.add(length > 0 ? id : '', request.http.address, () =>
       transfers
-        .sendQuery<'content'>({ type: 'download', file: id, offset, length, isPreview, ticket })
+        .sendQuery<'content'>({ type: 'content', file: id, offset, length, isPreview, ticket })
         .catch((error: TransferError) => {
           throw new HttpError(error);
         }),

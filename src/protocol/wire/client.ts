@@ -103,8 +103,6 @@ const OpenRequest = typed('open', {
 });
 export type OpenRequest = Of<typeof OpenRequest>;
 
-const CONTENT_FIELDS = { id: count, file: FileId, isPreview: flag, offset: count, length: count };
-
 /** A response echoes the `id` of its request. Add new requests at the end, because the type is encoded as an index. */
 export const ClientRequest = union(
   /** Requests a `challenge`, the first step of opening a session. */
@@ -127,16 +125,14 @@ export const ClientRequest = union(
   typed('typing', { room: Name, on: flag }),
   /** Uploads one chunk of a file, by its 1-based index. Index 0 only queries the progress of the upload. */
   typed('chunk', { id: count, file: FileId, index: count, bytes }),
-  /** Downloads up to `length` bytes of a file or its preview. The session's person must be allowed to read it. */
-  typed('content', CONTENT_FIELDS),
+  /** Downloads up to `length` bytes of a file or its preview, for the session's person or the owner of `ticket` (ticket.ts). */
+  typed('content', { id: count, file: FileId, isPreview: flag, offset: count, length: count, ticket: optional(text) }),
   /** The person has started or stopped using this device. No response. Their pushes are held back while they are active. */
   typed('active', { on: flag }),
   PushesRequest,
   /** Replies in the thread of message `index`: the first after the index `after`, or else the last before `before` (0: the end). */
   typed('thread', { id: count, room: text, index: count, before: count, after: count, limit: count }),
   SidebarRequest,
-  /** Like `content`, but for the person whose ticket this is (ticket.ts). It needs no session. */
-  typed('download', { ...CONTENT_FIELDS, ticket: text }),
 );
 export type ClientRequest = Of<typeof ClientRequest>;
 

@@ -102,7 +102,7 @@ export class ClientRequests {
     else if (request.type === 'greet') this.openings.onGreet(client);
     else if (request.type === 'open') this.openings.onOpen(client, request);
     else if (request.type === 'cluster') this.onClusterQuery(client, request);
-    else if (request.type === 'content' || request.type === 'download') this.onContent(client, request);
+    else if (request.type === 'content') this.onContent(client, request);
     else if (request.type === 'query' && request.what === 'branding' && client.session === '')
       this.onQuery(client, request, () => {});
     else if (client.session === '' || client.opening) this.sendNotOpen(client, request);
@@ -134,7 +134,7 @@ export class ClientRequests {
 
   private onOpened(
     client: AssignedClient,
-    request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content' | 'download'>>,
+    request: Exclude<ClientRequest, RequestOf<'greet' | 'open' | 'cluster' | 'content'>>,
   ): void {
     if (request.type === 'submit') return this.onSubmit(client, request);
     const id = 'id' in request ? request.id : 0;
@@ -422,10 +422,10 @@ export class ClientRequests {
   }
 
   private sendContent(client: AssignedClient, request: ContentRequest, done: Done): void {
-    const { id, isPreview } = request;
+    const { id, isPreview, ticket } = request;
     const { limits, balancerKey } = this.context.options;
-    const hasTicket = request.type === 'download';
-    const device = hasTicket ? deviceOfTicket(this.context.chat, request.ticket, request.file, balancerKey()) : '';
+    const hasTicket = ticket !== undefined;
+    const device = hasTicket ? deviceOfTicket(this.context.chat, ticket, request.file, balancerKey()) : '';
     /** The file, if the client may read it now. Otherwise this sends the error. */
     const readableFile = () => {
       const { chat } = this.context;

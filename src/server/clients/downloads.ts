@@ -14,7 +14,7 @@ import type { History } from '../../store/history/history';
 import { readFileChunk } from '../../store/history/reading';
 import type { Work } from '../../store/journal/file-tasks';
 
-export type ContentRequest = Extract<ClientRequest, { readonly type: 'content' | 'download' }>;
+export type ContentRequest = Extract<ClientRequest, { readonly type: 'content' }>;
 
 /** The device that signed a ticket; '' if the ticket is forged, or is for another file. */
 export function deviceOfTicket(state: ChatState, ticket: string, file: string, balancerKey: string): PersonKey {

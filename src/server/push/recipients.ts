@@ -5,7 +5,7 @@ import type { ChatEvent } from '../../chat/events';
 import { MAX_NOTIFICATIONS, MAX_NOTIFIED, Pushes, type Subscription } from '../../chat/features/push';
 import { Settings } from '../../chat/features/settings';
 import { isConversation } from '../../chat/names';
-import { type Level, levelOf } from '../../chat/notification-levels';
+import { levelOf } from '../../chat/notification-levels';
 import { reasonsOf, storedDetails } from '../../chat/notified';
 import { type Person, wasMember } from '../../chat/people';
 import { listenersOf, type Room } from '../../chat/rooms';
@@ -25,7 +25,6 @@ type NewNotification = PushesAnswer['notifications'][number];
 
 interface Listener {
   readonly person: Person;
-  readonly level: Level;
   readonly subscriptions: readonly Subscription[];
 }
 

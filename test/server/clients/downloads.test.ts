@@ -38,10 +38,7 @@ function scene() {
   /** @returns the content, or the code of the error */
   const get = (file: string, ticket?: string) => {
     const part = { id: 1, file, isPreview: false, offset: 0, length: 99 };
-    server.request(
-      GATEWAY,
-      ticket === undefined ? { type: 'content', ...part } : { type: 'download', ...part, ticket },
-    );
+    server.request(GATEWAY, { type: 'content', ...part, ticket });
     const answer = server.told.at(-1)?.message;
     if (answer?.type === 'content') return Buffer.from(answer.bytes).toString('latin1');
     return answer?.type === 'error' ? answer.code : answer?.type;
