@@ -13,6 +13,7 @@ import { FIRST_LIMITS } from '../../../src/chat/limits';
 import { nickName, roomName, skeletonOf } from '../../../src/chat/names';
 import { refuseText } from '../../../src/chat/text';
 import { mayRead } from '../../../src/chat/visibility';
+import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { listInvited, runQuery } from '../../chat/queries';
 import { checking, RULES, vouching } from '../../chat/vouching';
 import { ALICE, BOB, code, id, restored, say, verdicts, World } from '../../chat/world';
@@ -29,6 +30,11 @@ const message = (more: object) => ({ type: 'message', room: 'lobby', time, nick:
 const exportedAgain = ([head, ...rest]: readonly object[]) => [{ ...head, fenceAbove: expect.any(Number) }, ...rest];
 
 describe('JSON Lines', () => {
+  test('an imported chat starts at the newest protocol version', async () => {
+    const { chat } = await imported({ all: jsonl({ type: 'person', nick: 'eve' }) });
+    expect(chat.cluster.version).toBe(PROTOCOL_VERSION);
+  });
+
   test('guests keep their rooms and end dates, and their role even if they were removed', async () => {
     const world = World.withTwo().governedBy(ALICE);
     world.open(id(3), 'gone');
