@@ -346,8 +346,7 @@ export const REFUSAL_TEXTS = {
   },
   'not-invited': {
     'no-account': () => 'this device has no account in this chat yet; run synod chat on it first',
-    'not-invited': () =>
-      'only people who were invited get in; ask somebody in the chat for a link, and run synod chat LINK',
+    'not-invited': () => 'only people who were invited get in; ask an admin for a link, and run synod chat LINK',
   },
   'other-lease': {
     'other-lease': (lock: string, leaseMs: number) =>

@@ -51,7 +51,7 @@ export function enterAutoJoinRooms(
   }
 }
 
-/** Ends the sessions of a revoked device with this message. */
+/** Ends the sessions of a revoked device with this refusal. */
 export function endSessionsOf(application: Application, person: Person, device: Device, refusal: Refusal): void {
   const { state } = application;
   for (const session of state.sessionsOf(person.key)) {

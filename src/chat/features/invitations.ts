@@ -75,7 +75,7 @@ const uninvite = command('uninvite', { nick: text }, ({ application, state, pers
   cancelLink(application, state.editPerson(invited.key));
 });
 
-/** Sets how many more people a member may invite, including those with an open link. */
+/** Sets how many more people a member may invite, including those with an open link. It cancels no link. */
 const setInvitations = adminCommand(
   'set-invitations',
   { who: text, count: countTo(MAX_INVITATIONS) },

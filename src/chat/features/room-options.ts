@@ -179,7 +179,7 @@ function letIn(request: Request, name: string, nick: string, isAdding: boolean):
   return request.emit(roomOfKey(state, conversation, conversation, person), { kind: 'invitation', text: room.name });
 }
 
-/** A guest is an outsider who gets to read the whole history, so even a public room needs a moderator to add one. */
+/** A guest is an outsider who gets to read the whole history, so even a public room needs a moderator to add an existing one. */
 export function refuseGuestIn(state: ChatState, { key }: Person, room: Room): Result {
   return requireModerator(state, room, key, 'add-guests');
 }

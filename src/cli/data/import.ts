@@ -1,6 +1,6 @@
 /** `synod import` builds a backup from a Slack export or JSON Lines, and restores it for all servers of a new cluster (ADR 58). */
 
-import { readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setFlagsFromString } from 'node:v8';
@@ -12,6 +12,7 @@ import { ImportReport } from '../../backup/import/report';
 import { Downloads } from '../../backup/import/slack/downloads';
 import { restoreCluster } from '../../backup/restore';
 import { makeKeys } from '../../config/keys/generate';
+import { CLIENT, keyFileOf } from '../../config/keys/holders';
 import { makeSigner } from '../../config/keys/identity';
 import type { ClusterConfig } from '../../config/schema';
 import { shellWord } from '../../lib/format';
@@ -134,7 +135,10 @@ async function fillCluster(
   return [`The cluster now has ${contentOf(snapshot)}.`, start, ...(config.url ? [] : [noUrl]), ...waysIn];
 }
 
-function optionsOf({ limits, access }: ClusterConfig, flags: ImportFlags, folder: string): ImportOptions {
+function optionsOf(config: ClusterConfig, flags: ImportFlags, folder: string): ImportOptions {
+  const { limits, access } = config;
+  const key = keyFileOf(config, CLIENT);
+  const chat = flags.me && existsSync(key) ? targetOf({ config: config.file, key }) : undefined;
   const token = process.env.SLACK_TOKEN?.trim();
   let dueMs = thisMachine.clock.monotonicMs() + PROGRESS_MS;
   const progress = (text: string) => {
@@ -146,7 +150,7 @@ function optionsOf({ limits, access }: ClusterConfig, flags: ImportFlags, folder
   return {
     limits: limits.chat,
     access,
-    me: { key: keyText((flags.dryRun ? makeSigner() : signerFor(flags)).key), nick: flags.me },
+    me: { key: keyText((flags.dryRun ? makeSigner() : signerFor(flags, chat)).key), nick: flags.me },
     segmentBytes: limits.server.snapshotBytes,
     downloads: new Downloads({ folder: path.join(folder, DOWNLOADS), token, isEnabled: flags.download, fetch, sleep }),
     report: new ImportReport(),

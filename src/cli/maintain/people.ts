@@ -171,5 +171,5 @@ async function recoverByServerKey(nick: string, flags: SessionFlags): Promise<vo
   await rescue(config, { nick, code });
   const text = `${formatInvitation({ what: 'recover', nick })}; ${nick} is an admin`;
   printLink(nick, linkOf(baseLink, { join: code, nick }), text, flags);
-  tell(`any webhooks and bots of ${nick} have stopped; synod webhook take-over and synod bot renew restore them`);
+  tell(`any webhooks and bots of ${nick} have stopped; synod webhook renew and synod bot renew restore them`);
 }

@@ -5,7 +5,8 @@ import { isIPv6 } from 'node:net';
 import path from 'node:path';
 import { gatewayKeyOf, gatewaySecretFile, makeGatewaySecret, newGatewaySecret } from '../../config/keys/gateway-secret';
 import { makeKeys } from '../../config/keys/generate';
-import { BALANCER, serverHolder } from '../../config/keys/holders';
+import { BALANCER, CLIENT, keyFileOf, serverHolder } from '../../config/keys/holders';
+import { identityFile, resetIdentityIn } from '../../config/keys/identity';
 import { loadConfig } from '../../config/load';
 import { showPath } from '../../config/problems';
 import {
@@ -23,6 +24,7 @@ import { shellWord } from '../../lib/format';
 import { ownName } from '../../lib/processes';
 import { keyText } from '../../lib/signer';
 import { type IdentityFlags, signerFor } from '../chat/identity';
+import { targetOf } from '../chat/target';
 import { usageError } from '../errors';
 import { FILE, fillHostFolder, folderOf, KEYS } from './host-folders';
 import { firstNickOf, gatewayFor, oneHostFiles, oneHostSteps } from './one-host';
@@ -93,6 +95,8 @@ export async function init(flags: InitFlags): Promise<string> {
     await writeFile(file, `${JSON.stringify(config, null, 2)}\n`, { flag: 'wx' });
     const written = loadConfig(file);
     await makeKeys(written);
+    if (admin)
+      resetIdentityIn(targetOf({ config: file, key: keyFileOf(written, CLIENT) }), flags.identity ?? identityFile());
     makeGatewaySecret(gatewaySecretFile(written), secret);
     for (const [name, text] of Object.entries(others)) await writeFile(path.join(out, name), text, { flag: 'wx' });
     for (const [at, host] of isHere ? [] : hosts.entries()) {

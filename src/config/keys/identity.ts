@@ -50,6 +50,12 @@ export function identityIn(chat: KeyTarget, file: string): string {
   return found ?? file;
 }
 
+/** Makes `file` the key to use in a new chat, if an earlier chat with the same name and addresses had one of its own. */
+export function resetIdentityIn(chat: KeyTarget, file: string): void {
+  const [byKey = '', byAddresses = ''] = chatKeyFiles(file, chat);
+  if (existsSync(byAddresses)) shareIdentity(file, byKey);
+}
+
 /**
  * Saves a new key for a link, and makes it the one to use in its chat. The key also stays under a path that depends on the code.
  * So a retry after a crash, or a second process, gets the same key, and no later link deletes it.

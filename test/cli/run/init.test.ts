@@ -2,15 +2,18 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
+import { signerFor } from '../../../src/cli/chat/identity';
 import { targetOf } from '../../../src/cli/chat/target';
 import { identityOf } from '../../../src/cli/folders';
 import { keygen } from '../../../src/cli/maintain/keygen';
 import { partsOf } from '../../../src/cli/run/host-parts';
 import { init } from '../../../src/cli/run/init';
 import { commandOf } from '../../../src/cli/run/run';
+import { makeIdentityForLink } from '../../../src/config/keys/identity';
 import { targetOfKey } from '../../../src/config/keys/key-file';
 import { loadConfig } from '../../../src/config/load';
 import { ExitError } from '../../../src/lib/exit';
+import { keyText } from '../../../src/lib/signer';
 import { openStorage } from '../../../src/store/journal/server-storage';
 
 const root = mkdtempSync(path.join(os.tmpdir(), 'synod-init-'));
@@ -31,6 +34,17 @@ async function failure(run: Promise<string>): Promise<{ status: number; message:
   expect(error.message).not.toContain('\n');
   return { status: error.status, message: error.message };
 }
+
+test('the founder uses the key of the first admin, although a link gave them another in an earlier chat on the same ports', async () => {
+  const flags = { servers: 1, basePort: 40_000, identity: path.join(root, 'founder.pem') };
+  const found = async (out: string) => {
+    await init({ ...flags, out });
+    return path.join(out, 'cluster.json');
+  };
+  makeIdentityForLink(targetOf({ config: await found(next()) }), flags.identity, 'CODE');
+  const config = await found(next());
+  expect(keyText(signerFor(flags, targetOf({ config })).key)).toBe(loadConfig(config).access.firstAdmin);
+});
 
 test.each([1, 3, 5, 7])('a new cluster of %i can be loaded, and its data folders are empty', async (servers) => {
   const out = path.join(next(), 'below');
