@@ -5,10 +5,11 @@
 
 import type { Person } from './people';
 import type { ChatState } from './state';
+import { mayRead } from './visibility';
 
 /** How many accounts wait for an invitation link of this person to be used. */
 export function openInvitations(state: ChatState, { key }: Person): number {
-  return state.linksOf(key).filter((one) => state.people.get(one)?.until).length;
+  return [...state.inviteesOf(key)].filter((one) => state.people.get(one)?.until).length;
 }
 
 /** How many of the person's invitees have joined. */
@@ -24,6 +25,11 @@ export function invitationsLeft(state: ChatState, person: Person): number {
 
 export function needsNoAllowance(state: ChatState, { key, role }: Person): boolean {
   return state.isAdmin(key) || (role === 'member' && state.isUnlimited(key));
+}
+
+/** Whether an unused link would open a private room to the member who made it, and who could use it themselves. */
+export function leaksToInviter(state: ChatState, { until, inviter }: Person, room: string): boolean {
+  return until > 0 && state.people.get(inviter)?.role === 'member' && !mayRead(state, inviter, room);
 }
 
 export function mayInvite(state: ChatState, person: Person): boolean {

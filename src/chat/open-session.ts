@@ -1,6 +1,7 @@
 /** Opens and resumes sessions in two steps: credentials.ts identifies the person, and this file admits them if the limits allow. */
 
 import type { AccessRules } from './access';
+import { leaksToInviter } from './allowances';
 import type { Application } from './application';
 import { isExempt, payerOf, sessionsInPool } from './budgets';
 import type { Open } from './commands';
@@ -179,6 +180,7 @@ function addDevice(application: Application, person: EditablePerson, { key, code
     state.setInviter(person, link.by);
   } else if (code !== person.code) return state.bindPassword(person, code, key);
   const isNew = person.state === 'invited';
+  if (isNew) withdrawLostRooms(application, person);
   state.endCode(person);
   state.addDevice(person, { key, name: freeDeviceName(person, device), since: time, lastUse: time });
   if (!isNew || person.role === 'anonymous') return;
@@ -188,6 +190,21 @@ function addDevice(application: Application, person: EditablePerson, { key, code
     application.audit(author, `has joined, invited by ${state.nickOf(person.inviter)}${how}`);
   }
   enterAutoJoinRooms(application, person, link && links.roomsOf(link));
+}
+
+/** Takes an invitee out of the private rooms that their inviter has lost since the invitation. */
+function withdrawLostRooms(application: Application, person: EditablePerson): void {
+  const { state } = application;
+  const inviter = state.people.get(person.inviter);
+  if (inviter?.role !== 'member') return;
+  for (const { key, invited } of state.roomsByKey.values()) {
+    if (!(person.rooms.has(key) || invited.includes(person.key)) || !leaksToInviter(state, person, key)) continue;
+    const room = state.editRoom(key);
+    for (const list of ['invited', 'moderators'] as const) room[list] = room[list].filter((one) => one !== person.key);
+    if (!person.rooms.has(key)) continue;
+    application.addAbout(room, person, { kind: 'leave', text: `their inviter, ${inviter.nick}, is not in this room` });
+    application.remove(person, room);
+  }
 }
 
 /** Drops the records of rooms that the person has left, once none of their clients needs to catch up on events there. */

@@ -13,6 +13,7 @@ const ACTIONS = {
   'change-profiles': 'change the profiles of others',
   'delete-messages': "delete other people's messages",
   'delete-room': 'delete it',
+  'extend-guests': "postpone a guest's end date",
   invite: 'invite people',
   'invite-guests': 'invite guests to this chat',
   kick: 'remove people',
@@ -275,7 +276,7 @@ export const REFUSAL_TEXTS = {
     'only-anonymous': (nick: string) => `${nick} is only an anonymous user; invite them instead`,
     'other-not-in-room': (nick: string, room: string) => `${nick} is not in ${room}; /names lists who is`,
     'person-gone': (nick: string) => `${nick} is no longer in this chat`,
-    'promoting-invitee': (nick: string, inviter: string) =>
+    'inviter-has-link': (nick: string, inviter: string) =>
       `${nick} has not joined yet, and ${inviter} has their invitation link; wait until they have joined`,
     'promoting-removed': (nick: string) => `${nick} was removed; /people recover ${nick} restores the account`,
   },

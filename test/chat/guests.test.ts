@@ -1,4 +1,5 @@
 import fc from 'fast-check';
+import { invitationsLeft } from '../../src/chat/allowances';
 import { type Command, GroupCommand } from '../../src/chat/commands';
 import { GUEST_COMMANDS, GUEST_QUERIES } from '../../src/chat/guest-rights';
 import { type ChatLimits, FIRST_LIMITS } from '../../src/chat/limits';
@@ -33,6 +34,48 @@ function withGuest({ carol = 'carol', board = 'board', until = 0 } = {}, limits:
   world.open(GUS, '', { code: code(`gus${until}`) });
   return { world, state: world.state, gus: world.state.personOf(keyFor(GUS)) };
 }
+
+describe("a member's unused link, which they could use themselves,", () => {
+  const invite: Command = { type: 'invite-person', nick: 'dan', code: code('dan0') };
+  const close = (room: string): Command => ({ type: 'set-room-option', room, option: 'invite-only', on: true });
+
+  test.each<[string, Command[]]>([
+    ['a guest', [inviteGuest('dan')]],
+    ['somebody who was added', [invite, add('dan')]],
+    ['somebody who was invited', [invite, { type: 'invite-to-room', room: 'project', nick: 'dan' }]],
+  ])('opens a private room for %s only while the member may read it', (_, commands) => {
+    const reads = [false, true].map((isKicked) => {
+      const { world, state } = withGuest();
+      world.does(BOB, close('project'), add('alice'), ...commands);
+      if (isKicked) world.does(ALICE, { type: 'kick', room: 'project', who: 'bob', text: '' });
+      world.open(DAN, '', { code: code('dan0') });
+      world.does(DAN, { type: 'join', room: 'project' });
+      return mayRead(state, state.personOf(keyFor(DAN)), 'project');
+    });
+    expect(reads).toEqual([true, false]);
+  });
+
+  test('cannot be given a private room that the member is not in', () => {
+    const { world } = withGuest();
+    world.does(BOB, invite);
+    const applied = world.does(ALICE, { type: 'join', room: 'pay' }, close('pay'), add('dan', 'pay'));
+    expect(verdicts(applied)).toEqual(['ok', 'ok', 'no-such-person']);
+  });
+
+  test('cannot be renewed with a later end date than an admin has set', () => {
+    const { world } = withGuest();
+    world.does(BOB, inviteGuest('dan'));
+    world.does(ALICE, makeGuest('dan', 2e12));
+    expect(verdicts(world.does(BOB, inviteGuest('dan', 3e12)))).toEqual(['missing-role']);
+  });
+
+  test('is not counted as spent after a restore has ended it', () => {
+    const { world, state } = withGuest();
+    world.does(BOB, invite);
+    state.endCode(state.editPerson(state.personNamed('dan')?.key ?? ''));
+    expect(invitationsLeft(state, state.editPerson(keyFor(BOB)))).toBe(4);
+  });
+});
 
 describe('a guest', () => {
   test('starts in one room, and sees only that room and its people, until they leave it', () => {

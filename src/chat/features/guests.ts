@@ -38,8 +38,10 @@ const inviteGuest = command(
     if (!room) return notInRoom(name);
     const known = state.personNamed(nick);
     const isIn = known?.rooms.has(room.key);
+    const endDate = known && state.table(GuestEndDates).of(known.key);
     const refusal =
       refuseEndDate(application, until) ??
+      (endDate && until > endDate ? requireAdmin(state, person.key, 'extend-guests') : undefined) ??
       // A public room needs no moderator, because the sender could as well invite a member, who reads all of them.
       (room.options.includes('invite-only') ? refuseGuestIn(state, person, room) : undefined) ??
       // A member could otherwise invite themselves, and so keep access after the identity provider has disabled them.

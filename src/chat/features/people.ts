@@ -297,7 +297,7 @@ export function refuseLastAdmin(state: ChatState, { key, nick }: Person): Refusa
 function refusePromotion(state: ChatState, { nick, state: now, codeBy }: Person): Refusal | undefined {
   if (now === 'removed') return refuse('promoting-removed', nick);
   if (now === 'active' || codeBy === '' || state.isAdmin(codeBy)) return undefined;
-  return refuse('promoting-invitee', nick, state.nickOf(codeBy));
+  return refuse('inviter-has-link', nick, state.nickOf(codeBy));
 }
 
 // ---- Who is who ---------------------------------------------------------------------------------------------------

@@ -6,6 +6,7 @@
  */
 
 import { count, flag, listOf, text, withDefault } from '../../lib/schema';
+import { leaksToInviter } from '../allowances';
 import { type Request, roomOfKey } from '../application';
 import { isStray, removeStrayBots, watchForMuting } from '../bot-owners';
 import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
@@ -164,6 +165,8 @@ function letIn(request: Request, name: string, nick: string, isAdding: boolean):
   const { key } = invited;
   if (room.members.includes(key)) return refuse('already-in-room', state.nickOf(key), room.name);
   if (isBot(invited)) return letBotIn(request, invited, room);
+  if (leaksToInviter(state, invited, room.key))
+    return refuse('inviter-has-link', invited.nick, state.nickOf(invited.inviter));
   const add = () => application.enter(state.editPerson(key), room, undefined, person.nick);
   if (invited.role === 'guest')
     return refuseGuestIn(state, person, room) ?? refuseAdding(state, person, invited, room) ?? add();
