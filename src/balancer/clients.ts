@@ -80,9 +80,7 @@ export class Clients {
   }
 
   silentSince(beforeMs: number): readonly Client[] {
-    const silent: Client[] = [];
-    for (const client of this.connected) if (client.lastHeardMs < beforeMs) silent.push(client);
-    return silent;
+    return [...this.connected].filter(({ lastHeardMs }) => lastHeardMs < beforeMs);
   }
 
   /** Extends the clients' timeouts by `ms`, a time during which the balancer itself was paused and could not receive. */

@@ -25,7 +25,7 @@ export class Placement {
     this.unassign(client);
     const server = this.startup.isOpen ? (this.preferredOf(client) ?? this.leastOccupied()) : undefined;
     if (server) this.assignTo(client, server);
-    else this.out.toClient(client.peer, { type: 'wait', ...this.startup.waitStatus() });
+    else this.out.toClient(client.peer, this.startup.waitStatus());
   }
 
   /** Ends the client's assignment and notifies its server. */
@@ -74,7 +74,7 @@ export class Placement {
 
   private preferredOf({ preferred }: Client): ConnectedServer | undefined {
     const server = this.servers.get(preferred);
-    return server?.serving ? server : undefined;
+    return server?.beat.serving ? server : undefined;
   }
 
   private occupancy({ id, clientsElsewhere }: ConnectedServer): number {
@@ -86,7 +86,7 @@ export class Placement {
     let emptiest: ConnectedServer | undefined;
     for (const server of this.servers.serving()) {
       const more = emptiest ? this.occupancy(server) - this.occupancy(emptiest) : -1;
-      if (more < 0 || (more === 0 && server.leads)) emptiest = server;
+      if (more < 0 || (more === 0 && server.beat.leads)) emptiest = server;
     }
     return emptiest;
   }

@@ -7,7 +7,7 @@ import { Alarm, type Machine } from '../lib/machine';
 import { pushTo } from '../lib/multimap';
 import type { Frames, PeerKey, Router, RouterHandlers, Transport } from '../protocol/transport/transport';
 import { bundled, decodeBundle, encodeBundle, type Message, unbundled } from '../protocol/wire/bundles';
-import { decodeClient, decodeServer, encodeToClient, encodeToServer, type Token } from '../protocol/wire/frames';
+import { decodeClient, decodeServer, encodeToClient, encodeToServer } from '../protocol/wire/frames';
 import { Balancer, type BalancerFigures } from './core';
 import { type BalancerEffect, NO_PAYLOAD } from './effects';
 
@@ -49,7 +49,7 @@ export async function runBalancer(options: RunBalancerOptions): Promise<RunningB
       instance: Buffer.from(machine.randomBytes(8)).toString('hex'),
       pid: machine.pid,
       limits: config.limits.balancer,
-      newToken: () => tokenOf(machine.randomBytes(TOKEN_BYTES)),
+      newToken: () => Buffer.from(machine.randomBytes(TOKEN_BYTES)).readUIntBE(0, TOKEN_BYTES) || 1,
     },
     now(),
   );
@@ -151,10 +151,6 @@ function performOne(effect: Performed, clients: Router, toServers: Map<PeerKey, 
       log[effect.level](effect.text);
       break;
   }
-}
-
-function tokenOf(random: Uint8Array): Token {
-  return random.reduce((token, byte) => 256 * token + byte, 0) || 1;
 }
 
 /** Decodes the routing frame of a message. @returns undefined unless the message is exactly that frame and a payload */

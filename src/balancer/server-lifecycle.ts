@@ -93,8 +93,8 @@ export class ServerLifecycle {
     const { deadAfterMs, drainAfterMs } = this.limits;
     if (this.probeAgain) this.probe();
     this.probeAgain = false;
-    for (const server of this.servers.silentSince(nowMs - deadAfterMs)) {
-      this.onGone(server, 'silent', nowMs);
+    for (const server of this.servers.all()) {
+      if (server.lastHeardMs < nowMs - deadAfterMs) this.onGone(server, 'silent', nowMs);
     }
     if (this.servers.serving().length === 0) return; // Without a serving server, clients have nowhere to move.
     for (const server of this.servers.all()) {

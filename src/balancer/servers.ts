@@ -11,7 +11,6 @@ export type Beat = Extract<ServerFrame, { readonly type: 'beat' }>;
 
 export interface ConnectedServer {
   readonly id: number;
-  readonly instance: string;
   /**
    * The balancer instance ID shown to this server, new for each registration. A server drops its client assignments when the ID
    * changes, so one that was wrongly declared dead does not keep clients that have moved.
@@ -21,13 +20,10 @@ export interface ConnectedServer {
   /** The server's peer key before it reconnected. Messages that still arrive under that key are stale. */
   formerPeer: PeerKey | undefined;
   lastHeardMs: number;
-  serving: boolean;
-  leads: boolean;
+  /** The server's latest heartbeat, which has its state. */
+  beat: Beat;
   /** How many clients the server has through other balancers. */
   clientsElsewhere: number;
-  majority: boolean;
-  /** Whether the server reports that this cluster has served clients before. */
-  established: boolean;
   /** Since when the server has been unable to serve; undefined while it can. */
   idleSinceMs: number | undefined;
 }
@@ -79,7 +75,7 @@ export class Servers {
     if (!this.ids.includes(beat.server)) return { type: 'refused', reason: 'unknown-server' };
     const holder = this.connected.get(beat.server);
     if (!holder) return { type: 'joined', server: this.admit(peer, beat, nowMs) };
-    if (holder.instance !== beat.instance) {
+    if (holder.beat.instance !== beat.instance) {
       const before = this.claims.get(beat.server);
       const sinceMs = before?.beat.instance === beat.instance ? before.sinceMs : nowMs;
       this.claims.set(beat.server, { peer, beat, sinceMs });
@@ -87,7 +83,9 @@ export class Servers {
     }
     if (peer === holder.formerPeer) return { type: 'known' };
     if (holder.peer !== peer) this.move(holder, peer);
-    this.recordBeat(holder, beat, nowMs);
+    holder.beat = beat;
+    holder.lastHeardMs = nowMs;
+    holder.idleSinceMs = beat.serving ? undefined : (holder.idleSinceMs ?? nowMs);
     return { type: 'known' };
   }
 
@@ -129,11 +127,7 @@ export class Servers {
   }
 
   serving(): readonly ConnectedServer[] {
-    return this.all().filter((server) => server.serving);
-  }
-
-  silentSince(beforeMs: number): readonly ConnectedServer[] {
-    return this.all().filter((server) => server.lastHeardMs < beforeMs);
+    return this.all().filter((server) => server.beat.serving);
   }
 
   /** Extends the servers' timeouts by `ms`, a time during which the balancer itself was paused and could not receive. */
@@ -145,23 +139,20 @@ export class Servers {
   }
 
   private admit(peer: PeerKey, beat: Beat, nowMs: number): ConnectedServer {
-    const { server: id, instance } = beat;
-    const state = { serving: false, leads: false, majority: false, established: false, idleSinceMs: nowMs };
     this.registrations += 1;
     const balancer = this.instance.slice(0, 8) + this.registrations.toString(16).padStart(8, '0');
     const server = {
-      id,
-      instance,
+      id: beat.server,
+      beat,
       balancer,
       peer,
       formerPeer: undefined,
       lastHeardMs: nowMs,
       clientsElsewhere: 0,
-      ...state,
+      idleSinceMs: beat.serving ? undefined : nowMs,
     };
-    this.connected.set(id, server);
+    this.connected.set(server.id, server);
     this.byPeer.set(peer, server);
-    this.recordBeat(server, beat, nowMs);
     return server;
   }
 
@@ -170,14 +161,5 @@ export class Servers {
     server.formerPeer = server.peer;
     server.peer = peer;
     this.byPeer.set(peer, server);
-  }
-
-  private recordBeat(server: ConnectedServer, beat: Beat, nowMs: number): void {
-    server.lastHeardMs = nowMs;
-    server.serving = beat.serving;
-    server.leads = beat.leads;
-    server.majority = beat.majority;
-    server.established = beat.established;
-    server.idleSinceMs = beat.serving ? undefined : (server.idleSinceMs ?? nowMs);
   }
 }

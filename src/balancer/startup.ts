@@ -6,15 +6,8 @@
  */
 
 import type { BalancerLimits } from '../config/balancer-limits';
-import type { WaitReason } from '../protocol/wire/frames';
+import type { ToClientFrame } from '../protocol/wire/frames';
 import type { Servers } from './servers';
-
-/** The status sent to clients that wait for a server: why, and how many servers are connected and needed. */
-export interface WaitStatus {
-  readonly reason: WaitReason;
-  readonly connected: number;
-  readonly needed: number;
-}
 
 export class Startup {
   /** Whether clients are being assigned to servers. Only `maybeOpen` sets it. */
@@ -31,8 +24,8 @@ export class Startup {
   maybeOpen(nowMs: number): 'all' | 'majority' | undefined {
     if (this.isOpen) return undefined;
     const settled = nowMs - this.startedAtMs >= this.limits.deadAfterMs;
-    const established = this.servers.all().filter((server) => server.established);
-    const hasMajority = established.some((server) => server.serving) || established.length >= this.majority();
+    const established = this.servers.all().filter((server) => server.beat.established);
+    const hasMajority = established.some((server) => server.beat.serving) || established.length >= this.majority();
     const all = this.servers.serving().length === this.servers.ids.length;
     if (!all && !(settled && hasMajority)) return undefined;
     this.isOpen = true;
@@ -53,17 +46,13 @@ export class Startup {
     if (this.isOpen) this.stickyUntilMs = nowMs + this.limits.clientDeadAfterMs;
   }
 
-  /** How many servers have to be connected before clients are served. */
-  needed(): number {
-    return this.isOpen ? this.majority() : this.servers.ids.length;
-  }
-
-  waitStatus(): WaitStatus {
+  /** The frame for clients that wait for a server: why, and how many servers are connected and needed. */
+  waitStatus(): Extract<ToClientFrame, { readonly type: 'wait' }> {
     const servers = this.servers.all();
-    const [connected, needed] = [servers.length, this.needed()];
-    if (!this.isOpen) return { reason: 'starting', connected, needed };
-    const majority = connected >= needed && servers.some((server) => server.majority);
-    return { reason: majority ? 'no-server' : 'no-majority', connected, needed };
+    const [connected, needed] = [servers.length, this.isOpen ? this.majority() : this.servers.ids.length];
+    if (!this.isOpen) return { type: 'wait', reason: 'starting', connected, needed };
+    const majority = connected >= needed && servers.some((server) => server.beat.majority);
+    return { type: 'wait', reason: majority ? 'no-server' : 'no-majority', connected, needed };
   }
 
   private majority(): number {

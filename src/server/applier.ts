@@ -13,7 +13,7 @@ import { listOwnRooms } from '../chat/features/read-markers';
 import type { PersonKey, SessionId } from '../chat/ids';
 import { MAX_WELCOME_CONVERSATIONS } from '../chat/limits';
 import { hasDevice } from '../chat/people';
-import { explain } from '../chat/refusals';
+import { explain, type Refusal } from '../chat/refusals';
 import { COMMAND_BYTES } from '../chat/work-budget';
 import { invariant } from '../lib/assert';
 import { EXIT } from '../lib/exit';
@@ -145,16 +145,7 @@ export class Applier {
       return;
     }
     client.opening = undefined;
-    if (opened.refusal) {
-      this.context.sendTo(client, {
-        type: 'refused',
-        session: opened.session,
-        nick: opened.nick,
-        ...explain(opened.refusal),
-      });
-      this.context.clients.release(client);
-      return;
-    }
+    if (opened.refusal) return this.refuse(client, opened.nick, opened.refusal);
     const { chat, clients, options } = this.context;
     const session = chat.sessions.get(opened.session);
     invariant(session, `session ${opened.session} was opened but does not exist`);
@@ -239,8 +230,12 @@ export class Applier {
     const client = this.context.clients.ofSession(session);
     // The session may have been reopened in the same round.
     if (!client || client.opening || this.context.chat.sessions.has(session)) return;
-    this.context.sendTo(client, { type: 'refused', session, nick: '', ...explain(refusal) });
-    // The client stays connected to this server, so that it can open another session.
+    this.refuse(client, '', refusal);
+  }
+
+  /** Refuses or ends the client's session. The client stays connected to this server, so that it can open another one. */
+  private refuse(client: AssignedClient, nick: string, refusal: Refusal): void {
+    this.context.sendTo(client, { type: 'refused', session: client.session, nick, ...explain(refusal) });
     this.context.clients.release(client);
   }
 }

@@ -155,22 +155,18 @@ export class Housekeeping {
   }
 
   private watchMajority(now: number): void {
-    const { majority, leader } = this.context.view();
+    const { options, clients, view, sendToAll } = this.context;
+    const { majority, leader } = view();
+    const announce = (reason: string) => sendToAll([...clients.all()], { type: 'state', majority, reason });
     if (majority) {
+      if (this.outage !== '') announce('a majority of the servers is connected again');
       this.lostMajorityAtMs = undefined;
-      if (this.outage === '') return;
       this.outage = '';
-      this.context.sendToAll([...this.context.clients.all()], {
-        type: 'state',
-        majority,
-        reason: 'a majority of the servers is connected again',
-      });
       return;
     }
     this.lostMajorityAtMs ??= now;
-    if (this.outage !== '' || now - this.lostMajorityAtMs < this.context.options.limits.server.noMajorityAfterMs)
-      return;
+    if (this.outage !== '' || now - this.lostMajorityAtMs < options.limits.server.noMajorityAfterMs) return;
     this.outage = leader === 0 ? NO_MAJORITY : NO_LEADER;
-    this.context.sendToAll([...this.context.clients.all()], { type: 'state', majority, reason: this.outage });
+    announce(this.outage);
   }
 }

@@ -357,17 +357,14 @@ class ServerProcess implements RunningServer {
       return answer(NO_ANSWER);
     }
     if (isToolMessage(envelope.message)) return answer(this.toTool(envelope));
-    if (isBackupMessage(envelope)) {
-      const id = this.requests.receive(envelope.from, envelope.message.type, envelope.requestId, answer);
-      if (id !== undefined) this.perform(this.core.onBackup(envelope.message, id));
-      return;
-    }
-    if (!this.requesters.has(envelope.from)) {
+    if (!isBackupMessage(envelope) && !this.requesters.has(envelope.from)) {
       this.onBadInput('a request', `server ${envelope.from} is not a peer`);
       return answer(NO_ANSWER);
     }
     const requestId = this.requests.receive(envelope.from, envelope.message.type, envelope.requestId, answer);
-    if (requestId !== undefined) this.toCore(envelope, requestId);
+    if (requestId === undefined) return;
+    if (isBackupMessage(envelope)) this.perform(this.core.onBackup(envelope.message, requestId));
+    else this.toCore(envelope, requestId);
   }
 
   private toCore({ from, logId, wallMs, message, tip }: PeerEnvelope, requestId?: number): void {

@@ -91,7 +91,10 @@ class Helper {
   lookUp(name: string): Lookup {
     const inFlight = this.pending.get(name);
     if (inFlight) return inFlight;
-    const lookup = pendingLookup();
+    const answer = deferred<LookupResult>();
+    const slow = deferred();
+    const onUpdate = (result?: LookupResult) => (result ? answer.resolve(result) : slow.resolve());
+    const lookup = { answer: answer.promise, slow: slow.promise, onUpdate };
     this.pending.set(name, lookup);
     this.idle.refresh();
     const stuck = setTimeout(() => this.end('ETIMEDOUT'), HELPER_TIMEOUT_MS).unref();
@@ -114,11 +117,4 @@ class Helper {
     if (this.child.pid !== undefined) this.child.kill('SIGKILL');
     for (const name of this.pending.keys()) this.onUpdate(name, { error });
   }
-}
-
-function pendingLookup(): Pending {
-  const answer = deferred<LookupResult>();
-  const slow = deferred();
-  const onUpdate = (result?: LookupResult) => (result ? answer.resolve(result) : slow.resolve());
-  return { answer: answer.promise, slow: slow.promise, onUpdate };
 }

@@ -42,7 +42,7 @@ import { KEY_BYTES, SIGNATURE_BYTES } from '../../lib/signer';
 import { Ballot, MAX_SERVERS, ServerId } from '../../paxos/ballot';
 import { MAX_RUN, runStart, type WireEvent, type WireRun, WireRuns } from './events';
 import { MAX_REQUEST_BYTES, MAX_REQUEST_VALUES } from './limits';
-import { type Bad, packPayload, unpackPayload } from './msgpack';
+import { packPayload, unpackPayload } from './msgpack';
 import { NONCE_BYTES, SALT_BYTES } from './proof';
 import { PushesAnswer, PushesRequest } from './pushes';
 import { SidebarAnswer, SidebarChanged, SidebarRequest } from './sidebar';
@@ -290,24 +290,15 @@ export type ServerMessage = Of<typeof ServerMessage>;
 
 // ---- Bytes --------------------------------------------------------------------------------------------------------
 
-export interface ClientCodec {
-  encodeRequest(request: ClientRequest): Buffer;
-  /**
-   * Returns Bad for malformed bytes, another protocol version or another cluster. Texts and long binary fields of the result
-   * are views of `bytes`.
-   */
-  decodeRequest(bytes: Uint8Array): ClientRequest | Bad;
-  encodeMessage(message: ServerMessage): Buffer;
-  decodeMessage(bytes: Uint8Array): ServerMessage | Bad;
-}
+export type ClientCodec = ReturnType<typeof createClientCodec>;
 
 const REQUEST_BOUNDS = { bytes: MAX_REQUEST_BYTES, values: MAX_REQUEST_VALUES };
 
-export function createClientCodec(cluster: string): ClientCodec {
+export function createClientCodec(cluster: string) {
   return {
-    encodeRequest: (request) => packPayload(cluster, ClientRequest, request),
-    decodeRequest: (payload) => unpackPayload(cluster, ClientRequest, payload, REQUEST_BOUNDS),
-    encodeMessage: (message) => packPayload(cluster, ServerMessage, message),
-    decodeMessage: (payload) => unpackPayload(cluster, ServerMessage, payload),
+    encodeRequest: (request: ClientRequest) => packPayload(cluster, ClientRequest, request),
+    decodeRequest: (payload: Uint8Array) => unpackPayload(cluster, ClientRequest, payload, REQUEST_BOUNDS),
+    encodeMessage: (message: ServerMessage) => packPayload(cluster, ServerMessage, message),
+    decodeMessage: (payload: Uint8Array) => unpackPayload(cluster, ServerMessage, payload),
   };
 }

@@ -103,7 +103,6 @@ export type AssignReason = Of<typeof AssignReason>;
 
 /** Why a client has no server. */
 const WaitReason = oneOf(['starting', 'no-server', 'no-majority']);
-export type WaitReason = Of<typeof WaitReason>;
 
 const BalancerInfo = record({
   cluster: ClusterName,

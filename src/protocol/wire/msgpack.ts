@@ -77,7 +77,10 @@ export function packPayload<Value>(
   return pack([version, cluster, ...toRow(schema, value)]);
 }
 
-/** Decodes a payload. Never throws: returns Bad for malformed bytes, an unsupported version or another cluster. */
+/**
+ * Decodes a payload. Never throws: returns Bad for malformed bytes, an unsupported version or another cluster.
+ * Texts and long binary fields of the result are views of `bytes`.
+ */
 export function unpackPayload<Value>(
   cluster: string,
   schema: Schema<Value>,

@@ -28,7 +28,7 @@ import {
 import { MAX_SERVERS, ServerId } from '../../paxos/ballot';
 import { PaxosMessage } from '../../paxos/messages';
 import { SERVER_STATES } from './client';
-import { type Bad, packPayload, unpackPayload } from './msgpack';
+import { packPayload, unpackPayload } from './msgpack';
 
 // ---- The status of a server ---------------------------------------------------------------------------------------
 
@@ -267,20 +267,13 @@ export const PeerEnvelope = record({
 });
 export type PeerEnvelope = Of<typeof PeerEnvelope>;
 
-export interface PeerCodec {
-  /** @param version the protocol version, by default the oldest. Receivers that do not support it drop the message */
-  encodePeer(envelope: PeerEnvelope, version?: number): Buffer;
-  /**
-   * Returns Bad for malformed bytes, another protocol version or another cluster. Texts and long binary fields of the result
-   * are views of `bytes`.
-   */
-  decodePeer(bytes: Uint8Array): PeerEnvelope | Bad;
-}
+export type PeerCodec = ReturnType<typeof createPeerCodec>;
 
 /** @param newestVersion the newest protocol version that the codec accepts */
-export function createPeerCodec(cluster: string, newestVersion?: number): PeerCodec {
+export function createPeerCodec(cluster: string, newestVersion?: number) {
   return {
-    encodePeer: (envelope, version) => packPayload(cluster, PeerEnvelope, envelope, version),
-    decodePeer: (payload) => unpackPayload(cluster, PeerEnvelope, payload, undefined, newestVersion),
+    /** @param version the protocol version, by default the oldest. Receivers that do not support it drop the message */
+    encodePeer: (envelope: PeerEnvelope, version?: number) => packPayload(cluster, PeerEnvelope, envelope, version),
+    decodePeer: (payload: Uint8Array) => unpackPayload(cluster, PeerEnvelope, payload, undefined, newestVersion),
   };
 }

@@ -64,11 +64,6 @@ export class AssignedClients {
     return this.byAssignment.size;
   }
 
-  /** The person's clients with an open session, including those that are still catching up. */
-  allOf(person: PersonKey): readonly AssignedClient[] {
-    return [...(this.byPerson.get(person) ?? [])];
-  }
-
   assign(assignment: Assignment): void {
     if (this.byAssignment.has(assignment)) return;
     this.byAssignment.set(assignment, {
@@ -96,7 +91,7 @@ export class AssignedClients {
     return this.bySession.get(session);
   }
 
-  /** The clients of a person whose session is open here. */
+  /** The clients of a person whose session is open here, including those that are still catching up. */
   ofPerson(person: PersonKey): Iterable<AssignedClient> {
     return this.byPerson.get(person) ?? [];
   }
@@ -164,8 +159,6 @@ export class AssignedClients {
 
   /** The sessions that are open here, which means that their `open` is committed. */
   openSessions(): readonly SessionId[] {
-    const open: SessionId[] = [];
-    for (const [session, client] of this.bySession) if (!client.opening) open.push(session);
-    return open;
+    return [...this.bySession.values()].filter(({ opening }) => !opening).map(({ session }) => session);
   }
 }

@@ -105,8 +105,10 @@ export class ClientRequests {
     else if (request.type === 'content') this.onContent(client, request);
     else if (request.type === 'query' && request.what === 'branding' && client.session === '')
       this.onQuery(client, request, () => {});
-    else if (client.session === '' || client.opening) this.sendNotOpen(client, request);
-    else this.onOpened(client, request);
+    else if (client.session !== '' && !client.opening) this.onOpened(client, request);
+    // A client whose session is being opened gets no error: it resends the request once the session is open.
+    else if (!this.openings.isOpening(client))
+      this.sendError(client, 'id' in request ? request.id : 0, 'not-open', 'no session is open on this connection');
   }
 
   /** Notifies the client that it is being rate limited, so its commands are delayed. */
@@ -212,17 +214,15 @@ export class ClientRequests {
     this.checks.add(client, group, request.group);
   }
 
-  /** A member's join by a former name causes no event, so the client must be told under which name the room's events arrive. */
-  private sendPresentName(client: AssignedClient, former: string): void {
-    const room = ownRoomFormerlyNamed(this.context.chat, client.person, former);
-    if (room) this.context.sendTo(client, { type: 'renamed', former, name: room.name });
-  }
-
   private onChecked(client: AssignedClient, { session: id, firstSeq, commands }: Group, entry: Uint8Array): void {
     if (!this.isOpen(client, id)) return;
-    for (const command of commands)
-      if (command.type === 'join' && !command.create) this.sendPresentName(client, command.room);
     const { chat, pending } = this.context;
+    // A member's join by a former name causes no event, so the client must be told under which name the room's events arrive.
+    for (const command of commands) {
+      if (command.type !== 'join' || command.create) continue;
+      const room = ownRoomFormerlyNamed(chat, client.person, command.room);
+      if (room) this.context.sendTo(client, { type: 'renamed', former: command.room, name: room.name });
+    }
     const count = countOfAll(commands);
     const session = chat.sessions.get(client.session);
     const logged = session?.lastSeq ?? 0;
@@ -524,12 +524,6 @@ export class ClientRequests {
     if ('code' in answer) this.sendError(client, id, answer.code, answer.message);
     else this.context.sendTo(client, { type: 'answer', id, ...answer });
     done(JSON.stringify(answer).length + SCAN_BYTES * scanned);
-  }
-
-  private sendNotOpen(client: AssignedClient, request: ClientRequest): void {
-    if (this.openings.isOpening(client)) return; // The client resends the request once its session is open.
-    const id = 'id' in request ? request.id : 0;
-    this.sendError(client, id, 'not-open', 'no session is open on this connection');
   }
 
   /** @param id the ID of the failed query, or 0 @param seq the sequence number of the first refused command, or 0 */

@@ -31,7 +31,7 @@ export function sendChangedSettings(context: ServerContext, { runs, audiences }:
       if (settings.ignores(key, author) || (isRenamed && settings.of(key).favourites.includes(room))) people.add(key);
     }
   }
-  for (const person of people) sendSettings(context, person, context.clients.allOf(person));
+  for (const person of people) sendSettings(context, person, [...context.clients.ofPerson(person)]);
 }
 
 /** Sends nothing if the chat never had a name or an icon. */

@@ -88,12 +88,12 @@ export class FileWork {
   }
 
   /** Like `run`, but does not wait for a damaged file. Then the result is undefined. */
-  runOnce<Result>(begin: () => Work<Result>, then: (result: Result | undefined) => void): void {
+  runOnce<Result>(work: Work<Result>, then: (result: Result | undefined) => void): void {
     const giveUp = (file: string) => {
       this.onDamaged(file);
       then(undefined);
     };
-    this.drive(begin(), then, () => then(undefined), giveUp);
+    this.drive(work, then, () => then(undefined), giveUp);
   }
 
   /** Whether any background work is blocked on a damaged file. */

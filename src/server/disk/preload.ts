@@ -21,12 +21,9 @@ export class Preload {
     if (this.isRunning || this.left.length === 0) return;
     this.isRunning = true;
     // A damaged file ends the work. The next tick continues with the other files.
-    files.runOnce(
-      () => load(history, this.left),
-      () => {
-        this.isRunning = false;
-      },
-    );
+    files.runOnce(load(history, this.left), () => {
+      this.isRunning = false;
+    });
   }
 }
 

@@ -56,18 +56,15 @@ export class FileSender {
     this.posts = this.context.counters.posts;
     this.reading = true;
     const length = Math.max(0, Math.min(isBusy ? transferChunkBytes / 2 : transferChunkBytes, file.bytes - offset));
-    this.context.files.runOnce(
-      () => call('readRange', name, offset, length),
-      (bytes) => {
-        if (bytes && bytes.length < length) this.restoring.repair(file);
-        this.reading = false;
-        const nowMs = this.context.nowMs();
-        const sharedMs = Math.max(this.freeAtMs, nowMs - restoreCreditMs) + (nowMs - startedAtMs) / restoreShare;
-        this.freeAtMs = Math.max(sharedMs, isBusy ? nowMs + restorePauseMs : 0);
-        // An empty reply with no retry delay tells the peer to give up on this server's copy, which is damaged or too short.
-        reply(bytes ?? NOTHING, bytes?.length ? this.pauseMs() : 0);
-      },
-    );
+    this.context.files.runOnce(call('readRange', name, offset, length), (bytes) => {
+      if (bytes && bytes.length < length) this.restoring.repair(file);
+      this.reading = false;
+      const nowMs = this.context.nowMs();
+      const sharedMs = Math.max(this.freeAtMs, nowMs - restoreCreditMs) + (nowMs - startedAtMs) / restoreShare;
+      this.freeAtMs = Math.max(sharedMs, isBusy ? nowMs + restorePauseMs : 0);
+      // An empty reply with no retry delay tells the peer to give up on this server's copy, which is damaged or too short.
+      reply(bytes ?? NOTHING, bytes?.length ? this.pauseMs() : 0);
+    });
   }
 
   /** Milliseconds to wait before the next chunk, so that serving files takes at most `restoreShare` of this server's time. */

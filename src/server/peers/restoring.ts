@@ -183,45 +183,39 @@ export class Restoring {
   }
 
   private fetchParts(job: Job, file: FileInfo): void {
-    this.context.files.runOnce(
-      () => partsOf(file),
-      (parts = []) => {
-        if (this.job !== job || job.file !== file || job.snapshot) return;
-        for (const { name } of parts) job.missing.add(name);
-        this.fetching.add(parts);
-        if (parts.length === 0) this.open(job, file);
-      },
-    );
+    this.context.files.runOnce(partsOf(file), (parts = []) => {
+      if (this.job !== job || job.file !== file || job.snapshot) return;
+      for (const { name } of parts) job.missing.add(name);
+      this.fetching.add(parts);
+      if (parts.length === 0) this.open(job, file);
+    });
   }
 
   private open(job: Job, file: FileInfo): void {
-    this.context.files.runOnce(
-      () => openSnapshot(file),
-      (opened = { bad: 'it is damaged' }) => {
-        if (this.job !== job || job.file !== file) return;
-        const isOther = !('bad' in opened) && !areSameLog(opened.chat, this.context.chat);
-        const snapshot = isOther ? { bad: 'it does not continue the log of this server' } : opened;
-        if ('bad' in snapshot) {
-          this.context.log('warn', `cannot use ${file.name}: ${snapshot.bad}`);
-          job.file = undefined;
-          // Back off from this peer, which may be running another version.
-          return this.backOff(job, job.offeredBy);
-        }
-        const refusals = this.active ? [] : snapshot.segments.map(({ name }) => this.damaged.get(name)?.refusedBy);
-        if (refusals.includes('all') || refusals.includes('some')) {
-          job.file = undefined;
-          // This snapshot needs the damaged file that we failed to fetch. Ask again later, unless all peers said they lack it.
-          return refusals.includes('all') ? this.onUseless(job, job.offeredBy) : this.backOff(job, job.offeredBy);
-        }
-        job.snapshot = snapshot;
-        job.missing.clear();
-        // Most segments came with the previous snapshot. While they were hashed again, this snapshot could become outdated too.
-        const lacking = snapshot.segments.filter(({ name }) => !this.fetched.has(name) || this.damaged.has(name));
-        for (const { name } of lacking) job.missing.add(name);
-        this.fetching.add(lacking);
-        if (job.missing.size === 0) this.findSnapshot(job);
-      },
-    );
+    this.context.files.runOnce(openSnapshot(file), (opened = { bad: 'it is damaged' }) => {
+      if (this.job !== job || job.file !== file) return;
+      const isOther = !('bad' in opened) && !areSameLog(opened.chat, this.context.chat);
+      const snapshot = isOther ? { bad: 'it does not continue the log of this server' } : opened;
+      if ('bad' in snapshot) {
+        this.context.log('warn', `cannot use ${file.name}: ${snapshot.bad}`);
+        job.file = undefined;
+        // Back off from this peer, which may be running another version.
+        return this.backOff(job, job.offeredBy);
+      }
+      const refusals = this.active ? [] : snapshot.segments.map(({ name }) => this.damaged.get(name)?.refusedBy);
+      if (refusals.includes('all') || refusals.includes('some')) {
+        job.file = undefined;
+        // This snapshot needs the damaged file that we failed to fetch. Ask again later, unless all peers said they lack it.
+        return refusals.includes('all') ? this.onUseless(job, job.offeredBy) : this.backOff(job, job.offeredBy);
+      }
+      job.snapshot = snapshot;
+      job.missing.clear();
+      // Most segments came with the previous snapshot. While they were hashed again, this snapshot could become outdated too.
+      const lacking = snapshot.segments.filter(({ name }) => !this.fetched.has(name) || this.damaged.has(name));
+      for (const { name } of lacking) job.missing.add(name);
+      this.fetching.add(lacking);
+      if (job.missing.size === 0) this.findSnapshot(job);
+    });
   }
 
   /** Handles a file that no peer supplies, typically because the peers have replaced it with a newer one. */

@@ -70,10 +70,7 @@ test('a reading starts again from the beginning once its damaged file was replac
 test('work that must not wait gets no result if its file is damaged', () => {
   const { files, requested, reading } = setUp();
   const results: unknown[] = [];
-  files.runOnce(
-    () => reading(1),
-    (result) => results.push(result),
-  );
+  files.runOnce(reading(1), (result) => results.push(result));
   files.onDamagedFile(requested[0] as number, DAMAGE);
   files.onRepaired('a file');
   expect(results).toEqual([undefined]);
