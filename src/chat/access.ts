@@ -1,5 +1,5 @@
 /** The access rules from the configuration: who may enter the chat. Roles are not here; they belong to people (people.ts). */
-import { count, flag, listOf, type Of, oneOf, optional, record, textTo } from '../lib/schema';
+import { count, flag, listOf, type Of, oneOf, optional, record, textTo, toRow } from '../lib/schema';
 import { PersonKey } from './ids';
 import { MAX_KEYS } from './limits';
 
@@ -22,13 +22,7 @@ export type AccessRules = Of<typeof AccessRules>;
 export const OPEN_TO_ALL: AccessRules = { mode: 'open', firstAdmin: undefined, unlimited: [], anonymousUsers: false };
 
 export function sameRules(one: AccessRules, other: AccessRules): boolean {
-  return (
-    one.mode === other.mode &&
-    one.firstAdmin === other.firstAdmin &&
-    one.gatewayKey === other.gatewayKey &&
-    one.anonymousUsers === other.anonymousUsers &&
-    one.unlimited.join() === other.unlimited.join()
-  );
+  return JSON.stringify(toRow(AccessRules, one)) === JSON.stringify(toRow(AccessRules, other));
 }
 
 export const MAX_ISSUER_UNITS = 256;

@@ -42,7 +42,8 @@ export function applyOnce<Inner>(
   { key, request, keepMs, command }: ValuesOf<typeof ONCE> & { readonly command: Inner },
   run: (command: Inner) => Result,
 ): Result | number {
-  if (person.role === 'anonymous') return NO_KEYS;
+  // Anybody can create many anonymous accounts, and their keys would long outlive them.
+  if (person.role === 'anonymous') return refuse('anonymous-key');
   const usedKeys = state.table(UsedKeys);
   const used = usedKeys.get(person.key, key, application.monotonicTime);
   if (used) {
@@ -52,7 +53,8 @@ export function applyOnce<Inner>(
   }
   const evicted = accountToEvictFrom(state, person.key);
   const before = state.position;
-  const refusal = (evicted ? undefined : refuseKey(state)) ?? run(command);
+  if (!evicted && usedKeys.size >= MAX_USED_KEYS) return refuse('too-many-keys', MAX_USED_KEYS);
+  const refusal = run(command);
   if (refusal) return refusal;
   const position = Math.min(state.position, before + 1);
   const until = application.monotonicTime + keepMs;
@@ -68,14 +70,6 @@ function accountToEvictFrom(state: ChatState, key: PersonKey): PersonKey | undef
   if (totalOf(accounts, usedKeys.countOf) < MAX_KEYS_OF_PERSON) return undefined;
   return accounts.reduce((a, b) => ((usedKeys.countOf(a) - usedKeys.countOf(b) || (a < b ? 1 : -1)) > 0 ? a : b));
 }
-
-/** Refuses a command if there is no capacity to store its idempotency key for the full time. */
-function refuseKey(state: ChatState): Result {
-  return state.table(UsedKeys).size < MAX_USED_KEYS ? undefined : refuse('too-many-keys', MAX_USED_KEYS);
-}
-
-/** Anonymous users get no idempotency keys: anybody can create many such accounts, and the keys would long outlive them. */
-const NO_KEYS = refuse('anonymous-key');
 
 export function applyAdvance<Inner>(
   { application, state, person }: Request,
@@ -168,7 +162,7 @@ export class UsedKeys implements Table<UsedKey>, Releasing {
 
   isSweepDue(monotonicTime: number): boolean {
     const isNearLimit = (owner: PersonKey) =>
-      2 * this.size >= MAX_USED_KEYS || 2 * this.countOfOwner(owner) >= MAX_KEYS_OF_PERSON;
+      2 * this.size >= MAX_USED_KEYS || 2 * (this.countByOwner.get(owner) ?? 0) >= MAX_KEYS_OF_PERSON;
     for (const keys of this.byPerson.values()) {
       for (const { owner, until } of keys.values())
         if (until < monotonicTime && (until < monotonicTime - SWEEP_AFTER_MS || isNearLimit(owner))) return true;
@@ -192,10 +186,6 @@ export class UsedKeys implements Table<UsedKey>, Releasing {
     keys?.delete(key);
     if (keys?.size === 0) this.byPerson.delete(person);
     this.count(owner, -1);
-  }
-
-  private countOfOwner(owner: PersonKey): number {
-    return this.countByOwner.get(owner) ?? 0;
   }
 
   private count(owner: PersonKey, change: number): void {

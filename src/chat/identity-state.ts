@@ -3,6 +3,7 @@ import { count, flag, listOf, type Of, oneOf, record, textLike, textTo } from '.
 import { ISSUER, NO_SIGN_IN, SignInRules } from './access';
 import { confirmedAt, PROVIDER_HEALTH, Standing } from './identity-policy';
 import { PersonKey } from './ids';
+import { MapTable } from './keyed-table';
 import { MAX_SEALED_TOKEN_UNITS } from './limits';
 import type { Person, Role } from './people';
 import { type Refusal, refuse } from './refusals';
@@ -82,25 +83,16 @@ interface UniqueRow {
 }
 
 /** A table in which each person has at most one row, and no two rows have the same `id`. */
-class UniqueTable<Row extends UniqueRow> implements Table<Row> {
-  private readonly byPerson = new Map<PersonKey, Row>();
+class UniqueTable<Row extends UniqueRow> extends MapTable<Row> {
   private readonly byId = new Map<string, Row>();
 
-  constructor(protected readonly state: ChatState) {}
-
-  rows(): readonly Row[] {
-    return [...this.byPerson.values()];
-  }
-
-  restore(rows: readonly Row[]): void {
-    for (const row of rows) {
-      this.byPerson.set(row.person, row);
-      this.byId.set(row.id, row);
-    }
+  protected put(row: Row): void {
+    this.byKey.set(row.person, row);
+    this.byId.set(row.id, row);
   }
 
   of(person: PersonKey): Row | undefined {
-    return this.byPerson.get(person);
+    return this.byKey.get(person);
   }
 
   holderOf(id: string): Person | undefined {
@@ -109,13 +101,13 @@ class UniqueTable<Row extends UniqueRow> implements Table<Row> {
 
   set(row: Row): void {
     this.byId.delete(this.of(row.person)?.id ?? '');
-    this.restore([row]);
+    this.put(row);
     this.state.note(`sign-on ${row.person}`);
   }
 
   delete(person: PersonKey): void {
     this.byId.delete(this.of(person)?.id ?? '');
-    if (this.byPerson.delete(person)) this.state.note(`no sign-on ${person}`);
+    if (this.byKey.delete(person)) this.state.note(`no sign-on ${person}`);
   }
 
   onPersonForgotten(person: PersonKey): void {

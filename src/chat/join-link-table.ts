@@ -1,10 +1,10 @@
 /** The state of join links. The commands are in features/join-links.ts, and newcomers use a link in open-session.ts. */
 import { count, flag, listOf, type Of, record, text, textLike } from '../lib/schema';
 import { CODE_HASH, PersonKey } from './ids';
+import { MapTable } from './keyed-table';
 import { JOIN_LINKS } from './limits';
 import { maxRoomKeyUnits } from './rooms';
-import type { ChatState } from './state';
-import type { Table, TableFormat } from './table';
+import type { TableFormat } from './table';
 
 const JoinLink = record({
   number: count,
@@ -23,7 +23,7 @@ const JoinLink = record({
 export type JoinLink = Of<typeof JoinLink>;
 
 /** Links that have ended stay until their place is needed, so that admins still see who came by them. */
-export class JoinLinks implements Table<JoinLink> {
+export class JoinLinks extends MapTable<JoinLink> {
   static readonly format: TableFormat<JoinLink> = {
     name: 'joinLinks',
     row: JoinLink,
@@ -31,21 +31,8 @@ export class JoinLinks implements Table<JoinLink> {
     bounds: (limits) => ({ 'joinLinks.rooms.room': maxRoomKeyUnits(limits), 'joinLinks.joined': JOIN_LINKS.maxUses }),
   };
 
-  private readonly byCode = new Map<string, JoinLink>();
-
-  constructor(private readonly state: ChatState) {}
-
-  /** The oldest link comes first. */
-  rows(): readonly JoinLink[] {
-    return [...this.byCode.values()];
-  }
-
-  restore(rows: readonly JoinLink[]): void {
-    for (const link of rows) this.byCode.set(link.code, link);
-  }
-
-  get(code: string): JoinLink | undefined {
-    return this.byCode.get(code);
+  protected put(link: JoinLink): void {
+    this.byKey.set(link.code, link);
   }
 
   statusOf({ isRevoked, joined, maxUses, until }: JoinLink): 'open' | 'revoked' | 'used up' | 'expired' {
@@ -54,14 +41,14 @@ export class JoinLinks implements Table<JoinLink> {
   }
 
   set(link: JoinLink): void {
-    this.byCode.set(link.code, link);
+    this.put(link);
     this.state.note(
       `join link ${JSON.stringify([link.code, link.by, link.until, link.isRevoked, link.maxUses, link.rooms, link.joined.length])}`,
     );
   }
 
   delete({ code }: JoinLink): void {
-    this.byCode.delete(code);
+    this.byKey.delete(code);
     this.state.note(`no join link ${code}`);
   }
 

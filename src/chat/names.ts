@@ -178,13 +178,9 @@ function validateNick(text: string, limits: ChatLimits): Verdict {
   if (verdict.name === undefined) return verdict;
   if (!isInOneScript(verdict.name)) return { problem: ['scripts'] };
   if (countDigitKinds(verdict.name) > 1) return { problem: ['digits'] };
-  const service = serviceLike(verdict.name);
+  const skeletons = skeletonsOf(verdict.name.replace(/[_.-]/g, ''));
+  const service = SERVICES.find((one) => skeletons.includes(skeletonOf(one)));
   return service ? { problem: ['service', service] } : verdict;
-}
-
-function serviceLike(nick: string): string | undefined {
-  const skeletons = skeletonsOf(nick.replace(/[_.-]/g, ''));
-  return SERVICES.find((service) => skeletons.includes(skeletonOf(service)));
 }
 
 function validateName(text: string, limits: ChatLimits): Verdict {

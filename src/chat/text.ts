@@ -101,7 +101,8 @@ export class Texts {
     const bytes = ENCODER.encode(whole);
     // Most texts are ASCII: then a UTF-16 unit is one byte.
     if (bytes.length !== whole.length) {
-      return Texts.concat(texts.map((text) => one(ENCODER.encode(text))));
+      const parts = texts.map((text) => ENCODER.encode(text));
+      return Texts.concat(parts.map((part) => new Texts(part, [part.length])));
     }
     let end = 0;
     return new Texts(
@@ -219,10 +220,6 @@ export function textsTo(max: number): Schema<Texts> {
       return new Texts(bytes, ends);
     },
   };
-}
-
-function one(bytes: Uint8Array): Texts {
-  return new Texts(bytes, [bytes.length]);
 }
 
 /** A `DataView` of the same memory, for reading several bytes at once. */

@@ -25,15 +25,11 @@ export function withSuffix(stem: string, number: number, limits: ChatLimits): st
   return letters.slice(0, limits.nameChars - suffix.length).join('') + suffix;
 }
 
-/** Derives a lower-case nick from a name: `maria-lopez` for "Maria Lopez". */
-function usernameFor(name: string, limits: ChatLimits): string {
-  return withSuffix(stemOf(stemOf(name, limits).toLowerCase(), limits), 1, limits);
-}
-
 /** A valid nick that nobody has: `maria-lopez`, or else `maria-lopez-2`. */
 export function freeUsername(state: ChatState, wanted: string): string {
   const { limits, people } = state;
-  const stem = usernameFor(wanted, limits);
+  // Such as `maria-lopez` for "Maria Lopez".
+  const stem = withSuffix(stemOf(stemOf(wanted, limits).toLowerCase(), limits), 1, limits);
   // After a few attempts, skip to numbers that are unlikely to be taken, so that many namesakes do not slow the search down.
   for (let number = 1; ; number += number === 9 ? people.size + 1 : 1) {
     const nick = withSuffix(stem, number, limits);

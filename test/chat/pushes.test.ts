@@ -30,7 +30,7 @@ function withSender(): World {
 }
 
 const subscriptionsOf = ({ state }: World, session: string) =>
-  state.table(Pushes).of(keyFor(session))?.subscriptions ?? [];
+  state.table(Pushes).get(keyFor(session))?.subscriptions ?? [];
 const endpoints = (world: World, session = BOB) => subscriptionsOf(world, session).map(({ endpoint }) => endpoint);
 
 describe('the sender', () => {

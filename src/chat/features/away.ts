@@ -3,7 +3,7 @@
 import { firstOf } from '../../lib/first-of';
 import { excerpt } from '../../lib/format';
 import { count, listOf, record, text } from '../../lib/schema';
-import { command, feature, listed, query, type Result } from '../feature';
+import { command, feature, listed, type QueryContext, query, type Result } from '../feature';
 import { HOST_ADMIN, PersonKey } from '../ids';
 import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
 import { fold, maskOf, matches } from '../names';
@@ -87,20 +87,7 @@ const whois = query('whois', {
 const directory = query('directory', {
   row: { ...PERSON_ROW, state: PersonState },
   maxRows: DIRECTORY_ROWS,
-  answer: ({ state, person: viewer, name }) => {
-    const part = fold(name.slice(0, MAX_NAME_UNITS));
-    const found = state.nicks
-      .holdersWith(part, state.table(Profiles).namedLike(name))
-      .filter(({ key }) => mayList(state, viewer, key));
-    return firstOf(
-      found,
-      DIRECTORY_ROWS,
-      (a, b) => Number(b.folded === part) - Number(a.folded === part) || (a.folded < b.folded ? -1 : 1),
-    ).map(({ key }) => ({
-      ...personRow(state, key),
-      state: (state.people.get(key) as Person).state,
-    }));
-  },
+  answer: (context) => findPeople(context).map(({ key, state }) => ({ ...personRow(context.state, key), state })),
   scans: ({ state }) => state.people.size,
   format: (rows) => listed('people', rows, formatPerson),
 });
@@ -109,15 +96,22 @@ const directory = query('directory', {
 const findProfiles = query('find-profiles', {
   row: PROFILE_ROW,
   maxRows: DIRECTORY_ROWS,
-  answer: (context) => {
-    const [{ state }, rows] = [context, directory.answer(context)];
-    return typeof rows === 'string'
-      ? rows
-      : rows.map(({ person }) => profileRow(state, state.personNumbered(person) as Person));
-  },
+  answer: (context) => findPeople(context).map((person) => profileRow(context.state, person)),
   scans: ({ state }) => state.people.size,
   format: formatProfiles,
 });
+
+function findPeople({ state, person: viewer, name }: QueryContext): readonly Person[] {
+  const part = fold(name.slice(0, MAX_NAME_UNITS));
+  const found = state.nicks
+    .holdersWith(part, state.table(Profiles).namedLike(name))
+    .filter(({ key }) => mayList(state, viewer, key));
+  return firstOf(
+    found,
+    DIRECTORY_ROWS,
+    (a, b) => Number(b.folded === part) - Number(a.folded === part) || (a.folded < b.folded ? -1 : 1),
+  ).map(({ key }) => state.people.get(key) as Person);
+}
 
 export const away = feature({
   commands: [setAway],

@@ -49,10 +49,12 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
     const key = existing?.key ?? syntheticKey('bot', author.session, application.round, author.seq);
     const room = owner.key === HOST_ADMIN ? anyRoom(state, name) : roomOf(state, owner, name);
     const isRoomWanted = !renew && (name !== '' || role === 'webhook');
+    if (owner.role === 'anonymous' || isBot(owner)) return refuse('only-members-own-bots');
     const refusal =
-      refuseOwner(state, owner) ??
-      (renew ? refuseRenewal(existing, role, nick) : refuseNew(request, existing, nick)) ??
-      (isRoomWanted ? (room ? refuseLettingIn(state, owner, room) : refuseMissingRoom(owner, name)) : undefined) ??
+      refuseMuted(state, owner.key) ??
+      (renew && existing?.state !== 'active' ? refuse('not-your-bot', nick, role) : undefined) ??
+      (renew ? undefined : refuseNew(request, existing, nick)) ??
+      (isRoomWanted ? refuseLettingIn(state, owner, room, name) : undefined) ??
       // If an imported account already has the key generated for the new bot, force a refusal by passing an invalid code ('').
       refuseCode(state, !existing && state.people.has(key) ? '' : code);
     if (refusal) return refusal;
@@ -69,13 +71,9 @@ function add<const Type extends string>(type: Type, role: 'bot' | 'webhook') {
 /** Replaces a bot's token. The sender of the command becomes the owner, because they know the token and can act as the bot. */
 function giveToken({ application, state, person: owner, author }: Request, bot: EditablePerson, code: string): void {
   const hadToken = bot.devices.length > 0;
-  if (hadToken && bot.inviter !== owner.key)
-    announceStopped(
-      application,
-      author,
-      [bot],
-      () => `${owner.nick} renewed it, and its sender needs the new ${secretOf(bot)}`,
-    );
+  const secret = bot.role === 'webhook' ? 'URL' : 'token';
+  const why = () => `${owner.nick} renewed it, and its sender needs the new ${secret}`;
+  if (hadToken && bot.inviter !== owner.key) announceStopped(application, author, [bot], why);
   lockOut(application, bot, refuse('token-renewed', owner.nick, bot.nick));
   state.trimRevoked(bot, KEPT_TOKENS);
   state.setInviter(bot, owner.key);
@@ -83,10 +81,6 @@ function giveToken({ application, state, person: owner, author }: Request, bot: 
   // Remove the bot from private rooms that its owner is no longer in, or the new token would let the owner read them.
   removeStrayBots(application, bot.rooms.keys());
   if (!hadToken) forgetHiddenPast(state, bot);
-}
-
-function secretOf({ role }: Person): string {
-  return role === 'webhook' ? 'URL' : 'token';
 }
 
 /**
@@ -139,27 +133,8 @@ const removeBot = command('remove-bot', { nick: text }, (request, { nick }): Res
   application.audit(author, remove(request, state.editPerson(found.key), ''));
 });
 
-function refuseOwner(state: ChatState, owner: Person): Refusal | undefined {
-  if (owner.role === 'anonymous' || isBot(owner)) return refuse('only-members-own-bots');
-  return refuseMuted(state, owner.key);
-}
-
-function refuseNew(request: Request, existing: Person | undefined, nick: string): Refusal | undefined {
-  const { state, person } = request;
-  if (existing?.state === 'removed') return refuseOneMore(state, person, false);
-  return refuseNick(state, nick, '') ?? refuseOneMore(state, person, true);
-}
-
-function refuseRenewal(existing: Person | undefined, role: Person['role'], nick: string): Refusal | undefined {
-  return existing?.state === 'active' ? undefined : refuse('not-your-bot', nick, role);
-}
-
-function refuseMissingRoom({ key }: Person, name: string): Refusal {
-  if (key !== HOST_ADMIN) return notInRoom(name);
-  return refuse('no-room-for-bot', name);
-}
-
-function refuseLettingIn(state: ChatState, { key }: Person, room: Room): Refusal | undefined {
+function refuseLettingIn(state: ChatState, { key }: Person, room: Room | undefined, name: string): Result {
+  if (!room) return key === HOST_ADMIN ? refuse('no-room-for-bot', name) : notInRoom(name);
   const isPrivate = room.options.includes('invite-only');
   return (isPrivate ? requireModerator(state, room, key, 'add-bots') : undefined) ?? refuseBotMembership(state, key);
 }
@@ -168,6 +143,11 @@ function refuseLettingIn(state: ChatState, { key }: Person, room: Room): Refusal
  * `rooms`: the bot's first rooms that the sender may read; `moreRooms`: how many others it is in. `hasToken` is false after its
  * owner was removed or recovered. An imported bot has no `owner`. `lastUse`: when it last connected or disconnected; 0 if never.
  */
+function refuseNew({ state, person }: Request, existing: Person | undefined, nick: string): Result {
+  if (existing?.state === 'removed') return refuseOneMore(state, person, false);
+  return refuseNick(state, nick, '') ?? refuseOneMore(state, person, true);
+}
+
 const BOT_ROW = {
   name: text,
   owner: text,

@@ -62,14 +62,10 @@ export function inviteAs(request: Request, role: 'member' | 'guest', nick: strin
 /** Revokes an invitation link. If the account was created by that invitation, it is deleted and its nick becomes free. */
 const uninvite = command('uninvite', { nick: text }, ({ application, state, person, author }, { nick }): Result => {
   const invited = state.personNamed(nick);
-  if (
-    !invited ||
-    isBot(invited) ||
-    (![invited.inviter, invited.codeBy].includes(person.key) && !state.isAdmin(person.key))
-  ) {
-    return refuse('not-your-invitee', nick);
-  }
-  if (invited.code === '' || (invited.codeBy !== person.key && !state.isAdmin(person.key)))
+  const isAdmin = state.isAdmin(person.key);
+  const isOwn = invited?.inviter === person.key || invited?.codeBy === person.key;
+  if (!invited || isBot(invited) || !(isOwn || isAdmin)) return refuse('not-your-invitee', nick);
+  if (invited.code === '' || (invited.codeBy !== person.key && !isAdmin))
     return refuse(invited.devices.length === 0 ? 'no-open-invitation' : 'already-joined', invited.nick);
   application.audit(author, `took back the link for ${invited.nick}`);
   cancelLink(application, state.editPerson(invited.key));

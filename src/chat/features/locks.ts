@@ -24,14 +24,15 @@ import { payerOf } from '../budgets';
 import type { Happening } from '../events';
 import { command, event, feature, listed, query, type Result } from '../feature';
 import { PersonKey, withoutCommand } from '../ids';
+import { MapTable } from '../keyed-table';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../limits';
 import { findPerson } from '../nicks';
 import { isBot, type Person } from '../people';
 import { mayStartMessages, notInRoom, refuseInRoom, requireStrictModerator, roomOf } from '../preconditions';
-import { type Refusal, refuse } from '../refusals';
+import { refuse } from '../refusals';
 import { maxRoomKeyUnits, type Room } from '../rooms';
 import type { ChatState } from '../state';
-import type { Table, TableFormat } from '../table';
+import type { TableFormat } from '../table';
 import { refuseNote, withReason } from '../text';
 import { mayRead } from '../visibility';
 
@@ -84,7 +85,7 @@ export const Lock = record({ name: LockName, claims: listOf(Claim, MAX_QUEUE) })
 export type Lock = Of<typeof Lock>;
 
 /** All locks, by name, in the order in which they were taken. */
-export class Locks implements Table<Lock>, Releasing {
+export class Locks extends MapTable<Lock> implements Releasing {
   static readonly format: TableFormat<Lock> = {
     name: 'locks',
     row: Lock,
@@ -95,26 +96,15 @@ export class Locks implements Table<Lock>, Releasing {
     bounds: (limits) => ({ 'locks.claims.room': maxRoomKeyUnits(limits), 'locks.claims.why': limits.topicBytes }),
   };
 
-  private readonly table = new Map<string, Lock>();
-  readonly byName: ReadonlyMap<string, Lock> = this.table;
+  readonly byName: ReadonlyMap<string, Lock> = this.byKey;
   /** Indexes of lock names: by the person or bot owner who has a claim, and by the room of a claim. */
   private readonly byPerson = new Map<PersonKey, Set<string>>();
   private readonly byRoom = new Map<string, Set<string>>();
 
-  constructor(private readonly state: ChatState) {}
-
-  rows(): readonly Lock[] {
-    return [...this.table.values()];
-  }
-
-  restore(locks: readonly Lock[]): void {
-    for (const lock of locks) this.put(lock);
-  }
-
   /** Adds or replaces a lock. A lock without claims is removed. */
   set(lock: Lock): void {
     const { name, claims } = lock;
-    const before = new Set(this.table.get(name)?.claims);
+    const before = new Set(this.byKey.get(name)?.claims);
     this.put(lock);
     this.state.note(`lock ${name} ${claims.length}`);
     for (const claim of claims) if (!before.has(claim)) this.state.note(toRow(Claim, { ...claim, why: '' }).join(' '));
@@ -134,12 +124,12 @@ export class Locks implements Table<Lock>, Releasing {
     this.onRoomRemoved(room);
   }
 
-  private put(lock: Lock): void {
+  protected put(lock: Lock): void {
     const { name, claims } = lock;
-    this.index(name, this.table.get(name)?.claims ?? [], removeFrom);
+    this.index(name, this.byKey.get(name)?.claims ?? [], removeFrom);
     this.index(name, claims, addTo);
-    if (claims.length > 0) this.table.set(name, lock);
-    else this.table.delete(name);
+    if (claims.length > 0) this.byKey.set(name, lock);
+    else this.byKey.delete(name);
   }
 
   /** The locks on which this person, or one of their bots, has a claim. */
@@ -161,7 +151,7 @@ export class Locks implements Table<Lock>, Releasing {
 
   /** Sorted, so that the order is the same on every server. */
   private named(names: Iterable<string> = []): readonly Lock[] {
-    return [...names].sort().map((name) => this.table.get(name) as Lock);
+    return [...names].sort().map((name) => this.byKey.get(name) as Lock);
   }
 }
 
@@ -190,10 +180,9 @@ const lock = command(
     const existing = claimOf(claims, person, id);
     if (holder && (existing?.isRevoked || (!wait && existing !== holder)))
       return refuse('locked', state.nickOf(holder.person), name);
-    if (existing)
-      return existing.leaseMs === leaseMs
-        ? renewClaim(application, { name, claims }, existing)
-        : otherLease(name, existing);
+    // With a different duration, the sender would be wrong about when the lease expires.
+    if (existing && existing.leaseMs !== leaseMs) return refuse('other-lease', name, existing.leaseMs);
+    if (existing) return renewClaim(application, { name, claims }, existing);
     const room = where === '' ? defaultRoom(state, person, holder) : roomOf(state, person, where);
     if (!room) return notInRoom(where);
     const refusal =
@@ -238,7 +227,9 @@ const unlock = command(
     if (nick !== '') {
       const matching = findPerson(state, nick);
       if (!matching) return refuse('no-such-person', nick);
-      return requested === ALL ? endAll(request, matching) : endFirst(request, found, matching, id);
+      if (requested === ALL) return endAll(request, matching);
+      const first = found.claims.find((one) => one.person === matching.key && (id === '' || one.id === id));
+      return first ? end(request, found, first) : refuse('no-claim', matching.nick, found.name);
     }
     const [holder, next] = found.claims;
     const existing = claimOf(found.claims, person, id);
@@ -248,13 +239,6 @@ const unlock = command(
     return end(request, found, holder);
   },
 );
-
-/** Revokes a person's first claim on a lock. @param id the claim ID to match; '' for any */
-function endFirst(request: Request, found: Lock, { key, nick }: Person, id: string): Result {
-  const claim = found.claims.find((one) => one.person === key && (id === '' || one.id === id));
-  if (claim) return end(request, found, claim);
-  return refuse('no-claim', nick, found.name);
-}
 
 function end(request: Request, found: Lock, claim: Claim): Result {
   const { application, state, person } = request;
@@ -374,11 +358,6 @@ function announce(application: Application, { claims }: Lock, about: Claim, happ
     .flatMap((key) => state.roomsByKey.get(key) ?? [])
     .filter((room) => room.key !== about.room && person?.rooms.has(room.key) && !refuseInRoom(state, room, person.key));
   for (const room of others.slice(0, MAX_OTHER_ROOMS)) application.addEvent(room, author, happening);
-}
-
-/** The refusal for renewing a lease with a different duration: the sender would be wrong about when the lease expires. */
-function otherLease(name: string, { leaseMs }: Claim): Refusal {
-  return refuse('other-lease', name, leaseMs);
 }
 
 /**

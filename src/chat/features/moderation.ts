@@ -83,13 +83,8 @@ const mute = adminCommand(
     if (!on && muted === '') return refuse('not-muted', nick);
     state.editPerson(key).muted = on ? withReason(author.nick, text) : '';
     application.addEverywhere(found, { kind: on ? 'mute' : 'unmute', by: author.nick, text }, author.number);
-    if (on)
-      announceStopped(
-        application,
-        author,
-        workingBotsOf(state, key),
-        () => `${author.nick} muted ${nick}, who owns it`,
-      );
+    const why = () => `${author.nick} muted ${nick}, who owns it`;
+    if (on) announceStopped(application, author, workingBotsOf(state, key), why);
     return `${on ? 'muted' : 'unmuted'} ${nick}`;
   },
 );

@@ -28,10 +28,6 @@ export class Passkeys extends KeyedTable<Passkey> {
     check: ({ key }, snapshot) => snapshot.once('passkey', key),
   };
 
-  get(key: PersonKey): Passkey | undefined {
-    return this.byKey.get(key);
-  }
-
   add(passkey: Passkey): void {
     this.byKey.set(passkey.key, passkey);
     this.state.note(`passkey ${passkey.key} ${passkey.origin} ${passkey.publicKey}`);

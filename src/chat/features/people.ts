@@ -24,7 +24,7 @@ import { event, feature, internal, listed, type QueryContext, query } from '../f
 import { GuestEndDates } from '../guest-end-dates';
 import { addHostToken } from '../host-admin';
 import { Identities } from '../identity-state';
-import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, type PersonKey, syntheticKey, withoutCommand } from '../ids';
+import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, syntheticKey, withoutCommand } from '../ids';
 import { PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
 import { findPerson, findPresent, refuseNick } from '../nicks';
@@ -110,7 +110,8 @@ export function remove(request: Request, person: EditablePerson, text: string): 
     announceStopped(application, author, [person], () => `${author.nick} removed it`);
   announceOwnerGone(application, author, person, 'was removed');
   const bots = ownedBy(state, person.key).map(({ key }) => key);
-  release(request, new Set([person.key, ...bots]));
+  const accounts = new Set([person.key, ...bots]);
+  for (const table of state.tables as readonly Releasing[]) table.release?.(request, accounts);
   expel(application, person, `was removed by ${author.nick}`, { ...refuse('removed-by', author.nick), note: text });
   return `removed ${person.nick}`;
 }
@@ -129,12 +130,6 @@ export function expel(application: Application, person: EditablePerson, why: str
   if (!isBot(person)) return;
   // Give the bot its own budget, so that its leftover files and rooms do not count against the admin who owns it now.
   if (state.isAdmin(person.inviter)) state.table(OwnBudgets).set(person.key, true);
-}
-
-/** Frees the entries that these accounts hold in shared tables, such as claims to locks. */
-function release(request: Request, accounts: ReadonlySet<PersonKey>): void {
-  const tables: readonly Releasing[] = request.state.tables;
-  for (const table of tables) table.release?.(request, accounts);
 }
 
 /**

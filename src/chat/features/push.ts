@@ -7,11 +7,12 @@ import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed, type 
 import type { Application, Request } from '../application';
 import { command, feature, internal, query, type Result } from '../feature';
 import { PersonKey, SessionId } from '../ids';
+import { MapTable } from '../keyed-table';
 import { isBot } from '../people';
 import { refuse } from '../refusals';
 import type { Session } from '../sessions';
 import type { ChatState } from '../state';
-import type { Table, TableFormat } from '../table';
+import type { TableFormat } from '../table';
 
 /** The maximum length of a push service's endpoint URL. */
 const MAX_ENDPOINT_UNITS = 1024;
@@ -87,7 +88,8 @@ export type PushSender = Of<typeof PushSender>;
 
 const NEVER_ACTIVE: Subscriber['active'] = { session: '', device: '', at: 0, on: false };
 
-export class Pushes implements Table<Subscriber> {
+/** Subscribers are replaced, never changed in place. */
+export class Pushes extends MapTable<Subscriber> {
   static readonly format: TableFormat<Subscriber> = {
     name: 'subscribers',
     row: Subscriber,
@@ -106,27 +108,19 @@ export class Pushes implements Table<Subscriber> {
 
   /** The people for whom a push may have become due in the last round. Not part of the replicated state. */
   readonly touched = new Set<PersonKey>();
-  /** Subscribers are replaced, never changed in place. */
-  private readonly table = new Map<PersonKey, Subscriber>();
   /** The owner of each subscription, by subscription number. */
   private readonly owners = new Map<number, PersonKey>();
-  readonly byPerson: ReadonlyMap<PersonKey, Subscriber> = this.table;
+  readonly byPerson: ReadonlyMap<PersonKey, Subscriber> = this.byKey;
 
   sender: PushSender = { session: '', vapid: '', position: 0 };
-
-  constructor(private readonly state: ChatState) {}
-
-  rows(): readonly Subscriber[] {
-    return [...this.table.values()];
-  }
 
   head(): PushSender {
     return this.sender;
   }
 
-  restore(subscribers: readonly Subscriber[], sender: PushSender): void {
+  override restore(subscribers: readonly Subscriber[], sender: PushSender): void {
     this.sender = sender;
-    for (const one of subscribers) this.put(one);
+    super.restore(subscribers);
   }
 
   onRoundStart(): void {
@@ -154,12 +148,8 @@ export class Pushes implements Table<Subscriber> {
     return this.owners.size;
   }
 
-  of(person: PersonKey): Subscriber | undefined {
-    return this.table.get(person);
-  }
-
   touch(person: PersonKey): void {
-    if (this.table.has(person)) this.touched.add(person);
+    if (this.byKey.has(person)) this.touched.add(person);
   }
 
   /** Adds or updates a subscription. The web app has one per device; IRC clients that share a password have one each. */
@@ -169,7 +159,7 @@ export class Pushes implements Table<Subscriber> {
     if (!ENDPOINT.test(endpoint) || !P256DH.test(p256dh) || !AUTH.test(auth)) return refuse('bad-subscription');
     if (vapid === '' || vapid !== this.sender.vapid) return refuse('unknown-push-key');
     const { device } = state.sessions.get(author.session) as Session;
-    const { active = NEVER_ACTIVE, subscriptions: before = [] } = this.of(person.key) ?? {};
+    const { active = NEVER_ACTIVE, subscriptions: before = [] } = this.get(person.key) ?? {};
     const same = before.find((one) => one.endpoint === endpoint);
     const isReplaced = (one: Subscription) => form === 'web' && one.form === 'web' && one.device === device;
     const others = before.filter((one) => one !== same && !isReplaced(one)).slice(1 - MAX_SUBSCRIPTIONS_OF_ONE);
@@ -189,7 +179,7 @@ export class Pushes implements Table<Subscriber> {
 
   /** Removes the person's subscriptions for which `isEnded` returns true. */
   end(person: PersonKey, isEnded: (subscription: Subscription) => boolean): void {
-    const known = this.of(person);
+    const known = this.get(person);
     if (known) this.set({ ...known, subscriptions: known.subscriptions.filter((one) => !isEnded(one)) });
   }
 
@@ -198,21 +188,21 @@ export class Pushes implements Table<Subscriber> {
    * otherwise a screen that turns off long after its last use would update the time of the person's last activity.
    */
   setActive({ id: session, person, device }: Session, on: boolean, at: number): void {
-    const known = this.of(person);
+    const known = this.get(person);
     const wasHere = known?.active.on && known.active.session === session && at - known.active.at < ACTIVE_MS;
     if (known && (on || wasHere)) this.set({ ...known, active: { session, device, at, on } });
   }
 
   /** A new VAPID key ends all subscriptions, because a push service accepts only the key for which it created the endpoint. */
   setSender(sender: PushSender): void {
-    if (sender.vapid !== this.sender.vapid) for (const person of [...this.table.keys()]) this.end(person, () => true);
+    if (sender.vapid !== this.sender.vapid) for (const person of [...this.byKey.keys()]) this.end(person, () => true);
     this.sender = sender;
     this.state.note(`sender ${sender.session} ${sender.position}`);
   }
 
   /** @param change returns the updated subscription, or undefined to remove it. Not called if the subscription no longer exists */
   change(number: number, change: (subscription: Subscription) => Subscription | undefined): void {
-    const known = this.of(this.owners.get(number) ?? '');
+    const known = this.get(this.owners.get(number) ?? '');
     if (!known) return;
     const subscriptions = known.subscriptions.flatMap((one) => (one.number === number ? (change(one) ?? []) : one));
     this.set({ ...known, subscriptions });
@@ -226,12 +216,12 @@ export class Pushes implements Table<Subscriber> {
     this.state.note(`pushes ${person} ${active.at} ${facts}`);
   }
 
-  private put(subscriber: Subscriber): void {
+  protected put(subscriber: Subscriber): void {
     const { person, subscriptions } = subscriber;
-    for (const { number } of this.of(person)?.subscriptions ?? []) this.owners.delete(number);
+    for (const { number } of this.get(person)?.subscriptions ?? []) this.owners.delete(number);
     for (const { number } of subscriptions) this.owners.set(number, person);
-    if (subscriptions.length > 0) this.table.set(person, subscriber);
-    else this.table.delete(person);
+    if (subscriptions.length > 0) this.byKey.set(person, subscriber);
+    else this.byKey.delete(person);
   }
 }
 
@@ -290,7 +280,7 @@ const ownPush = query('push', {
   answer: ({ state, person, device }) => {
     const pushes = state.table(Pushes);
     const { vapid } = pushes.sender;
-    const subscribed = pushes.of(person)?.subscriptions.some((one) => one.device === device) ?? false;
+    const subscribed = pushes.get(person)?.subscriptions.some((one) => one.device === device) ?? false;
     return vapid === '' ? [] : [{ vapid, subscribed }];
   },
   format: ([row]) => [`this device gets ${row?.subscribed ? '' : 'no '}push notifications`],

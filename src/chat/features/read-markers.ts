@@ -145,7 +145,7 @@ export class ClosedConversations extends Markers {
 }
 
 /** Checks that a command names a message in one of the sender's rooms, applies `change`, and tells the sender's devices. */
-function changeMarker(
+export function changeMarker(
   request: Request,
   { room: name, index }: ReadMarker,
   change: (marker: ReadMarker) => void,
@@ -216,11 +216,9 @@ export interface OwnRoom {
 
 /** The rooms that a person is in, plus the newest `max` of their conversations that have unread messages. */
 export function listOwnRooms(state: ChatState, key: PersonKey, max: number): readonly OwnRoom[] {
-  const markers = state.table(ReadMarkers).of(key);
-  const read = new Map(markers.map(({ room, index }) => [room, index]));
   const stateOf = (room: string) => {
     const messages = state.roomsByKey.get(room)?.messages ?? 0;
-    return { name: state.nameFor(key, room), messages, read: read.get(room) ?? 0 };
+    return { name: state.nameFor(key, room), messages, read: state.table(ReadMarkers).indexOf(key, room) ?? 0 };
   };
   const rooms = Array.from(state.people.get(key)?.rooms.keys() ?? [], stateOf);
   const unread = state

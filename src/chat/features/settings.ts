@@ -155,10 +155,8 @@ const favourite = command('favourite', { room: text, on }, (request, { room: nam
   const { state, person } = request;
   const room = roomOrConversation(state, person, name);
   if (!room) return notInRoom(name);
-  const others = state
-    .table(Settings)
-    .of(person.key)
-    .favourites.filter((key) => key !== room.key);
+  const { favourites } = state.table(Settings).of(person.key);
+  const others = favourites.filter((key) => key !== room.key);
   if (on && others.length >= MAX_FAVOURITES) return refuse('own-list-full', MAX_FAVOURITES, 'favourites');
   // Another device may not list an old conversation yet.
   if (on && isConversation(room.key)) request.application.onAttentionChanged(person.key, room.key);

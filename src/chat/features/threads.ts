@@ -18,6 +18,7 @@ import type { ChatState } from '../state';
 import type { Table, TableFormat } from '../table';
 import { mayRead } from '../visibility';
 import { Pushes } from './push';
+import { changeMarker } from './read-markers';
 import { Settings } from './settings';
 
 /** How many threads are remembered for one person. Beyond that, an eighth of them is dropped, read ones first. */
@@ -226,16 +227,11 @@ const follow = command(
 );
 
 /** Marks a thread as read up to the reply `index`. With `root` 0 it marks all of the sender's threads in the room. */
-const readThread = command(
-  'read-thread',
-  { room: text, root: count, index: count },
-  (request, { room: name, root, index }): Result => {
-    const { application, state, person } = request;
-    const room = roomOrConversation(state, person, name);
-    if (!room) return notInRoom(name);
-    if (index > room.messages) return refuse('no-such-message', name, room.messages, index);
+const readThread = command('read-thread', { room: text, root: count, index: count }, (request, sent): Result => {
+  const { application, state, person } = request;
+  return changeMarker(request, sent, ({ room, index }) => {
     const threads = state.table(Threads);
-    for (const thread of root === 0 ? threads.of(person.number, room.key) : [threads.get(room.key, root)]) {
+    for (const thread of sent.root === 0 ? threads.of(person.number, room) : [threads.get(room, sent.root)]) {
       const reader = thread?.readers.get(person.number);
       if (!thread || !reader || index <= reader.read) continue;
       threads.setReader(thread, { ...reader, read: index });
@@ -243,9 +239,8 @@ const readThread = command(
       application.work.chargeScan(person.key, thread.readers.size);
     }
     state.table(Pushes).touch(person.key);
-    application.onAttentionChanged(person.key, room.key);
-  },
-);
+  });
+});
 
 /** Lists the threads that the sender follows, the most recently active first. `read`: the index of the last reply read. */
 const followed = query('threads', {

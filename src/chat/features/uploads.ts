@@ -23,6 +23,7 @@ import { type Attachment, DOWNLOAD, FileId, idOfSecret, Pixels, safeName, typeOf
 import { accountsOf, isExempt, totalOf } from '../budgets';
 import { command, feature, internal, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
+import { MapTable } from '../keyed-table';
 import { MAX_NAME_UNITS } from '../limits';
 import { isConversation } from '../names';
 import type { Person } from '../people';
@@ -41,7 +42,7 @@ import { REPLY_FIELDS } from '../replies';
 import type { Mark } from '../retention';
 import { ANONYMOUS_SHARE, maxRoomKeyUnits } from '../rooms';
 import type { ChatState } from '../state';
-import type { Table, TableFormat } from '../table';
+import type { TableFormat } from '../table';
 import { refuseText } from '../text';
 import { conversationFor, refuseTarget } from './messages';
 
@@ -100,7 +101,7 @@ export function chargeOf({ bytes, previewBytes }: Pick<StoredFile, 'bytes' | 'pr
 }
 
 /** The metadata of all files. Rows are immutable, so snapshots can share them. Lists are oldest first, also after a restore. */
-export class Files implements Table<StoredFile>, Releasing {
+export class Files extends MapTable<StoredFile> implements Releasing {
   static readonly format: TableFormat<StoredFile> = {
     name: 'files',
     row: StoredFile,
@@ -114,27 +115,12 @@ export class Files implements Table<StoredFile>, Releasing {
 
   /** The bytes that all files count against the cluster's quota. */
   used = 0;
-  private readonly byId = new Map<string, StoredFile>();
   /** Files by room key. Files that have not been posted are under ''. */
   private readonly byRoom = new Map<string, Map<number, StoredFile>>();
   private readonly usedByShare = new Map<string, number>();
 
-  constructor(private readonly state: ChatState) {}
-
-  restore(files: readonly StoredFile[]): void {
-    for (const file of files) this.put(file);
-  }
-
   get size(): number {
-    return this.byId.size;
-  }
-
-  rows(): readonly StoredFile[] {
-    return [...this.byId.values()];
-  }
-
-  get(id: string): StoredFile | undefined {
-    return this.byId.get(id);
+    return this.byKey.size;
   }
 
   ofMessage(room: string, messageIndex: number): StoredFile | undefined {
@@ -156,10 +142,10 @@ export class Files implements Table<StoredFile>, Releasing {
     this.state.note(`file ${file.number} ${file.chunks} ${file.room} ${file.messageIndex}`);
   }
 
-  private put(file: StoredFile): void {
-    const before = this.byId.get(file.id);
+  protected put(file: StoredFile): void {
+    const before = this.byKey.get(file.id);
     if (before) this.unindex(before);
-    this.byId.set(file.id, file);
+    this.byKey.set(file.id, file);
     this.byRoom.set(file.room, (this.byRoom.get(file.room) ?? new Map()).set(file.messageIndex || file.number, file));
     this.charge(file.share, chargeOf(file));
   }
@@ -167,7 +153,7 @@ export class Files implements Table<StoredFile>, Releasing {
   /** Deletes these files: they can no longer be downloaded, and the next erasure removes their chunks from disk. */
   drop(files: readonly StoredFile[]): void {
     for (const file of files) {
-      this.byId.delete(file.id);
+      this.byKey.delete(file.id);
       this.unindex(file);
       if (file.chunks > 0) this.state.unerased.addFile(file);
       this.state.note(`no file ${file.number}`);

@@ -86,7 +86,7 @@ export class PushRequests {
   /** Proposes a client's change of activity, but only if the person has subscriptions and the change can affect their pushes. */
   onActive(client: AssignedClient, on: boolean): void {
     const { chat, logClock, propose } = this.context;
-    const { active, subscriptions } = chat.table(Pushes).of(client.person) ?? {};
+    const { active, subscriptions } = chat.table(Pushes).get(client.person) ?? {};
     if (!active || !subscriptions) return;
     const isHere = active.session === client.session && active.on;
     const isRecent = Math.abs(logClock.now.time - active.at) < ACTIVE_MS / 4;
@@ -186,7 +186,7 @@ export class PushRequests {
   /** Rechecks a chosen push: during the disk read, its recipient may have lost access to the room, or the subscription. */
   private stillHolds({ subscriber: { person }, subscription, due }: Chosen): boolean {
     const { chat } = this.context;
-    const subscriber = chat.table(Pushes).of(person);
+    const subscriber = chat.table(Pushes).get(person);
     const isThere = subscriber?.subscriptions.some(({ number }) => number === subscription.number);
     return isThere === true && !(due.type === 'message' && isLost(chat, person, due.notification));
   }
@@ -206,7 +206,7 @@ export class PushRequests {
     for (const person of [...people]) {
       // A gateway with no room for more pushes need not be told to retry at once: it queries again when a push completes.
       if (chosen.length >= max) return { chosen: chosen.slice(0, max), againMs: max > 0 ? 0 : againMs };
-      const subscriber = chat.table(Pushes).of(person);
+      const subscriber = chat.table(Pushes).get(person);
       let free = MAX_SUBSCRIPTIONS_OF_ONE - (inFlight.get(chat.people.get(person)?.number) ?? 0);
       let [isIdle, isChosen] = [true, false];
       for (const subscription of subscriber?.subscriptions ?? []) {

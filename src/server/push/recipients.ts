@@ -50,7 +50,7 @@ export function mayBePushed(
 export function notifyingRanges(chat: ChatState, after: number) {
   const { rooms, scanned } = chat.roomsActiveAfter(after);
   const ranges = rooms
-    .filter((room) => listenersOf(room).some((key) => chat.table(Pushes).of(key)))
+    .filter((room) => listenersOf(room).some((key) => chat.table(Pushes).get(key)))
     .map(({ key }): Interval => ({ room: key, from: chat.floorOf(key) + 1, to: chat.position }));
   return { ranges, scanned };
 }
@@ -83,7 +83,7 @@ export function findNotifications(chat: ChatState, { events, through }: Missed) 
 
 function audienceOf(chat: ChatState, room: Room): Audience {
   const everybody = listenersOf(room).flatMap((key) => {
-    const [subscriber, person] = [chat.table(Pushes).of(key), chat.people.get(key)];
+    const [subscriber, person] = [chat.table(Pushes).get(key), chat.people.get(key)];
     if (!subscriber || !person) return [];
     return { ...subscriber, person, level: levelOf(person, room.key) };
   });
