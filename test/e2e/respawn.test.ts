@@ -9,8 +9,8 @@ let cluster: Cluster;
 afterEach(() => cluster.stop());
 
 test('the balancer and the leader are aborted, and take too much memory', async () => {
-  const { NODE_OPTIONS } = process.env;
-  process.env.NODE_OPTIONS += ` --require ${path.join(__dirname, 'swollen.js')}`;
+  const { NODE_OPTIONS = '' } = process.env;
+  process.env.NODE_OPTIONS = `${NODE_OPTIONS} --require ${path.join(__dirname, 'swollen.js')}`;
   cluster = await Cluster.start({ supervised: true }).finally(() => Object.assign(process.env, { NODE_OPTIONS }));
   const load = await Load.start(cluster);
   await load.acks(50);

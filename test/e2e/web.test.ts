@@ -114,6 +114,10 @@ testPage(
       ]).toEqual([1, 0]);
       cluster.startServer(leader);
       await Promise.all([host.close(), device.close(), cluster.untilEqual()]);
+      // The invitee of a member may invite only once an admin allows it.
+      expect(await synod(['people', 'invitations', nick, '1', '--config', cluster.config])).toMatchObject({
+        status: 0,
+      });
       host = page;
     }
   },
