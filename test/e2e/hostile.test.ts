@@ -216,13 +216,14 @@ describe("with a client's key", () => {
     const stranger = come();
     await stranger.say(hello());
     const { assignment } = await stranger.hears('assigned');
-    const ping = [encodeClient({ type: 'ping', assignment, token: 0 }), NOTHING];
+    // With this payload a ping counts as 16 frames, so that a slow machine exceeds the limit too.
+    const payload = Buffer.alloc(15 * config.limits.balancer.frameBytes);
+    const ping = [encodeClient({ type: 'ping', assignment, token: 0 }), payload];
     let isOver = false;
     const told = stranger.hears('throttled').finally(() => {
       isOver = true;
     });
-    // A busy machine may take a while to read more than the limit of one second.
-    while (!isOver) await stranger.say(...Array(config.limits.balancer.framesPerSec).fill(ping));
+    while (!isOver) await stranger.say(...Array(100).fill(ping));
     await told;
   });
 });
