@@ -62,7 +62,8 @@ export class ChatMachine extends ChatState {
     return new SnapshotWalk(this.image());
   }
 
-  private image(): ChatImage {
+  /** The state as the rows of a snapshot. It is valid until the next change. */
+  image(): ChatImage {
     const head = { epochs: [...this.epochs], ended: [...this.endedTable], unerased: this.unerased.stored };
     const lists = {
       people: [...this.people.values()],
@@ -128,14 +129,6 @@ export class ChatMachine extends ChatState {
   /** A digest for comparing servers. Equal on all that applied the same rounds. */
   digest(): string {
     return this.chain;
-  }
-
-  /** A digest of the whole state. Takes as long as a snapshot. */
-  fullDigest(): string {
-    const walk = new SnapshotWalk(this.image());
-    const digest = new Digest();
-    for (let chunk = walk.next(1); chunk; chunk = walk.next(1)) digest.row(chunk);
-    return digest.hex();
   }
 }
 

@@ -163,6 +163,7 @@ export class Applier {
       lastSeq: session.lastSeq,
       rooms: listOwnRooms(chat, session.person, MAX_WELCOME_CONVERSATIONS),
       person: chat.people.get(session.person)?.number ?? 0,
+      payer: chat.people.get(payerOf(chat, session.person))?.number ?? 0,
     });
     sendBranding(this.context, [client]);
   }

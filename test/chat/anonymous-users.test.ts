@@ -10,6 +10,7 @@ import { MAX_ORPHANED } from '../../src/chat/temporary-accounts';
 import { missedRanges } from '../../src/chat/visibility';
 import { backupOf, messagesIn } from '../backup/folders';
 import { keyFor } from '../people';
+import { fullDigest } from './full-digest';
 import { runQuery } from './queries';
 import { ALICE, BOB, code, fromChunks, id, say, verdicts, World } from './world';
 
@@ -117,7 +118,7 @@ test('anonymous users who come, talk and go do not make the state grow', () => {
   // Besides them there are the lobby and the audit room.
   expect([state.roomsByKey.size, state.people.size, state.nicks.size]).toEqual([MAX_ORPHANED + 2, 2, 2]);
   expect(state.table(ReadMarkers).rows()).toEqual([]);
-  expect(fromChunks(chunksOf(state)).fullDigest()).toBe(state.fullDigest());
+  expect(fullDigest(fromChunks(chunksOf(state)))).toBe(fullDigest(state));
 });
 
 test('a backup with messages of a conversation that has ended is whole, and does not export them', async () => {

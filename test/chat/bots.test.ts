@@ -6,6 +6,7 @@ import { AUDIT_ROOM } from '../../src/chat/names';
 import type { Person } from '../../src/chat/people';
 import { mayRead, missedRanges } from '../../src/chat/visibility';
 import { keyFor } from '../people';
+import { fullDigest } from './full-digest';
 import { brokenPromises } from './promises';
 import { formattedQuery, runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, restored, say, told, verdicts, World } from './world';
@@ -63,7 +64,7 @@ describe('making one', () => {
       'bot',
     ]);
     expect(told(world.say(BOB, 'lobby', 'hi'))).toEqual(['message lobby bob: hi']);
-    expect(restored(world.state).fullDigest()).toBe(world.state.fullDigest());
+    expect(fullDigest(restored(world.state))).toBe(fullDigest(world.state));
   });
 
   test('anonymous users, bots and muted members cannot, and it counts as an invitation', () => {

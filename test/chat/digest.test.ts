@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { Digest } from '../../src/chat/digest';
+import { fullDigest } from './full-digest';
 import { ALICE, World } from './world';
 
 test('nothing that stays in the state depends on the text of a message, only on its length', () => {
@@ -7,7 +8,7 @@ test('nothing that stays in the state depends on the text of a message, only on 
     const world = World.withTwo();
     world.say(ALICE, 'lobby', text);
     world.does(ALICE, { type: 'direct', nick: 'bob', text, kind: 'message' }, { type: 'leave', room: 'lobby', text });
-    return [world.state.digest(), world.state.fullDigest()];
+    return [world.state.digest(), fullDigest(world.state)];
   };
   expect(saying('PIN 1234')).toEqual(saying('PIN 5678'));
   expect(saying('PIN 1234')[0]).not.toBe(saying('PIN 12345')[0]);

@@ -1,4 +1,5 @@
 /** The bounds of inboxes and followed threads. */
+
 import type { Command } from '../../src/chat/commands';
 import { ReplacedText } from '../../src/chat/erasure';
 import { attentionIn, Inbox, MAX_INBOX } from '../../src/chat/features/inbox';
@@ -10,6 +11,7 @@ import { encodeEntry } from '../../src/protocol/wire/batch';
 import { pack, unpack } from '../../src/protocol/wire/msgpack';
 import { entriesOf, resolveTexts } from '../../src/server/clients/resolve';
 import { keyFor } from '../people';
+import { fullDigest } from './full-digest';
 import { ALICE, BOB, id, restored, say, World } from './world';
 
 const EVE = id(0xe);
@@ -32,7 +34,7 @@ test('a flood of mentions and threads displaces only itself', () => {
   const items = state.table(Inbox).rows();
   expect([items[0]?.index, items[1]?.index, threads[0]?.root]).toEqual([1, 2, 1]);
   expect([items.length <= MAX_INBOX, threads.length <= MAX_THREADS_OF_ONE]).toEqual([true, true]);
-  expect(restored(state).fullDigest()).toBe(state.fullDigest());
+  expect(fullDigest(restored(state))).toBe(fullDigest(state));
 });
 
 test('rows that a snapshot has seen do not hide later changes', () => {

@@ -4,6 +4,7 @@ import { toGroupCommands } from '../../src/chat/commands';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import { ChatMachine } from '../../src/chat/machine';
 import type { Chunk } from '../../src/chat/snapshot';
+import { fullDigest } from './full-digest';
 import { ALICE, fromChunks, LIMITS, say, verdicts, World } from './world';
 
 function restored(state: ChatMachine): ChatMachine {
@@ -36,7 +37,7 @@ test('the limits survive a snapshot', () => {
   const world = World.withTwo({ textBytes: 77 });
   const again = restored(world.state);
   expect(again.limits).toEqual({ ...LIMITS, textBytes: 77 });
-  expect(again.fullDigest()).toBe(world.state.fullDigest());
+  expect(fullDigest(again)).toBe(fullDigest(world.state));
 });
 
 test('states with different limits have different digests', () => {
@@ -44,5 +45,5 @@ test('states with different limits have different digests', () => {
   one.apply({ type: 'limits', limits: { ...LIMITS, rooms: LIMITS.rooms + 1 } });
   other.apply({ type: 'limits', limits: LIMITS });
   expect(one.state.digest()).not.toBe(other.state.digest());
-  expect(one.state.fullDigest()).not.toBe(other.state.fullDigest());
+  expect(fullDigest(one.state)).not.toBe(fullDigest(other.state));
 });

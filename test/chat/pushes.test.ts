@@ -14,6 +14,7 @@ import { seededRandom } from '../../src/lib/prng';
 import { beyondBounds } from '../greedy/bounds';
 import { Greed } from '../greedy/greed';
 import { keyFor } from '../people';
+import { fullDigest } from './full-digest';
 import { endpointOf, subscribing, VAPID } from './subscribing';
 import { ALICE, BOB, code, id, restored, verdicts, World } from './world';
 
@@ -137,6 +138,6 @@ test('with a greedy member and a greedy gateway, the state keeps its bounds, and
   }
   const copy = restored(world.state);
   expect(subscriptionsOf(world, BOB)[0]?.notifications).toHaveLength(MAX_NOTIFICATIONS);
-  expect([beyondBounds(world.state), copy.fullDigest()]).toEqual([[], world.state.fullDigest()]);
+  expect([beyondBounds(world.state), fullDigest(copy)]).toEqual([[], fullDigest(world.state)]);
   expect([...copy.table(Pushes).byPerson]).toEqual([...world.state.table(Pushes).byPerson]);
 });

@@ -7,6 +7,7 @@ import type { ChatMachine } from '../../src/chat/machine';
 import { conversationKey } from '../../src/chat/rooms';
 import { SchemaError } from '../../src/lib/schema';
 import { keyFor } from '../people';
+import { fullDigest } from './full-digest';
 import { runQuery } from './queries';
 import { ALICE, BOB, fromChunks, id, say, verdicts, World } from './world';
 
@@ -98,10 +99,10 @@ test('markers are in the digests and in a snapshot', () => {
   expect(restored.table(ReadMarkers).rows()).toEqual(one.state.table(ReadMarkers).rows());
   const markers = restored.table(ReadMarkers);
   expect([ALICE, BOB].flatMap((one) => markers.of(keyFor(one)))).toHaveLength(3);
-  expect(restored.fullDigest()).toBe(one.state.fullDigest());
+  expect(fullDigest(restored)).toBe(fullDigest(one.state));
   const changed = chunksOf(one.state) as unknown as [number, string, [string, [string, number]]][];
   (changed.find(([, kind]) => kind === 'markers')?.[2][1] ?? [])[1] = 0;
-  expect(fromChunks(changed).fullDigest()).not.toBe(one.state.fullDigest());
+  expect(fullDigest(fromChunks(changed))).not.toBe(fullDigest(one.state));
 });
 
 test.each<[string, (row: [string, unknown[], ...unknown[]]) => void, string]>([

@@ -5,6 +5,7 @@ import type { Command } from '../../src/chat/commands';
 import { ChatMachine } from '../../src/chat/machine';
 import { LISTS } from '../../src/chat/snapshot';
 import { addPasskey } from '../passkey';
+import { fullDigest } from './full-digest';
 import { programCommands } from './person-commands';
 import { RowWatcher } from './row-watcher';
 import { batchesOf, type Round } from './snapshot-log';
@@ -90,7 +91,7 @@ test('no list changes a row in place, keeps a stale one, or restores other rows 
       watcher.check(state);
       const reference = restored(references[round % REFERENCES] as ChatMachine);
       references[round % REFERENCES] = reference;
-      expect([seed, round, state.fullDigest()]).toEqual([seed, round, reference.fullDigest()]);
+      expect([seed, round, fullDigest(state)]).toEqual([seed, round, fullDigest(reference)]);
     }
     for (const name of watcher.changedLists) unchanged.delete(name);
   }

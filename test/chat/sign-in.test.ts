@@ -1,4 +1,5 @@
 /** Passkeys and recovery codes in the state machine. test/server/clients/passkeys.test.ts has the signatures. */
+
 import { MAX_PASSKEYS, Passkeys } from '../../src/chat/features/passkeys';
 import { IdentityProvider, signInRules } from '../../src/chat/identity-state';
 import { passkeyKey } from '../../src/chat/ids';
@@ -9,6 +10,7 @@ import { isMadePassword, newCode } from '../../src/client/session/invitations';
 import { parseToken } from '../../src/config/keys/token';
 import { addPasskey } from '../passkey';
 import { keyFor } from '../people';
+import { fullDigest } from './full-digest';
 import { listDevices } from './queries';
 import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';
 
@@ -126,5 +128,5 @@ test('an account that has had the most devices ever can be locked out, but gets 
     'device-removed',
     'too-many-devices',
   ]);
-  expect(restored(world.state).fullDigest()).toBe(world.state.fullDigest());
+  expect(fullDigest(restored(world.state))).toBe(fullDigest(world.state));
 });

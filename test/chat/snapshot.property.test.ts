@@ -6,6 +6,7 @@ import { type Chunk, type SnapshotWalk, TABLES } from '../../src/chat/snapshot';
 import { hasAccess, missedRanges } from '../../src/chat/visibility';
 import { toRow } from '../../src/lib/schema';
 import { pack, unpack } from '../../src/protocol/wire/msgpack';
+import { fullDigest } from './full-digest';
 import { brokenPromises } from './promises';
 import { wasIn } from './queries';
 import { batchesOf, command, everything, logs, lookedUp, told } from './snapshot-log';
@@ -46,7 +47,7 @@ test('a server that is restored after each round stays equal to one that never i
         expect(JSON.stringify(lookedUp(restored))).toBe(JSON.stringify(lookedUp(live)));
         expect(brokenPromises(live)).toEqual([]);
       }
-      expect(restored.fullDigest()).toBe(live.fullDigest());
+      expect(fullDigest(restored)).toBe(fullDigest(live));
     }),
     { numRuns: 15 },
   );
@@ -73,13 +74,13 @@ test('a snapshot has the state from when it began, and the restored state contin
       const restored = fromChunks(chunks);
       expect(everything(restored)).toEqual(everything(then));
       expect(restored.digest()).toBe(then.digest());
-      expect(restored.fullDigest()).toBe(then.fullDigest());
+      expect(fullDigest(restored)).toBe(fullDigest(then));
       expect([...batches.entries()].slice(cut).map(([round, batch]) => told(restored.apply(round, batch)))).toEqual(
         rest,
       );
       expect(everything(restored)).toEqual(everything(state));
       expect(restored.digest()).toBe(state.digest());
-      expect(restored.fullDigest()).toBe(state.fullDigest());
+      expect(fullDigest(restored)).toBe(fullDigest(state));
     }),
     { numRuns: 25 },
   );
@@ -147,7 +148,7 @@ test('servers whose states differ at a round have different digests there', () =
         const [{ chain: _, ...first }, { chain: __, ...second }] = [everything(one), everything(other)];
         if (JSON.stringify(first) === JSON.stringify(second)) continue;
         expect(one.digest()).not.toBe(other.digest());
-        expect(one.fullDigest()).not.toBe(other.fullDigest());
+        expect(fullDigest(one)).not.toBe(fullDigest(other));
       }
     }),
     { numRuns: 25 },

@@ -1,10 +1,12 @@
 /** Files in the state: their quotas, their chunks, their messages, and what ends them. */
+
 import fc from 'fast-check';
 import { DOWNLOAD, idOfSecret, safeName, typeOf, urlOfFile } from '../../src/chat/attachments';
 import type { Command } from '../../src/chat/commands';
 import { Files, MIN_BYTES, UPLOAD_MS } from '../../src/chat/features/uploads';
 import type { SessionId } from '../../src/chat/ids';
 import { utf8Length } from '../../src/chat/text';
+import { fullDigest } from './full-digest';
 import { ALICE, BOB, code, id, restored, verdicts, World } from './world';
 
 const PNG = Buffer.concat([Buffer.from('\x89PNG\r\n', 'latin1'), Buffer.alloc(94, 0xff)]);
@@ -52,7 +54,7 @@ test('a file gets its message only when all its chunks have come, each once and 
     { file: { id: fileOf(1), name: 'a.png', bytes: 100, type: 'image/png' } },
   ]);
   expect(verdicts(world.does(ALICE, share(1)))).toEqual(['no-such-file']);
-  expect(restored(world.state).fullDigest()).toBe(world.state.fullDigest());
+  expect(fullDigest(restored(world.state))).toBe(fullDigest(world.state));
 });
 
 test('the link of a file that has its message already is posted as a text', () => {

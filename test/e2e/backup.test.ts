@@ -1,8 +1,11 @@
 /** A backup under load, and the clusters that begin from it. */
+
 import { createHash } from 'node:crypto';
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import { targetOf } from '../../src/cli/chat/target';
 import { connect } from '../../src/client/library';
+import { identityFile, makeIdentityForLink } from '../../src/config/keys/identity';
 import { Cluster, synod } from './cluster';
 import { checkTranscripts, Load } from './load';
 
@@ -184,6 +187,8 @@ test('a Slack export replaces a used cluster only when told to; then its links w
   await cluster.signal('server 1', 'SIGTERM');
   await cluster.signal('balancer', 'SIGTERM');
   expect(await synod(command)).toMatchObject({ status: 65, stderr: expect.stringContaining('add --replace') });
+  // After a link, the terminal has a key of its own for this chat. The import has to make that one the admin's.
+  makeIdentityForLink(targetOf({ config: cluster.config }), identityFile(), 'CODE');
   expect(await synod([...command, '--replace'])).toMatchObject({ status: 0 });
   expect(readdirSync(cluster.folder).join()).toContain('.before-import-');
   expect(statSync(at('invitations.csv')).mode & 0o777).toBe(0o600);

@@ -22,6 +22,11 @@ beforeAll(async () => {
   cluster = await Cluster.create({ servers: 1, closed: true, limited: true });
   setAhead = cluster.fastClock(1);
   cluster.startAll();
+  // A refused link must not hide the key of the first admin, who has no account yet.
+  expect(await attempt('chat', '--plain', '--join', 'AAAAAAAAAAAAAAAAAAAAAAAAAA')).toMatchObject({
+    status: 1,
+    stderr: expect.stringContaining('the link or code is wrong'),
+  });
   ann = cluster.client('ann', '--room', 'lobby', '--room', 'board');
   [ircPort] = await Promise.all([cluster.startGateway(), ann.joined('board')]);
   await does(ann, '/private on', 'board');

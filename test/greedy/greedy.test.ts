@@ -1,4 +1,5 @@
 /** Greedy members, anonymous users and admins against the state machine, with all that they send in a moment in one round. */
+
 import fc from 'fast-check';
 import { OPEN_TO_ALL } from '../../src/chat/access';
 import { type Command, type Entry, GroupCommand } from '../../src/chat/commands';
@@ -13,6 +14,7 @@ import { History } from '../../src/store/history/history';
 import { finish } from '../../src/store/journal/file-tasks';
 import { MemoryDisk } from '../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../src/store/journal/server-storage';
+import { fullDigest } from '../chat/full-digest';
 import { RowWatcher } from '../chat/row-watcher';
 import { ALICE, BOB, code, groupOf, id, LIMITS, say, verdicts, World } from '../chat/world';
 import { keyFor, NOTHING_SEEN } from '../people';
@@ -115,7 +117,7 @@ async function readBack(state: ChatMachine): Promise<string> {
   const head = { round: 1, position: state.position, size: 0, segments: [] };
   const file = await storage.keep('snapshots', 1, snapshotChunks(head, state.beginSnapshot()));
   const snapshot = await finish(openSnapshot(file), storage);
-  return 'bad' in snapshot ? snapshot.bad : snapshot.chat.fullDigest();
+  return 'bad' in snapshot ? snapshot.bad : fullDigest(snapshot.chat);
 }
 
 test('every text and list of the state has a bound', () => {
@@ -143,7 +145,7 @@ test('whatever greedy people send, rounds and state stay within their bounds, an
         if (round % 10 !== 0) continue;
         watcher.check(state);
         expect(beyondBounds(state)).toEqual([]);
-        expect(await readBack(state)).toBe(state.fullDigest());
+        expect(await readBack(state)).toBe(fullDigest(state));
       }
     }),
     { numRuns: 4 },
@@ -179,5 +181,5 @@ test('a snapshot reads back however large the state is', async () => {
     world.open(id(number), `n${number}`);
     world.does(id(number), { type: 'away', text: 'x'.repeat(65_536) });
   }
-  expect(await readBack(world.state)).toBe(world.state.fullDigest());
+  expect(await readBack(world.state)).toBe(fullDigest(world.state));
 });

@@ -9,12 +9,14 @@ import { type HeadlessOptions, runHeadless } from '../../client/headless/headles
 import type { ConnectOptions } from '../../client/session/client';
 import type { SavedSession } from '../../client/session/saved-session';
 import { openWindowFiles, ownerOf, stateFolder, TOUCH_MS } from '../../client/terminal/window-files';
+import { dropIdentityForLink } from '../../config/keys/identity';
 import { type Invitation, joinedKeyFile, parseInvitation } from '../../config/keys/invitation-link';
 import { type KeyFile, writeKeyFile } from '../../config/keys/key-file';
 import type { Limits } from '../../config/limits';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences';
 import { changePreference, preferencesFile, readPreferences } from '../../config/preferences-file';
 import { makeFolder } from '../../lib/directories';
+import { EXIT } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
 import { writeError } from '../../lib/log';
 import { thisMachine } from '../../lib/machine';
@@ -62,7 +64,8 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
   const target = chatTargetOf(flags, key);
   const { limits, baseLink, byToken } = target;
   const isTemporary = isDemo || flags.anonymous === true || byToken !== undefined;
-  if (flags.join && !flags.anonymous) await (await import('./sign-in')).prepareKeys(target, flags, flags.join);
+  const replaced =
+    flags.join && !flags.anonymous ? await (await import('./sign-in')).prepareKeys(target, flags, flags.join) : [];
   const signers = byToken ?? signersFor(flags, flags.nick ?? '', target);
   const file = preferencesFile();
   // --json ignores the user's preferences, so that a script behaves the same for every user.
@@ -86,6 +89,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
     onFirstWelcome: () => void keeping.push(keepKey(key)),
     history: flags.history ?? DEFAULT_HISTORY[mode],
   };
+  let status: number | undefined;
   try {
     if (mode === 'window') {
       const { runWindow } = await import('../../client/terminal/window');
@@ -95,7 +99,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
         outbox?.touch();
         drafts?.touch();
       });
-      const status = await runWindow({
+      status = await runWindow({
         ...connect,
         ...(outbox && { outbox: { file: outbox.file, saved: outbox.found, save: outbox.save } }),
         textBytes: limits.client.textBytes,
@@ -112,7 +116,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
       return status;
     }
     for (const line of [...greeting, ...ignored]) tell(line);
-    return await runHeadless({
+    status = await runHeadless({
       ...connect,
       ...rooms,
       readsAllRooms: byToken !== undefined && rooms.isDefaultRoom,
@@ -125,7 +129,11 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
       timeoutMs: (flags.timeout ?? DEFAULT_TIMEOUT_S) * 1000,
       connectTimeoutMs: (flags.connectTimeout ?? DEFAULT_CONNECT_TIMEOUT_S) * 1000,
     });
+    return status;
   } finally {
+    // The link was refused. The replaced key may be that of a first admin who has no account yet.
+    const wasRefused = status === EXIT.failure && keeping.length === 0;
+    if (wasRefused) for (const identity of replaced) dropIdentityForLink(target, identity);
     await connection.transport.close(100);
     for (const advice of await Promise.all(keeping)) if (advice !== '') tell(advice);
   }

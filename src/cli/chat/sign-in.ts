@@ -61,17 +61,22 @@ function hasAccount(target: Target, flags: SessionFlags): Promise<boolean> {
 
 /**
  * Call before using a link's code. Replaces, in this chat only, each key that has no account there: it may have been revoked, or
- * copied. A key that has an account stays, so that a wrong link signs nobody out. @throws ExitError
+ * copied. A key that has an account stays, so that a wrong link signs nobody out.
+ * @returns the key files that were replaced @throws ExitError
  */
-export async function prepareKeys(target: Target, flags: SessionFlags, code: string): Promise<void> {
+export async function prepareKeys(target: Target, flags: SessionFlags, code: string): Promise<readonly string[]> {
+  const replaced: string[] = [];
   for (const identity of identityFilesOf(flags)) {
     const isKept = await hasAccount(target, { identity, connectTimeout: flags.connectTimeout }).catch((error) => {
       if (error.cause?.code === 'suspended') return true;
       if (['not-invited', 'device-removed', 'removed', 'no-anonymous-users'].includes(error.cause?.code)) return false;
       throw error;
     });
-    if (!isKept) makeIdentityForLink(target, identity, code);
+    if (isKept) continue;
+    makeIdentityForLink(target, identity, code);
+    replaced.push(identity);
   }
+  return replaced;
 }
 
 /** Shows the code, and polls until it is approved. @throws ExitError */

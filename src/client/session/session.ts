@@ -173,6 +173,11 @@ export class ClientSession {
     return this.identity.person;
   }
 
+  /** The numeric ID of the person whose budgets the user shares, such as a bot's owner. */
+  get payer(): number {
+    return this.identity.payer;
+  }
+
   /** The timestamp of the log at the position that this client has read up to. */
   get time(): number {
     return this.rooms.time;

@@ -31,11 +31,11 @@ export function identityFile(nick = '', environment: NodeJS.ProcessEnv = process
 
 /**
  * The two paths of the key that takes the place of `file` in one chat. Chats may have the same name, so one path depends on
- * the balancers' key and one on their addresses. The key is then still found after either has changed.
+ * the balancers' key, and one on the chat's name and addresses. The key is then still found after either has changed.
  */
 export function chatKeyFiles(file: string, { cluster, endpoints, security }: KeyTarget): readonly string[] {
-  const addresses = endpoints.toSorted().join();
-  return [security.connecting(endpoints[0] ?? '').theirs, addresses].map((one) => beside(file, `${cluster} ${one}`));
+  const balancerKey = security.connecting(endpoints[0] ?? '').theirs;
+  return [balancerKey, `${cluster} ${endpoints.toSorted().join()}`].map((one) => beside(file, one));
 }
 
 function beside(file: string, purpose: string): string {
@@ -63,10 +63,13 @@ export function resetIdentityIn(chat: KeyTarget, file: string): void {
 export function makeIdentityForLink(chat: KeyTarget, file: string, code: string): void {
   const made = beside(file, `${chat.cluster} ${code}`);
   readOrMakeIdentity(made);
-  for (const other of chatKeyFiles(file, chat)) {
-    rmSync(other, { force: true });
-    shareIdentity(made, other);
-  }
+  dropIdentityForLink(chat, file);
+  for (const other of chatKeyFiles(file, chat)) shareIdentity(made, other);
+}
+
+/** Makes `file` the key to use in a chat again, after the chat has refused a link. */
+export function dropIdentityForLink(chat: KeyTarget, file: string): void {
+  for (const other of chatKeyFiles(file, chat)) rmSync(other, { force: true });
 }
 
 /** Reads the key, or creates one. @throws ConfigError if that fails, or if others may read the file */

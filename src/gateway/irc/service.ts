@@ -9,6 +9,7 @@ import type { Connect } from '../cluster-connection';
 import { ConcurrencyLimiter } from '../concurrency-limiter';
 import type { Output } from '../output';
 import type { PushSender } from '../push/sender';
+import { WorkBudgets } from '../work-budgets';
 import { GatewayCache } from './cache';
 import { Connection } from './connection';
 import { SharedLines } from './shared-lines';
@@ -40,6 +41,7 @@ function createGateway(options: IrcOptions) {
     startedAtMs: options.machine.clock.wallMs(),
     cache: new GatewayCache(),
     failedLogins: new FailedLogins(options.machine),
+    budgets: new WorkBudgets(options.machine),
     limiter: new ConcurrencyLimiter(options.machine.timers),
     random: freshRandom(options.machine),
     connections: new Set<Connection>(),

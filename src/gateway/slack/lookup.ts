@@ -10,6 +10,9 @@ import { fail } from '../http-error';
 import { parseTs, personOf, type RoomRow, roomQueryOf, TS_INDEXES, tsOf } from './ids';
 import { messageObject } from './objects';
 
+/** Converting a character of a message to mrkdwn costs as much as parsing this many bytes of a request. */
+const CONVERSION_COST = 8;
+
 export class Lookup {
   /** @param url where the bot reaches the gateway, with a final slash */
   constructor(
@@ -82,10 +85,12 @@ export class Lookup {
   async toSlackMessages(room: RoomRow, messages: readonly MessageEvent[]) {
     const known = new Map<number | undefined, MessageEvent | undefined>(messages.map((one) => [one.index, one]));
     for (const root of messages.map(rootOf)) if (!known.has(root)) known.set(root, await this.messageAt(room, root));
+    await this.caller.waitForBudget(CONVERSION_COST * messages.reduce((units, { text }) => units + text.length, 0));
     return messages.map((one) => messageObject(one, known.get(rootOf(one)), this.url));
   }
 
   async toSlackMessage(room: RoomRow, message: MessageEvent) {
+    await this.caller.waitForBudget(CONVERSION_COST * message.text.length);
     return messageObject(message, await this.messageAt(room, rootOf(message)), this.url);
   }
 

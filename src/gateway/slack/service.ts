@@ -124,6 +124,7 @@ export class SlackService {
       if (form) {
         caller.hold(request, REQUEST_BYTES + form.length);
         await caller.until('writable', request);
+        caller.chargeParsing(queryOf(request).length + form.length);
       }
       const args = await argumentsOf(request, form ?? (await readBody(request, caller)));
       const queue = this.queues.get(caller) ?? new FairQueue(MAX_RUNNING_CALLS);

@@ -208,6 +208,8 @@ export const ServerMessage = union(
     rooms: listOf(RoomState),
     /** The person's numeric ID, or 0 for a read-only device. */
     person: count,
+    /** The numeric ID of the person whose budgets the session uses, such as a bot's owner. */
+    payer: count,
   }),
   typed('refused', {
     /** The session that was refused or has ended. The client may have another one by the time that this arrives. */

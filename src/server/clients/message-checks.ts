@@ -41,8 +41,10 @@ interface Submitted {
   readonly payer: PersonKey;
 }
 
-/** The approximate memory of a waiting group besides its bytes, and the cost of checking a command besides its text. */
+/** The approximate memory of a waiting group besides its bytes. */
 const OVERHEAD_BYTES = 1024;
+/** The cost of checking a command, besides that of its text. */
+const COMMAND_COST_BYTES = 1024;
 /** The cost of checking whether the owner of a keyword is in the room. */
 const OWNER_BYTES = 8;
 /** The maximum number of messages looked up for one group of commands. Commands that need more are refused, and must be retried. */
@@ -102,6 +104,7 @@ export class MessageChecks {
   ): boolean {
     const { chat, checks, files } = this.context;
     const { person } = client;
+    // A check that ends before `enqueue` returns is taken off the queue by the caller's loop. A late one continues that loop itself.
     let [isDone, isLate] = [false, false];
     const start = (done: (bytes: number) => void) => {
       const erasedAt = this.context.chat.lastErasure.round;
@@ -124,7 +127,7 @@ export class MessageChecks {
     };
     this.waiting.set(client, waiting);
     // Any text may have a keyword of everybody.
-    const commandCost = OVERHEAD_BYTES + OWNER_BYTES * chat.table(Settings).keywords.owners.size;
+    const commandCost = COMMAND_COST_BYTES + OWNER_BYTES * chat.table(Settings).keywords.owners.size;
     const cost = MATCHING_COST * bytes.length + commandCost * countOfAll(group.commands);
     if (checks.isOverdrawn(payer)) this.onSlowed(group.session);
     isLate = checks.enqueue(group.session, start, payer, { cost: isExempt(chat, person) ? 0 : cost }) && !isDone;

@@ -311,6 +311,7 @@ export class ModelCluster {
     const rooms = listOwnRooms(chat, person, Number.POSITIVE_INFINITY);
     this.answer(entry, {
       type: 'welcome',
+      payer: 0,
       session: id,
       server: 1,
       nick,

@@ -130,7 +130,7 @@ export class Script {
   welcome(fields: Partial<Extract<ServerMessage, { type: 'welcome' }>> = {}): this {
     const session = sessionId(1, this.salts);
     const welcome = { session, server: 1, nick: 'alice', position: 0, logId: LOG_ID, time: 0, lastSeq: 0, rooms: [] };
-    return this.says({ type: 'welcome', person: 0, ...welcome, ...fields });
+    return this.says({ type: 'welcome', person: 0, payer: 0, ...welcome, ...fields });
   }
 
   page({ events = [], ...fields }: PageFields): this {

@@ -99,10 +99,14 @@ test('the key is where the XDG Base Directory Specification says, or where the u
   expect(identityFile('../é', { SYNOD_IDENTITY: 'mine.pem' })).toBe('mine-%2e%2e%2fé.pem');
 });
 
-test("a link's key serves only its chat, also after that has got a new address and then a new balancer key", () => {
+test("a link's key serves only its chat, also after that has got a new name and address, and then a new balancer key", () => {
   const file = path.join(root, 'linked.pem');
   const chat = (address: string, theirs: string) =>
-    ({ cluster: 'team', endpoints: [address], security: { connecting: () => ({ theirs }) } }) as unknown as KeyTarget;
+    ({
+      cluster: `team ${address}`,
+      endpoints: [address],
+      security: { connecting: () => ({ theirs }) },
+    }) as unknown as KeyTarget;
   const keyIn = (one: KeyTarget) => readOrMakeIdentity(identityIn(one, file)).key;
   const shared = keyIn(chat('a', 'A'));
   const [first, retried, second] = ['one', 'one', 'two'].map((code) => {

@@ -1,6 +1,8 @@
 /** Which messages each kind of CHATHISTORY selects. */
+
 import { ChatSession } from '../../../src/client/session/chat-session';
 import { MAX_ROOMS } from '../../../src/gateway/irc/commands/rooms';
+import { WorkBudgets } from '../../../src/gateway/work-budgets';
 import { runs, withGateway } from '../test-gateway';
 
 test('a range is named by ids or by times, and its limit counts from its first end', () =>
@@ -58,6 +60,16 @@ test('TARGETS examines more conversations than a session may have queries, and a
       expect((await ann.does(command))[0]).toContain(` 416 ann${runs} ${command} :too many`);
     }
     query.mockRestore();
+  }));
+
+test('LIST charges its user for the worst case of its filters', () =>
+  withGateway(async (gateway, enter, room) => {
+    const ann = gateway.client();
+    await ann.does(...enter('ann'));
+    const charge = jest.spyOn(WorkBudgets.prototype, 'wait');
+    await ann.does('LIST #*a*b*');
+    expect(charge.mock.calls[0]?.[1]).toBeGreaterThanOrEqual('#*a*b*'.length * room.slice(1).length);
+    charge.mockRestore();
   }));
 
 test('LIST takes a limited number of filters, because each is tried on every room', () =>

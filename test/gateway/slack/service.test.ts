@@ -1,4 +1,5 @@
 /** Slack's Web API and Socket Mode over real sockets, with two gateways on a real cluster. test/e2e/senders.test.ts runs Bolt. */
+
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -15,6 +16,7 @@ import { METHODS } from '../../../src/gateway/slack/methods';
 import { MAX_RUNNING_CALLS, TICKET_MS } from '../../../src/gateway/slack/service';
 import { BUSY_PAUSE_MS, PING_MS, SILENT_PINGS } from '../../../src/gateway/slack/socket';
 import { deferred } from '../../../src/lib/deferred';
+import { TokenBucket } from '../../../src/lib/rate';
 import { until } from '../../protocol/transport/until';
 import { runs, TestGateway, withAdmin, withGateway } from '../test-gateway';
 
@@ -516,4 +518,22 @@ story('the newest connection gets the events, and another takes over if it stall
   await say('four');
   await newer.gets('four');
   expect([older.texts().join(), newer.texts().join()]).toEqual(['two,three', 'one,two,four']);
+});
+
+story("an owner's bots share one budget for parsing requests and for converting messages", async (scene) => {
+  const { addBot, call, gateway, nick, say } = scene;
+  const other = { authorization: `Bearer ${await addBot(`${nick}-2`)}` };
+  await say('x'.repeat(4000));
+  // A body that cannot be unpacked keeps its whole charge of 1 MiB.
+  const spend = async (headers = {}) => (await call('api.test', {}, { 'content-encoding': 'gzip', ...headers })).status;
+  for (let calls = 0; calls < 31; calls += 1) await spend();
+  await call('api.test', { padding: 'x'.repeat(1024 * 1024 - 10_000) });
+  expect(await spend(other)).toBe(429);
+
+  const waiting = jest.spyOn(TokenBucket.prototype, 'waitMs');
+  const history = call('conversations.history', {}, other);
+  await until('the conversion waits', () => waiting.mock.results.some(({ value }) => value > 0));
+  waiting.mockRestore();
+  gateway.skip(1000);
+  expect(textsOf(await history)).toHaveLength(4000);
 });

@@ -13,6 +13,7 @@ import { finish } from '../../../src/store/journal/file-tasks';
 import { MemoryDisk } from '../../../src/store/journal/memory-disk';
 import { memoryStorage } from '../../../src/store/journal/server-storage';
 import { newFolder } from '../../backup/folders';
+import { fullDigest } from '../../chat/full-digest';
 import { batchesOf, logs } from '../../chat/snapshot-log';
 import { id, say, World } from '../../chat/world';
 import { keyFor } from '../../people';
@@ -56,7 +57,7 @@ test('reusing parts gives the same files as writing all of them, also after a re
       if (round % 4 === 0) expect((await write(chat)).file).toEqual(file);
       if (round % 12 > 0) continue;
       const opened = (await openStored(storage, file, 'verify')) as Snapshot;
-      expect(opened.chat.fullDigest()).toBe(chat.fullDigest());
+      expect(fullDigest(opened.chat)).toBe(fullDigest(chat));
       ({ chat, parts: earlier } = opened);
     }
   });

@@ -14,13 +14,13 @@ import { keyOfToken, parseToken } from '../../../config/keys/token';
 import { setBounded } from '../../../lib/bounded-map';
 import { deferred } from '../../../lib/deferred';
 import { Alarm } from '../../../lib/machine';
-import { TokenBucket } from '../../../lib/rate';
 import { signerOfKey } from '../../../lib/secret-keys';
 import type { Signer } from '../../../lib/signer';
 import { ticketBytes, ticketForAllFiles } from '../../../protocol/wire/ticket';
 import type { ClusterConnection } from '../../cluster-connection';
 import { HttpError, type Problem } from '../../http-error';
 import { LoginThrottle } from '../../login-throttle';
+import { WorkBudgets } from '../../work-budgets';
 import { FairBudget } from '../fairness';
 import type { PendingRequest } from '../requests';
 import { tooMany } from './responses';
@@ -33,9 +33,6 @@ const TOKEN_BYTES = 16 * 1024 * 1024;
 const BUSY_BYTES = 32 * 1024 * 1024;
 const SHARE_BYTES = 10 * REQUEST_BYTES;
 const TOTAL_BYTES = 64 * 1024 * 1024;
-/** The bytes of one token's bodies that are unpacked and parsed. The servers' rate limit does not count a body that is refused. */
-const PARSED_BYTES_PER_SEC = 4 * 1024 * 1024;
-const PARSED_BYTES_AT_ONCE = 32 * 1024 * 1024;
 /** The maximum number of API tokens that have a chat session at this gateway. */
 const MAX_CALLERS = 5000;
 /** An API token's chat session is closed after this long without a request. */
@@ -52,8 +49,9 @@ const BAD_TOKEN: Problem = {
   message: 'the token is wrong or was revoked, or its owner is suspended; ask its owner',
 };
 
-/** The memory held by all requests. Unauthenticated requests are accounted per client address. */
+/** The memory held by all requests, and their work. Unauthenticated requests are accounted per client address. */
 interface Budgets {
+  readonly work: WorkBudgets;
   authenticatedBytes: number;
   readonly unauthenticated: FairBudget<PendingRequest>;
 }
@@ -63,17 +61,20 @@ export function bearerOf({ authorization = '' }: IncomingHttpHeaders): string | 
 }
 
 export class Callers {
-  private readonly budgets: Budgets = {
-    authenticatedBytes: 0,
-    unauthenticated: new FairBudget(TOKEN_BYTES, (request) =>
-      request.abort(tooMany('too many requests are waiting for their token to be checked')),
-    ),
-  };
+  private readonly budgets: Budgets;
   private readonly bySecret = new Map<string, Caller>();
   private readonly refusedAtMs = new Map<string, number>();
   private readonly throttle = new LoginThrottle();
 
-  constructor(private readonly connection: ClusterConnection) {}
+  constructor(private readonly connection: ClusterConnection) {
+    this.budgets = {
+      work: new WorkBudgets(connection.machine),
+      authenticatedBytes: 0,
+      unauthenticated: new FairBudget(TOKEN_BYTES, (request) =>
+        request.abort(tooMany('too many requests are waiting for their token to be checked')),
+      ),
+    };
+  }
 
   /** Runs `work` as the token's owner, and charges the request to a memory budget until it ends. @throws HttpError 401, 429 */
   async serve<Result>(token: string, request: PendingRequest, work: (caller: Caller) => Promise<Result>) {
@@ -133,7 +134,6 @@ export class Caller {
   readonly indexes = new Map<number, number>();
   /** For each recent lock request of this API token: whether the lock was lost because the log was rolled back. */
   readonly isLostByClaim = new Map<string, boolean>();
-  readonly parsedBytes = new TokenBucket(PARSED_BYTES_PER_SEC, PARSED_BYTES_AT_ONCE, Number.NEGATIVE_INFINITY);
   /** The bytes charged to each of this caller's requests, and their sum. */
   private readonly requests = new Map<PendingRequest, number>();
   private bytes = 0;
@@ -192,6 +192,21 @@ export class Caller {
     this.bytes += more;
     if (this.isValid) budgets.authenticatedBytes = total;
     else budgets.unauthenticated.set(request.http.address, request, bytes);
+  }
+
+  /** Charges for parsing a request. The session must be open. @throws HttpError 429 */
+  chargeParsing(bytes: number): void {
+    if (!this.budgets.work.take(this.session.state.payer, bytes))
+      throw tooMany("this token's owner and their bots have sent too many large requests");
+  }
+
+  refundParsing(bytes: number): void {
+    this.budgets.work.refund(this.session.state.payer, bytes);
+  }
+
+  /** Resolves when the owner's budget has paid for work that must not fail, such as converting an event. */
+  waitForBudget(bytes: number): Promise<void> {
+    return this.budgets.work.wait(this.session.state.payer, bytes);
   }
 
   /** Postpones closing the session for being idle. */

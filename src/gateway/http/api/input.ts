@@ -10,7 +10,6 @@ import type { PendingRequest } from '../requests';
 import { type Caller, type Callers, REQUEST_BYTES } from './callers';
 import { jsonSchemaOf } from './json-schema';
 import { valuesOf } from './operations';
-import { tooMany } from './responses';
 
 /** The maximum size of a request body other than a multipart form, both before and after decompression. */
 const MAX_BODY_BYTES = 1024 * 1024;
@@ -90,11 +89,10 @@ export async function readBody(
   const sent = await request.wait(receive(request, declared, hold));
   await caller.until('writable', request);
   const encoding = encodingOf(request);
-  if (!caller.parsedBytes.take(encoding === '' ? sent.length : maxBytes, caller.connection.machine.clock.monotonicMs()))
-    throw tooMany('this token has sent too many large requests');
+  caller.chargeParsing(queryOf(request).length + (encoding === '' ? sent.length : maxBytes));
   if (encoding === '') return sent;
   const body = decompress(sent, encoding, maxBytes);
-  if (body) caller.parsedBytes.giveBack(maxBytes - body.length);
+  if (body) caller.refundParsing(maxBytes - body.length);
   hold(body?.length ?? Number.POSITIVE_INFINITY);
   return body as Buffer;
 }

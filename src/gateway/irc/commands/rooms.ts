@@ -189,9 +189,12 @@ async function topic(connection: Connection, { params, reply }: Call): Promise<v
 }
 
 async function list(connection: Connection, { params: [wanted = ''], reply }: Call): Promise<void> {
-  const found = await queryList(connection, reply, 'LIST', 'rooms');
+  const found = (await queryList(connection, reply, 'LIST', 'rooms')) ?? [];
   const filters = targetsIn(reply, wanted, MAX_ROOMS).map(maskOf);
-  for (const { name, topic: text, members: count } of found ?? []) {
+  // In the worst case, each character of each filter is compared with each character of each name.
+  const steps = filters.join('').length * found.reduce((units, { name }) => units + name.length, 0);
+  await connection.gateway.budgets.wait(connection.session.state.payer, steps);
+  for (const { name, topic: text, members: count } of found) {
     const folded = fold(`#${name}`);
     const fits = filters.length === 0 || filters.some((filter) => isListed(filter, folded, count));
     if (fits) reply.numeric(RPL.LIST, `#${name}`, String(count), text);
