@@ -168,6 +168,8 @@ const balancer = object('an object with the addresses clients and servers', {
   clients: address,
   servers: address,
   listen: object('an object with clients and servers', { clients: listening, servers: listening }).optional(),
+  /** The public address of the gateway on this balancer's host, if it is not the default of `hostUrlOf`. */
+  url: z.string(A_URL).refine(isWebAppUrl, A_URL).optional(),
 });
 
 const listedBalancer = object('an object with id and the addresses clients and servers', {
@@ -267,6 +269,22 @@ export interface ClusterConfig {
 /** The addresses to which clients connect. */
 export function endpointsOf({ balancers }: Pick<ClusterConfig, 'balancers'>): readonly string[] {
   return balancers.map(({ clients }) => clients);
+}
+
+/**
+ * The public address of the gateway on a balancer's host, with a final slash: by default the chat's URL with that host's name.
+ * @returns undefined if the host has no gateway, or no name that others can reach
+ */
+export function hostUrlOf({ url, gateway }: Pick<ClusterConfig, 'url' | 'gateway'>, balancer: BalancerConfig) {
+  if (balancer.url) return baseUrlOf(balancer.url);
+  const hostname = hostOf(balancer.clients);
+  if (!gateway || !url?.startsWith('https:') || isLoopbackHost(hostname)) return undefined;
+  return Object.assign(new URL(baseUrlOf(url)), { hostname }).href;
+}
+
+/** The hosts' own public addresses, to which clients move when the chat's URL leads to a dead host. */
+export function gatewayUrlsOf(config: Pick<ClusterConfig, 'balancers' | 'gateway' | 'url'>): readonly string[] {
+  return [...new Set(config.balancers.flatMap((one) => hostUrlOf(config, one) ?? []))];
 }
 
 /** Whether a host name or IP address is a loopback one, and so unusable from other hosts. */

@@ -21,7 +21,7 @@ export type HostPart = { readonly name: string } & (
 /** Metrics ports are assigned in this order, counting up from `--metrics`. Further servers or balancers get the next ports. */
 const KINDS = ['server', 'balancer', 'gateway'] as const;
 
-/** Lists the parts to run on this host. The gateway runs on the first balancer's host. @throws ConfigError if there are none */
+/** Lists the parts to run on this host. Each host with a balancer runs a gateway. @throws ConfigError if there are none */
 export function partsOf(config: ClusterConfig, flags: HostFlags): readonly HostPart[] {
   const isHere = belongsHere(config);
   const { servers, balancers, gateway } = config;
@@ -38,7 +38,7 @@ export function partsOf(config: ClusterConfig, flags: HostFlags): readonly HostP
     if (isHere(pub)) parts.push({ name: `server ${id}`, kind: 'server', flags: { id, ...common('server') } });
   for (const { id, servers: address } of balancers)
     if (isHere(address)) parts.push({ name: `balancer ${id}`, kind: 'balancer', flags: { id, ...common('balancer') } });
-  if (gateway && isHere(balancers[0].servers)) {
+  if (gateway && parts.some(({ kind }) => kind === 'balancer')) {
     const { host, port, webPort, tlsPort, tlsCert, tlsKey, proxies } = gateway;
     const options = { host, port, webPort, tlsPort, tlsCert, tlsKey, proxy: proxies.join() || undefined };
     parts.push({ name: 'gateway', kind: 'gateway', flags: { ...options, ...common('gateway') } });
