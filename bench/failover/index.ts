@@ -1,6 +1,6 @@
 /** How long people wait when the leader or a balancer is lost. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClusterReport } from '../../src/cli/maintain/status';
+import type { ClusterReport } from '../../src/monitor/checks';
 import { figure } from '../../test/harness/figures';
 import type { BenchCluster } from '../lib/cluster';
 import { Load } from '../lib/load';

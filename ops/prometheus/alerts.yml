@@ -23,12 +23,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} and another server have different histories, and did not repair that. Run synod status."
 
-      - alert: SynodNoFailureToSpare
-        expr: max by (job) (synod_server_voters) == floor(max by (job) (synod_server_members > 1) / 2) + 1
-        for: 10m
+      # Every check of synod status. The lowest level counts, because a server that is cut off sees all others as missing.
+      - alert: SynodCheckFails
+        expr: min by (job, subject, name) (synod_check) > 0
+        for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "One more failure stops {{ $labels.job }}. Bring the missing servers back, or replace them."
+          summary: "{{ $labels.job }}: the check of {{ $labels.name }} fails. synod status says why, and what to do."
 
       - alert: SynodProcessDown
         expr: up{job=~"synod.*"} == 0
@@ -56,13 +57,6 @@ groups:
         annotations:
           summary: "The leader of {{ $labels.job }} changes often. The logs have the reasons; look for lost packets and busy hosts."
 
-      - alert: SynodServerLags
-        expr: synod_server_lag_rounds > 500
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: "{{ $labels.instance }} stays behind the others. Check its network and processor."
-
       - alert: SynodSlowAgreement
         expr: rate(synod_server_agreement_seconds_bucket{le="0.25"}[5m]) / ignoring (le) rate(synod_server_agreement_seconds_count[5m]) < 0.9
         for: 10m
@@ -76,27 +70,6 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "On {{ $labels.instance }} a tenth of the syncs take over 50 ms. Give it a faster disk, or one of its own."
-
-      - alert: SynodDiskNearlyFull
-        expr: synod_server_disk_free_bytes / synod_server_disk_size_bytes < 0.1
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: "The disk of {{ $labels.instance }} is nearly full. Free space, or keep fewer messages with /retain."
-
-      - alert: SynodClockWrong
-        expr: synod_server_clock_ahead_seconds != 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: "The clock of {{ $labels.instance }} differs from the others. Set it right."
-
-      - alert: SynodCertificateRunsOut
-        expr: synod_gateway_certificates_running_out > 0
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: "A certificate of {{ $labels.instance }} or of its proxy runs out soon, or has. Renew it; synod doctor says which."
 
       - alert: SynodVersionsDiffer
         expr: count by (job) (count by (job, version, protocol) (synod_build_info{part!="gateway"})) > 1

@@ -8,6 +8,7 @@
 
 import { newCluster } from '../chat/cluster';
 import { Digest } from '../chat/digest';
+import { Alerts } from '../chat/features/alerts';
 import { Locks } from '../chat/features/locks';
 import { IdentityProvider, signInRules } from '../chat/identity-state';
 import { JoinLinks } from '../chat/join-link-table';
@@ -31,6 +32,7 @@ import { type Backup, keepSnapshot } from './folder';
 export async function restoreBackup(backup: Backup, folders: readonly DataFolder[], fenceAbove = 0): Promise<Snapshot> {
   const snapshot = await backup.load();
   snapshot.chat.lastNumber = Math.max(snapshot.chat.lastNumber, fenceAbove);
+  snapshot.chat.table(Alerts).onBackup(snapshot.round, snapshot.chat.monotonicTime);
   await refuseUsedFolders(folders);
   await restoreCluster(snapshot, backup.files, folders);
   return snapshot;

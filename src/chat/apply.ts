@@ -22,6 +22,7 @@ import {
 import type { Outcome } from './events';
 import { applyAdvance, applyOnce } from './exactly-once';
 import { type CommandDescription, isFromGateway, type Result } from './feature';
+import { Alerts, applyAnnounce } from './features/alerts';
 import { removeEndedGuests } from './features/guests';
 import { applySignInRules } from './features/identities';
 import { applyExpire } from './features/locks';
@@ -105,6 +106,10 @@ function applyEntry(application: Application, entry: Entry): void {
       return applySignInRules(application, entry.rules);
     case 'rescue':
       return applyRescue(application, entry.rescue, entry.audited);
+    case 'announce':
+      return applyAnnounce(application, entry);
+    case 'backed-up':
+      return state.table(Alerts).onBackup(entry.round, application.monotonicTime);
     case 'open':
       return applyOpen(application, entry);
     case 'touch':

@@ -27,6 +27,7 @@ import { CheckedMessage } from './events';
 import { describeAdvance, describeOnce } from './exactly-once';
 import { numbered } from './feature';
 import { FEATURES } from './features';
+import { Announce, BackedUp } from './features/alerts';
 import { Expire } from './features/locks';
 import { type Messages, Say } from './features/messages';
 import { Rescue } from './features/people';
@@ -291,6 +292,8 @@ export const Entry = union(
   Active,
   /** Sets the rules of single sign-on. The leader proposes those of its configuration. */
   typed('sign-in-rules', { rules: SignInRules }),
+  Announce,
+  BackedUp,
 );
 export type Entry = Of<typeof Entry>;
 

@@ -5,9 +5,9 @@ import { addTo, removeFrom } from '../lib/multimap';
 import { type AccessRules, OPEN_TO_ALL } from './access';
 import { Digest } from './digest';
 import type { ChatEvent } from './events';
-import { HOST_ADMIN, type PersonKey, recoveryCodeKey, type SessionId } from './ids';
+import { ALERT_SENDER, HOST_ADMIN, type PersonKey, recoveryCodeKey, type SessionId } from './ids';
 import { LogState } from './log-state';
-import { fold } from './names';
+import { ALERT_SENDER_NICK, fold } from './names';
 import { Nicks } from './nick-index';
 import {
   type Device,
@@ -349,7 +349,7 @@ function keysOf({ devices, revoked }: Person): readonly PersonKey[] {
   return [...devices.map(({ key }) => key), ...revoked];
 }
 
-/** The nick that is shown for a person once they are forgotten. */
+/** The nick that is shown for a key without an account: a forgotten person, or the sender of alerts. */
 export function placeholderOf(key: PersonKey): string {
-  return `_${new Digest().text(key).hex().slice(0, KEY_CHARS)}`;
+  return key === ALERT_SENDER ? ALERT_SENDER_NICK : `_${new Digest().text(key).hex().slice(0, KEY_CHARS)}`;
 }

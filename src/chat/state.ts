@@ -25,9 +25,6 @@ import {
 } from './rooms';
 import type { Table, TableFormat } from './table';
 
-/** Matches the placeholder that `nickOf` returns for a person who was forgotten (dropped from the state). */
-const FORGOTTEN = /^_[0-9a-f]{8}$/;
-
 /** The class of a table, as a feature lists it. */
 export interface TableClass<One extends Table = Table> {
   new (state: ChatState): One;
@@ -246,8 +243,8 @@ export class ChatState extends PeopleState {
     const nicks = nicksIn(`@${named}`);
     const others = nicks.flatMap((nick) => this.nicks.holderOf(nick) ?? []);
     if (others.length === nicks.length) return conversationKey(person, ...others);
-    // A name that is nobody's nick is valid only if it is the placeholder of a deleted account, such as `_1a2b3c4d`.
-    const unknown = nicks.filter((nick) => FORGOTTEN.test(nick));
+    // A name that is nobody's nick is valid only if it is a placeholder, such as `_1a2b3c4d` for a deleted account.
+    const unknown = nicks.filter((nick) => nick.startsWith('_'));
     if (others.length + unknown.length < nicks.length) return undefined;
     const missing = new Set(unknown);
     for (const [one, nick] of this.partnersOf(person))

@@ -4,7 +4,7 @@
  */
 import type { Application } from './application';
 import { expiredHostTokens, revokeHostTokens } from './host-admin';
-import { HOST_ADMIN, type PersonKey } from './ids';
+import { ALERT_SENDER, HOST_ADMIN, type PersonKey } from './ids';
 import { JoinLinks } from './join-link-table';
 import type { EditablePerson, Person } from './people';
 import type { Refusal } from './refusals';
@@ -92,6 +92,6 @@ function endOrphaned(state: ChatState, room: string, partners: readonly PersonKe
   if (partner === undefined) return state.removeRoom(room);
   const all = state.conversations(partner);
   if (third !== undefined || all.length <= MAX_ORPHANED) return;
-  const orphaned = all.filter((one) => !partnersIn(one, partner).some(isKnown));
+  const orphaned = all.filter((one) => !partnersIn(one, partner).some((key) => key === ALERT_SENDER || isKnown(key)));
   for (const oldest of orphaned.slice(0, -MAX_ORPHANED)) state.removeRoom(oldest);
 }

@@ -6,7 +6,7 @@
 
 import type { ChatEvent } from './events';
 import { Identities } from './identity-state';
-import type { PersonKey } from './ids';
+import { ALERT_SENDER, type PersonKey } from './ids';
 import { AUDIT_ROOM, isConversation } from './names';
 import { isBot, type Membership, type Person } from './people';
 import { type Refusal, refuse } from './refusals';
@@ -21,6 +21,7 @@ import type { ChatState } from './state';
  * | public        | everybody; a bot or a guest only if they were added                      |
  * | private       | its members; a bot only if its owner is one too, or is an admin          |
  * | conversation  | its participants                                                         |
+ * | alerts        | the conversation's participant, while they are an admin                  |
  * | the audit log | admins                                                                   |
  *
  * A webhook reads nothing, and neither does somebody who was removed or is suspended.
@@ -32,7 +33,8 @@ export function mayRead(state: ChatState, key: PersonKey, room: string): boolean
   const reader = state.people.get(key);
   if (reader?.role === 'webhook' || (reader && refuseAccess(state, reader))) return false;
   if (room === AUDIT_ROOM) return state.isAdmin(key);
-  if (isConversation(room)) return conversationOf(room).includes(key);
+  if (isConversation(room))
+    return conversationOf(room).includes(key) && (state.isAdmin(key) || !room.includes(ALERT_SENDER));
   const found = state.roomsByKey.get(room);
   if (!found || found.isDeleted) return false;
   if (reader && isBot(reader)) return reader.rooms.has(room) && mayOwnerRead(state, reader, found);

@@ -53,6 +53,7 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     members: written.founders && written.members,
     balancers,
     storage: written.storage,
+    maxBackupAgeHours: written.maxBackupAgeHours,
     keys: path.resolve(folder, written.keys),
     access: { mode: written.access, firstAdmin: undefined, ...people },
     signIn: written.signIn && signInOf(file, written.signIn.oidc),

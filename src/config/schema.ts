@@ -209,6 +209,7 @@ export const clusterSchema = object('an object with cluster, servers and balance
   /** Shorthand for a `balancers` list with one entry, whose id is 1. */
   balancer: balancer.optional(),
   storage: z.enum(['disk', 'memory'], { error: '"disk" or "memory"' }).default('disk'),
+  maxBackupAgeHours: wholeNumber(0, 8760).default(48),
   keys: folder.default('keys'),
   access: z.enum(ACCESS_MODES, { error: '"closed" or "open"' }).default('closed'),
   url: z.string(A_URL).refine(isWebAppUrl, A_URL).optional(),
@@ -252,6 +253,8 @@ export interface ClusterConfig {
   /** The balancers, in the order in which the file lists them. */
   readonly balancers: readonly [BalancerConfig, ...BalancerConfig[]];
   readonly storage: 'disk' | 'memory';
+  /** Admins are warned when the last backup is older than this; with 0, never. */
+  readonly maxBackupAgeHours: number;
   /** The folder with the list of public keys and the secret keys of this host. An absolute path. */
   readonly keys: string;
   readonly access: AccessRules;

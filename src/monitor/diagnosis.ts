@@ -1,17 +1,20 @@
 /** Turns the results of the hosts' checks into the findings and advice that `synod doctor` prints. */
 
 import type { Port } from '../config/keys/holders';
+import { isLoopbackHost } from '../config/schema';
 import { counted, formatDuration } from '../lib/format';
 import type { Checkup, DiskCheck, Reach } from '../protocol/wire/peer';
-import { formatValidity, isExpiring, type Validity } from './validity';
+import type { Check } from './checks';
+import { type Finding, fails, ok, problem, type Verdict, warning } from './findings';
 import type { WebProbe } from './web-probe';
 
 /** The tolerated clock skew. A clock that is further off is evidently not synchronized. */
 const CLOCK_MS = 1000;
 /** An fsync slower than this is reported, because users notice the delay. */
 const SLOW_SYNC_MS = 50;
-const GIB = 1024 ** 3;
-const LOW_SHARE = 0.1;
+const PROCESSES: readonly Check['subject'][] = ['cluster', 'servers', 'balancers'];
+/** Stands for an address that no host has, such as a load balancer or a floating address. */
+export const ELSEWHERE = '';
 
 /** A server, or the host on which the command runs. */
 export interface Host {
@@ -25,41 +28,21 @@ export interface Host {
 export interface Examination {
   readonly hosts: readonly Host[];
   readonly ports: readonly Port[];
-  /** The problems that `synod status` reports. */
-  readonly problems: readonly string[];
+  readonly checks: readonly Check[];
+  /** For each address of the chat's name, the host that has it, or `ELSEWHERE`. */
+  readonly chatHosts: readonly string[];
   readonly electionTimeoutMs: number;
-  readonly gateway?: GatewayCheck;
+  /** What this host gets at the chat's URL. */
+  readonly webApp?: WebProbe | undefined;
   readonly signIn?: readonly Verdict[] | undefined;
 }
-
-/** The results of checking a gateway as its users see it: the web app and the TLS certificates. */
-export interface GatewayCheck {
-  readonly nowMs: number;
-  readonly webApp?: (WebProbe & { readonly url: string }) | undefined;
-  /** The gateway's own certificate, if it is on this host. */
-  readonly certificate?: (Validity & { readonly file: string }) | undefined;
-}
-
-export interface Verdict {
-  readonly level: 'ok' | 'warning' | 'problem';
-  readonly text: string;
-  /** What the operator should do about a warning or problem. */
-  readonly advice?: string;
-}
-
-export type Finding = Verdict & { readonly subject: string };
 
 type Checked = Checkup & Pick<Host, 'name' | 'isServer'>;
 
 /** Lists the results of all checks, likely root causes first. Checks for which no data were collected are omitted. */
-export function diagnose({
-  hosts,
-  ports,
-  problems,
-  electionTimeoutMs,
-  gateway,
-  signIn,
-}: Examination): readonly Finding[] {
+export function diagnose(examination: Examination): readonly Finding[] {
+  const { hosts, ports, checks, electionTimeoutMs, webApp, signIn } = examination;
+  const about = (wanted: Check['subject']) => checks.filter(({ subject }) => subject === wanted);
   const checked = hosts.flatMap(({ name, isServer, checkup }) =>
     typeof checkup === 'string' ? [] : [{ name, isServer, ...checkup }],
   );
@@ -69,23 +52,20 @@ export function diagnose({
     versions: ofVersions(checked),
     settings: ofSettings(checked),
     clocks: ofClocks(hosts),
-    disks: checked
-      .filter(({ isServer }) => isServer)
-      .flatMap(({ name, disk }) => ofDisk(name, disk, electionTimeoutMs)),
-    cluster: ofCluster(problems, hosts),
-    web: gateway?.webApp ? [ofWebApp(gateway.webApp)] : [],
-    tls: gateway ? ofCertificates(gateway) : [],
+    disks: [
+      ...checked.filter(({ isServer }) => isServer).flatMap(({ name, disk }) => ofDisk(name, disk, electionTimeoutMs)),
+      ...about('disks'),
+    ],
+    cluster: ofProcesses(checks, hosts),
+    gateways: about('gateways'),
+    web: webApp ? [ofWebApp(webApp)] : [],
+    // The first certificate is the next to expire.
+    tls: about('tls').filter((check, at) => at === 0 || fails(check)),
+    backup: about('backup'),
+    redundancy: ofRedundancy(examination),
     'sign-in': signIn ?? [],
   };
-  return Object.entries(subjects).flatMap(([subject, verdicts]) => verdicts.map((one) => ({ subject, ...one })));
-}
-
-/** Formats findings as lines for a terminal. */
-export function showFindings(findings: readonly Finding[]): readonly string[] {
-  return findings.flatMap(({ level, subject, text, advice }) => {
-    const head = `${level.padEnd(9)}${subject.padEnd(10)}`;
-    return [`${head}${text}`, ...(advice ? [`${' '.repeat(head.length)}→ ${advice}`] : [])];
-  });
+  return Object.entries(subjects).flatMap(([subject, verdicts]) => verdicts.map((one) => ({ ...one, subject })));
 }
 
 const SAME_KEYS = 'copy the newest keys/public.json to all hosts';
@@ -178,39 +158,63 @@ function ofDisk(name: string, disk: DiskCheck | undefined, electionTimeoutMs: nu
   if (!disk || disk.isMemory) {
     return [warning(`${name} has its data in memory only`, 'use "storage": "disk", and a "dataDir" on a real disk')];
   }
-  const { error, freeBytes, sizeBytes } = disk;
-  if (error !== '') {
-    return [problem(`${name} cannot write to its data folder (${error})`, 'check its free space, its owner and dmesg')];
+  if (disk.error !== '') {
+    const text = `${name} cannot write to its data folder (${disk.error})`;
+    return [problem(text, 'check its free space, its owner and dmesg')];
   }
   const syncMs = disk.syncUs / 1000;
-  const sync = `a sync takes ${syncMs.toFixed(1)} ms`;
-  const free = `${(freeBytes / GIB).toFixed(1)} of ${(sizeBytes / GIB).toFixed(1)} GiB are free`;
-  const verdicts: Verdict[] = [];
-  if (syncMs > SLOW_SYNC_MS) {
-    const advice = 'posts and elections wait for syncs: put "dataDir" on a local SSD that nothing else keeps busy';
-    verdicts.push((syncMs > electionTimeoutMs ? problem : warning)(`${name}: ${sync}`, advice));
-  }
-  if (freeBytes < LOW_SHARE * sizeBytes) {
-    const advice = 'a server stops when its disk is full: free space, or keep fewer messages with /retain';
-    verdicts.push((freeBytes < GIB ? problem : warning)(`${name}: only ${free}`, advice));
-  }
-  return orElse(verdicts, `${name}: ${sync}, ${free}`);
+  const text = `${name}: a sync takes ${syncMs.toFixed(1)} ms`;
+  if (syncMs <= SLOW_SYNC_MS) return [ok(text)];
+  const advice = 'posts and elections wait for syncs: put "dataDir" on a local SSD that nothing else keeps busy';
+  return [(syncMs > electionTimeoutMs ? problem : warning)(text, advice)];
 }
 
-function ofCluster(problems: readonly string[], hosts: readonly Host[]): readonly Verdict[] {
-  const silent = hosts.filter(({ checkup }) => checkup === 'silent');
-  const texts = [...problems, ...(silent.length > 0 ? [`${names(silent)} could not be checked`] : [])];
-  if (texts.length === 0) return [ok('all servers are up and in step')];
+/** The checks that fail. If none does, one line stands for all. */
+function ofProcesses(checks: readonly Check[], hosts: readonly Host[]): readonly Verdict[] {
+  const failing = checks.filter(({ subject }) => PROCESSES.includes(subject)).filter(fails);
+  const isNamed = ({ name }: Host) => failing.some((check) => check.name === name);
+  const silent = hosts.filter((host) => host.checkup === 'silent' && !isNamed(host));
   const advice = 'fix the problems listed above, and try again. If none are listed, read the logs of the servers';
-  return [problem(texts.join('; '), advice)];
+  const verdicts = [...failing, ...(silent.length > 0 ? [problem(`${names(silent)} could not be checked`)] : [])];
+  return orElse(
+    verdicts.map((verdict) => ({ advice, ...verdict })),
+    'all servers and balancers are up and in step',
+  );
 }
 
-function ofWebApp({ url, status }: NonNullable<GatewayCheck['webApp']>): Verdict {
-  if (status === 101) return ok(`${url} answers, and WebSockets get through`);
+/** Names each host that the chat cannot do without, given what is already down. */
+function ofRedundancy({ checks, chatHosts }: Examination): readonly Verdict[] {
+  const working = (subject: Check['subject']) =>
+    checks.flatMap((check) => (check.subject === subject && check.host && !fails(check) ? check.host : []));
+  const [servers, balancers, gateways] = [working('servers'), working('balancers'), working('gateways')];
+  const members = checks.filter(({ subject, host }) => subject === 'servers' && host).length;
+  if (2 * servers.length <= members) return [];
+  const isServing = (host: string) =>
+    checks.every((check) => check.host !== host || check.subject !== 'gateways' || !fails(check));
+  const named = chatHosts.filter(isServing);
+  const verdicts = [...new Set([...servers, ...balancers, ...gateways])].flatMap((host) => {
+    const isOnly = (some: readonly string[]) => some.length > 0 && some.every((one) => one === host);
+    const left = servers.filter((one) => one !== host).length;
+    const reasons = [
+      2 * left <= members && (members === 1 ? 'it has the only server' : `${left} of ${members} servers would be left`),
+      isOnly(balancers) && 'it has the only working balancer',
+      isOnly(gateways) && 'it has the only working gateway',
+      isOnly(named) && "it is the only working host that the chat's name leads to",
+    ].filter((reason) => reason !== false);
+    const advice = checks.some((check) => check.host && fails(check))
+      ? 'bring back what is down, or replace its host'
+      : "use three hosts, each with a server, a balancer and a gateway, and give the chat's name all their addresses";
+    const text = `losing ${isLoopbackHost(host) ? 'this host' : host} would stop the chat: ${reasons.join('; ')}`;
+    return reasons.length > 0 ? [warning(text, advice)] : [];
+  });
+  return orElse(verdicts, 'the chat goes on if any one host is lost');
+}
+
+function ofWebApp({ url, status, error, distrust }: WebProbe): Verdict {
   // An unreachable web app is only a warning: some networks do not let a host reach its own public address.
-  if (typeof status === 'string')
+  if (status === 0)
     return warning(
-      `this host cannot reach ${url}: ${status}`,
+      `this host cannot reach ${url}: ${error}`,
       'check the name in DNS, the firewall, and the proxy and its log',
     );
   if (status === 200)
@@ -218,42 +222,17 @@ function ofWebApp({ url, status }: NonNullable<GatewayCheck['webApp']>): Verdict
       `${url} answers, but WebSockets do not get through`,
       'let the proxy send the headers Upgrade and Connection',
     );
-  return problem(
-    `${url} answers with ${status}`,
-    'check that the gateway runs, and that the proxy leads to its web port',
-  );
-}
-
-function ofCertificates({ nowMs, webApp, certificate }: GatewayCheck): readonly Verdict[] {
-  const judge = (name: string, validity: Validity, distrust?: string) => {
-    const text = `the certificate of ${name} ${formatValidity(validity, nowMs)}`;
-    if (isExpiring(validity, nowMs))
-      return (validity.untilMs <= nowMs ? problem : warning)(
-        text,
-        'renew it. If Caddy or certbot should have renewed it, read their log',
-      );
-    if (!distrust) return ok(text);
-    return warning(
-      `${text}, and this host does not trust it: ${distrust}`,
-      'get one for this name, with its whole chain',
+  if (status !== 101)
+    return problem(
+      `${url} answers with ${status}`,
+      'check that the gateway runs, and that the proxy leads to its web port',
     );
-  };
-  return [
-    ...(webApp?.certificate ? [judge(webApp.url, webApp.certificate, webApp.distrust)] : []),
-    ...(certificate ? [judge(certificate.file, certificate)] : []),
-  ];
-}
-
-export function ok(text: string): Verdict {
-  return { level: 'ok', text };
-}
-
-export function warning(text: string, advice: string): Verdict {
-  return { level: 'warning', text, advice };
-}
-
-export function problem(text: string, advice?: string): Verdict {
-  return { level: 'problem', text, ...(advice && { advice }) };
+  const text = `${url} answers, and WebSockets get through`;
+  if (!distrust) return ok(text);
+  return warning(
+    `${text}, but this host does not trust its certificate: ${distrust}`,
+    'get one for this name, with its whole chain',
+  );
 }
 
 function orElse(verdicts: readonly Verdict[], allIsWell: string): readonly Verdict[] {

@@ -16,10 +16,12 @@ const BLOCK = new Uint8Array(4096).fill(1);
 const IN_MEMORY = [0x01021994, 0x858458f6];
 
 export class DiskProbe {
+  /** The result of the latest call of `space`. */
+  known: DiskSpace | undefined;
   // At most one of each operation is in progress, so that a hung disk cannot occupy Node's whole thread pool.
   private measuring: Promise<void> | undefined;
   private syncing: Promise<void> | undefined;
-  private known: (DiskSpace & { readonly isMemory: boolean }) | undefined;
+  private isMemory = false;
   private syncsMs: number[] = [];
   private error = '';
 
@@ -36,19 +38,15 @@ export class DiskProbe {
     this.syncing ??= this.trySyncs();
     await Promise.all([this.space(), settledWithin(SYNCS_MS, this.syncing)]);
     const medianMs = this.syncsMs.toSorted((one, other) => one - other)[this.syncsMs.length >> 1] ?? SYNCS_MS;
-    const space = this.known ?? { freeBytes: 0, sizeBytes: 0, isMemory: false };
-    return { ...space, syncUs: Math.round(1000 * medianMs), error: this.error };
+    return { isMemory: this.isMemory, syncUs: Math.round(1000 * medianMs), error: this.error };
   }
 
   private async measureSpace(): Promise<void> {
     const found = await statfs(this.folder).catch(() => undefined);
     // Cap the size at the largest safe integer, because some network file systems report exabytes.
     const bytes = (blocks: number) => Math.min(blocks * (found?.bsize ?? 0), Number.MAX_SAFE_INTEGER);
-    this.known = found && {
-      freeBytes: bytes(found.bavail),
-      sizeBytes: bytes(found.blocks),
-      isMemory: IN_MEMORY.includes(found.type),
-    };
+    this.known = found && { freeBytes: bytes(found.bavail), sizeBytes: bytes(found.blocks) };
+    this.isMemory = IN_MEMORY.includes(found?.type ?? 0);
     this.measuring = undefined;
   }
 

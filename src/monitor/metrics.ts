@@ -4,6 +4,8 @@ import { votes } from '../client/text/cluster';
 import type { Durations } from '../lib/durations';
 import { SERVER_STATES } from '../protocol/wire/client';
 import type { ServerFigures } from '../server/reports/metrics';
+import type { Check } from './checks';
+import { LEVELS } from './findings';
 
 export interface Sample {
   /** The sample's own name, if it differs from the metric's, such as a histogram's `_bucket`. */
@@ -91,15 +93,18 @@ export function serverMetrics(figures: ServerFigures, disk: DiskSpace | undefine
       figures.unindexed,
     ),
     gauge('server_differing_peers', 'Servers whose history differs from its own', status.differs.length),
-    gauge(
-      'server_clock_ahead_seconds',
-      'Offset of the clock of this server from the majority; 0 if within 10 s',
-      status.clockAheadMs / 1000,
-    ),
     counter('server_bad_messages', 'Messages that it dropped as malformed or misdirected', counters.badMessages),
     gauge('server_disk_free_bytes', 'Free space on the disk of its data folder', disk?.freeBytes ?? []),
     gauge('server_disk_size_bytes', 'Size of the disk of its data folder', disk?.sizeBytes ?? []),
   ];
+}
+
+export function checkMetrics(checks: readonly Check[]): readonly Metric[] {
+  const samples = checks.map(({ subject, name, level }) => ({
+    labels: { subject, name },
+    value: LEVELS.indexOf(level),
+  }));
+  return [gauge('check', 'A check of synod status, as this server sees it. 0: ok, 1: warning, 2: problem', samples)];
 }
 
 // ---- A balancer ---------------------------------------------------------------------------------------------------
@@ -119,27 +124,12 @@ export function balancerMetrics(figures: BalancerFigures): readonly Metric[] {
 
 // ---- A gateway -------------------------------------------------------------------------------------------------------
 
-export interface GatewayFigures {
-  readonly connections: number;
-  readonly certificates: readonly { readonly of: string; readonly untilMs: number; readonly isExpiring: boolean }[];
-}
-
 export function gatewayHealth(hasBalancer: boolean): Health {
   return { isReady: hasBalancer, state: hasBalancer ? 'serving' : 'no balancer' };
 }
 
-export function gatewayMetrics({ connections, certificates }: GatewayFigures): readonly Metric[] {
-  const ends = certificates.map(({ of, untilMs }) => ({ labels: { of }, value: untilMs / 1000 }));
-  const late = certificates.filter(({ isExpiring }) => isExpiring);
-  return [
-    gauge('gateway_connections', 'IRC clients and browsers that are connected', connections),
-    gauge(
-      'gateway_certificate_expiry_timestamp_seconds',
-      'When the certificate of the gateway or its proxy expires',
-      ends,
-    ),
-    gauge('gateway_certificates_running_out', 'Certificates that should have been renewed by now', late.length),
-  ];
+export function gatewayMetrics(connections: number): readonly Metric[] {
+  return [gauge('gateway_connections', 'IRC clients and browsers that are connected', connections)];
 }
 
 // ---- Kinds of metrics ---------------------------------------------------------------------------------------------

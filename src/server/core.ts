@@ -9,7 +9,9 @@
  */
 
 import { isExempt, payerOf } from '../chat/budgets';
+import type { Entry } from '../chat/commands';
 import type { Tip } from '../chat/epochs';
+import { Alerts } from '../chat/features/alerts';
 import { auditedMessages, type Rescue, refuseRescue } from '../chat/features/people';
 import { maySend } from '../chat/features/push';
 import { Files } from '../chat/features/uploads';
@@ -287,6 +289,17 @@ export class ServerCore {
     return this.take();
   }
 
+  /** Proposes an entry once. The caller repeats it if the state does not show its effect. */
+  proposeEntry(entry: Entry): readonly ServerEffect[] {
+    this.propose([encodeEntry(entry)]);
+    return this.take();
+  }
+
+  /** @param balancer its index in the configuration, from 0 */
+  hearsBalancer(balancer: number): boolean {
+    return this.balancers.answers(balancer, this.nowMs());
+  }
+
   rescueReport(rescue: Rescue): { readonly isDone: boolean; readonly refusal: Refusal | undefined } {
     const { chat } = this.context;
     const isDone = chat.hasCode(rescue.code);
@@ -436,6 +449,7 @@ export class ServerCore {
   status(): ServerStatus {
     const view = this.replica.view();
     const { chat } = this.context;
+    const { lastBackup: last } = chat.table(Alerts);
     return {
       id: this.options.id,
       pid: this.options.pid,
@@ -455,11 +469,12 @@ export class ServerCore {
       files: chat.table(Files).size,
       fileBytes: chat.table(Files).used,
       fileQuota: chat.limits.fileQuota,
+      backup: last && { round: last.round, ageMs: Math.max(0, this.logClock.now.monotonicTime - last.at) },
     };
   }
 
   figures(): ServerFigures {
-    const { nicks, roomsByKey, position } = this.context.chat;
+    const { nicks, admins, roomsByKey, position } = this.context.chat;
     return {
       status: this.status(),
       counters: this.counters,
@@ -467,6 +482,8 @@ export class ServerCore {
       servers: serverSummaries(this.context),
       members: this.replica.view().servers.length,
       people: nicks.size,
+      admins: admins.size,
+      alerts: this.context.chat.table(Alerts).rows(),
       rooms: roomsByKey.size,
       unindexed: Math.max(0, position - (this.indexer.progress?.position ?? 0)),
     };

@@ -1,6 +1,7 @@
 /** Runs a server as a process: connects the core, which makes all decisions, to sockets, timers and the disk. */
 
 import { isDeepStrictEqual } from 'node:util';
+import type { Entry } from '../chat/commands';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../config/schema';
 import { deferred } from '../lib/deferred';
 import type { Durations } from '../lib/durations';
@@ -23,7 +24,7 @@ import type {
 import { unbundled } from '../protocol/wire/bundles';
 import { createClientCodec } from '../protocol/wire/client';
 import { decodeToServer } from '../protocol/wire/frames';
-import { type Checkup, createPeerCodec, type PeerEnvelope } from '../protocol/wire/peer';
+import { type Checkup, createPeerCodec, type PeerEnvelope, type ServerStatus } from '../protocol/wire/peer';
 import { loadStored, type StoredServer } from '../store/data-folder/load';
 import { HistoryError } from '../store/history/bytes';
 import { executeTask, type FileTask } from '../store/journal/file-tasks';
@@ -66,12 +67,17 @@ export interface RunServerOptions {
   readonly maxVersion?: number;
   /** Examines this host for `synod doctor`. Never rejects. */
   readonly checkHost?: () => Promise<Checkup>;
+  /** The latest measurements of this host, for the server's status. */
+  readonly measured?: () => Pick<ServerStatus, 'disk' | 'probes'>;
 }
 
 export interface RunningServer {
   /** Resolves with the error that ended the server. It never resolves after `close`. */
   readonly failed: Promise<ExitError>;
+  hasEnded(): boolean;
   figures(): ServerFigures;
+  /** Proposes an entry once; it may be lost. */
+  propose(entry: Entry): void;
   /** Applies a changed server list: connects to new peers and disconnects from removed ones. Stops this server if it is not listed. */
   setServers(servers: readonly ServerConfig[]): void;
   /** Ends the server cleanly: tells the balancer, and finishes writing. */
@@ -103,7 +109,10 @@ class ServerProcess implements RunningServer {
   private readonly clientCodec;
   private readonly badInput = new Throttle(1000);
   private readonly requests: PeerRequests;
-  private readonly tools = new ToolRequests(() => this.options.checkHost?.());
+  private readonly tools = new ToolRequests(
+    () => this.options.checkHost?.(),
+    () => this.figures().status,
+  );
   /** Addresses that were not reached yet, by the name of the process that should be there. */
   private readonly unreached = new Map<string, string>();
   private readonly core: ServerCore;
@@ -164,8 +173,19 @@ class ServerProcess implements RunningServer {
     log.info(`started ${found}; peers at ${this.self.pub} and ${this.self.rep}`);
   }
 
+  hasEnded(): boolean {
+    return this.ended;
+  }
+
+  propose(entry: Entry): void {
+    if (!this.ended) this.perform(this.core.proposeEntry(entry));
+  }
+
   figures(): ServerFigures {
-    return this.core.figures();
+    const { config, measured } = this.options;
+    const figures = this.core.figures();
+    const balancers = config.balancers.filter((_, at) => this.core.hearsBalancer(at)).map(({ id }) => id);
+    return { ...figures, status: { ...figures.status, balancers, ...measured?.() } };
   }
 
   setServers(servers: readonly ServerConfig[]): void {
@@ -385,6 +405,8 @@ class ServerProcess implements RunningServer {
   private toTool({ requestId, message: request }: PeerEnvelope): Uint8Array {
     if (request.type === 'MembersRequest' && request.change) this.perform(this.core.proposeChange(request.change));
     if (request.type === 'RescueRequest') this.perform(this.core.proposeRescue(request.rescue));
+    if (request.type === 'StatusRequest' && request.backedUp)
+      this.propose({ type: 'backed-up', round: request.backedUp });
     const message = this.tools.answer(request, this.core);
     if (!message) return NO_ANSWER;
     const { logId, logClock } = this.core;

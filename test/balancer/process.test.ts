@@ -198,6 +198,7 @@ describe('the balancer on sockets', () => {
       founders: [1, 2, 3],
       balancers: [{ id: 1, clients: await freeAddress(), servers: await freeAddress() }],
       storage: 'memory',
+      maxBackupAgeHours: 0,
       keys: '',
       access: OPEN_TO_ALL,
       limits: {

@@ -195,6 +195,19 @@ const made: fc.Arbitrary<Made> = fc.oneof(
     }),
   },
   { weight: 1, arbitrary: fc.record({ type: fc.constant('unassign' as const), session, assignment }) },
+  {
+    weight: 1,
+    arbitrary: fc.oneof(
+      fc.record({ type: fc.constant('backed-up' as const), round: fc.nat(3) }),
+      fc.record({
+        type: fc.constant('announce' as const),
+        key: fc.constantFrom('disks', 'tls'),
+        after: fc.constant(0),
+        announced: fc.subarray([{ name: 'disk 1', isProblem: true }]),
+        text: fc.constant('an alert'),
+      }),
+    ),
+  },
   { weight: 2, arbitrary: fc.constant({ type: 'sweep' as const }) },
   { weight: 1, arbitrary: fc.constant({ type: 'erase' as const }) },
   {

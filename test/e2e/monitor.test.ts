@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { synod as commandLine } from '../../src/cli/run/supervise';
+import type { ServerStatus } from '../../src/protocol/wire/peer';
 import { freePorts } from '../harness/ports';
 import { until } from '../protocol/transport/until';
 import { Cluster, synod } from './cluster';
@@ -52,11 +53,24 @@ test('posts show in status --watch and in the metrics', async () => {
 });
 
 test('the alerts and the dashboard use only metrics that there are', async () => {
+  await untilAnswer('server 1', 'metrics', /^synod_check\{/m);
   const served = (await Promise.all(WATCHED.map((name) => get(name, 'metrics')))).join('');
   const queries = ops('prometheus/alerts.yml') + ops('grafana/dashboard.json');
   const used = queries.match(/\b(synod|process|nodejs)_\w+(\{le="[\d.]+"\})?/g) ?? [];
   expect(used.length).toBeGreaterThan(30);
   expect(used.filter((name) => !served.includes(`\n${name} `) && !served.includes(`\n${name}{`))).toEqual([]);
+});
+
+test('every server knows of a backup', async () => {
+  const doctor = async () => (await synod(['doctor', '--config', cluster.config])).stdout;
+  expect(await doctor()).toMatch(/^ok +backup +there is no backup yet/m);
+  const made = await synod(['backup', path.join(path.dirname(cluster.config), 'copy'), '--config', cluster.config]);
+  expect(made).toMatchObject({ status: 0, stderr: '' });
+  await until('all have recorded it', async () => {
+    const { servers } = JSON.parse((await synod(['status', '--json', '--config', cluster.config])).stdout);
+    return servers.every(({ backup }: ServerStatus) => backup?.round);
+  });
+  expect(await doctor()).toMatch(/^ok +backup +the last backup is \d+ s old/m);
 });
 
 test('the doctor tries all ports from all servers, and names a server that is gone', async () => {
@@ -65,6 +79,7 @@ test('the doctor tries all ports from all servers, and names a server that is go
   await cluster.signal('server 3', 'SIGKILL');
   const { stdout, status } = await synod(['doctor', '--config', cluster.config]);
   expect(stdout).toMatch(/server 1, server 2 and this host cannot reach server 3 .* refused\n +→ start it/);
+  expect(stdout).toMatch(/^warning +redundancy +losing this host would stop the chat/m);
   expect(status).toBe(1);
 });
 

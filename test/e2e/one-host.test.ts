@@ -186,9 +186,17 @@ testWith(['caddy'], 'all gets through Caddy, and a guesser slows down only himse
   new Program('caddy', 'run', '--config', at('Caddyfile'));
   const ca = () => readFileSync(at('caddy/pki/authorities/local/root.crt'));
   await expectAllGetsThrough(`https://localhost:${ports.caddy}/chat/`, ca, '127.0.0.2');
-  const { stdout } = await synod(['doctor', '--config', config]);
-  expect(stdout).toMatch(/^ok +web .* WebSockets get through\n\w+ +tls +the certificate of https.* expires in 1\d h/m);
+  await untilDoctorSays(
+    /^\w+ +web .* WebSockets get through.*\n(?: +→.*\n)?ok +tls +the certificate of https.* expires in 1\d h/m,
+  );
 });
+
+/** The servers probe gateways and certificates every few seconds. */
+function untilDoctorSays(wanted: RegExp): Promise<void> {
+  return until(`the doctor says ${wanted}`, async () =>
+    wanted.test((await synod(['doctor', '--config', config])).stdout),
+  );
+}
 
 function certify(name: string, days: number): void {
   const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', `${name}.key`];
@@ -269,11 +277,9 @@ testWith(
     writeFileSync(config, right);
     certify('gateway', 0);
     host.child.kill('SIGHUP');
-    await host.says(/the certificate of \S+gateway.pem expired/);
-    expect(await (await fetch(`http://127.0.0.1:${ports.metrics + 2}/metrics`)).text()).toContain(
-      '\nsynod_gateway_certificates_running_out 1\n',
-    );
-    expect((await synod(['doctor', '--config', config])).stdout).toMatch(/^problem +tls .*gateway.pem expired/m);
+    const metrics = async () => (await fetch(`http://127.0.0.1:${ports.metrics}/metrics`)).text();
+    await untilDoctorSays(/^problem +tls .*gateway.pem expired/m);
+    expect(await metrics()).toMatch(/^synod_check\{subject="backup",name="backup"\} 0$/m);
 
     const { servers, balancer } = JSON.parse((await synod(['status', '--config', config, '--json'])).stdout);
     expect(children()).toEqual([servers[0].pid]);

@@ -42,20 +42,6 @@ tests:
 
   - interval: 1m
     input_series:
-      - { series: 'synod_server_members{job="synod", instance="a"}', values: 5x30 }
-      - { series: 'synod_server_voters{job="synod", instance="a"}', values: 4x14 3x15 }
-      - { series: 'synod_server_members{job="synod-single"}', values: 1x30 }
-      - { series: 'synod_server_voters{job="synod-single"}', values: 1x30 }
-    alert_rule_test:
-      - { alertname: SynodNoFailureToSpare, eval_time: 20m }
-      - alertname: SynodNoFailureToSpare
-        eval_time: 26m
-        exp_alerts:
-          - exp_labels: { job: synod, severity: warning }
-            exp_annotations: { summary: "One more failure stops synod. Bring the missing servers back, or replace them." }
-
-  - interval: 1m
-    input_series:
       - { series: 'up{job="synod", instance="a"}', values: 0x30 }
       - { series: 'up{job="synod", instance="b"}', values: 1x30 }
       - { series: 'up{job="other"}', values: 0x30 }
@@ -104,18 +90,6 @@ tests:
 
   - interval: 1m
     input_series:
-      - { series: 'synod_server_lag_rounds{job="synod", instance="a"}', values: 900x30 }
-      - { series: 'synod_server_lag_rounds{job="synod", instance="b"}', values: 20x30 }
-    alert_rule_test:
-      - { alertname: SynodServerLags, eval_time: 4m }
-      - alertname: SynodServerLags
-        eval_time: 6m
-        exp_alerts:
-          - exp_labels: { job: synod, instance: a, severity: warning }
-            exp_annotations: { summary: "a stays behind the others. Check its network and processor." }
-
-  - interval: 1m
-    input_series:
       - { series: 'synod_server_agreement_seconds_bucket{job="synod", instance="a", le="0.25"}', values: 0+50x30 }
       - { series: 'synod_server_agreement_seconds_bucket{job="synod", instance="b", le="0.25"}', values: 0+99x30 }
       - { series: 'synod_server_agreement_seconds_count{job="synod", instance="a"}', values: 0+100x30 }
@@ -144,32 +118,6 @@ tests:
 
   - interval: 1m
     input_series:
-      - { series: 'synod_server_disk_free_bytes{job="synod", instance="a"}', values: 9x30 }
-      - { series: 'synod_server_disk_free_bytes{job="synod", instance="b"}', values: 11x30 }
-      - { series: 'synod_server_disk_size_bytes{job="synod", instance="a"}', values: 100x30 }
-      - { series: 'synod_server_disk_size_bytes{job="synod", instance="b"}', values: 100x30 }
-    alert_rule_test:
-      - { alertname: SynodDiskNearlyFull, eval_time: 4m }
-      - alertname: SynodDiskNearlyFull
-        eval_time: 6m
-        exp_alerts:
-          - exp_labels: { job: synod, instance: a, severity: warning }
-            exp_annotations: { summary: "The disk of a is nearly full. Free space, or keep fewer messages with /retain." }
-
-  - interval: 1m
-    input_series:
-      - { series: 'synod_server_clock_ahead_seconds{job="synod", instance="a"}', values: -60x30 }
-      - { series: 'synod_server_clock_ahead_seconds{job="synod", instance="b"}', values: 0x30 }
-    alert_rule_test:
-      - { alertname: SynodClockWrong, eval_time: 4m }
-      - alertname: SynodClockWrong
-        eval_time: 6m
-        exp_alerts:
-          - exp_labels: { job: synod, instance: a, severity: warning }
-            exp_annotations: { summary: "The clock of a differs from the others. Set it right." }
-
-  - interval: 1m
-    input_series:
       - { series: 'synod_build_info{job="synod", instance="a", version="1"}', values: 1x400 }
       - { series: 'synod_build_info{job="synod", instance="b", version="2"}', values: 1x400 }
     alert_rule_test:
@@ -182,12 +130,12 @@ tests:
 
   - interval: 1m
     input_series:
-      - { series: 'synod_gateway_certificates_running_out{job="synod", instance="a"}', values: 1x30 }
-      - { series: 'synod_gateway_certificates_running_out{job="synod", instance="b"}', values: 0x30 }
+      - { series: 'synod_check{job="synod", instance="a", subject="servers", name="server 3"}', values: 2x30 }
+      - { series: 'synod_check{job="synod", instance="b", subject="servers", name="server 3"}', values: 0x9 2x20 }
     alert_rule_test:
-      - { alertname: SynodCertificateRunsOut, eval_time: 14m }
-      - alertname: SynodCertificateRunsOut
+      - { alertname: SynodCheckFails, eval_time: 14m }
+      - alertname: SynodCheckFails
         eval_time: 16m
         exp_alerts:
-          - exp_labels: { job: synod, instance: a, severity: warning }
-            exp_annotations: { summary: "A certificate of a or of its proxy runs out soon, or has. Renew it; synod doctor says which." }
+          - exp_labels: { job: synod, subject: servers, name: server 3, severity: warning }
+            exp_annotations: { summary: "synod: the check of server 3 fails. synod status says why, and what to do." }

@@ -1,16 +1,17 @@
 import { mkdtempSync, readdirSync, rmdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { diagnose, type Host } from '../../src/monitor/diagnosis';
+import { diagnose, ELSEWHERE, type Examination, type Host } from '../../src/monitor/diagnosis';
 import { DiskProbe } from '../../src/monitor/disk';
+import { fails } from '../../src/monitor/findings';
 import type { WebProbe } from '../../src/monitor/web-probe';
 import type { Checkup } from '../../src/protocol/wire/peer';
 import { ToolRequests } from '../../src/server/reports/tool-requests';
 import { until } from '../protocol/transport/until';
 import { ServerHarness } from '../server/harness';
+import { CONFIG, checked, expiringIn, report, WITHOUT_GATEWAY_3, WITHOUT_NODE_3, withAll } from './reports';
 
-const GIB = 1024 ** 3;
-const DISK = { syncUs: 900, error: '', freeBytes: 50 * GIB, sizeBytes: 100 * GIB, isMemory: false };
+const DISK = { syncUs: 900, error: '', isMemory: false };
 const WELL: Checkup = { version: '1.0.0', protocol: 13, keys: 'k', settings: 's', ports: [], disk: DISK };
 const PORTS = ['tcp://a:1', 'tcp://a:2'].map((address) => ({
   owner: 'server 1',
@@ -30,38 +31,78 @@ function found(third: Partial<Host>, all: Partial<Host> = {}): readonly string[]
     ...(id === 3 && third),
   }));
   const hosts = [...servers, { name: 'this host', isServer: false, ...well }];
-  return diagnose({ hosts, ports: PORTS, problems: [], electionTimeoutMs: 400 })
+  return diagnose({ hosts, ports: PORTS, checks: [], chatHosts: [], electionTimeoutMs: 400 })
     .filter(({ level }) => level !== 'ok')
     .map(({ level, text }) => `${level}: ${text}`);
 }
 
-const DAY_MS = 86_400_000;
+/** What is not well from this host's view. */
+function diagnosed(more: Partial<Examination>): readonly string[] {
+  const hosts = [{ name: 'this host', isServer: false, checkup: WELL }];
+  return diagnose({ hosts, ports: [], checks: [], chatHosts: [], electionTimeoutMs: 400, ...more })
+    .filter(({ level }) => level !== 'ok')
+    .map(({ level, text }) => `${level}: ${text}`);
+}
 
-test.each<[WebProbe, string]>([
-  [{ status: 101, certificate: { fromMs: -60 * DAY_MS, untilMs: 30 * DAY_MS } }, ''],
-  // Caddy's own certificates last twelve hours, and are renewed after eight.
-  [{ status: 101, certificate: { fromMs: -DAY_MS / 3, untilMs: DAY_MS / 6 } }, ''],
+test.each<[Partial<WebProbe>, string]>([
+  [{ status: 101 }, ''],
   [
-    { status: 101, certificate: { fromMs: -80 * DAY_MS, untilMs: 10 * DAY_MS } },
-    'warning: the certificate of U expires in 10 days',
-  ],
-  [
-    { status: 101, certificate: { fromMs: -80 * DAY_MS, untilMs: -3 * DAY_MS } },
-    'problem: the certificate of U expired 3 days ago',
+    { status: 101, distrust: 'CERT_HAS_EXPIRED' },
+    'warning: U answers, and WebSockets get through, but this host does not trust its certificate: CERT_HAS_EXPIRED',
   ],
   [{ status: 200 }, 'problem: U answers, but WebSockets do not get through'],
   [{ status: 502 }, 'problem: U answers with 502'],
-  [{ status: 'ENOTFOUND' }, 'warning: this host cannot reach U: ENOTFOUND'],
+  [{ error: 'ENOTFOUND' }, 'warning: this host cannot reach U: ENOTFOUND'],
 ])('a visit of the web app: %j', (webApp, expected) => {
-  const hosts = [{ name: 'this host', isServer: false, checkup: WELL }];
-  const findings = diagnose({
-    hosts,
-    ports: [],
-    problems: [],
-    electionTimeoutMs: 400,
-    gateway: { nowMs: 0, webApp: { url: 'U', ...webApp } },
-  });
-  expect(findings.flatMap(({ level, text }) => (level === 'ok' ? [] : `${level}: ${text}`)).join()).toBe(expected);
+  expect(diagnosed({ webApp: { url: 'U', status: 0, error: '', ...webApp } }).join()).toBe(expected);
+});
+
+const onNode1 = CONFIG.servers.map((one) => (one.id === 2 ? { ...one, rep: 'tcp://node1:9' } : one));
+const oneBalancer = report({ balancers: [{ id: 1, phase: 'not-queried' }] });
+
+test.each<[string, Partial<Examination>, readonly string[]]>([
+  ['three whole hosts', { checks: checked(report()), chatHosts: ['node1', 'node2'] }, []],
+  ['a floating address', { checks: checked(report()), chatHosts: [ELSEWHERE] }, []],
+  [
+    'a name with one address',
+    { checks: checked(report()), chatHosts: ['node2'] },
+    ["node2: it is the only working host that the chat's name leads to"],
+  ],
+  [
+    'a name whose other address has no working gateway',
+    { checks: checked(WITHOUT_GATEWAY_3), chatHosts: ['node2', 'node3'] },
+    ["node2: it is the only working host that the chat's name leads to"],
+  ],
+  [
+    'two servers on one host',
+    { checks: checked(report(), { servers: onNode1 }) },
+    ['node1: 1 of 3 servers would be left'],
+  ],
+  [
+    'one balancer',
+    { checks: checked(oneBalancer, { balancers: [CONFIG.balancers[0]] }) },
+    ['node1: it has the only working balancer; it has the only working gateway'],
+  ],
+  [
+    'a dead host',
+    { checks: checked(WITHOUT_NODE_3) },
+    ['node1: 1 of 3 servers would be left', 'node2: 1 of 3 servers would be left'],
+  ],
+])('names each host whose loss would stop the chat: %s', (_, examination, expected) => {
+  const named = diagnosed(examination).filter((text) => text.startsWith('warning: losing '));
+  expect(named.map((text) => text.replace(/warning: losing | would stop the chat/g, ''))).toEqual(expected);
+});
+
+test('shows every check that fails', () => {
+  const checks = checked(
+    withAll({ disk: { freeBytes: 1, sizeBytes: 99 }, backup: { round: 1, ageMs: 1e10 }, balancers: [1] }, () => ({
+      status: 503,
+      certificate: expiringIn(1),
+    })),
+  );
+  const failing = checks.filter(fails).map(({ level, text }) => `${level}: ${text}`);
+  expect(failing).toHaveLength(15);
+  expect(diagnosed({ checks })).toEqual(expect.arrayContaining(failing));
 });
 
 test('hosts that are well get no advice', () => expect(found({})).toEqual([]));
@@ -77,8 +118,6 @@ test.each<[string, Partial<Checkup>]>([
   ['; 1.1.0 (protocol 13) on server 3', { version: '1.1.0', settings: 'other defaults' }],
   ['warning: server 3: a sync takes 80.0 ms', { disk: { ...DISK, syncUs: 80_000 } }],
   ['problem: server 3: a sync takes 900.0 ms', { disk: { ...DISK, syncUs: 900_000 } }],
-  ['warning: server 3: only 5.0 of 100.0 GiB', { disk: { ...DISK, freeBytes: 5 * GIB } }],
-  ['problem: server 3: only 0.5 of 100.0 GiB', { disk: { ...DISK, freeBytes: GIB / 2 } }],
   ['problem: server 3 cannot write to its data folder (EROFS)', { disk: { ...DISK, error: 'EROFS' } }],
   ['warning: server 3 has its data in memory', { disk: { ...DISK, isMemory: true } }],
 ])('%s', (text, checkup) => {
@@ -99,7 +138,7 @@ test('the clock that differs from most is wrong, and a slow answer is no wrong c
 test('a server does one checkup at a time, answers meanwhile, and never passes an old one off as new', async () => {
   const { core } = new ServerHarness();
   const check = jest.fn(async () => WELL);
-  const tools = new ToolRequests(check);
+  const tools = new ToolRequests(check, () => core.status());
   const sendRequest = (begin: boolean) => tools.answer({ type: 'CheckupRequest', begin }, core);
   const notYet = { type: 'CheckupReply' };
   expect([sendRequest(true), sendRequest(true), sendRequest(false)]).toEqual([notYet, notYet, notYet]);

@@ -9,7 +9,7 @@ import { freePorts } from '../harness/ports';
 const TOKEN = '0123456789abcdef';
 const GATEWAY: Watched = {
   ...STARTING,
-  metrics: async () => gatewayMetrics({ connections: 3, certificates: [] }),
+  metrics: async () => gatewayMetrics(3),
 };
 let server: Server | undefined;
 let port = 0;

@@ -63,6 +63,7 @@ export class LocalCluster {
       founders: Array.from({ length: size }, (_, index) => index + 1),
       balancers: [{ id: 1, clients: next(), servers: next() }],
       storage: 'memory',
+      maxBackupAgeHours: 0,
       keys: '',
       access,
       limits: {

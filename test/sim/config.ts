@@ -30,6 +30,7 @@ export function configOf(plan: Plan): ClusterConfig {
     founders,
     balancers: [balancerOf(1), ...Array.from({ length: plan.balancers - 1 }, (_, at) => balancerOf(at + 2))],
     storage: plan.storage,
+    maxBackupAgeHours: 0,
     keys: '',
     access: { ...OPEN_TO_ALL, firstAdmin: personKey(WARDEN.number) },
     // V8 gives objects built with spreads new hidden classes, which would deoptimize all code that reads a limit in each run.

@@ -1,5 +1,6 @@
 /** All features of the chat. Append new ones: the list index determines the wire numbers of their commands, events and queries. */
 
+import { alerts } from './alerts';
 import { away } from './away';
 import { bots } from './bots';
 import { consumers } from './consumers';
@@ -68,4 +69,5 @@ export const FEATURES = [
   terminals,
   pictures,
   lookups,
+  alerts,
 ] as const;

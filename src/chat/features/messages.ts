@@ -4,6 +4,7 @@ import { checked, count, flag, type Of, oneOf, optional, text, textTo, typed } f
 import { type Application, roomOfKey } from '../application';
 import { Attachment } from '../attachments';
 import { command, event, feature, internal, listed, messageKind, query, type Result } from '../feature';
+import { ALERT_SENDER } from '../ids';
 import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTES } from '../limits';
 import { isConversation, nicksIn, numberIn } from '../names';
 import { MENTION_DETAILS } from '../notified';
@@ -131,6 +132,7 @@ export function conversationFor(state: ChatState, { key, role, rooms }: Person, 
   const nicks = nicksIn(`@${named}`);
   const found = state.conversationWith(key, named);
   const people = found === undefined ? [] : conversationOf(found);
+  if (people.includes(ALERT_SENDER)) return refuse('recipient-sends-alerts', state.nickOf(ALERT_SENDER));
   // A guest must neither find out who else has an account, nor introduce people from different rooms to each other.
   const hasAll = (room: string) => people.every((one) => state.people.get(one)?.rooms.has(room));
   if (role === 'guest' && !(found && (state.roomsByKey.has(found) || [...rooms.keys()].some(hasAll))))

@@ -223,6 +223,7 @@ export function listOwnRooms(state: ChatState, key: PersonKey, max: number): rea
   const rooms = Array.from(state.people.get(key)?.rooms.keys() ?? [], stateOf);
   const unread = state
     .conversations(key)
+    .filter((room) => mayRead(state, key, room))
     .map(stateOf)
     .filter((room) => room.read < room.messages);
   return [...rooms, ...unread.slice(-max)];

@@ -51,6 +51,7 @@ export async function demo(flags: Omit<ChatFlags, 'config' | 'connect'>): Promis
       admin: keyText(signerFor(flags).key),
     });
     const config = path.join(folder, 'cluster.json');
+    await writeFile(config, JSON.stringify({ ...JSON.parse(await readFile(config, 'utf8')), maxBackupAgeHours: 0 }));
     const log = await open(path.join(folder, 'cluster.log'), 'a');
     const run = (...args: string[]) =>
       children.push(spawnBound(synod(['supervise', '--', ...args, '--config', config]), log.fd));

@@ -12,12 +12,14 @@ import { ConfigError } from '../../config/problems';
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
 import type { ExitError } from '../../lib/exit';
 import { counted } from '../../lib/format';
-import { thisMachine } from '../../lib/machine';
+import { pause, thisMachine } from '../../lib/machine';
+import type { Transport } from '../../protocol/transport/transport';
 import { loadLog } from '../../store/data-folder/examine';
 import type { Snapshot } from '../../store/data-folder/snapshot-file';
 import { type ConfigFlags, configOf, idsOf, tell, transportOf } from '../context';
 import { usageError } from '../errors';
 import { identityOf, openFolderOf, refuseOldData } from '../folders';
+import { requestFrom } from '../maintain/server-requests';
 import { isOnThisHost } from '../maintain/verify';
 import { serverKeys } from '../security';
 
@@ -26,6 +28,9 @@ import { serverKeys } from '../security';
  * The tokens are timestamps, but a burst of lock grants can push them slightly ahead.
  */
 const CLOCK_SLACK_MS = 60_000;
+/** How often, and at which interval, the servers are told of a backup until one has recorded it. */
+const RECORD_TRIES = 20;
+const RECORD_MS = 100;
 
 export interface BackupFlags extends ConfigFlags {
   readonly withoutMajority?: boolean;
@@ -49,10 +54,24 @@ export async function backup(folder: string, flags: BackupFlags): Promise<string
     const { snapshot, server, fetchedBytes } = await withBackup(folder, 'write', (into) => copyCluster(into, options));
     if (withoutMajority)
       tell(`the backup has only what server ${server} knows; later messages may have been acknowledged`);
+    else await recordBackup(config, transport, server, snapshot.round);
     return summaryOf(folder, snapshot, `${megabytes(fetchedBytes)} from server ${server}`);
   } finally {
     await transport.close();
   }
+}
+
+/** Records the backup in the log, for the check of its age. @param server the ID of the server that was copied */
+async function recordBackup(config: ClusterConfig, transport: Transport, server: number, round: number): Promise<void> {
+  const request = { type: 'StatusRequest', backedUp: round } as const;
+  for (let tries = 0; tries < RECORD_TRIES; tries += 1) {
+    // The other servers are tried only later, because a dead one would delay every backup.
+    const ids = tries < 2 ? [server] : config.servers.map(({ id }) => id);
+    const replies = await requestFrom(config, transport, ids, request, 'StatusReply');
+    if (replies.some(({ status }) => (status.backup?.round ?? 0) >= round)) return;
+    await pause(thisMachine, RECORD_MS);
+  }
+  tell('the backup is complete, but the cluster could not record it, and may warn that the last one is old');
 }
 
 async function backupStopped(folder: string, config: ClusterConfig, id: number, before?: number): Promise<string> {

@@ -8,7 +8,7 @@ import { GatewaySession } from '../../gateway/gateway-session';
 import { describeError, Provider } from '../../gateway/sign-in/provider';
 import { settledWithin, thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
-import { ok, problem, type Verdict, warning } from '../../monitor/diagnosis';
+import { ok, problem, type Verdict, warning } from '../../monitor/findings';
 import { SIGN_IN_HEADER } from '../../protocol/wire/sign-in';
 import { connectionTo, targetOf } from '../chat/target';
 import { connectAsGateway } from '../run/gateway-cluster';

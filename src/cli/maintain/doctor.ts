@@ -1,22 +1,21 @@
 /** `synod doctor`: has every server run checks on its host, compares the results, and prints problems with advice. */
-import { X509Certificate } from 'node:crypto';
-import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { portsOf } from '../../config/keys/holders';
 import { webAppAddress } from '../../config/keys/invitation-link';
-import type { ClusterConfig, ServerConfig } from '../../config/schema';
+import { type ClusterConfig, hostOf, type ServerConfig } from '../../config/schema';
 import { EXIT } from '../../lib/exit';
 import { freshRandom, systemClock } from '../../lib/machine';
+import { checksOf, gatewaysOf } from '../../monitor/checks';
 import { checkHost } from '../../monitor/checkup';
-import { diagnose, type GatewayCheck, type Host, showFindings } from '../../monitor/diagnosis';
-import { validityOf } from '../../monitor/validity';
-import { probeWebApp } from '../../monitor/web-probe';
+import { diagnose, ELSEWHERE, type Host } from '../../monitor/diagnosis';
+import { showFindings } from '../../monitor/findings';
+import { addressesOf, probeWebApp } from '../../monitor/web-probe';
 import type { Transport } from '../../protocol/transport/transport';
 import { createZeroMqTransport } from '../../protocol/transport/zeromq';
 import { configOf, printResult, type ReportFlags } from '../context';
 import { serverKeys } from '../security';
 import { type SendRequest, withServer } from './server-requests';
-import { fetchReport, problemsOf } from './status';
+import { fetchReport } from './status';
 
 /** How many times each server's clock is sampled. The sample with the shortest round trip is used. */
 const CLOCK_READINGS = 5;
@@ -34,8 +33,9 @@ export async function doctor(flags: ReportFlags): Promise<number> {
   const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security: keys.security });
   const ports = portsOf(config);
   const withKey = ports.filter(({ domain }) => domain === 'servers' || keys.balancer);
-  const [gateway, signIn, report, checkup, ...servers] = await Promise.all([
-    checkGateway(config),
+  const [webApp, chatHosts, signIn, report, checkup, ...servers] = await Promise.all([
+    config.url ? probeWebApp(webAppAddress(config.url)) : undefined,
+    chatHostsOf(config),
     oidc && import('./doctor-sign-in').then(({ checkSignIn }) => checkSignIn(config, oidc)),
     fetchReport(config, transport, keys),
     checkHost(config, transport, withKey),
@@ -44,9 +44,10 @@ export async function doctor(flags: ReportFlags): Promise<number> {
   const findings = diagnose({
     hosts: [...servers, { name: 'this host', isServer: false, checkup, clock: { aheadMs: 0, errorMs: 0 } }],
     ports,
-    problems: problemsOf(report, limits.server.servingLagRounds),
+    checks: checksOf(report, config, systemClock.wallMs()),
+    chatHosts,
     electionTimeoutMs: limits.paxos.electionTimeoutMs,
-    gateway,
+    webApp,
     signIn,
   });
   printResult(flags, findings, showFindings(findings));
@@ -54,19 +55,17 @@ export async function doctor(flags: ReportFlags): Promise<number> {
   return findings.some(({ level }) => level === 'problem') ? EXIT.failure : EXIT.ok;
 }
 
-async function checkGateway(config: ClusterConfig): Promise<GatewayCheck> {
-  const url = config.url && webAppAddress(config.url);
-  const webApp = url ? { url, ...(await probeWebApp(url)) } : undefined;
-  return { nowMs: systemClock.wallMs(), webApp, certificate: certificateIn(config.gateway?.tlsCert) };
-}
-
-function certificateIn(file: string | undefined): GatewayCheck['certificate'] {
-  try {
-    return file ? { file, ...validityOf(new X509Certificate(readFileSync(file))) } : undefined;
-  } catch {
-    // Not an error: only the gateway's host has the certificate, and the gateway itself reports an unreadable one.
-    return undefined;
-  }
+/** For each address of the chat's name, the host that has it. */
+async function chatHostsOf(config: ClusterConfig): Promise<readonly string[]> {
+  if (!config.url) return [];
+  const names = [
+    ...config.balancers.map(({ clients }) => ({ host: hostOf(clients), url: clients })),
+    ...gatewaysOf(config),
+  ];
+  const [ofChat = [], ...ofHosts] = await Promise.all(
+    [config.url, ...names.map(({ url }) => url)].map((url) => addressesOf(hostOf(url))),
+  );
+  return ofChat.map((address) => names.find((_, at) => ofHosts[at]?.includes(address))?.host ?? ELSEWHERE);
 }
 
 function examine(config: ClusterConfig, server: ServerConfig, transport: Transport): Promise<Host> {

@@ -81,6 +81,9 @@ function entryOf(entry: Entry): string {
       return `${entry.on ? 'active' : 'idle'} ${entry.session}`;
     case 'expire':
       return `expire ${entry.lock}`;
+    case 'announce':
+      return `announce ${entry.key}`;
+    case 'backed-up':
     case 'sign-in-rules':
     case 'sweep':
     case 'erase':

@@ -1,6 +1,6 @@
 /** Sends requests from a command directly to a running server. */
 import type { ClusterConfig, ServerConfig } from '../../config/schema';
-import type { Transport } from '../../protocol/transport/transport';
+import type { Requester, Transport } from '../../protocol/transport/transport';
 import { createPeerCodec, type PeerEnvelope } from '../../protocol/wire/peer';
 
 /** How long to wait for an answer, milliseconds. */
@@ -11,11 +11,32 @@ type PeerMessage = PeerEnvelope['message'];
 /** Resolves with the server's reply; undefined if there is no valid one in time. */
 export type SendRequest = (message: PeerMessage) => Promise<PeerEnvelope | undefined>;
 
+/** The part of a transport that requests to servers and balancers need. */
+export type Connecting = Pick<Transport, 'connectRequester' | 'connectDealer'>;
+
+/** For repeated requests: a connection stays open while its server answers, which saves a name lookup and a handshake each time. */
+export function keepingRequesters(transport: Transport): Connecting {
+  const idle = new Map<string, Requester>();
+  const connectRequester = (address: string): Requester => {
+    const requester = idle.get(address) ?? transport.connectRequester(address);
+    idle.delete(address);
+    let answer: Uint8Array | undefined;
+    return {
+      sendRequest: async (payload, timeoutMs) => {
+        answer = await requester.sendRequest(payload, timeoutMs);
+        return answer;
+      },
+      close: () => (answer && !idle.has(address) ? idle.set(address, requester) : requester.close()),
+    };
+  };
+  return { connectRequester, connectDealer: transport.connectDealer.bind(transport) };
+}
+
 /** Connects to the server, passes `act` a function that sends requests, and disconnects when `act` settles. */
 export function withServer<Result>(
   { cluster }: ClusterConfig,
   { rep }: ServerConfig,
-  transport: Transport,
+  transport: Connecting,
   act: (sendRequest: SendRequest) => Promise<Result>,
 ): Promise<Result> {
   const codec = createPeerCodec(cluster);
@@ -33,7 +54,7 @@ export function withServer<Result>(
 /** Sends `request` to the servers with these IDs, in parallel. @returns the replies of type `replyType` that arrive in time */
 export async function requestFrom<Type extends PeerMessage['type']>(
   config: ClusterConfig,
-  transport: Transport,
+  transport: Connecting,
   ids: readonly number[],
   request: PeerMessage,
   replyType: Type,
@@ -46,7 +67,7 @@ export async function requestFrom<Type extends PeerMessage['type']>(
 }
 
 /** Returns the membership reports of those servers in `ids` that answer. */
-export async function requestMembers(config: ClusterConfig, ids: readonly number[], transport: Transport) {
+export async function requestMembers(config: ClusterConfig, ids: readonly number[], transport: Connecting) {
   const replies = await requestFrom(config, transport, ids, { type: 'MembersRequest' }, 'MembersReply');
   return replies.map(({ report }) => report);
 }

@@ -1,22 +1,30 @@
-/** `synod status`: requests the state of all servers and balancers, and prints it with a list of problems. */
+/** `synod status`: requests the state of all servers and balancers, and prints it with the checks that fail. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { areOtherLogs, hasLogId } from '../../chat/log-id';
 import { formatHealth, table, votes } from '../../client/text/cluster';
 import { readPublicKeys } from '../../config/keys/public-keys';
 import { ConfigError } from '../../config/problems';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../../config/schema';
 import { EXIT } from '../../lib/exit';
-import { balancerName, formatBytes, formatDuration } from '../../lib/format';
-import type { Transport } from '../../protocol/transport/transport';
-import { type BalancerInfo, decodeToClient, encodeClient } from '../../protocol/wire/frames';
+import { formatBytes, formatDuration } from '../../lib/format';
+import { systemClock } from '../../lib/machine';
+import {
+  type BalancerReport,
+  type Check,
+  type ClusterReport,
+  checksOf,
+  ofCommonLog,
+  type ServerReport,
+} from '../../monitor/checks';
+import { fails, showFindings } from '../../monitor/findings';
+import { decodeToClient, encodeClient } from '../../protocol/wire/frames';
 import type { ServerStatus } from '../../protocol/wire/peer';
 import { latestOf } from '../../server/peers/member-change';
 import { configOf, idsOf, print, type ReportFlags, transportOf } from '../context';
 import { usageError } from '../errors';
 import { checkDataFolders } from '../folders';
 import { type StatusKeys, statusKeys } from '../security';
-import { ANSWER_TIMEOUT_MS, requestFrom, requestMembers } from './server-requests';
+import { ANSWER_TIMEOUT_MS, type Connecting, requestFrom, requestMembers } from './server-requests';
 
 /** The polling interval of --watch. */
 const WATCH_MS = 1000;
@@ -27,30 +35,7 @@ export interface StatusFlags extends ReportFlags {
   readonly check?: boolean;
 }
 
-/** A server's state. Only the ID is known if it did not answer, or if no request was sent because a key is missing. */
-export type ServerReport = ServerStatus | { readonly id: number; readonly state: 'unreachable' | 'not-queried' };
-
-export type BalancerReport =
-  | BalancerInfo
-  /** The balancer of another cluster answers at the configured address. */
-  | { readonly phase: 'other-cluster'; readonly cluster: string }
-  | { readonly phase: 'unreachable' }
-  | { readonly phase: 'not-queried' };
-
-/** What `--json` prints, one object on each line. */
-export interface ClusterReport {
-  readonly cluster: string;
-  /** The id of the leader that a majority of the members follow; 0: none. */
-  readonly leader: number;
-  /** The IDs of the voting members according to the log. During a membership change, the configuration lists more servers. */
-  readonly members: readonly number[];
-  readonly servers: readonly ServerReport[];
-  readonly balancers: readonly (BalancerReport & { readonly id: number })[];
-  /** The healthiest entry of `balancers`: one that serves clients, or failing that, one that answers. */
-  readonly balancer: BalancerReport;
-}
-
-/** @returns the exit status: 0 if anything answered; with `check` only if nothing is wrong */
+/** @returns the exit status: 0 if anything answered; with `check` only if no check finds a problem */
 export async function status(flags: StatusFlags): Promise<number> {
   if (flags.check && flags.watch) throw usageError('--check and --watch: use only one of them');
   const config = configOf(flags);
@@ -60,10 +45,11 @@ export async function status(flags: StatusFlags): Promise<number> {
   try {
     do {
       const report = await fetchReport(config, transport, keys);
-      const problems = problemsOf(report, config.limits.server.servingLagRounds);
-      if (flags.json) print(JSON.stringify({ ...report, problems }));
-      else if (flags.check) print(checkLine(report, problems));
-      else printReport(report, problems, flags);
+      const checks = checksOf(report, config, systemClock.wallMs());
+      const problems = textsOf(checks, 'problem');
+      if (flags.json) print(JSON.stringify({ ...report, problems, checks }));
+      else if (flags.check) print(checkLine(report, checks));
+      else printReport(report, checks, flags);
       if (!flags.watch) return statusOf(report, flags.check ? problems : []);
       await sleep(WATCH_MS);
     } while (!hasOtherServers(config, flags));
@@ -85,17 +71,23 @@ function hasOtherServers(config: ClusterConfig, flags: StatusFlags): boolean {
   }
 }
 
-/** Requests the status of all servers and balancers in parallel. @param who which of the two groups to contact */
+/**
+ * Requests the status of all servers and balancers in parallel.
+ * @param who which of the two groups to contact
+ * @param own the status of the calling server, whose host may be unable to reach its own address
+ */
 export async function fetchReport(
   config: ClusterConfig,
-  transport: Transport,
+  transport: Connecting,
   who: Pick<StatusKeys, 'servers' | 'balancer'> = { servers: true, balancer: true },
+  own?: ServerStatus,
 ): Promise<ClusterReport> {
   const ofBalancer = async ({ id, clients }: BalancerConfig) => {
     if (!who.balancer) return { id, phase: 'not-queried' } as const;
     return { id, ...(await requestBalancerStatus(config, clients, transport)) };
   };
   const ofServer = async ({ id }: ServerConfig): Promise<ServerReport> => {
+    if (id === own?.id) return own;
     if (!who.servers) return { id, state: 'not-queried' };
     const [reply] = await requestFrom(config, transport, [id], { type: 'StatusRequest' }, 'StatusReply');
     return reply?.status ?? { id, state: 'unreachable' };
@@ -111,7 +103,7 @@ export async function fetchReport(
 }
 
 /** The IDs of the voting servers. The servers are asked only if the membership has ever changed. */
-async function membersOf(config: ClusterConfig, servers: readonly ServerReport[], transport: Transport) {
+async function membersOf(config: ClusterConfig, servers: readonly ServerReport[], transport: Connecting) {
   const answered = servers.filter((server) => 'pid' in server);
   const mayDiffer = config.generation !== undefined || answered.some(({ ballot }) => ballot.includes(':'));
   const latest = latestOf(await requestMembers(config, mayDiffer ? answered.map(({ id }) => id) : [], transport));
@@ -124,18 +116,7 @@ export function votersOf({ servers, members }: ClusterReport): readonly number[]
   return members.filter((id) => voting.some((server) => server.id === id));
 }
 
-/** The servers that answered, except those whose log ID is not the most common one: they hold an unrelated history. */
-function ofCommonLog(servers: readonly ServerReport[]): readonly ServerStatus[] {
-  const answered = servers.filter((server) => 'pid' in server);
-  const having = (logId: string) => answered.filter((server) => server.logId === logId).length;
-  const [common = ''] = answered
-    .map(({ logId }) => logId)
-    .filter(hasLogId)
-    .sort((a, b) => having(b) - having(a));
-  return answered.filter(({ logId }) => !areOtherLogs(logId, common));
-}
-
-function requestBalancerStatus(config: ClusterConfig, address: string, transport: Transport): Promise<BalancerReport> {
+function requestBalancerStatus(config: ClusterConfig, address: string, transport: Connecting): Promise<BalancerReport> {
   return new Promise((resolve) => {
     const dealer = transport.connectDealer(
       address,
@@ -168,17 +149,23 @@ function statusOf({ balancer, servers }: ClusterReport, problems: readonly strin
   return problems.length === 0 ? EXIT.ok : EXIT.failure;
 }
 
-function printReport(report: ClusterReport, problems: readonly string[], { watch }: StatusFlags): void {
+function printReport(report: ClusterReport, checks: readonly Check[], { watch }: StatusFlags): void {
   const clearScreen = watch && process.stdout.isTTY ? '\u001b[H\u001b[J' : '';
   print(clearScreen + showReport(report).join('\n'));
-  if (problems.length > 0) print('', ...problems);
+  if (checks.some(fails)) print('', ...showFindings(checks.filter(fails)));
+}
+
+function textsOf(checks: readonly Check[], wanted: Check['level']): readonly string[] {
+  return checks.filter(({ level }) => level === wanted).map(({ text }) => text);
 }
 
 /** One line in the form that Nagios and similar tools show. */
-export function checkLine({ cluster, servers, leader }: ClusterReport, problems: readonly string[]): string {
-  if (problems.length > 0) return `SYNOD PROBLEM - ${cluster}: ${problems.join('; ')}`;
+export function checkLine({ cluster, servers, leader }: ClusterReport, checks: readonly Check[]): string {
+  const problems = textsOf(checks, 'problem');
+  const warnings = textsOf(checks, 'warning').map((text) => `; warning: ${text}`);
+  if (problems.length > 0) return `SYNOD PROBLEM - ${cluster}: ${problems.join('; ')}${warnings.join('')}`;
   const all = servers.length === 1 ? 'the only server is up' : `all ${servers.length} servers are up and in step`;
-  return `SYNOD OK - ${cluster}: ${all}, server ${leader} leads`;
+  return `SYNOD OK - ${cluster}: ${all}, server ${leader} leads${warnings.join('')}`;
 }
 
 /** Formats the report for a terminal: a summary, the balancers, and a table of the servers. */
@@ -225,86 +212,4 @@ function showBalancer(balancer: BalancerReport): string {
   const { phase, clients, connected, uptimeMs, pid } = balancer;
   const servers = connected.join(' ') || 'none';
   return `${phase}   clients ${clients}   servers ${servers}   up ${formatDuration(uptimeMs)}   pid ${pid}`;
-}
-
-// ---- problems -------------------------------------------------------------------------------------------------------
-
-/** What is wrong with a server in each state; '' if nothing is. */
-const PROBLEM_OF_STATE: Readonly<Record<ServerReport['state'], string>> = {
-  unreachable: 'does not answer',
-  'not-queried': 'was not queried, because no server key is on this host',
-  new: 'waits for the other servers',
-  starting: 'is starting',
-  outdated: 'has an old copy of its data and is asking the others',
-  recovering: 'lost its data and is asking the others',
-  restoring: 'is getting its data from the others',
-  'catching-up': 'is catching up and has no clients meanwhile',
-  candidate: 'has no leader',
-  follower: '',
-  leader: '',
-};
-
-/**
- * Everything that is wrong with a cluster, for operators.
- * @param lagRounds how many committed rounds a server may be behind
- * @returns a sentence for each problem
- */
-export function problemsOf(
-  { leader, members, servers, balancers }: ClusterReport,
-  lagRounds: number,
-): readonly string[] {
-  const answered = servers.filter((server) => 'pid' in server);
-  const [newestServer] = ofCommonLog(servers).toSorted((a, b) => b.committed - a.committed);
-  const ofServers = servers.flatMap((server) => {
-    const isMember = members.includes(server.id);
-    const text = [
-      isMember ? '' : 'is not a member: finish the change with synod members, or remove it',
-      isMember || server.state !== 'new' ? PROBLEM_OF_STATE[server.state] : '',
-      ...('pid' in server && newestServer ? differences(server, newestServer, leader, lagRounds) : []),
-    ];
-    return text.filter((each) => each !== '').map((each) => `server ${server.id} ${each}`);
-  });
-  const noLeader = leader === 0 && answered.length > 0 ? ['no leader has a majority'] : [];
-  const ofBalancers = balancers.flatMap((one) =>
-    problemsOfBalancer(balancerName(one.id, balancers.length), one, servers),
-  );
-  const unknown = members
-    .filter((id) => !servers.some((server) => server.id === id))
-    .map((id) => `server ${id} is a member, but not in this configuration: get the newest copy`);
-  return [...unknown, ...noLeader, ...ofServers, ...ofBalancers];
-}
-
-/** Lists a server's problems relative to the most up-to-date server. Each check that passes yields ''. */
-function differences(
-  server: ServerStatus,
-  newestServer: ServerStatus,
-  leader: number,
-  lagRounds: number,
-): readonly string[] {
-  if (areOtherLogs(server.logId, newestServer.logId)) return [`has another log than server ${newestServer.id}`];
-  const lag = newestServer.committed - server.committed;
-  const { clockAheadMs } = server;
-  const clock = `${formatDuration(Math.abs(clockAheadMs))} ${clockAheadMs > 0 ? 'ahead of' : 'behind'} the others`;
-  return [
-    server.differs.length > 0 ? `has a different history than server ${server.differs.join(' and server ')}` : '',
-    clockAheadMs === 0 ? '' : `has a clock that is ${clock}: correct it`,
-    lag > lagRounds ? `is ${lag} rounds behind` : '',
-    leader !== 0 && server.leader !== 0 && server.leader !== leader ? `follows server ${server.leader}` : '',
-  ];
-}
-
-function problemsOfBalancer(name: string, balancer: BalancerReport, servers: readonly ServerReport[]): string[] {
-  switch (balancer.phase) {
-    case 'unreachable':
-      return [`${name} does not answer`];
-    case 'not-queried':
-      return [`${name} was not queried, because no client key is on this host`];
-    case 'other-cluster':
-      return [`${name} of another cluster answers: ${balancer.cluster}`];
-    default: {
-      const missing = servers.filter(({ id }) => !balancer.connected.includes(id));
-      const phase = balancer.phase === 'serving' ? [] : [`${name} is ${balancer.phase}`];
-      return [...phase, ...missing.map(({ id }) => `${name} has no connection to server ${id}`)];
-    }
-  }
 }

@@ -11,7 +11,6 @@ import { type Logger, logOf } from '../../lib/log';
 import { settledWithin, thisMachine } from '../../lib/machine';
 import { A_NETWORK, isNetwork } from '../../lib/networks';
 import { ownName } from '../../lib/processes';
-import { Certificates } from '../../monitor/certificates';
 import { gatewayHealth, gatewayMetrics } from '../../monitor/metrics';
 import { type Target, type TargetFlags, targetOf } from '../chat/target';
 import { configOf } from '../context';
@@ -55,18 +54,16 @@ export async function gateway(flags: GatewayFlags): Promise<number> {
 /** @throws ConfigError, ExitError */
 export async function startGateway(flags: GatewayFlags, target: Target): Promise<Running> {
   const log = logOf('gateway');
-  const certificates = new Certificates(thisMachine, log);
-  const tls = tlsOf(flags, certificates, log);
+  const tls = tlsOf(flags, log);
   const watch = await monitor('gateway', flags, log);
   const { url, protocols, hasBalancer, http, close } = await connectGateway(target, flags, log);
   const connections = new Connections(protocols, thisMachine.timers);
   const listeners = await listen(flags, tls, (socket) => connections.accept(socket), http, log);
-  if (flags.proxy !== undefined) certificates.watchProxy(url);
   if (flags.webPort && !isChildOfRun())
     log.info(`the web app is at ${url} (${ownName()} invite NICK lets a browser in)`);
   watch({
     health: () => gatewayHealth(hasBalancer()),
-    metrics: async () => gatewayMetrics({ connections: connections.size, certificates: certificates.figures() }),
+    metrics: async () => gatewayMetrics(connections.size),
   });
   return {
     failed: new Promise<Error>(() => {}),
@@ -81,18 +78,10 @@ export async function startGateway(flags: GatewayFlags, target: Target): Promise
 }
 
 /** @throws ExitError */
-function tlsOf(
-  { tlsCert: cert, tlsKey: key }: GatewayFlags,
-  certificates: Certificates,
-  log: Logger,
-): GatewayTls | undefined {
+function tlsOf({ tlsCert: cert, tlsKey: key }: GatewayFlags, log: Logger): GatewayTls | undefined {
   if (cert === undefined || key === undefined) return undefined;
   const tls = new GatewayTls({ cert, key }, (text) => log.warn(text));
-  certificates.onOwn(cert, tls.pems.cert);
-  tls.onRenewed((pems) => {
-    log.info(`${cert} has a new certificate, which new connections get`);
-    certificates.onOwn(cert, pems.cert);
-  });
+  tls.onRenewed(() => log.info(`${cert} has a new certificate, which new connections get`));
   return tls;
 }
 

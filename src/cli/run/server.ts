@@ -23,7 +23,7 @@ import { freshRandom, thisMachine } from '../../lib/machine';
 import { keyText } from '../../lib/signer';
 import { checkHost, portsUsedBy } from '../../monitor/checkup';
 import { DiskProbe } from '../../monitor/disk';
-import { STARTING, serverHealth, serverMetrics } from '../../monitor/metrics';
+import { checkMetrics, STARTING, serverHealth, serverMetrics } from '../../monitor/metrics';
 import type { Transport } from '../../protocol/transport/transport';
 import { type RunningServer, runServer } from '../../server/process';
 import { HistoryError } from '../../store/history/bytes';
@@ -44,6 +44,7 @@ import { limitHeapGrowth } from './heap-growth';
 import { type Running, untilSignal } from './lifetime';
 import { type MonitorFlags, monitor } from './monitor';
 import { exitWithParent, preventRestart } from './supervise';
+import { ClusterWatch } from './watch-cluster';
 
 export interface ServerFlags extends ConfigFlags, MonitorFlags {
   readonly id: number;
@@ -78,6 +79,7 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
   });
   const watch = await monitor('server', flags, log);
   const disk = config.storage === 'disk' ? new DiskProbe(self.dataDir) : undefined;
+  const cluster = new ClusterWatch(self.id, () => config, log);
   return startRepairing(async (damage) => {
     if (damage) watch(STARTING);
     const transport = transportOf(config, security);
@@ -94,6 +96,7 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
       random: freshRandom(),
       log,
       checkHost: () => checkHost(config, transport, portsUsedBy(self.id, config), disk),
+      measured: () => ({ disk: disk?.known, probes: cluster.probes.latest }),
     }).catch(async (error) => {
       await storage.close();
       throw error;
@@ -101,9 +104,10 @@ export async function startServer(flags: ServerFlags, first: ClusterConfig): Pro
     running = started;
     // The configuration file may have changed while the server was starting.
     started.setServers(config.servers);
+    cluster.start(started, transport);
     watch({
       health: () => serverHealth(started.figures()),
-      metrics: async () => serverMetrics(started.figures(), await disk?.space()),
+      metrics: async () => [...serverMetrics(started.figures(), await disk?.space()), ...checkMetrics(cluster.checks)],
     });
     return started;
   });

@@ -39,6 +39,21 @@ const signed = converted(
   (value) => (value >= 0 ? 2 * value : -2 * value - 1),
 );
 
+/** Printable ASCII without spaces, so it is safe to write to a terminal. */
+const word = textLike(/^[!-~]{0,300}$/, 'a word');
+
+/** A server's latest request to a gateway. `isLocal`: it went to the server's own host, instead of the address that DNS gives. */
+const Probe = record({
+  url: text,
+  isLocal: flag,
+  /** The HTTP status; 0 without a response, and then `error` says why. */
+  status: count,
+  error: word,
+  /** The validity of the TLS certificate, in milliseconds since 1970. */
+  certificate: optional(record({ fromMs: count, untilMs: count })),
+});
+export type Probe = Of<typeof Probe>;
+
 export const ServerStatus = record({
   id: ServerId,
   pid: count,
@@ -65,11 +80,20 @@ export const ServerStatus = record({
   files: count,
   fileBytes: count,
   fileQuota: count,
+  /** The last backup. If `round` is 0 there is none, and the age is that of the cluster. */
+  backup: optional(record({ round: count, ageMs: count })),
+  /** The IDs of the balancers that answer this server. */
+  balancers: optional(listOf(count, 64)),
+  disk: optional(record({ freeBytes: count, sizeBytes: count })),
+  probes: optional(listOf(Probe, 64)),
 });
 export type ServerStatus = Of<typeof ServerStatus>;
 
-/** Asks a server for its status. Sent by the `synod status` command, which is not a server and so uses the sender ID 0. */
-const StatusRequest = typed('StatusRequest', {});
+/**
+ * Asks a server for its status. Sent by the `synod status` command, which is not a server and so uses the sender ID 0.
+ * After a backup, `synod backup` sets `backedUp` to its round, and the server proposes to record that.
+ */
+const StatusRequest = typed('StatusRequest', { backedUp: optional(count) });
 
 const StatusReply = typed('StatusReply', { status: ServerStatus });
 
@@ -95,9 +119,6 @@ export type StateDigest = Of<typeof StateDigest>;
 
 // ---- For `synod doctor` -------------------------------------------------------------------------------------------
 
-/** Printable ASCII without spaces, so it is safe to write to a terminal. */
-const word = textLike(/^[!-~]{0,300}$/, 'a word');
-
 /** The result of a connection attempt to a port. */
 const Reach = oneOf([
   'open',
@@ -112,7 +133,7 @@ const Reach = oneOf([
 export type Reach = Of<typeof Reach>;
 
 /** `syncUs` is the median time of several test syncs. `error` is the system error code if they failed, else ''. */
-const DiskCheck = record({ syncUs: count, error: word, freeBytes: count, sizeBytes: count, isMemory: flag });
+const DiskCheck = record({ syncUs: count, error: word, isMemory: flag });
 export type DiskCheck = Of<typeof DiskCheck>;
 
 /** The results of the checks that a process ran on its host for `synod doctor`. */

@@ -103,6 +103,11 @@ export class Balancers {
     } else if (isNew) this.context.log('warn', reason);
   }
 
+  /** Whether a balancer answers this server's heartbeats. */
+  answers(at: number, nowMs: number): boolean {
+    return nowMs - (this.get(at).heardMs ?? Number.NEGATIVE_INFINITY) < ABANDONED_MS;
+  }
+
   /** Whether this may be a newly added server. It can start, and even vote, before any balancer has the new configuration. */
   private mayBeNewServer(): boolean {
     const { options, chat, view } = this.context;

@@ -1,4 +1,5 @@
 /** The server's metrics for monitoring. Collecting them costs a few additions per round, and none per post. */
+import type { Alert } from '../../chat/features/alerts';
 import { Durations } from '../../lib/durations';
 import type { ServerSummary } from '../../protocol/wire/client';
 import type { ServerStatus } from '../../protocol/wire/peer';
@@ -25,6 +26,8 @@ export interface ServerFigures {
   /** How many servers are voting members. This server may not be one yet. */
   readonly members: number;
   readonly people: number;
+  readonly admins: number;
+  readonly alerts: readonly Alert[];
   readonly rooms: number;
   /** How many events the search index lags behind. */
   readonly unindexed: number;

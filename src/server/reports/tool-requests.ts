@@ -1,5 +1,5 @@
 /** Answers requests from command-line tools. Every reply is immediate, because peers share the socket and would be blocked. */
-import type { Checkup, PeerEnvelope } from '../../protocol/wire/peer';
+import type { Checkup, PeerEnvelope, ServerStatus } from '../../protocol/wire/peer';
 import type { ServerCore } from '../core';
 
 type Message = PeerEnvelope['message'];
@@ -25,13 +25,16 @@ export class ToolRequests {
   private checkup: Checkup | undefined;
 
   /** @param checkHost examines the host of this server, if it has a real one; never rejects */
-  constructor(private readonly checkHost: () => Promise<Checkup> | undefined) {}
+  constructor(
+    private readonly checkHost: () => Promise<Checkup> | undefined,
+    private readonly status: () => ServerStatus,
+  ) {}
 
   /** @returns the reply; undefined if the message is not a tool's request */
-  answer(request: Message, core: Pick<ServerCore, 'status' | 'memberReport' | 'rescueReport'>): Message | undefined {
+  answer(request: Message, core: Pick<ServerCore, 'memberReport' | 'rescueReport'>): Message | undefined {
     switch (request.type) {
       case 'StatusRequest':
-        return { type: 'StatusReply', status: core.status() };
+        return { type: 'StatusReply', status: this.status() };
       case 'CheckupRequest':
         if (request.begin && !this.isChecking) void this.check();
         return { type: 'CheckupReply', checkup: this.checkup };

@@ -26,6 +26,7 @@ const config: ClusterConfig = {
   founders: [1, 2, 3],
   balancers: [{ id: 1, clients: 'tcp://b:1', servers: 'tcp://b:2' }],
   storage: 'memory',
+  maxBackupAgeHours: 0,
   keys: '',
   access: OPEN_TO_ALL,
   limits: { ...LIMITS, paxos: { ...LIMITS.paxos, requestTimeoutMs: 50 } },

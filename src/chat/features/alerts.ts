@@ -1,0 +1,87 @@
+/**
+ * Alerts: direct messages to all admins about a missing host, a full disk, a certificate or the backup (ADR 63). The leader decides
+ * what to say (monitor/announcer.ts). The log records it, so that no later leader says it again.
+ */
+import { count, flag, listOf, type Of, optional, record, text, textTo, typed } from '../../lib/schema';
+import { type Application, roomOfKey } from '../application';
+import { feature } from '../feature';
+import { ALERT_SENDER, withoutCommand } from '../ids';
+import { KeyedTable } from '../keyed-table';
+import { ALERT_SENDER_NICK } from '../names';
+import { conversationKey } from '../rooms';
+import type { TableFormat } from '../table';
+import { shorten } from '../text';
+
+/** An alert that ended this long ago is forgotten. Until then, a new incident counts as a repetition. */
+export const FORGET_MS = 12 * 3_600_000;
+export const MAX_ANNOUNCED = 64;
+
+const Label = textTo(1024);
+/** The failing checks that the admins know of; empty once they were told that it is over. */
+const Announced = listOf(record({ name: Label, isProblem: flag }), MAX_ANNOUNCED);
+
+/** `key`: a host, or a subject such as the disks. `changedAt`: the time of the last message, on the log's monotonic clock. */
+const Alert = record({ key: Label, announced: Announced, incidents: count, changedAt: count });
+export type Alert = Of<typeof Alert>;
+
+/** Sends `text` to all admins. It is ignored unless `after` is the alert's `changedAt`, or 0 for a new one, so a duplicate does nothing. */
+export const Announce = typed('announce', { key: Label, after: count, announced: Announced, text });
+export type Announce = Of<typeof Announce>;
+
+/** A backup has all rounds below `round`. With 0 there is none, and the entry starts the grace period for the first. */
+export const BackedUp = typed('backed-up', { round: count });
+export type BackedUp = Of<typeof BackedUp>;
+
+/** `at`: when the backup ended, on the log's monotonic clock. */
+const LastBackup = record({ round: count, at: count });
+type LastBackup = Of<typeof LastBackup>;
+
+export class Alerts extends KeyedTable<Alert> {
+  static readonly format: TableFormat<Alert> = {
+    name: 'alerts',
+    row: Alert,
+    head: optional(LastBackup),
+    check: ({ key }, snapshot) => snapshot.once('alert', key),
+  };
+
+  lastBackup: LastBackup | undefined;
+
+  head(): LastBackup | undefined {
+    return this.lastBackup;
+  }
+
+  override restore(rows: readonly Alert[], head: unknown): void {
+    super.restore(rows);
+    this.lastBackup = head as LastBackup | undefined;
+  }
+
+  onBackup(round: number, at: number): void {
+    if (this.lastBackup && round <= this.lastBackup.round) return;
+    this.lastBackup = { round, at };
+    this.state.note(`backup ${round} ${at}`);
+  }
+
+  /** @param now on the log's monotonic clock */
+  record({ key, announced }: Announce, now: number): void {
+    for (const one of this.rows())
+      if (one.announced.length === 0 && now - one.changedAt >= FORGET_MS) this.byKey.delete(one.key);
+    const { incidents = 0, changedAt = 0, announced: before = [] } = this.get(key) ?? {};
+    const begun = before.length === 0 ? 1 : 0;
+    this.put({ key, announced, incidents: incidents + begun, changedAt: Math.max(now, changedAt + 1) });
+    this.state.note(`alert ${key} ${announced.length} ${now}`);
+  }
+}
+
+export function applyAnnounce(application: Application, entry: Announce): void {
+  const { state } = application;
+  const table = state.table(Alerts);
+  if (entry.after !== (table.get(entry.key)?.changedAt ?? 0)) return;
+  table.record(entry, application.monotonicTime);
+  const message = { kind: 'message', text: shorten(entry.text, state.limits.textBytes), bot: true } as const;
+  for (const admin of [...state.admins].sort()) {
+    const key = conversationKey(admin, ALERT_SENDER);
+    application.addEvent(roomOfKey(state, key, key), withoutCommand(ALERT_SENDER_NICK), message);
+  }
+}
+
+export const alerts = feature({ tables: [Alerts] });

@@ -1,0 +1,51 @@
+/** Runs the list of checks in each server, on the same report as `synod status`. The leader tells the admins what fails. */
+import { formatHealth } from '../../client/text/cluster';
+import type { ClusterConfig } from '../../config/schema';
+import type { Logger } from '../../lib/log';
+import { systemClock, systemTimers } from '../../lib/machine';
+import { Announcer, CHECK_MS } from '../../monitor/announcer';
+import { type Check, checksOf, hostOfServer } from '../../monitor/checks';
+import { GatewayProbes } from '../../monitor/web-probe';
+import type { Transport } from '../../protocol/transport/transport';
+import type { RunningServer } from '../../server/process';
+import { type Connecting, keepingRequesters } from '../maintain/server-requests';
+import { fetchReport, votersOf } from '../maintain/status';
+
+export class ClusterWatch {
+  /** The results of the latest run. */
+  checks: readonly Check[] = [];
+  readonly probes = new GatewayProbes();
+  private readonly announcer = new Announcer();
+
+  /** @param configNow returns the configuration with the present list of servers */
+  constructor(
+    private readonly id: number,
+    private readonly configNow: () => ClusterConfig,
+    private readonly log: Logger,
+  ) {}
+
+  /** Watches until the server has ended. @param transport the server's own */
+  start(server: RunningServer, transport: Transport): void {
+    const keeping = keepingRequesters(transport);
+    const cancel = systemTimers.every(CHECK_MS, () => (server.hasEnded() ? cancel() : void this.run(server, keeping)));
+  }
+
+  private async run(server: RunningServer, transport: Connecting): Promise<void> {
+    const config = this.configNow();
+    void this.probes.run(config, hostOfServer(config, this.id));
+    const report = await fetchReport(config, transport, { servers: true, balancer: false }, server.figures().status);
+    this.checks = checksOf(report, config, systemClock.wallMs());
+    // Without a leader nothing can be said, and this server may be the one that is cut off.
+    if (report.leader === 0) return;
+    const { alerts, admins, status } = server.figures();
+    const health = formatHealth(votersOf(report).length, report.members.length, report.leader);
+    const due = this.announcer.onChecks(this.checks, alerts, health);
+    if (report.leader !== this.id) return;
+    if (!status.backup) server.propose({ type: 'backed-up', round: 0 });
+    // Alerts wait for the first admin.
+    for (const entry of admins > 0 ? due : []) {
+      this.log.warn(`telling the admins: ${entry.text}`);
+      server.propose(entry);
+    }
+  }
+}

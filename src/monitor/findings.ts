@@ -1,0 +1,38 @@
+/** The results of checks, and how `synod status` and `synod doctor` print them. */
+
+/** In the order of severity. */
+export const LEVELS = ['ok', 'warning', 'problem'] as const;
+
+export interface Verdict {
+  readonly level: (typeof LEVELS)[number];
+  readonly text: string;
+  /** What the operator should do. */
+  readonly advice?: string;
+}
+
+export type Finding = Verdict & { readonly subject: string };
+
+export function ok(text: string): Verdict {
+  return { level: 'ok', text };
+}
+
+export function warning(text: string, advice: string): Verdict {
+  return { level: 'warning', text, advice };
+}
+
+export function problem(text: string, advice?: string): Verdict {
+  return { level: 'problem', text, ...(advice && { advice }) };
+}
+
+export function fails({ level }: Verdict): boolean {
+  return level !== 'ok';
+}
+
+/** Formats findings as lines for a terminal. Consecutive findings with the same advice get it once. */
+export function showFindings(findings: readonly Finding[]): readonly string[] {
+  return findings.flatMap(({ level, subject, text, advice }, at) => {
+    const head = `${level.padEnd(9)}${subject.padEnd(11)}`;
+    const isShown = advice && advice !== findings[at + 1]?.advice;
+    return [`${head}${text}`, ...(isShown ? [`${' '.repeat(head.length)}→ ${advice}`] : [])];
+  });
+}

@@ -1,0 +1,75 @@
+import { Alerts, type Announce, FORGET_MS } from '../../src/chat/features/alerts';
+import { listOwnRooms } from '../../src/chat/features/read-markers';
+import { mayRead } from '../../src/chat/visibility';
+import { keyFor } from '../people';
+import { ALICE, BOB, restored, id, World } from './world';
+
+const CAROL = id(0xc);
+const ALARM: Announce = {
+  type: 'announce',
+  key: 'disks',
+  after: 0,
+  announced: [{ name: 'disk 1', isProblem: false }],
+  text: 'nearly full',
+};
+
+/** Alice and Bob are admins, and Carol is not. */
+function chat(): World {
+  const world = new World().governedBy(ALICE);
+  for (const [session, nick] of [
+    [ALICE, 'alice'],
+    [BOB, 'bob'],
+    [CAROL, 'carol'],
+  ] as const)
+    world.open(session, nick);
+  world.does(ALICE, { type: 'role', who: 'bob', role: 'admin' });
+  return world;
+}
+
+const unreadOf = (world: World, session: string) => listOwnRooms(world.state, keyFor(session), 10);
+
+test('each admin gets an alert as an unread direct message, once, and a member gets none', () => {
+  const world = chat();
+  const { events, audiences } = world.apply(ALARM, ALARM);
+  expect(events).toMatchObject(new Array(2).fill({ kind: 'message', nick: '_synod', text: 'nearly full' }));
+  expect(audiences.flat()).not.toContain(keyFor(CAROL));
+  for (const admin of [ALICE, BOB]) expect(unreadOf(world, admin)).toEqual([{ name: '@_synod', messages: 1, read: 0 }]);
+  expect(world.state.resolveRoom(keyFor(CAROL), '@_synod')).toBeUndefined();
+  expect(restored(world.state).table(Alerts).rows()).toEqual(world.state.table(Alerts).rows());
+});
+
+test('a former admin can no longer read the alerts', () => {
+  const world = chat();
+  world.apply(ALARM);
+  const room = world.state.resolveRoom(keyFor(BOB), '@_synod') as string;
+  const readers = () => [ALICE, BOB, CAROL].filter((one) => mayRead(world.state, keyFor(one), room));
+  expect(readers()).toEqual([BOB]);
+  world.does(ALICE, { type: 'role', who: 'bob', role: 'member' });
+  expect([readers(), unreadOf(world, BOB)]).toEqual([[], []]);
+});
+
+test('a reply to an alert is refused with the reason', () => {
+  const world = chat();
+  world.apply(ALARM);
+  const { outcomes } = world.does(ALICE, { type: 'direct', nick: '_synod', text: 'thanks', kind: 'message' });
+  expect(outcomes[0]?.refusal?.message).toBe('_synod only sends alerts to admins, and cannot receive messages');
+});
+
+test('an alert that ended long ago is forgotten, and an open one is not', () => {
+  const world = chat();
+  const table = world.state.table(Alerts);
+  world.apply(ALARM, { ...ALARM, key: 'tls' });
+  world.apply({ ...ALARM, after: table.get('disks')?.changedAt ?? 0, announced: [] });
+  world.timeMs += FORGET_MS + 10;
+  world.apply({ ...ALARM, key: 'backup' });
+  expect(table.rows().map(({ key }) => key)).toEqual(['tls', 'backup']);
+});
+
+test('the time of the last backup is in the snapshot, and a late duplicate does not renew it', () => {
+  const world = chat();
+  for (const round of [0, 7, 7, 0]) {
+    world.timeMs += 1000;
+    world.apply({ type: 'backed-up', round });
+  }
+  expect(restored(world.state).table(Alerts).lastBackup).toEqual({ round: 7, at: 2000 });
+});
