@@ -91,7 +91,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     chat: ['limits', 'access'],
     'protocol/transport': 'types',
   },
-  'config/keys': { lib: 'all', config: 'all', 'protocol/transport': ['security'] },
+  'config/keys': { lib: 'all', config: 'all', 'protocol/wire': 'types', 'protocol/transport': ['security'] },
   'store/history': { lib: 'all', chat: WHAT_IS_SAID, 'store/journal': ['storage', 'file-tasks'] },
   balancer: {
     lib: 'all',
@@ -193,7 +193,7 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'config/keys': ['token'],
     'gateway/webhooks': 'all',
     'gateway/slack': ['errors', 'service'],
-    'protocol/wire': ['client', 'frames', 'proof', 'ticket'],
+    'protocol/wire': ['client', 'frames', 'greeting', 'proof', 'ticket'],
     'protocol/transport': 'types',
   },
   web: {
@@ -283,13 +283,14 @@ const MAY_IMPORT: Readonly<Record<string, Readonly<Record<string, Grant>>>> = {
     'store/search': ['thread'],
     balancer: 'all',
     client: 'all',
+    'client/library': ['transport'],
     chat: NAMES_AND_SAID,
   },
   // What other programs import.
   'client/library': {
     lib: 'all',
     config: ['limits', 'client-limits', 'problems'],
-    'config/keys': ['identity', 'key-file', 'token'],
+    'config/keys': ['identity', 'key-file', 'known-addresses', 'token'],
     'protocol/transport': ['zeromq'],
     client: ['session/'],
     chat: NAMES_AND_SAID,
@@ -315,7 +316,7 @@ const HOMES: Readonly<Record<string, readonly string[]>> = {
   '@noble/hashes/sha2.js': ['web/'],
   'prom-client': ['monitor/endpoint.ts'],
   'web-push': ['gateway/push/deliver.ts'],
-  ws: ['gateway/websockets.ts'],
+  ws: ['gateway/websockets.ts', 'client/library/transport.ts'],
   hono: ['gateway/http/', 'gateway/sign-in/', 'gateway/slack/'],
   'openid-client': ['gateway/sign-in/provider.ts'],
   '@hono/node-server': ['gateway/http/'],

@@ -20,7 +20,15 @@ import {
 import { Throttle } from '../lib/rate';
 import type { PeerKey } from '../protocol/transport/transport';
 import { type Bundle, bytesOf, type Parcel } from '../protocol/wire/bundles';
-import type { Addressee, Assignment, BalancerInfo, ClientFrame, ServerFrame, Token } from '../protocol/wire/frames';
+import type {
+  Addressee,
+  Addresses,
+  Assignment,
+  BalancerInfo,
+  ClientFrame,
+  ServerFrame,
+  Token,
+} from '../protocol/wire/frames';
 import { decodeClient } from '../protocol/wire/frames';
 import { ClientLifecycle } from './client-lifecycle';
 import { type Client, Clients } from './clients';
@@ -38,6 +46,8 @@ export interface BalancerOptions {
   readonly serverIds: readonly number[];
   /** Whether the cluster has other balancers. */
   readonly hasSiblings: boolean;
+  /** The addresses that clients learn. */
+  readonly addresses: Addresses;
   /** 16 random hexadecimal digits, new for each process. */
   readonly instance: string;
   readonly pid: number;
@@ -127,7 +137,6 @@ export class Balancer {
     else if (isNext || (number === 1 && parcels.length === 0)) {
       if (!isNext) this.connections.begin(connection, connectionId, nowMs);
       this.out.beat(connection);
-      if (this.mayBeCutOff(nowMs)) this.out.answer(connection, { type: 'info', info: this.info(nowMs) });
     } else this.out.refuseConnection(connection, connectionId);
     return this.out.take();
   }
@@ -185,6 +194,9 @@ export class Balancer {
         this.out.answer(peer, { type: 'info', info: this.info(nowMs) });
         // A peer that only polls the status sends no pings. Request an acknowledgement, or its count of unread bytes grows forever.
         if (this.flow.isCheckDue(this.flow.of(peer))) this.out.token(peer, 'check');
+        break;
+      case 'addresses-request':
+        this.out.answer(peer, { type: 'addresses', addresses: this.options.addresses });
         break;
       default:
         this.out.warnThrottled(this.badFrames, 'dropped an undecodable frame from a client', nowMs);

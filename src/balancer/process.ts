@@ -1,6 +1,6 @@
 /** Runs the balancer as a process: connects the core, which makes all decisions, to two ROUTER sockets and a timer. */
 
-import type { BalancerConfig, ClusterConfig } from '../config/schema';
+import { addressesOf, type BalancerConfig, type ClusterConfig } from '../config/schema';
 import type { ExitError } from '../lib/exit';
 import type { Logger } from '../lib/log';
 import { Alarm, type Machine } from '../lib/machine';
@@ -45,6 +45,7 @@ export async function runBalancer(options: RunBalancerOptions): Promise<RunningB
     {
       cluster: config.cluster,
       serverIds: config.servers.map(({ id }) => id),
+      addresses: addressesOf(config),
       hasSiblings: config.balancers.length > 1,
       instance: Buffer.from(machine.randomBytes(8)).toString('hex'),
       pid: machine.pid,

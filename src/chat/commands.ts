@@ -239,6 +239,8 @@ const Open = typed('open', {
   resume: flag,
   ...seen,
   visit: optional(Visit),
+  /** Whether the request came through a gateway's web port, which anybody can reach without the client key. */
+  isRelayed: optional(flag),
 });
 export type Open = Of<typeof Open>;
 

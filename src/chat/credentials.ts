@@ -79,6 +79,7 @@ function refuseRevoked(state: ChatState, person: Person, open: Open): Refusal {
 /** Refuses an unknown device that has no code, unless the access rules let it in. */
 function refuseUnknownDevice(state: ChatState, open: Open): Refusal | undefined {
   const { access } = state;
+  if (open.isRelayed && !state.isFirstAdmin(open.key)) return refuse('not-invited');
   if (isGateway(state, open)) return undefined;
   if (!isAnonymous(open))
     return access.mode === 'open' || state.isFirstAdmin(open.key) ? undefined : refuse('not-invited');

@@ -23,6 +23,8 @@ export function clientLimits(textBytes: number, frameBytes: number) {
     pingMs: 1000,
     /** A balancer that is silent for this long counts as gone. */
     silenceMs: 4000,
+    /** A client that has waited this long without any progress tries another balancer. The pause doubles up to `resendMaxMs`. */
+    stallMs: 4000,
     /** A command or query without an answer is sent again after this time. The pause doubles up to `resendMaxMs`. */
     resendMs: 3000,
     resendMaxMs: 30_000,

@@ -287,6 +287,11 @@ export function gatewayUrlsOf(config: Pick<ClusterConfig, 'balancers' | 'gateway
   return [...new Set(config.balancers.flatMap((one) => hostUrlOf(config, one) ?? []))];
 }
 
+/** The addresses that the balancers report to clients. */
+export function addressesOf(config: Pick<ClusterConfig, 'balancers' | 'gateway' | 'url'>) {
+  return { url: config.url, balancers: endpointsOf(config), gateways: gatewayUrlsOf(config) };
+}
+
 /** Whether a host name or IP address is a loopback one, and so unusable from other hosts. */
 export function isLoopbackHost(host: string): boolean {
   return /^(localhost|127\..*|\[::1\])$/.test(host);

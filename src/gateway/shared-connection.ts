@@ -2,11 +2,16 @@
  * The single connection from a gateway to a balancer (ADR 41). It multiplexes one channel per client, with one heartbeat for all.
  * If a bundle of frames is lost, the connection is reset and every client sends `hello` again.
  */
-import { type Balancers, connectBalancers, type SharedConnection } from '../client/session/balancers';
+import {
+  type BalancerConnection,
+  type Balancers,
+  connectBalancers,
+  type SharedConnection,
+} from '../client/session/balancers';
 import type { ClientLimits } from '../config/client-limits';
 import type { Cancel } from '../lib/machine';
 import type { RefusalReason } from '../protocol/transport/security';
-import type { Dealer, Frames, OnConnectionChange } from '../protocol/transport/transport';
+import type { Frames, OnConnectionChange } from '../protocol/transport/transport';
 import { decodeBundle, encodeBundle, inGroups, nextNumber, type Parcel } from '../protocol/wire/bundles';
 import { decodeToClient, encodeClient } from '../protocol/wire/frames';
 
@@ -22,6 +27,9 @@ const MIN_WAITING = 4;
 /** The memory that a waiting message takes besides its payload. */
 const MESSAGE_BYTES = 512;
 
+/** The status request is larger than a packet, so that a link which drops large packets does not pass for a working one. */
+const INFO_REQUEST = [encodeClient({ type: 'info-request' }), new Uint8Array(2048)];
+
 type OnFrames = Parameters<SharedConnection['open']>[0];
 
 interface Channel {
@@ -36,7 +44,7 @@ interface Channel {
 export class GatewayConnection implements SharedConnection {
   private readonly channels = new Map<number, Channel>();
   private lastChannel = 0;
-  private dealer: Dealer | undefined;
+  private dealer: BalancerConnection | undefined;
   private stopHeartbeats: Cancel = () => {};
   private isConnected = false;
   /** The state of the connection to the balancer, as last reported to the clients that share it. */
@@ -49,10 +57,16 @@ export class GatewayConnection implements SharedConnection {
   /** Heartbeats since the balancer last sent anything. Elapsed time would cause a false timeout if this process were paused. */
   private silentBeats = 0;
   private waitingBytes = 0;
+  /** Whether the balancer last reported that it has a server. */
+  private hasServer = false;
+  /** Heartbeats since any client got a payload from its server. */
+  private idleBeats = 0;
+  /** For how many more heartbeats a client's stall counts, unless a payload arrives. */
+  private stallBeats = 0;
 
   constructor(private readonly balancers: Balancers & { readonly limits: ClientLimits }) {}
 
-  open(onFrames: OnFrames, onConnectionChange: OnConnectionChange): Dealer {
+  open(onFrames: OnFrames, onConnectionChange: OnConnectionChange): BalancerConnection {
     this.connect();
     this.lastChannel = nextNumber(this.lastChannel);
     const [number, { state }] = [this.lastChannel, this];
@@ -65,6 +79,7 @@ export class GatewayConnection implements SharedConnection {
         channel.hasSent = true;
         if (isOpen()) this.send(number, route, payload);
       },
+      onStall: () => this.onStall(),
       close: () => {
         if (!this.channels.delete(number)) return;
         this.dropWaiting(channel);
@@ -78,9 +93,23 @@ export class GatewayConnection implements SharedConnection {
     this.dealer?.close();
   }
 
-  /** Whether a balancer answers. */
-  get isUp(): boolean {
+  /** Why the cluster does not answer through this connection; '' if it does. */
+  get problem(): string {
+    if (!this.isUp) return 'no balancer';
+    if (!this.hasServer) return 'no server';
+    return this.stallBeats > 0 ? 'nothing is confirmed' : '';
+  }
+
+  private get isUp(): boolean {
     return this.state[0] === 'up';
+  }
+
+  /** One client's stall may be its own fault, and must not move the others. So it counts only if nobody gets anything. */
+  private onStall(): void {
+    const { pingMs, stallMs, resendMaxMs } = this.balancers.limits;
+    if ((this.idleBeats + 1) * pingMs < stallMs) return;
+    this.stallBeats = resendMaxMs / pingMs;
+    this.dealer?.onStall?.();
   }
 
   /** Connects to a balancer. Idempotent, and also called by `open`. */
@@ -107,8 +136,8 @@ export class GatewayConnection implements SharedConnection {
     this.sent = this.received = this.silentBeats = 0;
     this.outgoing = [];
     this.sendBundle([]);
-    // Request the balancer's status. If it has no usable server, the gateway fails over to another balancer.
-    this.dealer?.send([encodeClient({ type: 'info-request' }), EMPTY]);
+    this.hasServer = false;
+    this.dealer?.send(INFO_REQUEST);
     this.setState('up');
   }
 
@@ -125,7 +154,11 @@ export class GatewayConnection implements SharedConnection {
     const { pingMs, silenceMs } = this.balancers.limits;
     if (this.isUp && (this.silentBeats + 1) * pingMs >= silenceMs) this.setState('down');
     this.silentBeats += 1;
+    this.idleBeats += 1;
+    this.stallBeats = Math.max(0, this.stallBeats - 1);
     this.sendBundle([]);
+    // If the balancer has no usable server, its answer makes the gateway fail over to another one.
+    this.dealer?.send(INFO_REQUEST);
   }
 
   private send(channel: number, route: Uint8Array, payload: Uint8Array): void {
@@ -151,10 +184,12 @@ export class GatewayConnection implements SharedConnection {
     const frame = !bundle && frames[0] ? decodeToClient(frames[0]) : undefined;
     if (frame?.type === 'check')
       this.dealer?.send([encodeClient({ type: 'ping', assignment: 0, token: frame.token }), EMPTY]);
+    if (frame?.type === 'info') this.hasServer = frame.info.phase === 'serving';
     if (bundle?.connectionId !== this.id || !this.isConnected) return;
     if (!this.isUp || bundle.number !== nextNumber(this.received)) return this.reset();
     this.received = bundle.number;
     for (const { routes, payload } of bundle.parcels) {
+      if (payload.length > 0) this.idleBeats = this.stallBeats = 0;
       let copy: Uint8Array | undefined;
       for (const { channel: number, route } of routes) {
         const channel = this.channels.get(number);

@@ -124,8 +124,9 @@ export interface GatewayFigures {
   readonly certificates: readonly { readonly of: string; readonly untilMs: number; readonly isExpiring: boolean }[];
 }
 
-export function gatewayHealth(hasBalancer: boolean): Health {
-  return { isReady: hasBalancer, state: hasBalancer ? 'serving' : 'no balancer' };
+/** @param problem why the cluster does not answer through the gateway; '' if it does */
+export function gatewayHealth(problem: string): Health {
+  return { isReady: problem === '', state: problem || 'serving' };
 }
 
 export function gatewayMetrics({ connections, certificates }: GatewayFigures): readonly Metric[] {

@@ -25,6 +25,7 @@ import {
   type RoomEvent,
   UNCONFIRMED,
 } from '../client/session/events';
+import type { Greeting } from '../client/session/gateway-dealer';
 import type { DeviceKey } from '../client/session/identity';
 import { Requests } from '../client/session/requests';
 import type { Outbox } from '../client/session/saved-session';
@@ -42,14 +43,14 @@ import { sentence } from './notice-text';
 import { isAccessRevoked, OfflineCopyStore } from './offline-copy-store';
 import { Pins } from './pins';
 import { isTouch } from './screen';
-import { clientOptions, GatewaySocket, type Greeting } from './socket';
+import { clientOptions, type GatewaySockets } from './socket';
 import { DRAFTS, load, save } from './storage';
 import { Toasts } from './toasts';
 import { focusInput } from './view/focus';
 
 export interface ChatOptions {
   readonly greeting: Greeting;
-  readonly socket: GatewaySocket;
+  readonly socket: GatewaySockets;
   readonly signer: DeviceKey;
   /** The stores of unconfirmed posts: those left by closed tabs, followed by a new one for this tab. */
   readonly outboxes: readonly Outbox[];
@@ -64,6 +65,8 @@ const CLOSED: ErrorEvent = {
 /** How many recent messages stay in the screen reader's live region, so that a screen reader that lags behind misses none. */
 const MAX_ANNOUNCEMENTS = 20;
 const HISTORY_MESSAGES = 50;
+/** How often a visible and a hidden tab probe their gateway. A browser may not report a dead connection for minutes. */
+const PROBE_MS = { visible: 2000, hidden: 15_000 };
 const DEFAULTS: Preferences = { ...DEFAULT_PREFERENCES, notify: 'off' };
 
 export class Chat {
@@ -121,7 +124,6 @@ export class Chat {
     const outbox = options.outboxes.at(code === '' ? 0 : -1) as Outbox;
     this.orphanedOutboxes = options.outboxes.filter((other) => other !== outbox && other.saved);
     this.client = this.connect(
-      options.socket,
       outbox,
       code,
       (event) => this.onEvent(event),
@@ -132,6 +134,7 @@ export class Chat {
     );
     for (const effect of effects) this.execute(effect);
     this.listen();
+    keepProbing(this.client);
     // An invitation code may switch this browser to another person, who must not see the previous user's saved messages.
     if (code === '') this.offlineCopy.showUntilOnline();
   }
@@ -281,15 +284,14 @@ export class Chat {
   }
 
   private connect(
-    transport: GatewaySocket,
     outbox: Outbox,
     code: string,
     onEvent: Chat['onEvent'],
     onProfiles?: ConnectOptions['onProfiles'],
   ): Client {
-    const { greeting, signer } = this.options;
+    const { greeting, socket, signer } = this.options;
     return new Client({
-      ...clientOptions(greeting, transport, signer),
+      ...clientOptions(greeting, socket, signer),
       code,
       history: HISTORY_MESSAGES,
       outbox,
@@ -418,7 +420,7 @@ export class Chat {
     withPush((push) => push.start(this, (on) => this.client.active(on)));
     void navigator.serviceWorker?.register('service-worker.js').catch(() => {});
     for (const outbox of this.orphanedOutboxes) {
-      const client = this.connect(new GatewaySocket(), outbox, '', (event) => {
+      const client = this.connect(outbox, '', (event) => {
         if (event.type === 'ended') client.dispose();
         if (event.type === 'error')
           this.act((model) =>
@@ -493,4 +495,14 @@ export function chooseFiles(pane: Pane): void {
 
 function savedPreferences(): Preferences {
   return { ...DEFAULTS, ...load<object>('preferences') };
+}
+
+function keepProbing(client: Client): void {
+  // The device may have slept or changed networks.
+  for (const type of ['focus', 'visibilitychange']) addEventListener(type, () => client.probe());
+  const probe = () => {
+    client.probe();
+    setTimeout(probe, PROBE_MS[document.visibilityState]);
+  };
+  probe();
 }

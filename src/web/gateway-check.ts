@@ -26,9 +26,9 @@ export class GatewayCheck {
     setTimeout(() => this.probe(), SPREAD_MS * Math.random());
   }
 
-  /** Call when a WebSocket failed before it opened. */
-  async onFailed(): Promise<void> {
-    this.failures = (await this.probe()) ? this.failures + 1 : 0;
+  /** Call when a WebSocket failed before it opened. @param isOpen whether one to another gateway is open */
+  async onFailed(isOpen: () => boolean): Promise<void> {
+    this.failures = (await this.probe()) && !isOpen() ? this.failures + 1 : 0;
     this.onChange();
   }
 

@@ -1,14 +1,15 @@
 /** The web app's entry point. It uses the same session and model as the terminal client, and renders with Preact. */
 
 import { render } from 'preact';
+import type { Greeting } from '../client/session/gateway-dealer';
 import { deferred } from '../lib/deferred';
 import { linkParts } from '../lib/format';
 import { keyText } from '../lib/signer';
 import { Chat } from './chat';
-import { setFileCookie } from './file-cookie';
+import { setFileLogin } from './file-login';
 import { GatewayCheck, NO_WEBSOCKETS } from './gateway-check';
-import { GatewaySocket, type Greeting } from './socket';
-import { convertOldState, deviceKey, isKeyNew, load, save, takeOutboxes } from './storage';
+import { GatewaySockets } from './socket';
+import { convertOldState, deviceKey, GREETING, isKeyNew, load, save, takeOutboxes } from './storage';
 import { App } from './view/app';
 import { lazy } from './view/lazy';
 import { Ending, Joining, Waiting } from './view/welcome';
@@ -19,24 +20,26 @@ const PAUSE_FACTOR = 2;
 const ProviderAnswer = lazy(async () => (await import('./sign-in/signed-out')).ProviderAnswer);
 const JoinTeam = lazy(async () => (await import('./sign-in/join-team')).JoinTeam);
 
-const wasHere = load('greeting') !== undefined;
+const wasHere = [GREETING, 'greeting'].some((name) => load(name) !== undefined);
 
 async function start(getKey = deviceKey): Promise<void> {
   const greeted = deferred<Greeting>();
   let redraw: () => void = () => gateway.isBlocked && render(<Waiting text={NO_WEBSOCKETS} />, document.body);
   const gateway = new GatewayCheck(() => redraw());
-  const socket = new GatewaySocket(gateway, (greeting) => {
-    save('greeting', greeting);
-    greeted.resolve(greeting);
-  });
+  let onGreeting = greeted.resolve;
+  const socket = new GatewaySockets((greeting) => {
+    save(GREETING, greeting);
+    onGreeting(greeting);
+  }, gateway);
   try {
     const signer = await getKey();
     convertOldState();
     // A tab that was still open with a replaced key may have saved posts of another person.
     const outboxes = (await takeOutboxes()).filter(({ saved }) => !saved || saved.device === keyText(signer.key));
-    await setFileCookie(signer);
     // The gateway's greeting has the cluster's name and limits. Prefer the saved one, so that the app can start while offline.
-    const greeting = load<Greeting>('greeting') ?? (await greeted.promise);
+    const greeting = load<Greeting>(GREETING) ?? (await greeted.promise);
+    onGreeting = ({ gateways }) => void setFileLogin(signer, gateways);
+    await setFileLogin(signer, greeting.gateways);
     redraw = throttled(() => render(<App chat={chat} gateway={gateway} />, document.body));
     const chat = new Chat({ greeting, socket, signer, outboxes, onChange: redraw });
   } catch (error) {

@@ -9,7 +9,7 @@ const NAME = 'last seen 3';
 /** The offline copy is shown only if connecting takes longer than this. Milliseconds. */
 const SHOW_AFTER_MS = 1000;
 const SAVE_AFTER_MS = 5000;
-const REVOKED_CODES = ['removed', 'suspended', 'device-removed', 'not-invited', 'bad-nick'];
+const REVOKED_CODES = ['removed', 'suspended', 'device-removed', 'not-invited'];
 /** Events that schedule a save. `welcome` is included so that the copy is emptied for a user who is no longer in any room. */
 const CHANGES = ['welcome', 'message', 'history', 'sidebar'];
 const ERASING = ['delete', 'erased', 'edit', 'topic', 'room-deleted'];

@@ -8,6 +8,7 @@ import { fromRow, toRow } from '../lib/schema';
 /** Increment the number in a storage key when the format of its value changes. */
 const OUTBOX = 'outbox 2 ';
 export const DRAFTS = 'drafts 2';
+export const GREETING = 'greeting 2';
 const NOT_SAVED =
   'your unsent messages cannot be saved, because browser storage is full or disabled: keep this tab open until they are sent';
 

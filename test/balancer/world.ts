@@ -16,6 +16,8 @@ import {
   type ToServerFrame,
 } from '../../src/protocol/wire/frames';
 
+export const ADDRESSES = { balancers: ['tcp://node1:7400'], gateways: ['https://node1/'] };
+
 export const LIMITS: BalancerLimits = {
   deadAfterMs: 1500,
   clientDeadAfterMs: 10_000,
@@ -363,7 +365,16 @@ export class World {
     const instance = `${String(this.instances).padStart(8, '0')}${(this.instances * 4096).toString(16).padStart(8, '0')}`;
     const { ids: serverIds, hasSiblings, limits } = this;
     return new Balancer(
-      { cluster: 'test', serverIds, hasSiblings, instance, pid: 7, limits, newToken: () => this.newToken() },
+      {
+        cluster: 'test',
+        serverIds,
+        hasSiblings,
+        addresses: ADDRESSES,
+        instance,
+        pid: 7,
+        limits,
+        newToken: () => this.newToken(),
+      },
       this.nowMs,
     );
   }

@@ -215,10 +215,11 @@ export async function inspect(page: Page, name: string): Promise<void> {
  */
 export async function network() {
   const sockets: Socket[] = [];
-  let state: 'up' | 'down' | 'no WebSockets' = 'up';
+  let state: 'up' | 'down' | 'silent' | 'no WebSockets' = 'up';
   const server = createServer((near) => {
     sockets.push(near.on('error', () => {}));
     near.once('data', (first) => {
+      if (state === 'silent') return;
       if (state === 'down') return void near.destroy();
       if (state === 'no WebSockets' && first.includes('Upgrade: websocket'))
         return void near.end('HTTP/1.1 400 Bad Request\r\n\r\n');
@@ -234,7 +235,7 @@ export async function network() {
   closedLater({ close: () => server.close() && reset() });
   const set = (next: typeof state) => {
     state = next;
-    if (state === 'down') for (const socket of sockets) socket.unpipe();
+    if (state === 'down' || state === 'silent') for (const socket of sockets) socket.unpipe();
   };
   return { url: `http://127.0.0.1:${port}`, set, reset };
 }

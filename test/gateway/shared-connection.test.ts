@@ -14,7 +14,7 @@ import {
   encodeToClient,
   PROTOCOL_VERSION,
 } from '../../src/protocol/wire/frames';
-import { LIMITS, NOTHING } from '../balancer/world';
+import { ADDRESSES, LIMITS, NOTHING } from '../balancer/world';
 
 const HELLO = [encodeClient({ type: 'hello', version: PROTOCOL_VERSION, cluster: '', previous: 0 }), NOTHING];
 
@@ -32,12 +32,12 @@ class Scene {
   private beat = () => {};
   private toGateway: (frames: Frames) => unknown = () => {};
   readonly balancer: Balancer;
-  private readonly connection: GatewayConnection;
+  readonly connection: GatewayConnection;
 
   constructor(limits = LIMITS) {
     let token = 0;
     const options = { cluster: 'test', serverIds: [1], hasSiblings: false, instance: '0'.repeat(16), pid: 1, limits };
-    this.balancer = new Balancer({ ...options, newToken: () => ++token }, 0);
+    this.balancer = new Balancer({ ...options, addresses: ADDRESSES, newToken: () => ++token }, 0);
     const connectDealer = (
       _: string,
       onFrames: (frames: Frames) => unknown,
@@ -63,7 +63,13 @@ class Scene {
 
   /** It says hello whenever a session would. */
   client(ready: () => Promise<void> | undefined = () => undefined) {
-    const client = { assignment: 0, hellos: 0, numbers: [] as number[], close: () => dealer.close() };
+    const client = {
+      assignment: 0,
+      hellos: 0,
+      numbers: [] as number[],
+      close: () => dealer.close(),
+      stall: () => dealer.onStall?.(),
+    };
     const hello = () => {
       client.hellos += 1;
       dealer.send(HELLO);
@@ -146,7 +152,7 @@ function crowd(scene: Scene, length: number) {
   return Array.from({ length }, () => scene.client());
 }
 
-test('a payload for all clients crosses once, and at rest only the heartbeat does', () => {
+test('a payload for all clients crosses once, and at rest only the heartbeat and the status do', () => {
   const scene = new Scene();
   const clients = crowd(scene, 50);
   scene.crossed.length = 0;
@@ -156,7 +162,7 @@ test('a payload for all clients crosses once, and at rest only the heartbeat doe
   scene.crossed.length = 0;
   scene.pass(20);
   expect(scene.crossed.filter((bytes) => bytes === 9)).toHaveLength(40);
-  expect(scene.crossed.length).toBeLessThan(45);
+  expect(scene.crossed.length).toBeLessThan(85);
   for (const client of clients) expect(client).toMatchObject({ hellos: 1, numbers: [1] });
   expect(scene.assigned.size).toBe(50);
 });
@@ -187,7 +193,7 @@ test('whatever gets lost, in the end the server has just the clients that are op
 test('clients are told when the balancer is silent, and come back with it', () => {
   const scene = new Scene();
   const client = scene.client();
-  scene.losses = Array(5).fill(true);
+  scene.losses = Array(10).fill(true);
   scene.pass(4);
   expect(client.assignment).toBe(0);
   scene.pass(2);
@@ -246,4 +252,18 @@ test('a connection brings no more clients than the balancer takes', () => {
   const scene = new Scene();
   crowd(scene, LIMITS.clients + 1);
   expect(scene.assigned.size).toBe(LIMITS.clients);
+});
+
+test("a client's stall makes the gateway unready only while nobody gets anything", () => {
+  const scene = new Scene();
+  const client = scene.client();
+  scene.pass(5);
+  scene.deliver(1);
+  client.stall();
+  expect(scene.connection.problem).toBe('');
+  scene.pass(4);
+  client.stall();
+  expect(scene.connection.problem).toBe('nothing is confirmed');
+  scene.deliver(1);
+  expect(scene.connection.problem).toBe('');
 });

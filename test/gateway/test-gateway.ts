@@ -209,14 +209,18 @@ export class TestGateway {
       log: cluster.log,
     };
     const files = { url: 'http://gateway/', sessionOf: () => undefined };
+    const view = {
+      addresses: () => ({ balancers: where.endpoints, gateways: [] }),
+      problem: () => fixed.sharedConnection.problem,
+    };
     this.http = new HttpService(
       { ...where, sharedConnection: fixed.sharedConnection, baseLink: () => files.url },
-      { ...files, sealingKey: Buffer.alloc(32), gatewaySession: {} as GatewaySession },
+      { ...files, view, sealingKey: Buffer.alloc(32), gatewaySession: {} as GatewaySession },
       cluster.log,
     );
     const protocols = {
       irc: ircService(options).open,
-      web: webService(fixed, 0),
+      web: webService(fixed, view, 0),
     };
     this.connections = new Connections(protocols, machine.timers);
     this.kill = () => {

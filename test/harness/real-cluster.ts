@@ -18,7 +18,7 @@ export type End = number | NodeJS.Signals;
 /** The parts of `cluster.json` that are changed or looked up. */
 export interface Configuration extends Record<string, unknown> {
   /** Missing if there is only one. */
-  balancers?: { id: number; clients: string; servers: string }[];
+  balancers?: { id: number; clients: string; servers: string; url?: string }[];
   servers: { id: number; pub: string; rep: string; dataDir: string }[];
   access: 'open' | 'closed';
   people: {

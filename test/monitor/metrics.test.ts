@@ -70,7 +70,7 @@ test('a server that cannot serve, or does not vote, is not ready', () => {
 });
 
 test('the watchdog is fed while a gateway waits for a balancer', () => {
-  const health = gatewayHealth(false);
+  const health = gatewayHealth('no balancer');
   const [notify, every] = [jest.fn(), jest.fn()];
   keepNotifying(notify, () => health, { every } as unknown as Timers, '20000000');
   const [everyMs, tick] = every.mock.calls[0];

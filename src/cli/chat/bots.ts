@@ -110,7 +110,7 @@ async function asOwner(target: Target, flags: SessionFlags, room: string, work: 
 async function setUpForSlack({ nick, token = '' }: InvitedEvent, target: Target, flags: SessionFlags): Promise<void> {
   const { secret } = parseToken(token) as Token;
   const variables = {
-    SLACK_API_URL: `${baseUrlOf(target.baseLink)}slack/api/`,
+    SLACK_API_URL: `${baseUrlOf(target.baseLink())}slack/api/`,
     SLACK_BOT_TOKEN: `xoxb-${secret}`,
     SLACK_APP_TOKEN: `xapp-${secret}`,
   };

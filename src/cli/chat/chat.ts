@@ -84,7 +84,7 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
     named: flags.nick !== undefined,
     anonymous: flags.anonymous ?? false,
     ...(flags.join !== undefined && { code: flags.join }),
-    baseLink: () => baseLink,
+    baseLink,
     hasPersonalLinks: true,
     onFirstWelcome: () => void keeping.push(keepKey(key)),
     history: flags.history ?? DEFAULT_HISTORY[mode],

@@ -39,20 +39,13 @@ export async function signIn(given: string, flags: SessionFlags): Promise<{ key:
   const url = webAppAddress(given);
   const saved = existsSync(joinedKeyFile()) ? readClientKey(joinedKeyFile()) : undefined;
   if (saved?.url === url && (await hasAccount(targetOf(flags, saved), flags).catch(() => false))) return { key: saved };
-  const { code, key, nick = '' } = await approval(url);
+  const { code, key: linked, nick = '' } = await approval(url);
+  // The address that has just answered is the way in if no balancer can be reached.
+  const key = linked && { ...linked, url };
   const target = targetOf(flags, key);
-  try {
-    await prepareKeys(target, { ...flags, nick }, code);
-    await withUserSession(target, { ...flags, nick, join: code }, 'chat', async () => {});
-  } catch (cause) {
-    if (!(cause instanceof ExitError) || cause.status !== EXIT.unreachable) throw cause;
-    const advice =
-      'a terminal connects to the balancer directly. Ask the operator to open that port, or use the web app';
-    throw new ExitError(cause.status, `approved, but ${target.endpoints.join(', ')} cannot be reached: ${advice}`, {
-      cause,
-    });
-  }
-  return { key: key && { ...key, url }, nick };
+  await prepareKeys(target, { ...flags, nick }, code);
+  await withUserSession(target, { ...flags, nick, join: code }, 'chat', async () => {});
+  return { key, nick };
 }
 
 function hasAccount(target: Target, flags: SessionFlags): Promise<boolean> {

@@ -2,14 +2,17 @@
 import { existsSync } from 'node:fs';
 import { badRoom, roomName } from '../../chat/names';
 import { explain } from '../../chat/refusals';
+import { createClientTransport } from '../../client/library/transport';
 import { CLIENT, keyFileOf, portsOf } from '../../config/keys/holders';
 import { baseLinkOf, DEFAULT_URL, joinedKeyFile } from '../../config/keys/invitation-link';
 import { type KeyFile, type KeyTarget, readClientKey, targetOfKey } from '../../config/keys/key-file';
+import { addressesFile, KnownAddresses } from '../../config/keys/known-addresses';
 import { identityOfToken, parseToken } from '../../config/keys/token';
 import { type Limits, limitsWithoutConfig } from '../../config/limits';
 import { loadConfig } from '../../config/load';
 import {
   A_URL,
+  addressesOf,
   type ClusterConfig,
   endpointsOf,
   isAddress,
@@ -20,7 +23,7 @@ import {
 import { EXIT, ExitError } from '../../lib/exit';
 import { freshRandom, thisMachine } from '../../lib/machine';
 import type { OnName } from '../../protocol/transport/names';
-import { createZeroMqTransport } from '../../protocol/transport/zeromq';
+import type { Addresses } from '../../protocol/wire/frames';
 import { type ConfigFlags, configOf, DEFAULT_CONFIG } from '../context';
 import { usageError } from '../errors';
 import { clientSecurity, hasServerKey } from '../security';
@@ -36,8 +39,11 @@ export interface TargetFlags extends ConfigFlags {
 
 export interface Target extends KeyTarget {
   readonly limits: Limits;
+  readonly addresses: KnownAddresses;
+  /** Whether the client must use only `endpoints`, because they were named with --connect. */
+  readonly isPinned: boolean;
   /** The base of every invitation link to this cluster: web app URL, endpoints and client key (config/keys/invitation-link.ts). */
-  readonly baseLink: string;
+  baseLink(): string;
   /** The cluster's configuration. Set only if this host has a server key, and --key is not given. */
   readonly hostConfig?: ClusterConfig | undefined;
   readonly signIn?: ClusterConfig['signIn'];
@@ -100,24 +106,25 @@ export function joinedKey(): string | undefined {
 }
 
 function byConfiguration(flags: TargetFlags, key: string | undefined, named?: readonly string[]): Target {
-  const written = configOf(flags);
-  const endpoints = named ?? endpointsOf(written);
-  // List the --connect addresses as additional balancers, so that they are authenticated with the balancers' public key.
-  const elsewhere = (named ?? []).map((clients) => ({ ...written.balancers[0], clients }));
-  const config = { ...written, balancers: [...written.balancers, ...elsewhere] as const };
-  if (portsOf(written).some(({ domain, address }) => domain === 'servers' && endpoints.includes(address))) {
-    const where = endpointsOf(written).join(' or ');
+  const config = configOf(flags);
+  const endpoints = named ?? endpointsOf(config);
+  if (portsOf(config).some(({ domain, address }) => domain === 'servers' && endpoints.includes(address))) {
+    const where = endpointsOf(config).join(' or ');
     throw usageError(`--connect ${flags.connect}: only servers connect there; clients connect to ${where}`);
   }
   const security = clientSecurity(config, key);
   const clientKey = readClientKey(key ?? keyFileOf(config, CLIENT));
-  const baseLink = baseLinkOf(flags.url ?? config.url ?? DEFAULT_URL, named ?? linkedEndpointsOf(written), clientKey);
-  const hostConfig = flags.key === undefined && hasServerKey(written) ? written : undefined;
+  const addresses = knownAddresses(addressesOf(config), security);
+  const baseLink = () =>
+    baseLinkOf(flags.url ?? config.url ?? addresses.url ?? DEFAULT_URL, named ?? linkedEndpointsOf(config), clientKey);
+  const hostConfig = flags.key === undefined && hasServerKey(config) ? config : undefined;
   return {
     endpoints,
     cluster: config.cluster,
     limits: config.limits,
     security,
+    addresses,
+    isPinned: named !== undefined,
     baseLink,
     hostConfig,
     signIn: config.signIn,
@@ -127,19 +134,30 @@ function byConfiguration(flags: TargetFlags, key: string | undefined, named?: re
 /** Builds the target from a client key file alone. @param from the key's origin, for error messages */
 function byKeyFile(from: string, key: KeyFile, { url }: TargetFlags, named?: readonly string[]): Target {
   const target = targetOfKey(from, key);
-  const endpoints = named ?? target.endpoints;
+  const addresses = knownAddresses({ url: key.url, balancers: target.endpoints, gateways: [] }, target.security);
   return {
     ...target,
-    endpoints,
+    endpoints: named ?? target.endpoints,
     limits: limitsWithoutConfig(),
-    baseLink: baseLinkOf(url ?? key.url ?? DEFAULT_URL, endpoints, key),
+    addresses,
+    isPinned: named !== undefined,
+    baseLink: () =>
+      baseLinkOf(url ?? addresses.url ?? DEFAULT_URL, named ?? addresses.balancers.slice(0, MAX_BALANCERS), key),
   };
 }
 
+function knownAddresses(given: Addresses, security: Target['security']): KnownAddresses {
+  return new KnownAddresses(given, addressesFile(security.connecting(given.balancers[0] ?? '').theirs));
+}
+
 /** The options with which a client connects to the target. The caller closes the transport. */
-export function connectionTo({ endpoints, cluster, limits, security }: Target, onName: OnName = () => {}) {
-  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security, onName });
-  return { endpoints, cluster, limits: limits.client, transport, machine: thisMachine };
+export function connectionTo(target: Target, onName: OnName = () => {}) {
+  const { addresses, isPinned, cluster, limits, security } = target;
+  const transport = createClientTransport({ limits: limits.transport, random: freshRandom(), security, onName });
+  const where = isPinned
+    ? { endpoints: target.endpoints }
+    : { endpoints: addresses.firstChoice, addressBook: addresses };
+  return { ...where, cluster, limits: limits.client, transport, machine: thisMachine };
 }
 
 /** Validates and normalizes a room's name. @param source the argument that the error names @throws ExitError */

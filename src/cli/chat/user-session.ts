@@ -58,7 +58,7 @@ export async function withUserSession<Result>(
     device: hostname(),
     ...(flags.join !== undefined && { code: flags.join }),
     ...(visit !== 'chat' && { visit }),
-    baseLink: () => baseLink,
+    baseLink,
     hasPersonalLinks: true,
     history: 0,
   };

@@ -105,7 +105,7 @@ async function fillCluster(
   const isCheckout = path.resolve(config.file) === DEFAULT_CONFIG;
   // The links need the keys, which `npm start` would create only at the first start.
   if (isCheckout) await makeKeys(config);
-  const { baseLink } = targetOf({ config: config.file });
+  const baseLink = targetOf({ config: config.file }).baseLink();
   const snapshot = await importFiles(source, backup, options);
   // The folders are checked again, because somebody may have started the cluster in the meantime.
   for (const used of await usedFolders(folders, flags)) tell(`moved the data of ${used} to ${moveAway(used)}`);

@@ -170,6 +170,6 @@ async function recoverByServerKey(nick: string, flags: SessionFlags): Promise<vo
   const code = newCode('recover', thisMachine);
   await rescue(config, { nick, code });
   const text = `${formatInvitation({ what: 'recover', nick })}; ${nick} is an admin`;
-  printLink(nick, linkOf(baseLink, { join: code, nick }), text, flags);
+  printLink(nick, linkOf(baseLink(), { join: code, nick }), text, flags);
   tell(`any webhooks and bots of ${nick} have stopped; synod webhook renew and synod bot renew restore them`);
 }

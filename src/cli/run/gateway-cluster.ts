@@ -1,5 +1,6 @@
 /** Creates the gateway's services that use the cluster: IRC, the web app, the HTTP API and push notifications. */
 
+import type { AddressBook } from '../../client/session/balancers';
 import type { SessionHooks } from '../../client/session/chat-session';
 import { Client } from '../../client/session/client';
 import {
@@ -14,7 +15,7 @@ import {
 } from '../../config/keys/gateway-secret';
 import { DEFAULT_URL } from '../../config/keys/invitation-link';
 import { Authenticator } from '../../gateway/authenticator';
-import { type ClusterConnection, connectOver } from '../../gateway/cluster-connection';
+import { type ClusterConnection, type ClusterView, connectOver } from '../../gateway/cluster-connection';
 import { GatewaySession } from '../../gateway/gateway-session';
 import { webService } from '../../gateway/http/web-connection';
 import { ircMessage } from '../../gateway/irc/push-message';
@@ -31,9 +32,17 @@ import type { GatewayFlags } from './gateway';
 /** Connects to the cluster, and creates the handler for each protocol. @throws ConfigError, ExitError */
 export async function connectGateway(target: Target, flags: GatewayFlags, log: Logger) {
   const { cluster, limits, signIn } = target;
-  const balancers = connectionTo(target, namesTo(log));
-  const url = gatewayLinkOf(target, flags);
-  const connection = { ...balancers, sharedConnection: new GatewayConnection(balancers), baseLink: () => url };
+  const { addresses } = target;
+  // A gateway never connects through another gateway.
+  const addressBook: AddressBook = {
+    all: () => (target.isPinned ? target.endpoints : addresses.balancers),
+    learn: (reported) => addresses.learn(reported),
+  };
+  const balancers = { ...connectionTo(target, namesTo(log)), addressBook };
+  const baseLink = () => gatewayLinkOf(target.baseLink(), flags);
+  const url = baseLink();
+  const connection = { ...balancers, sharedConnection: new GatewayConnection(balancers), baseLink };
+  const view: ClusterView = { addresses: () => addresses.reported, problem: () => connection.sharedConnection.problem };
   connection.sharedConnection.connect();
   const name = flags.name ?? `${cluster}.synod`;
   const secret = secretOf(flags);
@@ -51,7 +60,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     machine: thisMachine,
     log,
   });
-  const web = webService(connection, limits.clientIntake.frameBytes);
+  const web = webService(connection, view, limits.clientIntake.frameBytes);
   // The HTTP stack is loaded only if it is needed, to save memory.
   const loaded = flags.webPort === undefined ? undefined : await import('../../gateway/http/service');
   const sealingKey = sealingKeyOf(secret);
@@ -71,7 +80,7 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     loaded &&
     new loaded.HttpService(
       connection,
-      { url, sealingKey, singleSignOn, sessionOf: irc.sessionOf, gatewaySession },
+      { url, view, sealingKey, singleSignOn, sessionOf: irc.sessionOf, gatewaySession },
       log,
     );
   return {
@@ -80,13 +89,13 @@ export async function connectGateway(target: Target, flags: GatewayFlags, log: L
     protocols: { irc: irc.open, web },
     /** Serves the web port; undefined without --web-port. */
     http,
-    hasBalancer: () => connection.sharedConnection.isUp,
+    problem: view.problem,
     close: () => Promise.all([http?.close(), pushes.close(), singleSignOn?.close()]).then(() => gatewaySession.close()),
   };
 }
 
 /** The base of the links that this gateway makes. If no web app URL is configured, they point to its web port on localhost. */
-function gatewayLinkOf({ baseLink }: Target, { webPort, tlsCert, tlsPort }: GatewayFlags): string {
+function gatewayLinkOf(baseLink: string, { webPort, tlsCert, tlsPort }: GatewayFlags): string {
   if (!webPort || !baseLink.startsWith(`${DEFAULT_URL}/#`)) return baseLink;
   const scheme = tlsCert && tlsPort === undefined ? 'https' : 'http';
   return baseLink.replace(DEFAULT_URL, `${scheme}://localhost:${webPort}`);

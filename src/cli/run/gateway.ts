@@ -58,14 +58,14 @@ export async function startGateway(flags: GatewayFlags, target: Target): Promise
   const certificates = new Certificates(thisMachine, log);
   const tls = tlsOf(flags, certificates, log);
   const watch = await monitor('gateway', flags, log);
-  const { url, protocols, hasBalancer, http, close } = await connectGateway(target, flags, log);
+  const { url, protocols, problem, http, close } = await connectGateway(target, flags, log);
   const connections = new Connections(protocols, thisMachine.timers);
   const listeners = await listen(flags, tls, (socket) => connections.accept(socket), http, log);
   if (flags.proxy !== undefined) certificates.watchProxy(url);
   if (flags.webPort && !isChildOfRun())
     log.info(`the web app is at ${url} (${ownName()} invite NICK lets a browser in)`);
   watch({
-    health: () => gatewayHealth(hasBalancer()),
+    health: () => gatewayHealth(problem()),
     metrics: async () => gatewayMetrics({ connections: connections.size, certificates: certificates.figures() }),
   });
   return {

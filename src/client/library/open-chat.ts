@@ -7,11 +7,10 @@ import { MAX_LEASE_MS, MIN_LEASE_MS } from '../../chat/limits';
 import { isQueryKind, type QueryKind, type RowOf } from '../../chat/queries';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { KeyTarget } from '../../config/keys/key-file';
+import { KnownAddresses } from '../../config/keys/known-addresses';
 import type { Limits } from '../../config/limits';
 import { deferred } from '../../lib/deferred';
 import { type Cancel, freshRandom, settledWithin, thisMachine } from '../../lib/machine';
-import type { Transport } from '../../protocol/transport/transport';
-import { createZeroMqTransport } from '../../protocol/transport/zeromq';
 import { ChatSession, type SessionHooks } from '../session/chat-session';
 import { Client, type ConnectOptions } from '../session/client';
 import { type ClientEvent, type ErrorEvent, isOtherLog, type UploadEvent } from '../session/events';
@@ -34,11 +33,12 @@ import type {
 import { Consumer, type ConsumerSource } from './consumer';
 import { errorOf, SynodError } from './error';
 import { chatEventOf, EventQueue, MAX_UNREAD, MAX_UNREAD_BYTES, messageOf } from './event-queue';
+import { createClientTransport, type NodeTransport } from './transport';
 
 /** @internal */
 export interface OpenOptions
   extends KeyTarget,
-    Pick<ConnectOptions, 'signer' | 'otherSigner' | 'code' | 'nick' | 'named'> {
+    Pick<ConnectOptions, 'signer' | 'otherSigner' | 'code' | 'nick' | 'named' | 'addressBook'> {
   readonly limits: Limits;
   readonly timeoutMs: number;
   readonly signal: AbortSignal | undefined;
@@ -53,9 +53,10 @@ const CLOSED: ErrorEvent = { type: 'error', code: 'closed', message: 'the connec
 
 /** @internal @throws SynodError when the session cannot be opened */
 export async function openChat(options: OpenOptions): Promise<Chat> {
-  const { limits, security } = options;
-  const transport = createZeroMqTransport({ limits: limits.transport, random: freshRandom(), security });
-  const chat = new OpenChat(options, transport);
+  const { limits, security, endpoints, url } = options;
+  const addressBook = new KnownAddresses({ url, balancers: endpoints, gateways: [] });
+  const transport = createClientTransport({ limits: limits.transport, random: freshRandom(), security });
+  const chat = new OpenChat({ ...options, addressBook }, transport);
   const error = await chat.opened.promise;
   if (error) throw error;
   return chat;
@@ -80,7 +81,7 @@ class OpenChat implements Chat {
 
   constructor(
     private readonly options: OpenOptions,
-    private readonly transport: Transport,
+    private readonly transport: NodeTransport,
   ) {
     const ready = () => (this.loops > 0 && this.pendingRequests === 0 ? this.unread.untilCapacity() : undefined);
     this.session = this.open({ onEvent: (event) => this.onEvent(event), ready });

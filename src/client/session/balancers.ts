@@ -1,7 +1,7 @@
 /**
- * Client-side failover between balancers (ADR 24). The client uses one, chosen at random. While that one is down, silent or
- * without a server, the client probes all of them and switches to the first that is in a better state. The caller sees a single
- * connection that closes and reopens.
+ * Client-side failover (ADR 24, ADR 60). The client uses one endpoint: a balancer, or a gateway that relays to one. While that is
+ * down, silent, without a server or confirms nothing, the client connects to the others beside it, and switches to the first that
+ * is in a better state. The caller sees a single connection that closes and reopens.
  */
 import { Alarm, freshRandom, type Machine } from '../../lib/machine';
 import { randomInt } from '../../lib/prng';
@@ -13,25 +13,36 @@ import type {
   Frames,
   OnConnectionChange,
 } from '../../protocol/transport/transport';
-import { type BalancerInfo, decodeToClient, encodeClient } from '../../protocol/wire/frames';
+import { type Addresses, type BalancerInfo, decodeToClient, encodeClient } from '../../protocol/wire/frames';
 
 /** Silence is measured in ticks, so that a pause of this process does not count. The timer stops while no reply is expected. */
 const TICK_MS = 250;
-/** Timer ticks without a reply before the balancer is probed. It answers probes itself, so a slow server causes no failover. */
+/** Timer ticks without a reply before the endpoint is probed. It answers probes itself, so a slow server causes no failover. */
 const PROBE_AFTER_TICKS = 2;
-/** Ticks of silence before the other balancers are probed. Doubles with each failover, as the client's own network may be slow. */
+/** Ticks of silence before the other endpoints are probed. It grows while the client's own network seems slow. */
 const TIMEOUT_TICKS = 4;
-const MAX_TIMEOUT_TICKS = 16;
-/** After this long on one balancer, the silence timeout is reset to its initial value. */
-const SETTLED_MS = 60_000;
+const MAX_TIMEOUT_TICKS = 64;
+/** A longer timeout is reset when the network has not seemed slow for this multiple of it. */
+const SETTLED_TIMEOUTS = 5;
+/** A frame gets one more tick for this many of its bytes, which is what a slow mobile network sends in that time. */
+const BYTES_PER_TICK = 8 * 1024;
 const PROBE_EVERY_TICKS = 4;
+/** How long a search leaves gateways out. An election is over sooner, and so is the handshake with a balancer that can be reached. */
+const GATEWAYS_AFTER_TICKS = 4;
+/** A silent gateway is dialled a second time after this many ticks: its name may lead to another host by now. */
+const REDIAL_AFTER_TICKS = 12;
+/** How long the client looks for another endpoint after a stall. */
+const STALL_TICKS = 8;
 
 const NO_PAYLOAD = new Uint8Array(0);
 const INFO_REQUEST = [encodeClient({ type: 'info-request' }), NO_PAYLOAD];
+const ADDRESSES_REQUEST = [encodeClient({ type: 'addresses-request' }), NO_PAYLOAD];
 
 export interface Balancers {
-  /** The balancers' addresses for clients; at least one. */
+  /** The addresses among which the first one to try is chosen at random; at least one. */
   readonly endpoints: readonly string[];
+  /** Without it, the client only ever uses `endpoints`. */
+  readonly addressBook?: AddressBook | undefined;
   /** The expected cluster name; '' accepts any cluster. */
   readonly cluster: string;
   readonly transport: ClientTransport;
@@ -40,22 +51,38 @@ export interface Balancers {
   readonly sharedConnection?: SharedConnection;
 }
 
+/** The addresses at which a client can reach its cluster. They may change while it runs. */
+export interface AddressBook {
+  /** Balancers as `tcp://host:port`, and gateways as URLs. */
+  all(): readonly string[];
+  /** Receives the addresses that the cluster reports. */
+  learn?(addresses: Addresses): void;
+}
+
+export interface BalancerConnection extends Dealer {
+  /** Reports that the cluster has confirmed nothing for some time, so that another endpoint is tried. */
+  onStall?(): void;
+  /** Makes the endpoint answer, so that its loss is noticed although the client has nothing to send. */
+  probe?(): void;
+}
+
 /** A connection shared by many clients in one process. It detects a silent balancer on behalf of all of them. */
 export interface SharedConnection {
-  open(onFrames: OnFrames, onConnectionChange: OnConnectionChange): Dealer;
+  open(onFrames: OnFrames, onConnectionChange: OnConnectionChange): BalancerConnection;
 }
 
 type OnFrames = (frames: Frames) => Promise<void> | undefined;
 
-/** Connects to one of the balancers. The caller must send a `hello` frame at the start, and after each reconnect. */
+/** Connects to one of the endpoints. The caller must send a `hello` frame at the start, and after each reconnect. */
 export function connectBalancers(
   balancers: Balancers,
   onFrames: OnFrames,
   onConnectionChange: OnConnectionChange,
-): Dealer {
+): BalancerConnection {
   if (balancers.sharedConnection) return balancers.sharedConnection.open(onFrames, onConnectionChange);
   const [first = '', second] = balancers.endpoints;
-  if (second === undefined) return balancers.transport.connectDealer(first, onFrames, onConnectionChange, 'tcp');
+  if (second === undefined && !balancers.addressBook)
+    return balancers.transport.connectDealer(first, onFrames, onConnectionChange, 'tcp');
   return new Failover(balancers, onFrames, onConnectionChange);
 }
 
@@ -64,29 +91,41 @@ export function balancerKeyOf({ transport, endpoints: [first = ''] }: Balancers)
   return transport.keyAt(first);
 }
 
+export function isGatewayUrl(endpoint: string): boolean {
+  return endpoint.startsWith('http');
+}
+
 interface Connection {
   readonly endpoint: string;
   readonly dealer: Dealer;
+  /** The value of `Failover.ticks` when the connection was dialled. */
+  readonly dialledTick: number;
   isUp: boolean;
 }
 
-class Failover implements Dealer {
+class Failover implements BalancerConnection {
   private current: Connection;
-  /** Connections to the other balancers. Open only during a failover, because each connection costs a balancer memory. */
+  /** Connections to the other endpoints. Open only during a search, because each connection costs a balancer memory. */
   private others: readonly Connection[] = [];
-  /** Whether the current balancer last reported having a server; `unheard` if it has not reported on this connection. */
+  /** Whether the current endpoint last reported having a server; `unheard` if it has not reported on this connection. */
   private availability: 'unheard' | 'serves' | 'no-server' = 'unheard';
   /** The connection state last reported to the client. */
   private reportedState: ConnectionState | 'nothing' = 'nothing';
   /** The client's first `hello` frame, buffered until a connection opens. */
   private hello: Frames | undefined;
-  /** When the client last switched balancers. */
-  private movedMs = 0;
-  /** Timer ticks since the client last switched balancers. */
+  private hasAskedForAddresses = false;
   private ticks = 0;
-  /** How many ticks the balancer has left the client without a reply; undefined if no reply is awaited. */
+  /** For how many ticks the client has been looking for another endpoint. */
+  private searchTicks = 0;
+  /** How many more ticks the last stall counts. */
+  private stallTicks = 0;
+  /** How many ticks the endpoint has left the client without a reply; undefined if no reply is awaited. */
   private silentTicks: number | undefined;
+  /** The ticks that the largest unanswered frame may need to be sent. */
+  private sendingTicks = 0;
   private timeoutTicks = TIMEOUT_TICKS;
+  /** When the network last seemed slow. */
+  private slowMs = 0;
   /** False while the client applies backpressure. Silence is not counted during that time. */
   private isReading = true;
   private isClosed = false;
@@ -105,24 +144,38 @@ class Failover implements Dealer {
 
   send(frames: Frames): void {
     this.silentTicks ??= 0;
+    this.sendingTicks = Math.max(this.sendingTicks, Math.floor((frames[1]?.length ?? 0) / BYTES_PER_TICK));
     this.scheduleTick();
     if (this.reportedState === 'nothing') this.hello = frames;
     else sendIfUp(this.current, frames);
   }
 
+  probe(): void {
+    if (this.current.isUp && this.silentTicks === undefined) this.send(INFO_REQUEST);
+  }
+
+  onStall(): void {
+    this.stallTicks = STALL_TICKS;
+    this.scheduleTick();
+  }
+
   close(): void {
     this.isClosed = true;
     this.alarm.clear();
-    this.stopProbing();
+    this.stopSearching();
     this.current.dealer.close();
   }
 
   private get isSilent(): boolean {
-    return (this.silentTicks ?? 0) >= this.timeoutTicks;
+    return (this.silentTicks ?? 0) >= this.timeoutTicks + this.sendingTicks;
+  }
+
+  private get isHealthy(): boolean {
+    return this.availability === 'serves' && !this.isSilent && this.stallTicks === 0;
   }
 
   private scheduleTick(): void {
-    const isIdle = this.availability === 'serves' && this.silentTicks === undefined && this.others.length === 0;
+    const isIdle = this.isHealthy && this.silentTicks === undefined && this.others.length === 0;
     if (!isIdle && !this.isClosed) this.alarm.within(TICK_MS);
   }
 
@@ -130,12 +183,16 @@ class Failover implements Dealer {
     this.scheduleTick();
     if (!this.isReading) return;
     this.ticks += 1;
-    if (this.balancers.machine.clock.monotonicMs() - this.movedMs >= SETTLED_MS) this.timeoutTicks = TIMEOUT_TICKS;
+    this.stallTicks = Math.max(0, this.stallTicks - 1);
     if (this.silentTicks !== undefined) this.silentTicks += 1;
-    const probesAll = this.others.length > 0 && this.ticks % PROBE_EVERY_TICKS === 0;
+    const isSettled = this.nowMs() - this.slowMs >= SETTLED_TIMEOUTS * this.timeoutTicks * TICK_MS;
+    if (isSettled && (this.silentTicks ?? 0) <= 1) this.timeoutTicks = TIMEOUT_TICKS;
+    if (this.isHealthy) this.stopSearching();
+    else this.searchTicks += 1;
+    const probesAll = this.others.length > 0 && this.searchTicks % PROBE_EVERY_TICKS === 0;
     if (probesAll || this.silentTicks === PROBE_AFTER_TICKS) sendIfUp(this.current, INFO_REQUEST);
     if (probesAll) for (const other of this.others) sendIfUp(other, INFO_REQUEST);
-    if (this.availability !== 'serves' || this.isSilent) this.probeOthers();
+    if (!this.isHealthy) this.search();
   }
 
   private connect(endpoint: string): Connection {
@@ -145,7 +202,7 @@ class Failover implements Dealer {
       (state, refused) => this.onConnectionChange(connection, state, refused),
       'tcp',
     );
-    const connection: Connection = { endpoint, dealer, isUp: false };
+    const connection: Connection = { endpoint, dealer, dialledTick: this.ticks, isUp: false };
     return connection;
   }
 
@@ -153,8 +210,9 @@ class Failover implements Dealer {
     connection.isUp = state === 'up';
     if (connection === this.current) {
       this.availability = 'unheard';
+      this.hasAskedForAddresses = false;
       this.scheduleTick();
-      if (state === 'down') this.probeOthers();
+      if (state === 'down') this.search();
       this.reportState(state, refused);
     } else if (refused && !this.current.isUp) this.reportState('down', refused);
     else sendIfUp(connection, INFO_REQUEST);
@@ -170,11 +228,14 @@ class Failover implements Dealer {
     }
     // Drop a frame that was still buffered when the connection closed. The client has already given up the server that sent it.
     if (!connection.isUp) return undefined;
+    if ((this.silentTicks ?? 0) >= TIMEOUT_TICKS) this.slowMs = this.nowMs();
     this.silentTicks = undefined;
+    this.sendingTicks = 0;
     if (frame?.type === 'assigned') this.availability = 'serves';
     else if (frame?.type === 'wait') this.availability = 'no-server';
     else if (frame?.type === 'info') this.availability = availabilityOf(frame.info);
-    if (this.availability === 'serves') this.stopProbing();
+    else if (frame?.type === 'addresses') this.balancers.addressBook?.learn?.(frame.addresses);
+    if (this.isHealthy) this.onHealthy();
     else this.scheduleTick();
     const busy = this.deliver(frames);
     if (busy) this.isReading = false;
@@ -183,22 +244,38 @@ class Failover implements Dealer {
     });
   }
 
+  /** Only an endpoint with a server is asked for the addresses: one that was taken out of the cluster has an outdated list. */
+  private onHealthy(): void {
+    this.stopSearching();
+    if (this.hasAskedForAddresses || !this.balancers.addressBook?.learn) return;
+    this.hasAskedForAddresses = true;
+    sendIfUp(this.current, ADDRESSES_REQUEST);
+  }
+
   /**
-   * Switches to a probed balancer if it has a server, or if the current balancer is down or silent. Even a balancer without a
-   * server can tell the client why it has to wait.
+   * Switches to a probed endpoint if it has a server, or if the current one is down or silent. Even a balancer without a server
+   * can tell the client why it has to wait.
    */
   private onProbeReply(next: Connection, info: BalancerInfo): void {
     const { cluster } = this.balancers;
     const isBetter = info.phase === 'serving' || !this.current.isUp || this.isSilent;
     if (!isBetter || !next.isUp || (cluster !== '' && info.cluster !== cluster)) return;
-    if (this.current.isUp && this.isSilent) this.timeoutTicks = Math.min(2 * this.timeoutTicks, MAX_TIMEOUT_TICKS);
+    if (isGatewayUrl(next.endpoint) && !isGatewayUrl(this.current.endpoint) && this.reachesBalancer) return;
+    if (this.current.isUp && this.isSilent) {
+      // If the probe was slow too, the client's own network is the likely cause, and a move would only repeat the transfer.
+      const probeTicks = this.ticks - next.dialledTick;
+      const wasSlow = probeTicks > this.timeoutTicks;
+      this.timeoutTicks = Math.min(2 * Math.max(this.timeoutTicks, probeTicks), MAX_TIMEOUT_TICKS);
+      this.slowMs = this.nowMs();
+      if (wasSlow && !this.isSilent) return this.stopSearching();
+    }
     this.others = [this.current, ...this.others.filter((other) => other !== next)];
-    this.stopProbing();
+    this.stopSearching();
     this.current = next;
     this.availability = availabilityOf(info);
-    this.movedMs = this.balancers.machine.clock.monotonicMs();
-    this.ticks = 0;
+    this.hasAskedForAddresses = false;
     this.silentTicks = undefined;
+    this.sendingTicks = this.stallTicks = 0;
     this.reportState('down');
     this.reportState('up');
   }
@@ -211,15 +288,38 @@ class Failover implements Dealer {
     this.onStateChange(state, refused);
   }
 
-  private probeOthers(): void {
-    if (this.isClosed || this.others.length > 0) return;
-    const endpoints = this.balancers.endpoints.filter((endpoint) => endpoint !== this.current.endpoint);
-    this.others = endpoints.map((endpoint) => this.connect(endpoint));
+  /** Dials the endpoints that are worth trying by now. */
+  private search(): void {
+    if (this.isClosed) return;
+    const { addressBook, endpoints } = this.balancers;
+    for (const endpoint of addressBook?.all() ?? endpoints) {
+      const isDialled = this.others.some((other) => other.endpoint === endpoint);
+      if (!isDialled && this.isWorthTrying(endpoint)) this.others = [...this.others, this.connect(endpoint)];
+    }
   }
 
-  private stopProbing(): void {
+  /** A client of a balancer tries gateways only if it reaches no balancer, as in a network where only port 443 is open. */
+  private isWorthTrying(endpoint: string): boolean {
+    const { current, silentTicks = 0, searchTicks } = this;
+    if (!isGatewayUrl(endpoint)) return endpoint !== current.endpoint;
+    if (endpoint === current.endpoint) return current.isUp && this.isSilent && silentTicks >= REDIAL_AFTER_TICKS;
+    if (!isGatewayUrl(current.endpoint)) return searchTicks >= GATEWAYS_AFTER_TICKS && !this.reachesBalancer;
+    return searchTicks >= GATEWAYS_AFTER_TICKS || !current.isUp || this.isSilent;
+  }
+
+  private get reachesBalancer(): boolean {
+    const answering = this.isSilent ? this.others : [this.current, ...this.others];
+    return answering.some(({ endpoint, isUp }) => isUp && !isGatewayUrl(endpoint));
+  }
+
+  private stopSearching(): void {
     for (const { dealer } of this.others) dealer.close();
     this.others = [];
+    this.searchTicks = 0;
+  }
+
+  private nowMs(): number {
+    return this.balancers.machine.clock.monotonicMs();
   }
 }
 

@@ -3,15 +3,15 @@
 import { type Attachment, urlOfFile } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { Profile } from '../../chat/features/profiles';
-import { Alarm, freshRandom, type Machine } from '../../lib/machine';
+import { Alarm, freshRandom } from '../../lib/machine';
 import { memoizeLast } from '../../lib/memoize';
 import type { Signer } from '../../lib/signer';
-import type { ClientTransport, Dealer, Frames } from '../../protocol/transport/transport';
+import type { Frames } from '../../protocol/transport/transport';
 import { type ClientCodec, type ClientRequest, createClientCodec } from '../../protocol/wire/client';
 import { type ClientFrame, decodeToClient, encodeClient } from '../../protocol/wire/frames';
 import { hashOfCode, SALT_BYTES } from '../../protocol/wire/proof';
 import { ticketForFile, withoutTickets } from '../../protocol/wire/ticket';
-import { balancerKeyOf, connectBalancers, type SharedConnection } from './balancers';
+import { type BalancerConnection, type Balancers, balancerKeyOf, connectBalancers } from './balancers';
 import type { SessionEffect } from './effects';
 import { type ClientEvent, type InvitedEvent, isOtherLog, NO_ORIGIN } from './events';
 import { formOf, type Invitation, newCode } from './invitations';
@@ -28,13 +28,8 @@ const codecOf = memoizeLast(createClientCodec);
 const messageOf = memoizeLast((payload: Uint8Array, codec: ClientCodec) => codec.decodeMessage(payload));
 
 export interface ConnectOptions
-  extends Omit<SessionOptions, 'random' | 'newSalt' | 'balancerKey' | 'outbox' | 'endpoint' | 'isOnSharedConnection'> {
-  /** The balancers' addresses for clients. */
-  readonly endpoints: readonly string[];
-  readonly transport: ClientTransport;
-  readonly machine: Machine;
-  /** A connection that this client shares with others. */
-  readonly sharedConnection?: SharedConnection;
+  extends Balancers,
+    Omit<SessionOptions, 'random' | 'newSalt' | 'balancerKey' | 'outbox' | 'endpoint' | 'isOnSharedConnection'> {
   readonly onEvent: (event: ClientEvent) => void;
   /** For a UI: receives the cache of profiles once the session is open, and after each change. */
   readonly onProfiles?: ((profiles: ProfileLookup) => void) | undefined;
@@ -60,7 +55,7 @@ export class Client {
   readonly transfers: Transfers;
   private readonly session: ClientSession;
   private readonly profiles: ProfileCache | undefined;
-  private readonly dealer: Dealer;
+  private readonly dealer: BalancerConnection;
   private readonly alarm: Alarm;
   private isDisposed = false;
   private codec: ClientCodec;
@@ -209,6 +204,11 @@ export class Client {
     return `${url}?ticket=${ticketForFile(signer as Signer, person, file.id, balancerKeyOf(this.options))}`;
   }
 
+  /** Checks that the connection is alive. For a client with `transportHasHeartbeat`, which sends no pings. */
+  probe(): void {
+    this.dealer.probe?.();
+  }
+
   /** Closes the socket and stops the timer. */
   dispose(): void {
     this.isDisposed = true;
@@ -244,6 +244,7 @@ export class Client {
     for (const effect of effects) {
       if (effect.type === 'event') this.emit(effect.event);
       else if (effect.type === 'save') this.save(effect.saved);
+      else if (effect.type === 'stall') this.dealer.onStall?.();
       else if (effect.type === 'send') this.send(effect.frame, effect.request);
       else void effect.request.then((request) => this.send(effect.frame, request));
     }

@@ -10,6 +10,8 @@ export type SessionEffect =
   | { readonly type: 'send'; readonly frame: ClientFrame; readonly request?: ClientRequest }
   /** Like `send`, but the frame is sent once the request has been signed asynchronously. */
   | { readonly type: 'send-signed'; readonly frame: ClientFrame; readonly request: Promise<ClientRequest> }
+  /** The cluster has confirmed nothing for some time, so another balancer or gateway should be tried. */
+  | { readonly type: 'stall' }
   | { readonly type: 'event'; readonly event: ClientEvent }
   /** Saves the session before the effects after it are carried out. undefined: there is nothing left to resume. */
   | { readonly type: 'save'; readonly saved: SavedSession | undefined };
@@ -27,6 +29,10 @@ export class EffectQueue {
   /** Saves the session before all other effects of this step, because they may depend on it. */
   saveFirst(saved: SavedSession | undefined): void {
     this.effects.unshift({ type: 'save', saved });
+  }
+
+  reportStall(): void {
+    this.effects.push({ type: 'stall' });
   }
 
   emit(event: ClientEvent): void {

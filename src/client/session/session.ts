@@ -97,6 +97,8 @@ export class ClientSession {
   private readonly identity: Readonly<Identity>;
   private readonly connection: Readonly<Connection>;
   private readonly openRetry: Retry;
+  /** Armed while the session waits for the cluster. Progress disarms it, but a reconnect alone does not. */
+  private readonly stall: Retry;
   private readonly posts: Readonly<Posts>;
   private readonly outstanding: Posts['outstanding'];
   private readonly markers: ReadMarkers;
@@ -123,6 +125,7 @@ export class ClientSession {
     this.identity = new Identity(nick, options, resumed);
     this.connection = new Connection(cluster, endpoint, limits, random, out, hasHeartbeat);
     this.openRetry = new Retry(limits.resendMs, limits.resendMaxMs, random);
+    this.stall = new Retry(limits.stallMs, limits.resendMaxMs, random);
     this.posts = new Posts(limits, random, out, isSaved, (firstSeq, settled, commands) => {
       const { session } = this.identity;
       const group = encodeEntry({ type: 'group', session, firstSeq, settled, commands: toGroupCommands(commands) });
@@ -340,6 +343,7 @@ export class ClientSession {
     if (this.connection.tick(nowMs)) this.onUnassigned(this.connection.goneSinceMs(nowMs));
     if (this.stage === 'opening' && this.openRetry.due(nowMs)) this.connection.request({ type: 'greet' }, nowMs);
     if (this.stage !== 'unassigned') this.queries.tick();
+    this.watchProgress(listening);
     if (this.stage === 'reading') {
       this.reader.tick(nowMs);
       this.posts.tick(nowMs);
@@ -348,6 +352,14 @@ export class ClientSession {
       if (this.markers.tick(nowMs)) this.sendPosts();
     }
     return this.finishStep();
+  }
+
+  /** Answered pings prove little: they are small, and go no further than the balancer. */
+  private watchProgress(listening: boolean): void {
+    const isWaiting = !this.options.withoutSession && (this.outstanding.size > 0 || !this.reader.live);
+    if (!isWaiting || !listening) this.stall.disarm();
+    else if (!this.stall.armed) this.stall.arm(this.nowMs);
+    else if (this.stage !== 'unassigned' && this.stall.due(this.nowMs)) this.out.reportStall();
   }
 
   /**
@@ -599,6 +611,7 @@ export class ClientSession {
         this.onAcks(acksIn(message.runs, this.identity.session));
         return this.reader.onDeliver(message, this.nowMs);
       case 'page':
+        if (!message.live || this.outstanding.size === 0) this.stall.disarm();
         this.onAcks(acksIn(message.runs, this.identity.session));
         return this.reader.onPage(message, order === 'late', this.nowMs);
       case 'history':
@@ -628,6 +641,7 @@ export class ClientSession {
         this.queries.onError(message);
         return this.outages.onProgress();
       case 'slowed':
+        this.stall.disarm();
         return this.connection.emitSlowed(message.perSecond);
       case 'presence':
         return this.onPresence(message);
@@ -642,6 +656,7 @@ export class ClientSession {
 
   private onAcks(runs: readonly AckRun[]): void {
     if (runs.length === 0) return;
+    this.stall.disarm();
     const { closed, position, joined, deleted } = this.posts.onAcks(runs, this.nowMs);
     if (closed) return this.end(EXIT.ok);
     if (deleted > 0) this.erasures.onDeleted(deleted, this.nowMs);
@@ -657,6 +672,7 @@ export class ClientSession {
 
   private onFailed({ seq, code, message }: MessageOf<'failed'>): void {
     if (code === 'session-gone') return this.onRefused(code, message);
+    this.stall.disarm();
     this.posts.onFailed(seq, code, message, this.nowMs);
     this.queries.onSettled(this.outstanding.settledThrough);
     this.outages.onProgress();

@@ -50,6 +50,8 @@ export function pairOf({ publicKey, secretKey }: KeyFile): KeyPair {
 export interface KeyTarget {
   /** The balancers' addresses for clients. */
   readonly endpoints: readonly string[];
+  /** The chat's URL, if it has one. */
+  readonly url?: string | undefined;
   readonly cluster: string;
   readonly security: Security;
 }
@@ -69,7 +71,7 @@ export function targetOfKey(file: string, key = readClientKey(file)): KeyTarget 
     admits: () => false,
     onChange: () => {},
   };
-  return { endpoints: [balancer.address, ...(balancer.others ?? [])], cluster, security };
+  return { endpoints: [balancer.address, ...(balancer.others ?? [])], url: key.url, cluster, security };
 }
 
 /** @throws ConfigError if it is not the key of a client */

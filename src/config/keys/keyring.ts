@@ -6,11 +6,13 @@ import type { Logger } from '../../lib/log';
 import { DOMAINS, type Domain, type KeyPair, type Security } from '../../protocol/transport/security';
 import { ConfigError } from '../problems';
 import type { ClusterConfig } from '../schema';
-import { ADMITTED_ROLE, isAdmitted, type Port, partsOf, portsOf, roleOf } from './holders';
+import { ADMITTED_ROLE, BALANCER, isAdmitted, type Port, partsOf, portsOf, roleOf } from './holders';
 import { type PublicKeys, publicKeysFile, readPublicKeys } from './public-keys';
 
 /** How often to check whether the list of public keys has changed, milliseconds. */
 const CHECK_MS = 1000;
+
+const ANY_BALANCER = { domain: 'clients', holder: BALANCER } as const;
 
 export class Keyring implements Security {
   private ports: readonly Port[];
@@ -60,7 +62,8 @@ export class Keyring implements Security {
   }
 
   connecting(address: string): { readonly own: KeyPair; readonly theirs: string } {
-    const { domain, holder } = this.portAt(address);
+    // A client also connects to the balancers that it has learned of, or was told of with --connect.
+    const { domain, holder } = this.keyPairs.servers ? this.portAt(address) : ANY_BALANCER;
     const theirs = this.known.get(holder);
     invariant(theirs !== undefined, `the public key of ${holder} is not known`);
     return { own: this.pairFor(domain), theirs };

@@ -28,7 +28,18 @@ export interface FileOptions {
 /** The size of a file, and a function that reads its parts in order. */
 export type FileContent = Pick<FileToSend, 'bytes' | 'read'>;
 
+/**
+ * Lets the web app's service worker fetch from any host. This does not cover requests with cookies, so another site can read only
+ * what its own ticket or token allows.
+ */
+export const ANY_ORIGIN = {
+  'access-control-allow-origin': '*',
+  'access-control-allow-headers': 'authorization, range',
+  'access-control-expose-headers': '*',
+  'access-control-max-age': '3600',
+};
 const HEADERS = {
+  ...ANY_ORIGIN,
   // Without `allow-same-origin`, Chromium plays no sound or video in a tab of its own. No script runs either way.
   'content-security-policy':
     "sandbox allow-same-origin; default-src 'none'; img-src 'self'; media-src 'self'; style-src 'unsafe-inline'",
@@ -66,11 +77,13 @@ export function fileRoutes(downloads: Downloads, requests: Requests, callers: Ca
   const asText = (headers: object) => (why: Problem) =>
     respond(`${why.message}\n`, 'text/plain; charset=utf-8', statusOf(why.code), headers);
   const download = ({ req, env }: Context<{ Bindings: Bindings }>, id: string, name?: string) => {
-    const file = { id, name, isPreview: req.query('preview') !== undefined };
-    const ticket = req.query('ticket') ?? ticketInCookies(env.incoming.headers);
+    const file = { id, name, isPreview: req.query('preview') !== undefined, isSaved: req.query('download') !== undefined };
+    const { headers } = env.incoming;
+    const ticket =
+      req.query('ticket') ?? /^Ticket (.+)/.exec(headers.authorization ?? '')?.[1] ?? ticketInCookies(headers);
     const send = (request: PendingRequest) => {
       if (TICKET.test(ticket)) return downloads.send(request, { ...file, ticket });
-      const token = bearerOf(env.incoming.headers);
+      const token = bearerOf(headers);
       if (token === undefined) throw new HttpError(NO_LOGIN);
       return callers.serve(token, request, async (caller) => {
         // A token becomes a device when its first session opens.
@@ -78,13 +91,14 @@ export function fileRoutes(downloads: Downloads, requests: Requests, callers: Ca
         return downloads.send(request, { ...file, ticket: caller.ticket() });
       });
     };
-    return requests.run(env, send, asText({ 'www-authenticate': 'Bearer' }));
+    return requests.run(env, send, asText({ ...ANY_ORIGIN, 'www-authenticate': 'Bearer' }));
   };
   return new Hono<{ Bindings: Bindings }>()
     .get('/files/:id{[0-9a-f]{32}}/:name', (context) =>
       download(context, context.req.param('id'), context.req.param('name')),
     )
     .get('/files/photos/:id{[0-9a-f]{32}}', (context) => download(context, context.req.param('id')))
+    .options('/files/*', (context) => context.body(null, 204, ANY_ORIGIN))
     .options('/upload/:token', (context) => context.body(null, 204, { ...CORS_HEADERS, allow: 'OPTIONS, POST' }))
     .post('/upload/:token', ({ req, env }) =>
       requests.run(env, (request) => receive(request, req.param('token'), options), asText(CORS_HEADERS)),
@@ -103,6 +117,8 @@ interface RequestedFile {
   readonly name: string | undefined;
   readonly ticket: string;
   readonly isPreview: boolean;
+  /** Whether a browser should save the file although it could show it. */
+  readonly isSaved: boolean;
 }
 
 /**
@@ -139,7 +155,7 @@ export class Downloads {
       ...(file.name === undefined && PHOTO_CACHING),
       'content-type': media,
       'content-length': String(to - from),
-      'content-disposition': `${media === DOWNLOAD ? 'attachment' : 'inline'}; filename*=UTF-8''${saved}`,
+      'content-disposition': `${file.isSaved || media === DOWNLOAD ? 'attachment' : 'inline'}; filename*=UTF-8''${saved}`,
       ...(range && { 'content-range': `bytes ${from}-${to - 1}/${size}` }),
     };
     if (incoming.method === 'HEAD') return new Response(null, { status, headers });

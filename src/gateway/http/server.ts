@@ -1,8 +1,10 @@
 /** The web port: it accepts WebSockets, passes all other requests to one handler, and bounds what a connection can hold. */
+
 import { createServer as createHttpServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import { getRequestListener, type HttpBindings } from '@hono/node-server';
+import { contentSecurityPolicy } from '../../protocol/wire/greeting';
 import { KEEP_ALIVE_MS } from '../client-addresses';
 import { type ListenAddress, Listener, type OnClient } from '../listen';
 import { acceptWebSockets, type OnWebSocket, WebRequest } from '../websockets';
@@ -37,10 +39,7 @@ const NO_UPGRADE =
   'a proxy does not pass WebSockets on, so the web app cannot connect; let it send the headers Upgrade and Connection';
 /** Default headers of every response. A handler can override them. */
 const HEADERS = Object.entries({
-  'content-security-policy': [
-    ...['default-src', 'base-uri', 'form-action', 'frame-ancestors'].map((name) => `${name} 'none'`),
-    ...['script', 'style', 'img', 'media', 'connect', 'manifest'].map((name) => `${name}-src 'self'`),
-  ].join('; '),
+  'content-security-policy': contentSecurityPolicy([]),
   'x-content-type-options': 'nosniff',
   'referrer-policy': 'no-referrer',
   'cache-control': 'no-cache',

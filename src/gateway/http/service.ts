@@ -5,14 +5,14 @@ import { Client } from '../../client/session/client';
 import type { Logger } from '../../lib/log';
 import { settledWithin } from '../../lib/machine';
 import { newKey, signerOfKey } from '../../lib/secret-keys';
-import type { ClusterConnection } from '../cluster-connection';
+import type { ClusterConnection, ClusterView } from '../cluster-connection';
 import type { GatewaySession } from '../gateway-session';
 import { slackError } from '../slack/errors';
 import { SlackService } from '../slack/service';
 import { Callers } from './api/callers';
 import { apiRoutes } from './api/routes';
 import { BrandingCache } from './branding';
-import { Downloads, type FileOptions, fileRoutes } from './files';
+import { ANY_ORIGIN, Downloads, type FileOptions, fileRoutes } from './files';
 import { RESTARTING, Requests, refusalOf } from './requests';
 import type { Bindings, HttpHandler } from './server';
 import { terminalRoutes } from './terminal-sign-in';
@@ -37,6 +37,7 @@ export class HttpService {
   constructor(
     private readonly connection: ClusterConnection,
     options: {
+      readonly view: ClusterView;
       readonly gatewaySession: GatewaySession;
       /** A secret key that all gateways of the cluster share. */
       readonly sealingKey: Uint8Array;
@@ -48,12 +49,16 @@ export class HttpService {
     this.callers = new Callers(connection);
     this.slack = new SlackService(this.requests, this.callers, options, connection.machine, log);
     this.app = new Hono<{ Bindings: Bindings }>()
+      .get('/readyz', (context) => {
+        const problem = options.view.problem();
+        return context.text(`${problem || 'serving'}\n`, problem ? 503 : 200, ANY_ORIGIN);
+      })
       .route('/', apiRoutes(this.requests, this.callers, options.url))
       .route('/', this.slack.routes)
       .route('/', (options.singleSignOn ?? NO_PROVIDER).routes(this.requests))
       .route('/', terminalRoutes(connection, this.requests, options.gatewaySession))
       .route('/', fileRoutes(new Downloads(connection, this.reader), this.requests, this.callers, options))
-      .route('/', webAppFiles(new BrandingCache(this.reader, connection.machine)))
+      .route('/', webAppFiles(new BrandingCache(this.reader, connection.machine), options.view))
       .notFound((context) => context.text('There is no such page.\n', 404))
       .onError((error, context) => {
         log.error(`internal error in an HTTP request: ${error.stack}`);

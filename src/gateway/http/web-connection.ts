@@ -1,6 +1,7 @@
 /**
- * The connection of the web app (src/web), which is a full client, so the gateway only relays its frames. Because that uses the
- * gateway's cluster key, only registered or invited devices are admitted. docs/reference/protocol.md describes the protocol.
+ * The connection of the web app (src/web), or of a terminal that reaches no balancer. Both are full clients, so the gateway only
+ * relays their frames, and answers their probes. Because that uses the gateway's cluster key,
+ * only registered or invited devices are admitted. docs/reference/protocol.md describes the protocol.
  */
 
 import { balancerKeyOf, connectBalancers } from '../../client/session/balancers';
@@ -10,16 +11,22 @@ import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
 import type { Dealer, Frames } from '../../protocol/transport/transport';
 import { createClientCodec } from '../../protocol/wire/client';
-import { decodeClient, decodeToClient, encodeClient, encodeToClient } from '../../protocol/wire/frames';
+import {
+  decodeClient,
+  decodeToClient,
+  encodeClient,
+  encodeToClient,
+  type ToClientFrame,
+} from '../../protocol/wire/frames';
 import type { GatewayGreeting } from '../../protocol/wire/greeting';
-import { hashOfCode } from '../../protocol/wire/proof';
-import type { ClusterConnection } from '../cluster-connection';
+import type { ClusterConnection, ClusterView } from '../cluster-connection';
 import type { Handler, OpenHandler } from '../connections';
 import { LoginThrottle } from '../login-throttle';
 import type { Output } from '../output';
 
 /** The state shared by all web app connections. */
 export interface WebGateway extends ClusterConnection {
+  readonly view: ClusterView;
   /** The maximum payload size. A larger frame would make the balancer close the connection that all clients share. */
   readonly frameBytes: number;
   readonly throttle: LoginThrottle;
@@ -36,12 +43,11 @@ const HELLO_BURST = 8;
 /** The bytes reserved for the headers that the gateway adds when it forwards a payload to the balancer (wire/bundles.ts). */
 const BUNDLING_BYTES = 64;
 const EMPTY = new Uint8Array(0);
-const UNKNOWN = `${toBase64(encodeToClient({ type: 'unknown' }))} `;
 /** Caches the last encoding, because the same payload is usually sent to many clients in a row. */
 const payloadText = memoizeLast(toBase64);
 
-export function webService(connection: ClusterConnection, frameBytes: number): OpenHandler {
-  const gateway = { ...connection, frameBytes: frameBytes - BUNDLING_BYTES, throttle: new LoginThrottle() };
+export function webService(connection: ClusterConnection, view: ClusterView, frameBytes: number): OpenHandler {
+  const gateway = { ...connection, view, frameBytes: frameBytes - BUNDLING_BYTES, throttle: new LoginThrottle() };
   return (address, output) => new WebConnection(gateway, address, output);
 }
 
@@ -68,22 +74,24 @@ export class WebConnection implements Handler {
     private readonly address: string,
     readonly output: Output,
   ) {
-    const { endpoints, cluster, limits, machine } = gateway;
+    const { view, cluster, limits, machine } = gateway;
     this.lastActiveMs = machine.clock.monotonicMs();
     this.hellos = new TokenBucket(HELLOS_PER_SECOND, HELLO_BURST, this.lastActiveMs);
     this.dealer = connectBalancers(
       gateway,
       (frames) => this.toWebApp(frames),
       (state) => {
+        const { url, gateways, balancers } = view.addresses();
         const greeting: GatewayGreeting<ClientLimits> = {
           cluster,
           balancerKey: balancerKeyOf(gateway),
           limits,
-          heartbeatMs: 1000 * HEARTBEAT_TICKS,
+          url,
+          gateways,
         };
         this.hasSentHello = false;
         if (state === 'up') output.send(JSON.stringify(greeting));
-        else if (endpoints.length > 1) this.onBalancerLost();
+        else if (balancers.length > 1) this.onBalancerLost();
         else if (this.assignment !== undefined) this.onClose();
       },
     );
@@ -93,25 +101,30 @@ export class WebConnection implements Handler {
     this.output.onLineDone();
     this.silentTicks = 0;
     if (this.isAdmitted && !this.output.isFull) this.lastActiveMs = this.gateway.machine.clock.monotonicMs();
-    if (line === 'ping') this.sendUnlessFull('pong');
-    else if (line !== 'pong') this.toBalancer(line);
+    if (line !== 'pong') this.toBalancer(line);
   }
 
   /** Tells the web app that it has lost its server, but keeps its WebSocket open until the gateway reaches another balancer. */
   private onBalancerLost(): void {
     this.assignment = undefined;
-    this.output.send(UNKNOWN);
+    this.output.send(lineOf({ type: 'unknown' }));
   }
 
-  private sendUnlessFull(line: string): void {
-    if (!this.output.isFull) this.output.send(line);
+  /** Answers as a balancer would, but with the state of this gateway, and without figures, as the client may be a stranger. */
+  private onProbe(): void {
+    const { view, cluster } = this.gateway;
+    const phase = view.problem() === '' ? 'serving' : 'waiting';
+    const info = { cluster, phase, pid: 0, clients: 0, uptimeMs: 0, connected: [] } as const;
+    if (!this.output.isFull) this.output.send(lineOf({ type: 'info', info }));
   }
 
   private toBalancer(line: string): void {
     const [route, payload] = line.split(' ', 2).map((part) => Buffer.from(part, 'base64'));
     const frame = route && decodeClient(route);
-    if ((frame?.type !== 'hello' && frame?.type !== 'data') || !payload || payload.length > this.gateway.frameBytes)
-      return this.onClose();
+    if (!frame || frame.type === 'bye' || !payload || payload.length > this.gateway.frameBytes) return this.onClose();
+    if (frame.type === 'ping' || frame.type === 'info-request') return this.onProbe();
+    // The addresses follow the login, because those of the balancers are not for strangers.
+    if (frame.type === 'addresses-request') return;
     // Rate-limit requests for a server (`hello`) per client, because the balancer applies one limit to the whole gateway.
     if (frame.type === 'hello' && !this.hellos.take(1, this.gateway.machine.clock.monotonicMs())) return this.onClose();
     if (frame.type === 'hello' && this.hasSentHello) return;
@@ -134,9 +147,7 @@ export class WebConnection implements Handler {
     this.throttledLine = throttle.mayTry(exempt, this.address, machine.clock.monotonicMs()) ? undefined : line;
     if (this.throttledLine) return undefined;
     this.isOpening = true;
-    // Without a code, clear the nick, so that this request cannot register a new person in an open cluster.
-    const nick = !request.passkey && hashOfCode(request.code) !== '' ? request.nick : '';
-    return this.codec.encodeRequest({ ...request, nick, named: false, anonymous: false, visit: undefined });
+    return this.codec.encodeRequest({ ...request, anonymous: false, isRelayed: true });
   }
 
   private toWebApp(frames: Frames): Promise<void> | undefined {
@@ -162,6 +173,7 @@ export class WebConnection implements Handler {
     // The web app builds invitation links from this fragment. It contains the cluster's client key, so send it only after login.
     const baseLink = this.isAdmitted && this.gateway.baseLink?.();
     if (baseLink) this.output.send(baseLink.slice(baseLink.indexOf('#')));
+    if (this.isAdmitted) this.output.send(lineOf({ type: 'addresses', addresses: this.gateway.view.addresses() }));
     // A failed login ends a device's exemption from the login rate limit. Do not count an invalid signature (`bad-proof`),
     // because anybody who knows the device's public key can send one.
     if (message.type === 'welcome' || message.code !== 'bad-proof')
@@ -190,6 +202,10 @@ export class WebConnection implements Handler {
     this.dealer.close();
     this.output.close();
   }
+}
+
+function lineOf(frame: ToClientFrame): string {
+  return `${toBase64(encodeToClient(frame))} `;
 }
 
 function toBase64(bytes: Uint8Array): string {

@@ -7,6 +7,8 @@ import { type Context, Hono } from 'hono';
 import { typeOf } from '../../chat/attachments';
 import type { BrandingRow } from '../../chat/features/pictures';
 import { ROOT } from '../../lib/version';
+import { contentSecurityPolicy } from '../../protocol/wire/greeting';
+import type { ClusterView } from '../cluster-connection';
 import type { BrandingCache } from './branding';
 
 const FOLDER = path.join(ROOT, 'dist/web');
@@ -23,9 +25,9 @@ const CACHE_MS = 1000;
 let cache: { names: Promise<string[]>; files: Map<string, ReturnType<typeof read>> } | undefined;
 
 /** The chat's own name and icon replace the built-in ones, under the same URLs. */
-export function webAppFiles(branding: Pick<BrandingCache, 'get'>) {
+export function webAppFiles(branding: Pick<BrandingCache, 'get'>, view: Pick<ClusterView, 'addresses'>) {
   return new Hono()
-    .get('/', async (context) => sendIndex(context, await branding.get()))
+    .get('/', async (context) => sendIndex(context, await branding.get(), view.addresses().gateways))
     .get('/version', async (context) => context.text(await version()))
     .get('/manifest.json', async (context) => sendManifest(context, await branding.get()))
     .on('GET', ['/icon.svg', '/icon.png'], async (context) => {
@@ -43,13 +45,16 @@ async function version(): Promise<string> {
   return hashOf(Buffer.concat(files.filter((file) => file !== undefined)));
 }
 
-async function sendIndex(context: Context, { name }: BrandingRow): Promise<Response> {
+async function sendIndex(context: Context, { name }: BrandingRow, gateways: readonly string[]): Promise<Response> {
   const index = await read('index.html');
   if (!index) return context.notFound();
   const title = `<title>${name.replaceAll('&', '&amp;').replaceAll('<', '&lt;') || 'Synod'}`;
   const page = index.toString().replace('<title>Synod', () => title);
   const content = Buffer.from(page.replace('data-version=""', `data-version="${await version()}"`));
-  return send(context, content, { 'content-type': 'text/html; charset=utf-8' });
+  return send(context, content, {
+    'content-type': 'text/html; charset=utf-8',
+    'content-security-policy': contentSecurityPolicy(gateways),
+  });
 }
 
 async function sendManifest(context: Context, { name, icon }: BrandingRow): Promise<Response> {
@@ -70,6 +75,10 @@ async function sendFile(context: Context, name: string): Promise<Response> {
     vary: 'accept-encoding',
     'content-type': type,
     ...(encoding && { 'content-encoding': encoding }),
+    // A service worker keeps the policy that it was installed with, and has to fetch files from hosts that are added later.
+    ...(name === 'service-worker.js' && {
+      'content-security-policy': "default-src 'none'; connect-src *; img-src 'self'",
+    }),
     ...(name.startsWith('part-') && { 'cache-control': 'max-age=31536000, immutable' }),
   });
 }

@@ -100,6 +100,8 @@ const OpenRequest = typed('open', {
   visit: optional(Visit),
   /** Set for a new device for which a passkey vouches. */
   passkey: optional(PasskeyProof),
+  /** Set by a gateway that relays the request: the device has not shown the client key, which an open cluster requires of strangers. */
+  isRelayed: optional(flag),
 });
 export type OpenRequest = Of<typeof OpenRequest>;
 

@@ -18,8 +18,10 @@ import {
   listOf,
   type Of,
   oneOf,
+  optional,
   record,
   type Schema,
+  text,
   textLike,
   textTo,
   toRow,
@@ -75,6 +77,8 @@ export const FromClient = union(
   typed('bye', { assignment: Assignment }),
   /** Requests the balancer's status. Needs no prior `hello`. */
   typed('info-request', {}),
+  /** Requests the cluster's addresses. Needs no prior `hello`. */
+  typed('addresses-request', {}),
 );
 
 /** From a client to the balancer. */
@@ -114,6 +118,16 @@ const BalancerInfo = record({
 });
 export type BalancerInfo = Of<typeof BalancerInfo>;
 
+const Addresses = record({
+  /** The chat's URL. */
+  url: optional(text),
+  /** The balancers' addresses for clients. */
+  balancers: listOf(text),
+  /** The public URLs of the hosts' own gateways. */
+  gateways: listOf(text),
+});
+export type Addresses = Of<typeof Addresses>;
+
 export const ToClient = union(
   /** The client is now assigned to this server, and should open its session there. */
   typed('assigned', {
@@ -136,6 +150,7 @@ export const ToClient = union(
   /** The client is of another cluster or protocol version, and must not retry. */
   typed('refused', { reason: textTo(255) }),
   typed('info', { info: BalancerInfo }),
+  typed('addresses', { addresses: Addresses }),
 );
 
 /** From the balancer to a client. */
@@ -216,6 +231,8 @@ const KINDS = { client: 1, toClient: 2, server: 3, toServer: 4 } as const;
 const DATA = 16;
 /** The maximum size of a JSON frame. A longer one is refused unparsed, so that parsing cannot tie up the balancer. */
 const MAX_JSON_BYTES = 2048;
+/** The same for a frame to a client, which may list the addresses of all hosts. */
+const MAX_JSON_BYTES_TO_CLIENT = 16 * 1024;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -292,7 +309,8 @@ function encodeJson<Frame>(kind: number, schema: Schema<Frame>, frame: Frame): U
 }
 
 function decodeJson<Frame>(kind: number, schema: Schema<Frame>, bytes: Uint8Array): Frame | undefined {
-  if (bytes[0] !== kind || bytes.length > MAX_JSON_BYTES) return undefined;
+  const maxBytes = kind === KINDS.toClient ? MAX_JSON_BYTES_TO_CLIENT : MAX_JSON_BYTES;
+  if (bytes[0] !== kind || bytes.length > maxBytes) return undefined;
   try {
     return fromRow(schema, JSON.parse(decoder.decode(bytes.subarray(1))), 'frame');
   } catch {

@@ -3,6 +3,18 @@ export interface GatewayGreeting<Limits> {
   readonly cluster: string;
   readonly balancerKey: string;
   readonly limits: Limits;
-  /** The gateway sends `ping` after this many milliseconds of silence. */
-  readonly heartbeatMs: number;
+  /** The chat's URL, if it has one. */
+  readonly url?: string | undefined;
+  /** The public URLs of the hosts' own gateways. */
+  readonly gateways: readonly string[];
+}
+
+/** The web app's content security policy. It may load only its own files, and open WebSockets to these gateways too. */
+export function contentSecurityPolicy(gateways: readonly string[]): string {
+  const sockets = gateways.map((url) => new URL(url).origin.replace('http', 'ws'));
+  return [
+    ...['default-src', 'base-uri', 'form-action', 'frame-ancestors'].map((name) => `${name} 'none'`),
+    ...['script', 'style', 'img', 'media', 'manifest'].map((name) => `${name}-src 'self'`),
+    ["connect-src 'self'", ...sockets].join(' '),
+  ].join('; ');
 }

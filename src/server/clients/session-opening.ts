@@ -95,7 +95,7 @@ export class Openings {
     if (previous) this.context.unassign(previous.assignment);
     this.opens += 1;
     client.openId = `${options.instance}-${this.opens}`;
-    const { device, nick, named, anonymous, resume, position, epoch, settled, visit } = request;
+    const { device, nick, named, anonymous, resume, position, epoch, settled, visit, isRelayed } = request;
     const bytes = encodeEntry({
       type: 'open',
       session,
@@ -112,6 +112,7 @@ export class Openings {
       epoch,
       settled,
       visit,
+      isRelayed,
     });
     client.opening = { bytes, proposedAtMs: this.context.nowMs() };
     this.context.propose([bytes]);

@@ -3,11 +3,12 @@
 import { ChatSession } from '../../client/session/chat-session';
 import { Client, type ConnectOptions } from '../../client/session/client';
 import type { ErrorEvent } from '../../client/session/events';
+import type { Greeting } from '../../client/session/gateway-dealer';
 import type { DeviceKey } from '../../client/session/identity';
 import { deferred } from '../../lib/deferred';
 import { isAccessRevoked } from '../offline-copy-store';
-import { clientOptions, GatewaySocket, type Greeting } from '../socket';
-import { deviceKey } from '../storage';
+import { clientOptions, GatewaySockets } from '../socket';
+import { deviceKey, GREETING, load } from '../storage';
 
 type Credential = Partial<Pick<ConnectOptions, 'code' | 'nick' | 'passkey' | 'signer'>>;
 type OnOpen = (session: ChatSession) => Promise<unknown>;
@@ -29,7 +30,7 @@ export async function keyForSignIn(): Promise<DeviceKey> {
 
 /** Deletes the drafts, unsent messages, offline copy and preferences. */
 export function forgetUser(): void {
-  for (const name of Object.keys(localStorage)) if (name !== 'greeting') localStorage.removeItem(name);
+  for (const name of Object.keys(localStorage)) if (name !== GREETING) localStorage.removeItem(name);
 }
 
 /** Signs in, runs `onOpen`, and loads the chat. @returns only if the servers refuse */
@@ -44,8 +45,8 @@ export async function signIn(credential: Credential, onOpen?: OnOpen): Promise<E
 
 async function openOnce(signer: DeviceKey, credential: Credential, onOpen?: OnOpen): Promise<ErrorEvent | undefined> {
   const greeted = deferred<Greeting>();
-  const socket = new GatewaySocket(undefined, greeted.resolve);
-  const greeting = await greeted.promise;
+  const socket = new GatewaySockets(greeted.resolve);
+  const greeting = load<Greeting>(GREETING) ?? (await greeted.promise);
   const options = { ...clientOptions(greeting, socket, signer), history: 0 };
   const session = new ChatSession((hooks) => new Client({ ...options, ...credential, ...hooks }), { onEvent() {} });
   const opened = await session.opened;

@@ -12,7 +12,6 @@ import { finishSignIn, startSignIn, useProvider } from './provider';
 const SIGNED_OUT = 'You are not signed in.';
 /** The texts for refusals that the servers word for terminals, by error code. */
 const REFUSALS: Readonly<Record<string, string>> = {
-  'bad-nick': SIGNED_OUT,
   'not-invited': SIGNED_OUT,
   'bad-code': 'This link or code is wrong, has expired, was revoked, or has already been used.',
   'other-person': 'This browser is signed in to a different account. Sign out first, or use another browser.',

@@ -20,6 +20,11 @@ export function isPicture(file: Attachment | undefined): boolean {
   return file?.type.startsWith('image/') === true;
 }
 
+/** The attributes of a link that saves a file. With `download`, Chromium would bypass the service worker, which finds a live host. */
+export function downloadLink(url: string) {
+  return { href: `${url}?download`, target: '_blank', rel: 'noreferrer' };
+}
+
 /** Renders a message's file. Its space is reserved before it loads, so that the messages do not shift. */
 export function FileView({ chat, message, file }: { chat: Chat; message: MessageEvent; file: Attachment }) {
   const { url = '', name, bytes, type, width, height, hasPreview } = file;
@@ -47,7 +52,7 @@ export function FileView({ chat, message, file }: { chat: Chat; message: Message
       {type.startsWith('video/') && <video src={url} controls preload="metadata" class="any-size" />}
       {/* biome-ignore lint/a11y/useMediaCaption: uploaded files have no captions */}
       {type.startsWith('audio/') && <audio src={url} controls preload="none" />}
-      <a class="file" href={url} rel="noreferrer" download={name}>
+      <a class="file" {...downloadLink(url)}>
         <Icon name="file" />
         <bdi>{name}</bdi> <small>{formatBytes(bytes)}</small>
       </a>

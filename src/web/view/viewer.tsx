@@ -10,7 +10,7 @@ import { formatBytes } from '../../lib/format';
 import type { Chat } from '../chat';
 import { Avatar, Nick } from './avatar';
 import { dayOf } from './day';
-import { isPicture } from './files';
+import { downloadLink, isPicture } from './files';
 import { Icon, IconButton } from './icon';
 import { Modal } from './modal';
 
@@ -57,7 +57,7 @@ export function Viewer({ chat, message }: { chat: Chat; message: MessageEvent })
           </p>
           {previous && <IconButton icon="back" label="Previous image" onClick={() => show(previous)} />}
           {next && <IconButton icon="next" label="Next image" onClick={() => show(next)} />}
-          <a class="icon-button" href={url} download={name} aria-label="Download" title="Download">
+          <a class="icon-button" {...downloadLink(url)} aria-label="Download" title="Download">
             <Icon name="download" />
           </a>
           <IconButton icon="close" label="Close" autofocus onClick={() => chat.navigation.close()} />

@@ -1,8 +1,9 @@
 /** When a client goes to another balancer, and when it stays. */
-import { connectBalancers } from '../../../src/client/session/balancers';
+import { type Balancers, connectBalancers } from '../../../src/client/session/balancers';
 import { thisMachine } from '../../../src/lib/machine';
 import type { Frames, OnConnectionChange, OnFrames } from '../../../src/protocol/transport/transport';
 import {
+  type Addresses,
   type BalancerInfo,
   decodeClient,
   encodeClient,
@@ -20,6 +21,7 @@ class Socket {
   isClosed = false;
 
   constructor(
+    readonly endpoint: string,
     private readonly onFrames: OnFrames,
     readonly setConnection: OnConnectionChange,
   ) {}
@@ -42,11 +44,11 @@ class Socket {
 }
 
 /** A client of two balancers that has said hello. */
-function starting(onFrames: () => Promise<void> | undefined = () => undefined) {
+function starting(onFrames: () => Promise<void> | undefined = () => undefined, more: Partial<Balancers> = {}) {
   const sockets: Socket[] = [];
   const told: string[] = [];
-  const connectDealer = (_: string, onMessage: OnFrames, onConnectionChange: OnConnectionChange) => {
-    const socket = new Socket(onMessage, onConnectionChange);
+  const connectDealer = (endpoint: string, onMessage: OnFrames, onConnectionChange: OnConnectionChange) => {
+    const socket = new Socket(endpoint, onMessage, onConnectionChange);
     sockets.push(socket);
     return socket;
   };
@@ -55,12 +57,13 @@ function starting(onFrames: () => Promise<void> | undefined = () => undefined) {
     cluster: 'test',
     transport: { connectDealer, keyAt: () => '' },
     machine: thisMachine,
+    ...more,
   };
   const dealer = connectBalancers(balancers, onFrames, (state, refused) => told.push(refused ?? state));
   dealer.send([encodeClient({ type: 'hello', version: 1, cluster: 'test', previous: 0 })]);
-  const post = () => dealer.send([encodeClient({ type: 'data', assignment: 1 })]);
+  const post = (bytes = 0) => dealer.send([encodeClient({ type: 'data', assignment: 1 }), new Uint8Array(bytes)]);
   const reachOther = () => {
-    const other = sockets[1] as Socket;
+    const other = sockets.at(-1) as Socket;
     other.setConnection('up');
     return other;
   };
@@ -158,4 +161,77 @@ test('a refused key is reported although the first choice is not there', () => {
   sockets[1]?.setConnection('down', 'key');
   dealer.close();
   expect([told, sockets.map(({ isClosed }) => isClosed), jest.getTimerCount()]).toEqual([['key'], [true, true], 0]);
+});
+
+test('ten calm seconds after a move, the next silent balancer is left after a second again', () => {
+  const { sockets, post, reachOther } = assigned();
+  post();
+  pass(1000);
+  reachOther().is('serving');
+  pass(10_000);
+  post();
+  pass(1000);
+  expect(sockets).toHaveLength(3);
+});
+
+test('on a slow network the client stays: a large frame gets more time, and a slow probe lengthens the timeout', () => {
+  const { sockets, told, post, reachOther } = assigned();
+  post(64 * 1024);
+  pass(2750);
+  expect(sockets).toHaveLength(1);
+  sockets[0]?.is('serving');
+  post();
+  pass(2500);
+  reachOther().is('serving');
+  expect([told, sockets[1]?.isClosed]).toEqual([[], true]);
+});
+
+test('a balancer that answers pings is left after a stall, but only for one that has a server', () => {
+  const { dealer, first, told, reachOther } = assigned();
+  const stallThenHear = (phase: BalancerInfo['phase']) => {
+    dealer.onStall?.();
+    pass(250);
+    first.says({ type: 'pong', token: 1 });
+    const other = reachOther();
+    other.is(phase);
+    pass(5000);
+    return other.isClosed;
+  };
+  expect([stallThenHear('waiting'), told]).toEqual([true, []]);
+  expect([stallThenHear('serving'), told]).toEqual([false, ['down', 'up']]);
+});
+
+test('the addresses are requested only from a balancer that has a server, and are used at the next failover', () => {
+  let known: readonly string[] = ['a'];
+  const addressBook = { all: () => known, learn: (addresses: Addresses) => (known = addresses.balancers) };
+  const { sockets, first } = starting(undefined, { endpoints: ['a'], addressBook });
+  first.setConnection('up');
+  first.is('waiting');
+  expect(first.sent).toEqual(['hello']);
+  first.is('serving');
+  first.says({ type: 'addresses', addresses: { balancers: ['a', 'c'], gateways: [] } });
+  first.setConnection('down');
+  expect([first.sent, sockets[1]?.endpoint]).toEqual([['hello', 'addresses-request'], 'c']);
+});
+
+test("the chat's URL is tried only while no balancer can be reached", () => {
+  const where = { endpoints: ['a'], addressBook: { all: () => ['a', 'https://chat/'] } };
+  const waiting = starting(undefined, where);
+  waiting.first.setConnection('up');
+  waiting.first.is('waiting');
+  const blocked = starting(undefined, where);
+  pass(1000);
+  blocked.reachOther().is('serving');
+  expect([waiting.sockets.length, blocked.sockets[1]?.sent]).toEqual([1, ['info-request', 'hello']]);
+});
+
+test('the only gateway is dialled a second time when it is silent, and the old connection stays until the new one answers', () => {
+  const where = { endpoints: ['https://chat/'], addressBook: { all: () => ['https://chat/'] } };
+  const { dealer, first, reachOther } = assigned(undefined, where);
+  dealer.probe?.();
+  pass(3000);
+  const second = reachOther();
+  expect([second === first, first.isClosed]).toEqual([false, false]);
+  second.is('serving');
+  expect(first.isClosed).toBe(true);
 });

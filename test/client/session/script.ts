@@ -27,6 +27,7 @@ export const LIMITS: ClientLimits = {
   queriesAtOnce: 4,
   pingMs: 1000,
   silenceMs: 4000,
+  stallMs: 4000,
   resendMs: 3000,
   resendMaxMs: 30_000,
 };

@@ -33,9 +33,16 @@ let listener: Listener;
 beforeAll(async () => {
   const connection = { machine: thisMachine, limits: { queriesAtOnce: 1 } } as ClusterConnection;
   const log = { error: (text: string) => void errors.push(text) } as Logger;
+  const view = { addresses: () => ({ balancers: [], gateways: ['https://b.example.org/chat/'] }), problem: () => '' };
   const service = new HttpService(
     connection,
-    { sealingKey: Buffer.alloc(32), url: '', sessionOf: unexpected, gatewaySession: new GatewaySession(unexpected) },
+    {
+      view,
+      sealingKey: Buffer.alloc(32),
+      url: '',
+      sessionOf: unexpected,
+      gatewaySession: new GatewaySession(unexpected),
+    },
     log,
   );
   const place = { host: '127.0.0.1', port: 0 };
@@ -134,4 +141,9 @@ test('of the clients that do not read their responses, strangers are closed firs
   await until('one is closed', () => closed.length > 0);
   expect(closed).toEqual(['first']);
   for (const socket of sockets) socket.destroy();
+});
+
+test('the web app may open WebSockets to the other hosts, and nothing else there', async () => {
+  const { headers } = await sendRequest('GET /');
+  expect(headers['content-security-policy']).toMatch(/'self'; connect-src 'self' wss:\/\/b\.example\.org$/);
 });

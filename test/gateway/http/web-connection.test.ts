@@ -8,7 +8,7 @@ import { thisMachine } from '../../../src/lib/machine';
 import { keyText } from '../../../src/lib/signer';
 import type { Frames, OnConnectionChange, OnFrames } from '../../../src/protocol/transport/transport';
 import { type ClientRequest, createClientCodec, type ServerMessage } from '../../../src/protocol/wire/client';
-import { type ClientFrame, encodeClient, encodeToClient } from '../../../src/protocol/wire/frames';
+import { type ClientFrame, decodeToClient, encodeClient, encodeToClient } from '../../../src/protocol/wire/frames';
 
 const codec = createClientCodec('test');
 const OPEN: ClientRequest = {
@@ -41,10 +41,12 @@ function assigned() {
     return { send: (frames: Frames) => passed.push(frames), close: () => {} };
   };
   const clock = { monotonicMs: () => time.ms, wallMs: () => 0 };
+  const view = { addresses: () => ({ balancers: ['tcp://inside:7400'], gateways: [] }), problem: () => '' };
   const gateway = {
     sharedConnection: { open },
     transport: { connectDealer: () => open(receive, onConnectionChange), keyAt: () => '' },
     endpoints: [''],
+    view,
     cluster: 'test',
     limits: defaultLimits().client,
     frameBytes: 200,
@@ -64,6 +66,7 @@ function assigned() {
     );
   return {
     connection,
+    view,
     time,
     throttle: gateway.throttle,
     receive,
@@ -73,16 +76,22 @@ function assigned() {
   };
 }
 
-test('a stranger can only open a session, and not as a new person or anonymous user', () => {
+test('a stranger can only open a session, which is marked as relayed and is not anonymous', () => {
   const { send, requests } = assigned();
   for (const request of [{ type: 'cluster', id: 1 } as const, OPEN]) send(codec.encodeRequest(request));
-  expect(requests()).toMatchObject([{ type: 'open', nick: '', named: false, anonymous: false, visit: undefined }]);
+  expect(requests()).toMatchObject([{ type: 'open', anonymous: false, isRelayed: true }]);
 });
 
-test('a username passes only with a code, for a join link. Separators alone are no code', () => {
-  const { send, requests } = assigned();
-  for (const code of ['ABCD', '- -']) send(codec.encodeRequest({ ...OPEN, code, nick: 'eve' }));
-  expect(requests()).toMatchObject([{ nick: 'eve' }, { nick: '' }]);
+test('a stranger learns whether the gateway is ready, but neither figures nor the addresses of balancers', () => {
+  const { connection, view, requests } = assigned();
+  const answersTo = (frame: ClientFrame) => {
+    connection.onLine(`${Buffer.from(encodeClient(frame)).toString('base64')} `);
+    return connection.output.take().lines.map((line) => decodeToClient(Buffer.from(line, 'base64')));
+  };
+  expect(answersTo({ type: 'info-request' })).toMatchObject([{ info: { phase: 'serving', clients: 0 } }]);
+  view.problem = () => 'no server';
+  expect(answersTo({ type: 'ping', assignment: 7, token: 0 })).toMatchObject([{ info: { phase: 'waiting' } }]);
+  expect([answersTo({ type: 'addresses-request' }), requests()]).toEqual([[], []]);
 });
 
 test('nothing of another assignment passes, in either direction', () => {
@@ -143,7 +152,9 @@ test("the clients' key goes only to a browser that was welcomed", () => {
   const log = { position: 0, logId: '', time: 0, lastSeq: 0, rooms: [] };
   expect(linesAfter({ type: 'alive' })).toEqual([]);
   expect(linesAfter({ type: 'refused', ...who, code: 'bad-code', message: '' })).toEqual([]);
-  expect(linesAfter({ type: 'welcome', ...who, ...log, server: 1, payer: 0, person: 1 })).toEqual(['#cluster=test/key=KEY']);
+  expect(linesAfter({ type: 'welcome', ...who, ...log, server: 1, payer: 0, person: 1 })).toEqual([
+    '#cluster=test/key=KEY',
+  ]);
 });
 
 const lineOf = (frame: ClientFrame) => `${Buffer.from(encodeClient(frame)).toString('base64')} `;
@@ -165,8 +176,8 @@ test('a silent browser is pinged after 15 s, and closed if it does not answer wi
     return connection.output.take().lines;
   };
   expect([linesIn(14), linesIn(1)]).toEqual([[], ['ping']]);
-  for (const line of ['pong', 'ping']) connection.onLine(line);
-  expect([linesIn(0), linesIn(35), connection.isGone]).toEqual([['pong'], ['ping'], false]);
+  connection.onLine('pong');
+  expect([linesIn(35), connection.isGone]).toEqual([['ping'], false]);
   connection.tick();
   expect(connection.isGone).toBe(true);
 });

@@ -2,7 +2,10 @@
 import fs from 'node:fs/promises';
 import { webAppFiles } from '../../../src/gateway/http/web-files';
 
-const app = webAppFiles({ get: async () => ({ name: '', icon: '', picture: Buffer.alloc(0) }) });
+const app = webAppFiles(
+  { get: async () => ({ name: '', icon: '', picture: Buffer.alloc(0) }) },
+  { addresses: () => ({ balancers: [], gateways: [] }) },
+);
 
 test('a file is read once a second, however many ask for it, and an invented name is never read', async () => {
   jest.useFakeTimers();

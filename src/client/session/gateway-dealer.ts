@@ -1,0 +1,149 @@
+/**
+ * Reaches the cluster through a gateway (gateway/http/web-connection.ts), for browsers and for terminals that reach no balancer.
+ * Each dealer is a WebSocket that reconnects with backoff. Detecting silence and choosing a gateway is left to balancers.ts.
+ */
+import type { ClientLimits } from '../../config/client-limits';
+import { type Cancel, freshRandom, type Machine } from '../../lib/machine';
+import type { Dealer, OnConnectionChange, OnFrames } from '../../protocol/transport/transport';
+import type { GatewayGreeting } from '../../protocol/wire/greeting';
+
+export type Greeting = GatewayGreeting<ClientLimits>;
+
+const FIRST_PAUSE_MS = 200;
+const LONGEST_PAUSE_MS = 4000;
+/** An attempt is given up after this long without a greeting. The system would wait for minutes if the host is gone. */
+const CONNECT_MS = 10_000;
+
+/** The part of the WebSocket API that browsers and the package `ws` share. */
+export interface TextSocket {
+  addEventListener(type: 'message', listener: (event: { readonly data: unknown }) => void): void;
+  addEventListener(type: 'close' | 'error', listener: () => void): void;
+  send(text: string): void;
+  close(): void;
+  pause?(): void;
+  resume?(): void;
+}
+
+export interface GatewayOptions {
+  readonly machine: Machine;
+  /** @param url begins with `ws:` or `wss:` */
+  openSocket(url: string, protocol: string): TextSocket;
+  onGreeting?(greeting: Greeting): void;
+  /** Receives the fragment from which invitation links are built. The gateway sends it only after a login. */
+  onBaseLink?(fragment: string): void;
+  /** Called when an attempt ends without a greeting. */
+  onFailed?(): void;
+}
+
+export class GatewayDealer implements Dealer {
+  /** Whether the gateway has greeted on the present socket. */
+  isUp = false;
+  private socket: TextSocket | undefined;
+  private pauseMs = FIRST_PAUSE_MS;
+  private cancelTimer: Cancel = () => {};
+  private onFrames: OnFrames = () => {};
+  private onConnectionChange: OnConnectionChange = () => {};
+
+  /** Connects at once. @param url the gateway's public address */
+  constructor(
+    readonly url: string,
+    private readonly options: GatewayOptions,
+  ) {
+    this.connect();
+  }
+
+  /** Sets the callbacks. Frames cannot arrive earlier, because the gateway only answers. */
+  listen(onFrames: OnFrames, onConnectionChange: OnConnectionChange): this {
+    this.onFrames = onFrames;
+    this.onConnectionChange = onConnectionChange;
+    const { isUp } = this;
+    this.options.machine.timers.soon(() => isUp && this.isUp && this.onConnectionChange('up'));
+    return this;
+  }
+
+  send(frames: readonly Uint8Array[]): void {
+    if (this.isUp) this.socket?.send(frames.map(toBase64).join(' '));
+  }
+
+  close(): void {
+    this.onConnectionChange = () => {};
+    this.disconnect();
+  }
+
+  /** Replaces the socket, or ends the pause before the next attempt. */
+  connect(): void {
+    this.disconnect();
+    const socket = this.options.openSocket(this.url.replace('http', 'ws'), 'synod');
+    this.socket = socket;
+    socket.addEventListener('message', ({ data }) => socket === this.socket && this.onLine(String(data)));
+    for (const type of ['close', 'error'] as const)
+      socket.addEventListener(type, () => socket === this.socket && this.onClosed());
+    this.cancelTimer = this.options.machine.timers.after(CONNECT_MS, () => this.onClosed());
+  }
+
+  private onClosed(): void {
+    const { machine } = this.options;
+    if (!this.isUp) this.options.onFailed?.();
+    const pauseMs = this.pauseMs * (0.5 + freshRandom(machine).next());
+    this.pauseMs = Math.min(2 * this.pauseMs, LONGEST_PAUSE_MS);
+    this.disconnect(machine.timers.after(pauseMs, () => this.connect()));
+  }
+
+  /** @param cancelRetry is stored before the client hears of the loss, because the client may then close this dealer */
+  private disconnect(cancelRetry: Cancel = () => {}): void {
+    const { socket, isUp } = this;
+    this.cancelTimer();
+    this.cancelTimer = cancelRetry;
+    this.socket = undefined;
+    this.isUp = false;
+    socket?.close();
+    if (isUp) this.onConnectionChange('down');
+  }
+
+  private onLine(line: string): void {
+    if (line === 'ping') return this.socket?.send('pong');
+    if (line.startsWith('#')) return this.options.onBaseLink?.(line);
+    const message = parse(line);
+    if (message === undefined) this.onClosed();
+    else if (Array.isArray(message)) this.deliver(message);
+    else this.onGreeting(message);
+  }
+
+  private deliver(frames: readonly Uint8Array[]): void {
+    const { socket } = this;
+    const busy = this.onFrames(frames);
+    if (!busy) return;
+    socket?.pause?.();
+    void busy.then(() => socket?.resume?.());
+  }
+
+  private onGreeting(greeting: Greeting): void {
+    // The gateway greets again when it switches to another balancer. Report that as a reconnection.
+    if (this.isUp) this.onConnectionChange('down');
+    this.cancelTimer();
+    this.isUp = true;
+    this.pauseMs = FIRST_PAUSE_MS;
+    this.options.onGreeting?.(greeting);
+    this.onConnectionChange('up');
+  }
+}
+
+/** @returns undefined if something other than a gateway has answered */
+function parse(line: string): Greeting | Uint8Array[] | undefined {
+  try {
+    return line.startsWith('{') ? JSON.parse(line) : line.split(' ').map(fromBase64);
+  } catch {
+    return undefined;
+  }
+}
+
+function toBase64(bytes: Uint8Array): string {
+  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(''));
+}
+
+function fromBase64(text: string): Uint8Array {
+  const binary = atob(text);
+  const bytes = new Uint8Array(binary.length);
+  for (let at = 0; at < bytes.length; at += 1) bytes[at] = binary.charCodeAt(at);
+  return bytes;
+}

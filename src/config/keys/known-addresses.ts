@@ -1,0 +1,89 @@
+/**
+ * The addresses at which a client can reach its cluster (ADR 60): those that it was given in a key file, link, token or
+ * configuration, and those that the cluster last reported. The given ones are kept, as they may be the only way through a NAT.
+ */
+import { createHash, randomUUID } from 'node:crypto';
+import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import * as z from 'zod';
+import { makeFolder } from '../../lib/directories';
+import { xdgFolder } from '../../lib/files';
+import { baseUrlOf } from '../../lib/format';
+import type { Addresses } from '../../protocol/wire/frames';
+import { isAddress, isWebAppUrl, MAX_BALANCERS } from '../schema';
+
+const url = z.string().refine(isWebAppUrl);
+const schema = z.object({
+  url: url.optional(),
+  balancers: z.array(z.string().refine(isAddress)).min(1).max(MAX_BALANCERS),
+  gateways: z.array(url).max(MAX_BALANCERS),
+});
+
+export class KnownAddresses {
+  /** What the cluster last reported; the given addresses until it has. */
+  reported: Addresses;
+
+  /** @param file keeps the reported addresses for the next process */
+  constructor(
+    private readonly given: Addresses,
+    private readonly file?: string,
+  ) {
+    this.reported = (file && read(file)) || given;
+  }
+
+  get url(): string | undefined {
+    return this.reported.url ?? this.given.url;
+  }
+
+  /** The balancers among which to choose at the start: the given ones, unless the cluster has others by now. */
+  get firstChoice(): readonly string[] {
+    const { given, reported } = this;
+    return reported.balancers.every((one) => given.balancers.includes(one)) ? given.balancers : reported.balancers;
+  }
+
+  get balancers(): readonly string[] {
+    return [...new Set([...this.firstChoice, ...this.given.balancers])];
+  }
+
+  /** The balancers, the chat's URL and the hosts' own URLs. */
+  all(): readonly string[] {
+    const urls = [this.url, this.given.url, ...this.reported.gateways].filter((one) => one !== undefined);
+    return [...this.balancers, ...new Set(urls.map(baseUrlOf))];
+  }
+
+  learn(addresses: Addresses): void {
+    const { data } = schema.safeParse(addresses);
+    if (!data || JSON.stringify(data) === JSON.stringify(this.reported)) return;
+    this.reported = data;
+    if (this.file) write(this.file, data);
+  }
+}
+
+/** The file for the addresses of the cluster whose balancers have this public key; undefined if the user has no home folder. */
+export function addressesFile(balancerKey: string): string | undefined {
+  const name = `addresses-${createHash('sha256').update(balancerKey).digest('hex').slice(0, 16)}.json`;
+  try {
+    return path.join(xdgFolder(process.env, 'XDG_STATE_HOME', '.local/state'), 'synod', name);
+  } catch {
+    return undefined;
+  }
+}
+
+function read(file: string): Addresses | undefined {
+  try {
+    return schema.parse(JSON.parse(readFileSync(file, 'utf8')));
+  } catch {
+    return undefined;
+  }
+}
+
+function write(file: string, addresses: Addresses): void {
+  const partial = `${file}.${randomUUID()}`;
+  try {
+    makeFolder(path.dirname(file));
+    writeFileSync(partial, JSON.stringify(addresses));
+    renameSync(partial, file);
+  } catch {
+    // With a read-only home folder, each process learns the addresses anew.
+  }
+}

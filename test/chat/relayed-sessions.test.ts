@@ -1,0 +1,11 @@
+import type { Open } from '../../src/chat/commands';
+import { ALICE, BOB, World } from './world';
+
+const VISITS: readonly Open['visit'][] = [undefined, 'reading', 'command', 'passer-by'];
+
+test.each(VISITS)('through a gateway, an open cluster admits known devices and no stranger (visit: %s)', (visit) => {
+  const world = new World();
+  world.open(ALICE, 'alice');
+  const relayed = { isRelayed: true, visit };
+  expect([world.knock(BOB, 'bob', relayed), world.knock(ALICE, 'alice', relayed)]).toEqual(['not-invited', 'in']);
+});

@@ -1,0 +1,31 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { KnownAddresses } from '../../../src/config/keys/known-addresses';
+
+const folder = mkdtempSync(path.join(tmpdir(), 'synod-addresses-'));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+const GIVEN = { balancers: ['tcp://a:1', 'tcp://b:1'], gateways: [] };
+const REPORTED = { url: 'https://chat', balancers: ['tcp://b:1', 'tcp://c:1'], gateways: ['https://c/'] };
+
+test('the next process starts at a reported balancer, and still knows the given ones', () => {
+  const file = path.join(folder, 'below/kept.json');
+  new KnownAddresses(GIVEN, file).learn(REPORTED);
+  const next = new KnownAddresses(GIVEN, file);
+  expect(next.firstChoice).toEqual(REPORTED.balancers);
+  expect(next.all()).toEqual(['tcp://b:1', 'tcp://c:1', 'tcp://a:1', 'https://chat/', 'https://c/']);
+});
+
+test('a damaged file, a folder that cannot be written and a report with an unusable address do no harm', () => {
+  const file = path.join(folder, 'damaged.json');
+  writeFileSync(file, '{');
+  const addresses = new KnownAddresses(GIVEN, file);
+  for (const wrong of [{ balancers: [] }, { balancers: ['ipc://x'] }, { gateways: ['http://c/'] }])
+    addresses.learn({ ...REPORTED, ...wrong });
+  expect(addresses.all()).toEqual(GIVEN.balancers);
+
+  const unsaved = new KnownAddresses(GIVEN, path.join(file, 'below'));
+  unsaved.learn(REPORTED);
+  expect(unsaved.url).toBe(REPORTED.url);
+});
