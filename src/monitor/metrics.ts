@@ -124,8 +124,9 @@ export function balancerMetrics(figures: BalancerFigures): readonly Metric[] {
 
 // ---- A gateway -------------------------------------------------------------------------------------------------------
 
-export function gatewayHealth(hasBalancer: boolean): Health {
-  return { isReady: hasBalancer, state: hasBalancer ? 'serving' : 'no balancer' };
+/** @param problem why the cluster does not answer through the gateway; '' if it does */
+export function gatewayHealth(problem: string): Health {
+  return { isReady: problem === '', state: problem || 'serving' };
 }
 
 export function gatewayMetrics(connections: number): readonly Metric[] {

@@ -2,7 +2,7 @@
 
 import { type RunningBalancer, runBalancer } from '../../src/balancer/process';
 import { OPEN_TO_ALL } from '../../src/chat/access';
-import { type ClusterReport, fetchReport } from '../../src/cli/maintain/status';
+import { fetchReport } from '../../src/cli/maintain/status';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, type LimitSettings, type Limits, limitsOf } from '../../src/config/limits';
@@ -10,6 +10,7 @@ import type { ClusterConfig } from '../../src/config/schema';
 import { createLogger } from '../../src/lib/log';
 import { thisMachine } from '../../src/lib/machine';
 import { seededRandom } from '../../src/lib/prng';
+import type { ClusterReport } from '../../src/monitor/checks';
 import type { Transport } from '../../src/protocol/transport/transport';
 import { type RunningServer, runServer } from '../../src/server/process';
 import { memoryStorage } from '../../src/store/journal/server-storage';
