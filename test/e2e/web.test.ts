@@ -345,7 +345,7 @@ testPage(
     await page.locator('header .members').waitFor();
     expect([...(await state()), await shown(page, '.banner:not(.offer)')]).toEqual(['half a thought', true, '']);
     const isActive = `navigator.serviceWorker.ready.then(async (all) =>
-      (await caches.keys()).length === 2 && !all.installing && !all.waiting && all.active.state === 'activated')`;
+      (await caches.keys()).filter((name) => name !== 'hosts').length === 2 && !all.installing && !all.waiting && all.active.state === 'activated')`;
     await until('the new version is kept', () => page.evaluate(isActive));
     net.set('down');
     net.reset();
@@ -878,7 +878,9 @@ testPage('a pasted picture is shown from its preview, sound plays, and a search 
   await phone.locator('.viewer').waitFor({ state: 'detached' });
   await page.locator('.found .card').waitFor({ state: 'detached' });
   await isKept(page);
-  const cached = `caches.keys().then(([name]) => caches.open(name)).then((cache) => cache.keys()).then((all) => all.map(({ url }) => url).join())`;
+  const cached = `caches.keys()
+    .then((names) => Promise.all(names.map(async (name) => (await caches.open(name)).keys())))
+    .then((all) => all.flat().map(({ url }) => url).join())`;
   expect(await page.evaluate(cached)).toContain('/main.js');
   expect(await page.evaluate(cached)).not.toContain('/files/');
 });

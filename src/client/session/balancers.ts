@@ -29,8 +29,8 @@ const BYTES_PER_TICK = 8 * 1024;
 const PROBE_EVERY_TICKS = 4;
 /** How long a search leaves gateways out. An election is over sooner, and so is the handshake with a balancer that can be reached. */
 const GATEWAYS_AFTER_TICKS = 4;
-/** A silent gateway is dialled a second time after this many ticks: its name may lead to another host by now. */
-const REDIAL_AFTER_TICKS = 12;
+/** This many ticks after its timeout, a silent gateway is reported as down and dialled again: its name may lead elsewhere by now. */
+const LOST_AFTER_TICKS = 10;
 /** How long the client looks for another endpoint after a stall. */
 const STALL_TICKS = 8;
 
@@ -170,6 +170,12 @@ class Failover implements BalancerConnection {
     return (this.silentTicks ?? 0) >= this.timeoutTicks + this.sendingTicks;
   }
 
+  /** A session behind a gateway may have no pings of its own with which to notice the silence. */
+  private get isGatewayLost(): boolean {
+    const lostTicks = this.timeoutTicks + this.sendingTicks + LOST_AFTER_TICKS;
+    return isGatewayUrl(this.current.endpoint) && this.current.isUp && (this.silentTicks ?? 0) >= lostTicks;
+  }
+
   private get isHealthy(): boolean {
     return this.availability === 'serves' && !this.isSilent && this.stallTicks === 0;
   }
@@ -193,6 +199,7 @@ class Failover implements BalancerConnection {
     if (probesAll || this.silentTicks === PROBE_AFTER_TICKS) sendIfUp(this.current, INFO_REQUEST);
     if (probesAll) for (const other of this.others) sendIfUp(other, INFO_REQUEST);
     if (!this.isHealthy) this.search();
+    if (this.isGatewayLost) this.reportState('down');
   }
 
   private connect(endpoint: string): Connection {
@@ -211,6 +218,8 @@ class Failover implements BalancerConnection {
     if (connection === this.current) {
       this.availability = 'unheard';
       this.hasAskedForAddresses = false;
+      // The silence of an earlier socket says nothing about this one.
+      if (state === 'up') this.silentTicks &&= 0;
       this.scheduleTick();
       if (state === 'down') this.search();
       this.reportState(state, refused);
@@ -228,9 +237,7 @@ class Failover implements BalancerConnection {
     }
     // Drop a frame that was still buffered when the connection closed. The client has already given up the server that sent it.
     if (!connection.isUp) return undefined;
-    if ((this.silentTicks ?? 0) >= TIMEOUT_TICKS) this.slowMs = this.nowMs();
-    this.silentTicks = undefined;
-    this.sendingTicks = 0;
+    this.onHeard();
     if (frame?.type === 'assigned') this.availability = 'serves';
     else if (frame?.type === 'wait') this.availability = 'no-server';
     else if (frame?.type === 'info') this.availability = availabilityOf(frame.info);
@@ -242,6 +249,22 @@ class Failover implements BalancerConnection {
     return busy?.then(() => {
       this.isReading = true;
     });
+  }
+
+  private onHeard(): void {
+    const { silentTicks = 0 } = this;
+    if (silentTicks >= TIMEOUT_TICKS) this.slowMs = this.nowMs();
+    this.silentTicks = undefined;
+    this.sendingTicks = 0;
+    if (this.reportedState !== 'down' || !isGatewayUrl(this.current.endpoint)) return;
+    // The gateway was slow rather than lost.
+    this.lengthenTimeout(this.timeoutTicks);
+    this.reportState('up');
+  }
+
+  private lengthenTimeout(tooFewTicks: number): void {
+    this.timeoutTicks = Math.min(2 * tooFewTicks, MAX_TIMEOUT_TICKS);
+    this.slowMs = this.nowMs();
   }
 
   /** Only an endpoint with a server is asked for the addresses: one that was taken out of the cluster has an outdated list. */
@@ -265,8 +288,7 @@ class Failover implements BalancerConnection {
       // If the probe was slow too, the client's own network is the likely cause, and a move would only repeat the transfer.
       const probeTicks = this.ticks - next.dialledTick;
       const wasSlow = probeTicks > this.timeoutTicks;
-      this.timeoutTicks = Math.min(2 * Math.max(this.timeoutTicks, probeTicks), MAX_TIMEOUT_TICKS);
-      this.slowMs = this.nowMs();
+      this.lengthenTimeout(Math.max(this.timeoutTicks, probeTicks));
       if (wasSlow && !this.isSilent) return this.stopSearching();
     }
     this.others = [this.current, ...this.others.filter((other) => other !== next)];
@@ -300,9 +322,9 @@ class Failover implements BalancerConnection {
 
   /** A client of a balancer tries gateways only if it reaches no balancer, as in a network where only port 443 is open. */
   private isWorthTrying(endpoint: string): boolean {
-    const { current, silentTicks = 0, searchTicks } = this;
+    const { current, searchTicks } = this;
     if (!isGatewayUrl(endpoint)) return endpoint !== current.endpoint;
-    if (endpoint === current.endpoint) return current.isUp && this.isSilent && silentTicks >= REDIAL_AFTER_TICKS;
+    if (endpoint === current.endpoint) return this.isGatewayLost;
     if (!isGatewayUrl(current.endpoint)) return searchTicks >= GATEWAYS_AFTER_TICKS && !this.reachesBalancer;
     return searchTicks >= GATEWAYS_AFTER_TICKS || !current.isUp || this.isSilent;
   }

@@ -9,6 +9,8 @@ declare const WEB_APP: { readonly version: string; readonly files: readonly stri
 
 /** If the network takes longer than this to load the web app, its host may be gone, and the cached copy is used. */
 const NETWORK_TIMEOUT_MS = 500;
+/** The same for a reload, with which the user asks for the newest version. */
+const RELOAD_TIMEOUT_MS = 3000;
 const FOLDER = new URL('.', location.href).pathname;
 
 /** The IDs of tabs whose page came from the cache. They get cached scripts and styles too, so that versions are never mixed. */
@@ -44,8 +46,9 @@ async function networkFirst({ request, clientId, resultingClientId }: FetchEvent
   const cached = await caches.match(name || '.', { cacheName: WEB_APP.version, ignoreVary: true });
   if (cached && !isNavigation && fromCache.has(clientId)) return cached;
   const fetched = fetch(request).catch(() => Response.error());
+  const timeoutMs = request.cache === 'no-cache' ? RELOAD_TIMEOUT_MS : NETWORK_TIMEOUT_MS;
   const timeout = new Promise<Response>(
-    (resolve) => cached && isNavigation && setTimeout(resolve, NETWORK_TIMEOUT_MS, Response.error()),
+    (resolve) => cached && isNavigation && setTimeout(resolve, timeoutMs, Response.error()),
   );
   const response = await Promise.race([fetched, timeout]);
   // Fall back to the cache on errors and 5xx (a proxy's 502 while the gateway is down), but pass on a proxy's login page or

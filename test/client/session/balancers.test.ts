@@ -229,9 +229,19 @@ test('the only gateway is dialled a second time when it is silent, and the old c
   const where = { endpoints: ['https://chat/'], addressBook: { all: () => ['https://chat/'] } };
   const { dealer, first, reachOther } = assigned(undefined, where);
   dealer.probe?.();
-  pass(3000);
+  pass(3500);
   const second = reachOther();
   expect([second === first, first.isClosed]).toEqual([false, false]);
   second.is('serving');
   expect(first.isClosed).toBe(true);
+});
+
+test('a silent gateway is reported as down, and as up when it answers after all', () => {
+  const where = { endpoints: ['https://chat/'], addressBook: { all: () => ['https://chat/'] } };
+  const { first, told, post } = assigned(undefined, where);
+  post();
+  pass(10_000);
+  expect(told).toEqual(['down']);
+  first.is('serving');
+  expect(told).toEqual(['down', 'up']);
 });
