@@ -86,7 +86,7 @@ function alarm(key: string, failing: readonly Check[], alert: Alert | undefined,
   const { subject, advice = 'run synod doctor to see why' } = failing[0] as Check;
   const delay = formatDuration(recoveryMsOf(incidents + 1));
   const sentences = [
-    `⚠️ Alert: ${failing.map(({ text }) => text).join('; ')}`,
+    `Alert: ${failing.map(({ text }) => text).join('; ')}`,
     ...(subject === 'servers' ? [`Now ${health}`] : []),
     `What to do: ${advice}`,
     ...(incidents > 0 && before.length === 0
@@ -100,6 +100,6 @@ function alarm(key: string, failing: readonly Check[], alert: Alert | undefined,
 function allClear({ key, announced, changedAt }: Alert, checks: readonly Check[]): Announce {
   const names = new Set(announced.map(({ name }) => name));
   const textOf = (name: string) => checks.find((check) => check.name === name)?.text ?? `${name} is no longer in use`;
-  const text = `✅ Resolved: ${Array.from(names, textOf).join('; ')}.`;
+  const text = `Resolved: ${Array.from(names, textOf).join('; ')}.`;
   return { type: 'announce', key, after: changedAt, announced: [], text };
 }

@@ -69,12 +69,6 @@ export function serverMetrics(figures: ServerFigures, disk: DiskSpace | undefine
   return [
     gauge('server_id', 'The id of this server', status.id),
     gauge('server_state', '1 for the current state of this server', states),
-    gauge('server_members', 'Servers of the cluster', figures.members),
-    gauge(
-      'server_voters',
-      'Voting servers that this server is connected to, including itself',
-      servers.filter(votes).length,
-    ),
     counter('server_leader_changes', 'Leader changes seen by this server', counters.leaderChanges),
     gauge('server_committed_rounds', 'Rounds that are committed here', status.committed),
     gauge('server_lag_rounds', 'Rounds that another server has committed and this one has not', lag),

@@ -480,7 +480,6 @@ export class ServerCore {
       counters: this.counters,
       isServing: this.housekeeping.serving(),
       servers: serverSummaries(this.context),
-      members: this.replica.view().servers.length,
       people: nicks.size,
       admins: admins.size,
       alerts: this.context.chat.table(Alerts).rows(),

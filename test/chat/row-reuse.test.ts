@@ -77,6 +77,10 @@ function logOf(seed: number): readonly Round[] {
     roundOf(1, [addPasskey(1), addPasskey(2)]),
     roundOf(1, [{ type: 'remove-device', device: 'passkey' }]),
     roundOf(1, [{ type: 'retain', room, ageMs: 1, confirmed: true }]),
+    ...['disks', 'tls'].map((key) => ({
+      ms: 1,
+      entries: [{ type: 'announce', key, after: 0, announced: [], text: 'an alert' } as const],
+    })),
     { ms: 86_400_000, entries: [{ type: 'sweep' }, { type: 'erase' }] },
   ];
 }

@@ -46,12 +46,12 @@ test('a dead host is one message within two minutes, although its gateway is mis
   const servers = [server(1), server(2), { id: 3, state: 'unreachable' } as const];
   expect(watch.during(20_000, report({ servers }))).toEqual([]);
   expect(watch.during(100_000, WITHOUT_NODE_3)).toEqual([
-    '⚠️ Alert: server 3 on node3 does not answer; balancer 3 on node3 does not answer; https://node3/ does not answer (timeout). Now 2 of 3 servers are up. What to do: run synod doctor to see why.',
+    'Alert: server 3 on node3 does not answer; balancer 3 on node3 does not answer; https://node3/ does not answer (timeout). Now 2 of 3 servers are up. What to do: run synod doctor to see why.',
   ]);
   expect(watch.during(60 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([]);
   expect(watch.during(30_000, WITHOUT_GATEWAY_3)).toEqual([]);
   expect(watch.during(MINUTE_MS, WELL)).toEqual([
-    '✅ Resolved: server 3 on node3 is up; balancer 3 on node3 is up; https://node3/ is ready.',
+    'Resolved: server 3 on node3 is up; balancer 3 on node3 is up; https://node3/ is ready.',
   ]);
   expect(watch.during(60 * MINUTE_MS, WELL)).toEqual([]);
 });
@@ -104,7 +104,7 @@ test('a full disk is not resolved by the death of its server, but by its removal
   watch.during(2 * MINUTE_MS, withFree(5));
   expect(watch.during(10 * MINUTE_MS, WITHOUT_NODE_3)).toEqual([expect.stringContaining('Alert: server 3')]);
   const shrunk = report({ members: [1], servers: [server(1)] });
-  expect(watch.during(2 * MINUTE_MS, shrunk)).toContain('✅ Resolved: disk 3 is no longer in use.');
+  expect(watch.during(2 * MINUTE_MS, shrunk)).toContain('Resolved: disk 3 is no longer in use.');
 });
 
 test.each([1, 2, 5, 30, 200])(

@@ -16,10 +16,11 @@ class Story {
   readonly server: ServerHarness;
   private readonly sent = new Map([ANN, BOB].map((who) => [who, 1]));
 
-  constructor(subscription: Partial<CommandOf<'subscribe'>> | 'none' = {}) {
+  constructor(subscription: Partial<CommandOf<'subscribe'>> | 'none' = {}, firstAdmin?: string) {
     this.server = new ServerHarness(UNLIMITED_QUERIES, undefined, {
       ...OPEN_TO_ALL,
       gatewayKey: personKey(GATEWAY),
+      firstAdmin,
     });
     const { server } = this;
     server.enter(ANN, ANN, 'ann');
@@ -266,4 +267,11 @@ describe('what it costs', () => {
     for (let turn = 0; turn < 20; turn += 1) story.active(turn % 2 === 0);
     expect(story.rounds).toBeLessThanOrEqual(rounds + 5);
   });
+});
+
+test('an alert is pushed to an admin like a direct message', () => {
+  const story = new Story({}, personKey(BOB));
+  const { server } = story;
+  server.perform(server.core.proposeEntry({ type: 'announce', key: 'disks', after: 0, announced: [], text: 'full' }));
+  expect(story.pass(500).pushes()).toEqual(['@_synod: full']);
 });

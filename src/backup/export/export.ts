@@ -11,7 +11,7 @@ import { Settings } from '../../chat/features/settings';
 import { contentChunks, Files, type StoredFile } from '../../chat/features/uploads';
 import { GuestEndDates } from '../../chat/guest-end-dates';
 import { EmailAddresses, Identities } from '../../chat/identity-state';
-import { HOST_ADMIN, isRecoveryCode, type PersonKey } from '../../chat/ids';
+import { ALERT_SENDER, HOST_ADMIN, isRecoveryCode, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
 import { isBot } from '../../chat/people';
@@ -37,7 +37,8 @@ export async function* exportBackup(backup: Backup): AsyncIterable<WrittenRecord
   yield* picturesOf(chat, history, backup);
   for (const info of segments) {
     const runs = (await finish(readSegment(info), backup.files))
-      .filter(({ room }) => !isIndex(room) && !isOfFile(room))
+      // Alerts are left out, because they are about this cluster's hosts.
+      .filter(({ room }) => !isIndex(room) && !isOfFile(room) && !room.includes(ALERT_SENDER))
       .flatMap(runsOf);
     for (const run of runs.sort((a, b) => a.position - b.position)) {
       const kind = EXPORTED_MESSAGE_KINDS.find((one) => one === run.kind);

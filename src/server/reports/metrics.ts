@@ -23,8 +23,6 @@ export interface ServerFigures {
   readonly isServing: boolean;
   /** All servers, as this one sees them. */
   readonly servers: readonly ServerSummary[];
-  /** How many servers are voting members. This server may not be one yet. */
-  readonly members: number;
   readonly people: number;
   readonly admins: number;
   readonly alerts: readonly Alert[];

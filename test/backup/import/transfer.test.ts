@@ -49,6 +49,14 @@ describe('JSON Lines', () => {
     expect([...chat.people.values()].map(({ role }) => role)).toEqual(['admin', 'guest', 'guest']);
   });
 
+  test('an export leaves out the alerts to admins', async () => {
+    const world = new World().governedBy(ALICE);
+    world.open(ALICE, 'alice');
+    const { events } = world.apply({ type: 'announce', key: 'disks', after: 0, announced: [], text: 'nearly full' });
+    expect(events).toHaveLength(1);
+    expect(jsonl(...(await exported(await backupOf(world))))).not.toContain('nearly full');
+  });
+
   test('an export keeps allowances, also that of the invitee of a former admin', async () => {
     const world = World.withTwo().governedBy(ALICE);
     for (const [by, nick, session] of [
