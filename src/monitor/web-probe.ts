@@ -45,7 +45,7 @@ export class GatewayProbes {
   latest: readonly Probe[] = [];
   private readonly working = new Map<string, { readonly addresses: readonly string[]; readonly untilMs: number }>();
 
-  /** Updates `latest`. Never rejects. @param host the server's host */
+  /** Updates `latest`. @param host the server's host */
   async run(config: ClusterConfig, host: string): Promise<void> {
     const gateways = gatewaysOf(config);
     const own = gateways.filter((gateway) => gateway.host === host);

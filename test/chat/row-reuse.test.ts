@@ -64,6 +64,10 @@ function roundOf(session: number, sent: readonly Command[]): Round {
 function logOf(seed: number): readonly Round[] {
   const drawn = fc.sample(fc.tuple(fc.constantFrom(1, 2), commands, others), { seed, numRuns: 30 });
   return [
+    ...[0, 1].map((after) => ({
+      ms: 1,
+      entries: [{ type: 'announce', key: 'disks', after, announced: [], text: 'an alert' } as const],
+    })),
     roundOf(1, [say(room, '@bob'), say(room, 'text')]),
     ...[[vouching('eve', id(9))], checking('eve', 'denied'), checking('eve', 'denied')].map((sent) =>
       roundOf(0xd00, sent),
@@ -77,10 +81,6 @@ function logOf(seed: number): readonly Round[] {
     roundOf(1, [addPasskey(1), addPasskey(2)]),
     roundOf(1, [{ type: 'remove-device', device: 'passkey' }]),
     roundOf(1, [{ type: 'retain', room, ageMs: 1, confirmed: true }]),
-    ...['disks', 'tls'].map((key) => ({
-      ms: 1,
-      entries: [{ type: 'announce', key, after: 0, announced: [], text: 'an alert' } as const],
-    })),
     { ms: 86_400_000, entries: [{ type: 'sweep' }, { type: 'erase' }] },
   ];
 }

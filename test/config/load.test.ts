@@ -226,7 +226,7 @@ describe('a configuration is refused with', () => {
       (config) => {
         config.colour = 'red';
       },
-      'colour: unknown key, allowed: cluster, servers, founders, generation, members, balancers, balancer, storage, keys, access, url, gateway, people, signIn, timeouts, limits',
+      'colour: unknown key, allowed: cluster, servers, founders, generation, members, balancers, balancer, storage, maxBackupAgeHours, keys, access, url, gateway, people, signIn, timeouts, limits',
     ],
     [
       'admins, who are in the log',

@@ -27,12 +27,17 @@ export class ClusterWatch {
   /** Watches until the server has ended. @param transport the server's own */
   start(server: RunningServer, transport: Transport): void {
     const keeping = keepingRequesters(transport);
-    const cancel = systemTimers.every(CHECK_MS, () => (server.hasEnded() ? cancel() : void this.run(server, keeping)));
+    const cancel = systemTimers.every(CHECK_MS, () => {
+      if (server.hasEnded()) return cancel();
+      const config = this.configNow();
+      // A run can fail, as when no file descriptor is left. That must not end the server.
+      Promise.all([this.probes.run(config, hostOfServer(config, this.id)), this.run(config, server, keeping)]).catch(
+        (error: Error) => this.log.warn(`the checks could not run: ${error.message}`),
+      );
+    });
   }
 
-  private async run(server: RunningServer, transport: Connecting): Promise<void> {
-    const config = this.configNow();
-    void this.probes.run(config, hostOfServer(config, this.id));
+  private async run(config: ClusterConfig, server: RunningServer, transport: Connecting): Promise<void> {
     const report = await fetchReport(config, transport, { servers: true, balancer: false }, server.figures().status);
     this.checks = checksOf(report, config, systemClock.wallMs());
     // Without a leader nothing can be said, and this server may be the one that is cut off.

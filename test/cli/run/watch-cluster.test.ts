@@ -1,7 +1,7 @@
 import { OPEN_TO_ALL } from '../../../src/chat/access';
 import type { Entry } from '../../../src/chat/commands';
 import { ClusterWatch } from '../../../src/cli/run/watch-cluster';
-import { SILENT } from '../../../src/lib/log';
+import type { Logger } from '../../../src/lib/log';
 import { CHECK_MS } from '../../../src/monitor/announcer';
 import type { Transport } from '../../../src/protocol/transport/transport';
 import type { RunningServer } from '../../../src/server/process';
@@ -24,7 +24,7 @@ test('the leader starts the grace period for a backup, and tells the first admin
     },
   } as RunningServer;
   const config = { ...CONFIG, servers: CONFIG.servers.slice(0, 1), balancers: [CONFIG.balancers[0]] as const };
-  const watch = new ClusterWatch(1, () => ({ ...config, url: undefined }), SILENT);
+  const watch = new ClusterWatch(1, () => ({ ...config, url: undefined }), { warn: () => {} } as unknown as Logger);
   watch.start(server, { connectDealer: () => {} } as unknown as Transport);
   const run = async (times: number) => {
     for (let left = times; left > 0; left -= 1) {
