@@ -147,6 +147,8 @@ function byKeyFile(from: string, key: KeyFile, { url }: TargetFlags, named?: rea
 }
 
 function knownAddresses(given: Addresses, security: Target['security']): KnownAddresses {
+  // With a token, commands touch no file. If all its balancers are gone, the chat's URL in it still leads to the new ones.
+  if (process.env.SYNOD_TOKEN) return new KnownAddresses(given);
   return new KnownAddresses(given, addressesFile(security.connecting(given.balancers[0] ?? '').theirs));
 }
 
