@@ -329,7 +329,11 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
     .option('-w, --watch', 'update every second')
     .option('--check', 'for monitoring: print one line, and exit with 0 unless a check finds a problem')
     .action(async (flags) => onEnd(await (await import('./maintain/status')).status(flags)));
-  clusterCommand(program, 'doctor', 'check ports, keys, clocks, disks, certificates, backups, redundancy and single sign-on; suggest fixes')
+  clusterCommand(
+    program,
+    'doctor',
+    'check ports, keys, clocks, disks, certificates, backups, redundancy and single sign-on; suggest fixes',
+  )
     .option('--json', 'print one JSON object per line')
     .action(async (flags) => onEnd(await (await import('./maintain/doctor')).doctor(flags)));
   clusterCommand(program, 'members', 'list, add, remove or replace the servers of a running cluster')

@@ -2,7 +2,7 @@ import { Alerts, type Announce, FORGET_MS } from '../../src/chat/features/alerts
 import { listOwnRooms } from '../../src/chat/features/read-markers';
 import { mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';
-import { ALICE, BOB, restored, id, World } from './world';
+import { ALICE, BOB, id, restored, World } from './world';
 
 const CAROL = id(0xc);
 const ALARM: Announce = {
