@@ -38,6 +38,7 @@ import { systemClock } from '../lib/machine';
 import { Attachments } from './attachments';
 import type { Dialog } from './dialogs/catalog';
 import { Drafts, type Pane, REPLIES_ONLY } from './drafts';
+import { downloadLink } from './file-login';
 import { Navigation } from './navigation';
 import { sentence } from './notice-text';
 import { isAccessRevoked, OfflineCopyStore } from './offline-copy-store';
@@ -474,10 +475,7 @@ export class Chat {
         this.toReveal = effect;
         return;
       case 'save':
-        return Object.assign(document.createElement('a'), {
-          href: effect.file.url,
-          download: effect.file.name,
-        }).click();
+        return Object.assign(document.createElement('a'), downloadLink(effect.file.url ?? '')).click();
       case 'open-link':
         return void open(effect.address, '_blank', 'noreferrer');
     }

@@ -19,3 +19,8 @@ export async function setFileLogin(signer: DeviceKey, gateways: readonly string[
   // Without storage there is no service worker either, and files come from the web app's own host.
   void saveHosts({ gateways, ticket }).catch(() => {});
 }
+
+/** The attributes of a link that saves a file. With `download`, Chromium would bypass the service worker, which finds a live host. */
+export function downloadLink(url: string) {
+  return { href: `${url}?download`, target: '_blank', rel: 'noreferrer' };
+}

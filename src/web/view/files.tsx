@@ -1,4 +1,5 @@
 /** Renders a message's file, the files that wait in an input, and the progress of uploads. */
+
 import { useEffect, useRef } from 'preact/hooks';
 import type { Attachment } from '../../chat/attachments';
 import { formatUpload } from '../../client/model/uploads';
@@ -7,6 +8,7 @@ import { formatBytes } from '../../lib/format';
 import type { AttachedFile } from '../attachments';
 import type { Chat } from '../chat';
 import type { Pane } from '../drafts';
+import { downloadLink } from '../file-login';
 import { focusInput } from './focus';
 import { Icon, IconButton } from './icon';
 
@@ -18,11 +20,6 @@ const THUMBNAIL_PX = 192;
 
 export function isPicture(file: Attachment | undefined): boolean {
   return file?.type.startsWith('image/') === true;
-}
-
-/** The attributes of a link that saves a file. With `download`, Chromium would bypass the service worker, which finds a live host. */
-export function downloadLink(url: string) {
-  return { href: `${url}?download`, target: '_blank', rel: 'noreferrer' };
 }
 
 /** Renders a message's file. Its space is reserved before it loads, so that the messages do not shift. */

@@ -8,9 +8,10 @@ import { clockOf } from '../../client/text/dates';
 import { isIgnored } from '../../client/text/relevance';
 import { formatBytes } from '../../lib/format';
 import type { Chat } from '../chat';
+import { downloadLink } from '../file-login';
 import { Avatar, Nick } from './avatar';
 import { dayOf } from './day';
-import { downloadLink, isPicture } from './files';
+import { isPicture } from './files';
 import { Icon, IconButton } from './icon';
 import { Modal } from './modal';
 
