@@ -266,7 +266,7 @@ async function admit(before: ClusterConfig, newcomers: readonly Newcomer[], wasA
   for (const { host, server } of newcomers) {
     if (isLoopbackHost(host)) print(`Start: synod server --config ${shellWord(config.file)} --id ${server.id}`);
     else {
-      const folder = await fillHostFolder(config, host, [serverHolder(server.id)]);
+      const folder = await fillHostFolder(config, host);
       print(`Copy ${folder} to ${host}, and start there: synod run --config ${shellWord(folderOf(host))}`);
     }
   }

@@ -1,17 +1,27 @@
-/** The per-host folder that is copied to each host of a cluster. It holds the configuration, that host's keys, and its name. */
+/** The per-host folder that is copied to each host of a cluster. It holds the configuration, that host's keys and name, and the files that start it. */
 import { existsSync, readFileSync } from 'node:fs';
 import { copyFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { gatewaySecretFile } from '../../config/keys/gateway-secret';
-import { CLIENT, keyFileOf, partsOf } from '../../config/keys/holders';
+import { BALANCER, CLIENT, keyFileOf, serverHolder } from '../../config/keys/holders';
 import { publicKeysFile } from '../../config/keys/public-keys';
-import { type ClusterConfig, hostOf, isLoopbackHost } from '../../config/schema';
+import { type ClusterConfig, hostOf, isLoopbackHost, type Processes } from '../../config/schema';
 import { BY_UMASK, makeFolder } from '../../lib/directories';
+import { ROOT } from '../../lib/version';
+import { caddyfileOf } from './caddyfile';
 
 export const FILE = 'cluster.json';
 export const KEYS = 'keys';
 /** The file that contains this host's name, spelled as in the configured addresses. */
 export const THIS_HOST_FILE = 'this-host';
+/** The files for Caddy, systemd and Docker Compose. */
+export const HOST_FILES = ['Caddyfile', 'synod.service', 'compose.yaml', '.env'];
+export const NEEDS_OWN_NAME = "the chat's name leads to all hosts; give this host a name of its own";
+
+/** The names of the hosts that have a server or a balancer, in lower case. */
+export function hostsIn({ servers, balancers }: Processes): readonly string[] {
+  return [...new Set([...servers.map(({ pub }) => hostOf(pub)), ...balancers.map((one) => hostOf(one.servers))])];
+}
 
 /** The name of a host's folder. Without colons, because scp takes what is before a colon for a host. */
 export function folderOf(host: string): string {
@@ -29,31 +39,51 @@ export function belongsHere(config: ClusterConfig): (address: string) => boolean
   return (address) => (name === false ? isLoopbackHost(hostOf(address)) : hostOf(address) === name);
 }
 
-/**
- * Copies what a host needs: the configuration, the keys of its processes, a client's key for `synod status`, and the secret for a gateway.
- * @returns the folder
- */
-export async function fillHostFolder(
-  config: ClusterConfig,
-  host: string,
-  processes: readonly string[],
-): Promise<string> {
-  const folder = path.join(path.dirname(config.file), folderOf(host));
-  const secrets = [...[...processes, CLIENT].map((holder) => keyFileOf(config, holder)), gatewaySecretFile(config)];
-  makeFolder(path.join(folder, KEYS), BY_UMASK);
-  await nameHost(folder, host);
-  await copyFile(config.file, path.join(folder, FILE));
-  for (const file of [publicKeysFile(config), ...secrets.filter((one) => existsSync(one))]) {
-    await copyFile(file, path.join(folder, KEYS, path.basename(file)));
+/** The folder of a host: the configuration's own if that host runs from it, and otherwise one inside it. */
+export function hostFolderOf(config: ClusterConfig, host: string): string {
+  const top = path.dirname(config.file);
+  const inner = path.join(top, folderOf(host));
+  return belongsHere(config)(`tcp://${host}`) && !existsSync(inner) ? top : inner;
+}
+
+/** The key files that a host needs: those of its processes, the client's, the gateway's secret, and the public keys. */
+export function keyFilesOf(config: ClusterConfig, host: string): readonly string[] {
+  const servers = config.servers.filter(({ pub }) => hostOf(pub) === host).map(({ id }) => serverHolder(id));
+  const hasBalancer = config.balancers.some((one) => hostOf(one.servers) === host);
+  const secrets = [...servers, ...(hasBalancer ? [BALANCER] : []), CLIENT].map((one) => keyFileOf(config, one));
+  return [...secrets, gatewaySecretFile(config), publicKeysFile(config)];
+}
+
+/** Creates or refreshes the folder of a host from the configuration and the keys. @returns the folder */
+export async function fillHostFolder(config: ClusterConfig, host: string): Promise<string> {
+  const folder = hostFolderOf(config, host);
+  if (folder !== path.dirname(config.file)) {
+    makeFolder(path.join(folder, KEYS), BY_UMASK);
+    await nameHost(folder, host);
+    await copyFile(config.file, path.join(folder, FILE));
+    for (const file of keyFilesOf(config, host).filter((one) => existsSync(one)))
+      await copyFile(file, path.join(folder, KEYS, path.basename(file)));
   }
+  await writeHostFiles(config, host, folder);
   return folder;
+}
+
+/** Writes the `HOST_FILES`. Those for Compose are written only once, because operators edit them. */
+export async function writeHostFiles(config: ClusterConfig, host: string, folder: string): Promise<void> {
+  const at = (name: string) => path.join(folder, name);
+  const caddyfile = caddyfileOf(config, host);
+  if (caddyfile) await writeFile(at('Caddyfile'), caddyfile);
+  await copyFile(path.join(ROOT, 'ops/synod.service'), at('synod.service'));
+  if (existsSync(at('compose.yaml'))) return;
+  await copyFile(path.join(ROOT, 'ops/compose.yaml'), at('compose.yaml'));
+  const profiles = caddyfile ? 'COMPOSE_PROFILES=caddy\n' : '';
+  await writeFile(at('.env'), `OWNER=${process.getuid?.()}:${process.getgid?.()}\n${profiles}`);
 }
 
 /** Refreshes the existing per-host folders, so that a host reinstalled from its folder does not get outdated members or keys. */
 export async function updateHostFolders(config: ClusterConfig): Promise<void> {
-  for (const host of config.servers.map(({ pub }) => hostOf(pub))) {
-    const folder = path.join(path.dirname(config.file), folderOf(host));
-    const held = partsOf(config).filter((part) => existsSync(keyFileOf({ keys: path.join(folder, KEYS) }, part)));
-    if (existsSync(path.join(folder, FILE))) await fillHostFolder(config, host, held);
+  for (const host of hostsIn(config)) {
+    const marker = path.join(hostFolderOf(config, host), THIS_HOST_FILE);
+    if (existsSync(marker)) await fillHostFolder(config, host);
   }
 }

@@ -3,10 +3,12 @@ import { existsSync } from 'node:fs';
 import { readdir, writeFile } from 'node:fs/promises';
 import { isIPv6 } from 'node:net';
 import path from 'node:path';
+import { nickName } from '../../chat/names';
 import { gatewayKeyOf, gatewaySecretFile, makeGatewaySecret, newGatewaySecret } from '../../config/keys/gateway-secret';
 import { makeKeys } from '../../config/keys/generate';
-import { BALANCER, CLIENT, keyFileOf, serverHolder } from '../../config/keys/holders';
+import { CLIENT, keyFileOf } from '../../config/keys/holders';
 import { identityFile, resetIdentityIn } from '../../config/keys/identity';
+import { defaultLimits } from '../../config/limits';
 import { loadConfig } from '../../config/load';
 import { showPath } from '../../config/problems';
 import {
@@ -20,21 +22,29 @@ import {
 } from '../../config/schema';
 import { BY_UMASK, makeFolder } from '../../lib/directories';
 import { EXIT, ExitError } from '../../lib/exit';
-import { shellWord } from '../../lib/format';
-import { ownName } from '../../lib/processes';
 import { keyText } from '../../lib/signer';
-import { type IdentityFlags, signerFor } from '../chat/identity';
+import { userName } from '../../lib/system-errors';
+import { type IdentityFlags, nickOf, signerFor } from '../chat/identity';
 import { targetOf } from '../chat/target';
 import { usageError } from '../errors';
-import { FILE, fillHostFolder, folderOf, KEYS } from './host-folders';
-import { firstNickOf, gatewayFor, oneHostFiles, oneHostSteps } from './one-host';
+import {
+  FILE,
+  fillHostFolder,
+  folderOf,
+  HOST_FILES,
+  hostsIn,
+  KEYS,
+  NEEDS_OWN_NAME,
+  writeHostFiles,
+} from './host-folders';
+import { hostsSteps, localSteps, oneHostSteps } from './init-steps';
 
 export interface InitFlags extends IdentityFlags {
   /** The number of servers: 1, 3, 5 or 7. */
   readonly servers?: number;
   /** One host for each server, comma-separated, by names that the other hosts can resolve. By default all run on this host. */
   readonly hosts?: string;
-  /** The number of balancers, which run on the first hosts. By default one, and two if there are several hosts. */
+  /** The number of balancers on this host, by default one. With `hosts`, each has one. */
   readonly balancers?: number;
   /** The start of the port range. Each process takes two ports: the first balancer, then the servers, then other balancers. */
   readonly basePort: number;
@@ -46,9 +56,9 @@ export interface InitFlags extends IdentityFlags {
   readonly admin?: string;
   /** Whether anybody with the client key file may join without an invitation. */
   readonly open?: boolean;
-  /** The public URL of the web app. Without `hosts`, a gateway and deployment files are set up too (one-host.ts). */
+  /** The public URL of the web app. With it, each host gets a gateway. */
   readonly url?: string;
-  /** The nick of the first admin, for whom `synod run` prints an invitation link. */
+  /** The nick of the first admin, who gets in by an invitation link. */
   readonly nick?: string;
 }
 
@@ -56,6 +66,12 @@ const THIS_HOST = '127.0.0.1';
 /** Each balancer and each server has two addresses. */
 const PORTS_EACH = 2;
 const MAX_PORT = 65_535;
+/** With the default base port, the gateway gets its standard IRC and web ports. */
+const DEFAULTS = { basePort: 7400, port: 6667, webPort: 6680 };
+/** Matches URLs without characters that are special in a Caddyfile or in a folder name. */
+const PLAIN_URL = /^https?:\/\/[a-z\d][a-z\d.-]*(?::\d+)?(?:\/[\w.~-]+)*\/?$/;
+/** System account names, which are not used as the default nick of the first admin. */
+const SYSTEM_USERS = ['root', 'node', 'synod'];
 
 /**
  * Creates `out/cluster.json`, all keys, and a data folder for each server. For several hosts, creates a folder for each
@@ -69,27 +85,25 @@ export async function init(flags: InitFlags): Promise<string> {
   const { url, nick } = flags;
   if (url !== undefined && !isWebAppUrl(url)) throw usageError(`--url ${url}: allowed: ${A_URL.error}`);
   const isHere = flags.hosts === undefined;
-  const webUrl = isHere ? url : undefined;
-  if (nick !== undefined && !webUrl)
-    throw usageError(`--nick ${nick}: this option needs --url, and cannot be combined with --hosts`);
+  if (nick !== undefined && !url) throw usageError(`--nick ${nick}: this option needs --url`);
   const hosts = hostsOf(flags);
   const out = flags.out ?? (url && folderOf(hostOf(url)));
   if (out === undefined) throw usageError('--out: name the folder for the new cluster');
   const balancers = balancersOf(flags, hosts.length);
   const ports = `${flags.basePort} to ${lastPortOf(flags, hosts.length + balancers)}`;
-  // With --url, do not make this user the admin: init then usually runs as root or in a container. The admin is invited later.
-  const admin = flags.admin ?? (webUrl && flags.identity === undefined ? undefined : keyText(signerFor(flags).key));
+  // On one host, init usually runs as root or in a container, so this user does not become the admin. The admin is invited later.
+  const isInvited = url !== undefined && (isHere || nick !== undefined);
+  const admin = flags.admin ?? (isInvited && flags.identity === undefined ? undefined : keyText(signerFor(flags).key));
   const secret = newGatewaySecret();
   const people = {
     ...(admin !== undefined && { firstAdmin: admin }),
-    ...(webUrl && { firstNick: firstNickOf(nick) }),
+    ...(isInvited && { firstNick: firstNickOf(nick) }),
     gatewayKey: gatewayKeyOf(secret),
   };
-  const config = configurationOf(flags, hosts, balancers, people, webUrl);
+  const config = configurationOf(flags, hosts, balancers, people);
   const file = path.join(out, FILE);
   const folders = isHere ? config.servers.map(({ dataDir }) => dataDir) : hosts.map(folderOf);
-  const others = webUrl && config.gateway ? oneHostFiles(webUrl, config.gateway.webPort) : {};
-  await refuseExisting(out, [FILE, ...Object.keys(others)], [KEYS, ...folders]);
+  await refuseExisting(out, [FILE, ...(isHere && url ? HOST_FILES : [])], [KEYS, ...folders]);
   try {
     for (const folder of folders) makeFolder(path.join(out, folder), BY_UMASK);
     await writeFile(file, `${JSON.stringify(config, null, 2)}\n`, { flag: 'wx' });
@@ -98,26 +112,24 @@ export async function init(flags: InitFlags): Promise<string> {
     if (admin)
       resetIdentityIn(targetOf({ config: file, key: keyFileOf(written, CLIENT) }), flags.identity ?? identityFile());
     makeGatewaySecret(gatewaySecretFile(written), secret);
-    for (const [name, text] of Object.entries(others)) await writeFile(path.join(out, name), text, { flag: 'wx' });
-    for (const [at, host] of isHere ? [] : hosts.entries()) {
-      await fillHostFolder(written, host, [serverHolder(at + 1), ...(at < balancers ? [BALANCER] : [])]);
-    }
+    if (!isHere) for (const host of hostsIn(written)) await fillHostFolder(written, host);
+    else if (url) await writeHostFiles(written, THIS_HOST, out);
   } catch (cause) {
     throw cannotWrite(file, cause);
   }
-  if (webUrl) return oneHostSteps(out, webUrl, flags.basePort);
+  if (isHere && url) return oneHostSteps(out, url, flags.basePort).join('\n');
   const where = isHere ? ' on this host' : `, a server on each of ${hosts.join(', ')}`;
   const who = flags.open ? 'Everybody with keys/client.key gets in' : 'Only people who are invited get in';
   return [
     `${file}: a new cluster of ${hosts.length}${where}, ports ${ports}`,
-    `${who}. Its first admin has the public key ${admin}.`,
-    ...(isHere ? nextSteps(file) : nextStepsOnHosts(file, hosts, balancers)),
+    admin ? `${who}. Its first admin has the public key ${admin}.` : `${who}.`,
+    ...(isHere ? localSteps : hostsSteps)(loadConfig(file)),
   ].join('\n');
 }
 
 /** The host of each server, as it is written in an address. */
 function hostsOf({ servers, hosts, url }: InitFlags): readonly string[] {
-  if (hosts !== undefined) return checkedHosts(hosts, servers);
+  if (hosts !== undefined) return checkedHosts(hosts, servers, url);
   if (servers === undefined && url !== undefined) return [THIS_HOST];
   if (servers === undefined) throw usageError('--url, --servers or --hosts: one of them is required');
   if (CLUSTER_SIZES.includes(servers)) return new Array<string>(servers).fill(THIS_HOST);
@@ -126,12 +138,11 @@ function hostsOf({ servers, hosts, url }: InitFlags): readonly string[] {
 
 function balancersOf({ balancers, hosts }: InitFlags, servers: number): number {
   if (hosts === undefined) return balancers ?? 1;
-  if (balancers === undefined) return Math.min(2, servers);
-  if (balancers <= servers) return balancers;
-  throw usageError(`--balancers ${balancers}: allowed: at most ${servers}, one on each host`);
+  if (balancers === undefined) return servers;
+  throw usageError(`--balancers ${balancers}: with --hosts, each host has one; leave this option out`);
 }
 
-function checkedHosts(text: string, servers: number | undefined): readonly string[] {
+function checkedHosts(text: string, servers: number | undefined, url: string | undefined): readonly string[] {
   const refuse = (host: string, why: string) => usageError(`--hosts ${host}: ${why}`);
   const hosts = text.split(',').map((part) => (isIPv6(part.trim()) ? `[${part.trim()}]` : part.trim()));
   const sizes = servers === undefined ? CLUSTER_SIZES : [servers];
@@ -144,6 +155,8 @@ function checkedHosts(text: string, servers: number | undefined): readonly strin
     if (taken.has(folderOf(host)))
       throw refuse(host, `name each host once, and none that is called ${KEYS} or ${FILE}`);
     taken.add(folderOf(host));
+    if (url && hosts.length > 1 && !isLoopbackHost(host) && folderOf(host) === hostOf(url))
+      throw refuse(host, NEEDS_OWN_NAME);
   }
   const here = hosts.find(isLoopbackHost);
   if (here !== undefined && !hosts.every(isLoopbackHost)) {
@@ -164,12 +177,12 @@ function lastPortOf({ basePort }: InitFlags, processes: number): number {
 
 /** Builds the content of cluster.json. Ports are unique even across hosts, because two names may refer to the same host. */
 function configurationOf(
-  { basePort, storage, cluster, open, url }: InitFlags,
+  { basePort, storage, cluster, open, url, hosts: named }: InitFlags,
   hosts: readonly string[],
   count: number,
   people: { readonly firstAdmin?: string },
-  webUrl: string | undefined,
 ) {
+  const webUrl = named === undefined ? url : undefined;
   const address = (host = THIS_HOST, offset = 0) => `tcp://${host}:${basePort + offset}`;
   const balancerAt = (index: number) => {
     const offset = index === 0 ? 0 : PORTS_EACH * (hosts.length + index);
@@ -185,7 +198,7 @@ function configurationOf(
     keys: KEYS,
     access: open ? 'open' : 'closed',
     ...(url !== undefined && { url }),
-    ...(webUrl && { gateway: gatewayFor(webUrl, basePort, basePort + PORTS_EACH * (hosts.length + count)) }),
+    ...(url && { gateway: gatewayFor(url, basePort, basePort + PORTS_EACH * (hosts.length + count)) }),
     people,
     servers: hosts.map((host, index) => ({
       id: index + 1,
@@ -204,6 +217,30 @@ function configurationOf(
   const key = issue.path[0] === 'people' ? 'admin' : showPath(issue.path);
   const found = key === 'admin' ? people.firstAdmin : Reflect.get(config, key);
   throw usageError(`--${key} ${found}: allowed: ${issue.message}`);
+}
+
+/** Builds the gateway's configuration for `url`. @param freePort the first port after those of the cluster @throws ExitError */
+function gatewayFor(url: string, basePort: number, freePort: number) {
+  const { port, webPort } = basePort === DEFAULTS.basePort ? DEFAULTS : { port: freePort, webPort: freePort + 1 };
+  const refuse = (why: string) => usageError(`--url ${url}: ${why}`);
+  const { href, hostname, port: written, pathname } = new URL(url);
+  const hasProxy = url.startsWith('https:');
+  const publicPort = Number(written || (hasProxy ? 443 : 80));
+  if (!PLAIN_URL.test(href)) throw refuse('allowed: a name, a port and a plain path, like https://example.org/chat');
+  if ((publicPort >= basePort && publicPort < freePort) || publicPort === port || (publicPort === webPort && hasProxy))
+    throw refuse(`the cluster needs port ${publicPort} itself; take another one, or move the cluster with --base-port`);
+  if (hasProxy) return { port, webPort, proxies: ['127.0.0.1'] };
+  if (pathname !== '/' || !['localhost', '127.0.0.1'].includes(hostname))
+    throw refuse('plain http works only on this host, as in http://localhost:6680; use https for any other address');
+  return { port, webPort: publicPort };
+}
+
+/** @throws ExitError */
+function firstNickOf(wanted: string | undefined): string {
+  const { chat } = defaultLimits();
+  if (wanted !== undefined) return nickOf(wanted, chat);
+  const nick = nickName(process.env.SUDO_USER ?? userName(), chat);
+  return nick === undefined || SYSTEM_USERS.includes(nick) ? 'admin' : nick;
 }
 
 /** Throws if a file exists or a folder is not empty, so that a new cluster neither overwrites nor inherits an older one's data. */
@@ -230,34 +267,4 @@ function cannotWrite(file: string, cause: unknown): ExitError {
   const why = code === 'ENOTDIR' ? 'a part of the path is a file' : `cannot be written (${code})`;
   const status = isRefused ? EXIT.system : EXIT.failure;
   return new ExitError(status, `${file}: ${why}; name another folder with --out`, { cause });
-}
-
-function nextSteps(file: string): readonly string[] {
-  return ['Start it:', `  ${ownName()} run --config ${shellWord(file)}`, ...firstCommands(file)];
-}
-
-function nextStepsOnHosts(file: string, hosts: readonly string[], balancers: number): readonly string[] {
-  const folder = path.dirname(file);
-  return [
-    balancers > 1
-      ? `Balancers run on ${hosts.slice(0, balancers).join(', ')}. Clients need to reach only one of them.`
-      : `The balancer runs on ${hosts[0]}. All clients connect to it.`,
-    `To move in from Slack, first run: ${ownName()} import slack.zip --me YOU --config ${shellWord(folder)}`,
-    'Install synod on each host, then copy its folder there:',
-    ...hosts.map((host) => `  scp -r ${shellWord(path.join(folder, folderOf(host)))} ${shellWord(`${host}:`)}`),
-    'Start it on each host, or use its service manager:',
-    ...hosts.map((host) => `  ${ownName()} run --config ${shellWord(folderOf(host))}`),
-    ...firstCommands(file),
-    `Keep ${path.join(folder, KEYS)} secret: it contains all secret keys.`,
-  ];
-}
-
-function firstCommands(file: string): readonly string[] {
-  const config = `--config ${shellWord(file)}`;
-  return [
-    'Chat, check the servers, and invite somebody:',
-    `  ${ownName()} chat ${config} --nick YOU`,
-    `  ${ownName()} status ${config}`,
-    `  ${ownName()} invite NICK ${config}`,
-  ];
 }

@@ -17,6 +17,7 @@ import type { Health } from '../../monitor/metrics';
 import { keepNotifying, systemdNotify } from '../../monitor/systemd';
 import { chatCommand, configOf } from '../context';
 import { refuseOldData } from '../folders';
+import { hostsIn } from './host-folders';
 import { type HostFlags, type HostPart, partsOf } from './host-parts';
 import { type EndingSignal, signalStatus } from './lifetime';
 import { REPORTS, type Report } from './monitor';
@@ -189,7 +190,8 @@ class Host {
     await this.until(() => !this.isEnding && this.health().isReady);
     const hasGateway = this.wanted.some(({ kind }) => kind === 'gateway');
     log.info(hasGateway && config.url ? `ready at ${config.url}` : `ready. Chat with: ${chatCommand(config)}`);
-    if (!hasGateway || config.firstNick === undefined) return;
+    // Each link replaces the one before, so with several hosts none of them prints one.
+    if (!hasGateway || config.firstNick === undefined || hostsIn(config).length > 1) return;
     const { inviteFirstAdmin } = await import('./first-admin');
     await inviteFirstAdmin(config, config.firstNick, this.flags.log === 'json', log);
   }

@@ -200,8 +200,9 @@ describe('on several hosts', () => {
     expect(balancers).toEqual([
       { id: 1, clients: 'tcp://node1:7400', servers: 'tcp://node1:7401' },
       { id: 2, clients: 'tcp://Node2:7408', servers: 'tcp://Node2:7409' },
+      { id: 3, clients: 'tcp://[2001:db8::3]:7410', servers: 'tcp://[2001:db8::3]:7411' },
     ]);
-    expect(targetOfKey(path.join(out, 'keys/client.key')).endpoints).toEqual(['tcp://node1:7400', 'tcp://Node2:7408']);
+    expect(targetOfKey(path.join(out, 'keys/client.key')).endpoints).toEqual(balancers.map(({ clients }) => clients));
     expect(servers.map(({ pub, rep }) => [pub, rep])).toEqual([
       ['tcp://node1:7402', 'tcp://node1:7403'],
       ['tcp://Node2:7404', 'tcp://Node2:7405'],
@@ -210,7 +211,7 @@ describe('on several hosts', () => {
     const needed = {
       node1: ['balancer.key', 'client.key', 'gateway.secret', 'public.json', 'server-1.key'],
       node2: ['balancer.key', 'client.key', 'gateway.secret', 'public.json', 'server-2.key'],
-      '2001-db8--3': ['client.key', 'gateway.secret', 'public.json', 'server-3.key'],
+      '2001-db8--3': ['balancer.key', 'client.key', 'gateway.secret', 'public.json', 'server-3.key'],
     };
     for (const [host, keys] of Object.entries(needed)) {
       const folder = path.join(out, host);
@@ -223,17 +224,61 @@ describe('on several hosts', () => {
       }
     }
     expect(readdirSync(out).sort()).toEqual([...Object.keys(needed), 'cluster.json', 'keys'].sort());
-    expect(told).toContain(`scp -r ${path.join(out, 'node2')} Node2:\n`);
-    expect(told).toContain(`scp -r ${path.join(out, '2001-db8--3')} '[2001:db8::3]:'\n`);
+    expect(told).toContain(`\n  npx synod deploy --config ${out}\n`);
     expect(told).toContain('\n  npx synod run --config node2\n');
     const runsIn = (folder: string) =>
       partsOf(loadConfig(path.join(out, folder, 'cluster.json')), {}).map(({ name }) => name);
     expect(Object.keys(needed).map(runsIn)).toEqual([
       ['server 1', 'balancer 1'],
       ['server 2', 'balancer 2'],
-      ['server 3'],
+      ['server 3', 'balancer 3'],
     ]);
     expect(() => runsIn('.')).toThrow('no server or balancer in it has an address of this host');
+  });
+
+  describe('with --url', () => {
+    const flags = {
+      hosts: 'a.example.org,b.example.org,c.example.org',
+      url: 'https://chat.example.org',
+      basePort: 7400,
+    };
+    const caddyfileIn = (out: string, host: string) => readFileSync(path.join(out, host, 'Caddyfile'), 'utf8');
+
+    test('each host gets the files and the parts of a single host, and the DNS records are printed', async () => {
+      const out = next();
+      const told = await init({ ...flags, out });
+      for (const [at, host] of flags.hosts.split(',').entries()) {
+        const files = '.env Caddyfile cluster.json compose.yaml keys synod.service this-host';
+        expect(readdirSync(path.join(out, host)).sort().join(' ')).toBe(files);
+        const parts = partsOf(loadConfig(path.join(out, host, 'cluster.json')), {});
+        expect(parts.map(({ name }) => name)).toEqual([`server ${at + 1}`, `balancer ${at + 1}`, 'gateway']);
+        expect(caddyfileIn(out, host)).toContain(`\n${flags.url}, https://${host} {\n\treverse_proxy 127.0.0.1:6680 {`);
+        expect(told).toContain(`  chat.example.org.  A  <the address of ${host}>\n`);
+      }
+      expect(caddyfileIn(out, 'b.example.org')).toContain('acme-challenge/* a.example.org:80 c.example.org:80 {');
+      expect(told).not.toContain('no public DNS name');
+    });
+
+    test('a name that cannot be public gets a warning, and Caddy asks for no certificate for it', async () => {
+      const out = next();
+      const told = await init({ ...flags, hosts: 'node1,10.0.0.2,c.example.org', out });
+      expect(told).toContain('\nnode1, 10.0.0.2: no public DNS name');
+      expect(caddyfileIn(out, 'node1')).toContain(`\n${flags.url} {\n`);
+    });
+
+    test.each([
+      [undefined, expect.any(String)],
+      ['ann', undefined],
+    ])('with --nick %s, the first admin is either this user or invited', async (nick, firstAdmin) => {
+      const out = next();
+      await init({ ...flags, out, ...(nick && { nick }) });
+      expect(loadConfig(path.join(out, 'cluster.json'))).toMatchObject({ firstNick: nick, access: { firstAdmin } });
+    });
+
+    test("a host with the chat's name is refused", async () => {
+      const { message } = await failure(init({ ...flags, hosts: 'a,b,Chat.example.org', out: next() }));
+      expect(message).toMatch(/^--hosts Chat.example.org: .* give this host a name of its own$/);
+    });
   });
 
   test.each([
@@ -274,9 +319,9 @@ describe('on several hosts', () => {
     },
   );
 
-  test('a host has at most one balancer', async () => {
+  test('--balancers is refused, because each host has one', async () => {
     const { status, message } = await failure(init({ hosts: 'a,b,c', balancers: 4, basePort: 7400, out: next() }));
-    expect([status, message]).toEqual([2, '--balancers 4: allowed: at most 3, one on each host']);
+    expect([status, message]).toEqual([2, '--balancers 4: with --hosts, each host has one; leave this option out']);
   });
 
   test('an existing folder of a host is not overwritten', async () => {

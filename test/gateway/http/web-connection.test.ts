@@ -143,7 +143,9 @@ test("the clients' key goes only to a browser that was welcomed", () => {
   const log = { position: 0, logId: '', time: 0, lastSeq: 0, rooms: [] };
   expect(linesAfter({ type: 'alive' })).toEqual([]);
   expect(linesAfter({ type: 'refused', ...who, code: 'bad-code', message: '' })).toEqual([]);
-  expect(linesAfter({ type: 'welcome', ...who, ...log, server: 1, payer: 0, person: 1 })).toEqual(['#cluster=test/key=KEY']);
+  expect(linesAfter({ type: 'welcome', ...who, ...log, server: 1, payer: 0, person: 1 })).toEqual([
+    '#cluster=test/key=KEY',
+  ]);
 });
 
 const lineOf = (frame: ClientFrame) => `${Buffer.from(encodeClient(frame)).toString('base64')} `;
