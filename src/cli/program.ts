@@ -33,12 +33,14 @@ SIGHUP reloads certificate, configuration and program.
 With --metrics, the server takes that port, balancer and gateway the next two.
 `;
 const MEMBERS_EXAMPLES = `
-A cluster has 3, 5 or 7 members. A server uses its port and the next one.
-  synod members add 4=node4:7420 5=node5:7422
-  synod members remove 4 5
-  synod members replace 3 6=node6:7424
+A cluster has 3, 5 or 7 members. A new host gets a server, a balancer and a gateway.
+  synod members add d.example.org e.example.org --deploy
+  synod members remove d.example.org e.example.org --deploy
+  synod members replace c.example.org f.example.org --deploy
 From one host to three:
-  synod members add 2=node2:7402 3=node3:7402 --this-host node1
+  synod members add b.example.org c.example.org --this-host a.example.org --deploy
+To choose a server's id and its two ports:
+  synod members replace 3 6=node6:7424
 `;
 const CONFIG = 'the configuration file or its folder (default: SYNOD_CONFIG, else config/cluster-3.json in a checkout)';
 const CONNECT =
@@ -224,7 +226,14 @@ function runCommands(program: Command, onEnd: OnEnd): void {
     )
     .option('--identity <file>', IDENTITY)
     .action(async (flags) => printLine(await (await import('./run/init')).init(flags)));
+  clusterCommand(program, 'deploy', 'install or update the hosts over ssh, and restart them in turn')
+    .argument('[hosts...]', 'only these hosts (default: all)')
+    .option('--upgrade', 'also replace the installed package with this version')
+    .option('--restore <folder>', 'stop the hosts, move their data aside, and start them from this backup')
+    .option('--fence-above <n>', 'with --restore: as for synod restore', wholeNumber(0, 1e15))
+    .action(async (hosts, flags) => (await import('./run/deploy')).deploy(hosts, flags));
   clusterCommand(program, 'run', 'run the servers, balancer and gateway of this host')
+    .option('--gateway-user <name>', 'for synod.service: with several servers, run the gateway as this system user')
     // Internal option, with which `synod run` starts one child process for server, balancer and gateway.
     .addOption(new Option('--in-one-process <server>').argParser(wholeNumber(1, 65_535)).hideHelp())
     .addHelpText('after', RUN_NOTES)
@@ -332,9 +341,10 @@ function maintainCommands(program: Command, onEnd: OnEnd): void {
   clusterCommand(program, 'doctor', 'check ports, keys, clocks, disks, certificates and single sign-on; suggest fixes')
     .option('--json', 'print one JSON object per line')
     .action(async (flags) => onEnd(await (await import('./maintain/doctor')).doctor(flags)));
-  clusterCommand(program, 'members', 'list, add, remove or replace the servers of a running cluster')
+  clusterCommand(program, 'members', 'list, add, remove or replace the hosts of a running cluster')
     .addArgument(new Argument('[action]').choices(['add', 'remove', 'replace']))
-    .argument('[servers...]', 'the id of each server to remove, and ID=HOST:PORT of each server to add')
+    .argument('[hosts...]', 'the hosts to remove, then those to add; or ID and ID=HOST:PORT of single servers')
+    .option('--deploy', 'also install and restart the hosts, as synod deploy does')
     .option('--this-host <name>', 'for a cluster at 127.0.0.1: the name by which the new servers reach this host')
     .option('--json', 'without an action: print one JSON object')
     .option(

@@ -1,15 +1,18 @@
 /** `synod backup` copies a running cluster, or a stopped server, into a folder. `synod restore` creates a cluster from one. */
 
-import { existsSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { withBackup } from '../../backup/folder';
 import { copyCluster } from '../../backup/from-cluster';
 import { copyStopped } from '../../backup/from-data-folder';
 import { refuseUsedFolders, restoreBackup } from '../../backup/restore';
 import { originOf } from '../../chat/log-id';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
+import { gatewayKeyOf, gatewaySecretFile, readGatewaySecret } from '../../config/keys/gateway-secret';
 import { keyFileOf, serverHolder } from '../../config/keys/holders';
+import { writeAtomically } from '../../config/keys/text-file';
+import { checkConfig } from '../../config/load';
 import { ConfigError } from '../../config/problems';
-import type { ClusterConfig, ServerConfig } from '../../config/schema';
+import { type ClusterConfig, hostOf, type ServerConfig } from '../../config/schema';
 import type { ExitError } from '../../lib/exit';
 import { counted } from '../../lib/format';
 import { thisMachine } from '../../lib/machine';
@@ -19,6 +22,7 @@ import { type ConfigFlags, configOf, idsOf, tell, transportOf } from '../context
 import { usageError } from '../errors';
 import { identityOf, openFolderOf, refuseOldData } from '../folders';
 import { isOnThisHost } from '../maintain/verify';
+import { keyFilesOf } from '../run/host-folders';
 import { serverKeys } from '../security';
 
 /**
@@ -111,7 +115,8 @@ export async function restore(folder: string, flags: RestoreFlags): Promise<stri
     '  all open invitations have ended',
     '  all locks have ended; people who held one have to take it again',
   ];
-  return [...messages, ...undone, ...lockAdvice(lastNumber), `${others} start the cluster`].join('\n');
+  const keys = keyAdvice(config, here, snapshot.chat.access.gatewayKey);
+  return [...messages, ...undone, ...lockAdvice(lastNumber), ...keys, `${others} start the cluster`].join('\n');
 }
 
 /** @throws ConfigError if no cluster with this configuration can begin from a backup */
@@ -125,6 +130,30 @@ export function refuseUnrestorable(config: ClusterConfig): void {
     const why = 'a restored cluster takes its members from "servers" alone';
     throw new ConfigError([`${config.file}: ${why}; remove "founders", "generation" and "members", on all hosts`]);
   }
+}
+
+/** Rewrites the configuration so that its present servers are the founders, as a restored cluster needs. @throws ConfigError */
+export async function forgetMemberChanges({ file }: ClusterConfig): Promise<ClusterConfig> {
+  const { founders: _, generation: __, members: ___, ...content } = JSON.parse(readFileSync(file, 'utf8'));
+  const config = checkConfig(file, content);
+  refuseUnrestorable(config);
+  await writeAtomically(realpathSync(file), content, statSync(file).mode);
+  return config;
+}
+
+/** Says which keys this host lacks, because a backup has none. @param gatewayKey the one of the backup's cluster */
+function keyAdvice(config: ClusterConfig, here: readonly ServerConfig[], gatewayKey?: string): readonly string[] {
+  const needed = new Set(here.flatMap(({ pub }) => keyFilesOf(config, hostOf(pub))));
+  const missing = [...needed].filter((file) => !existsSync(file));
+  const lines = missing.map((file) => `WARNING: ${file} is missing; copy it from the folder that synod init made`);
+  const secret = gatewaySecretFile(config);
+  if (!gatewayKey || (existsSync(secret) && gatewayKeyOf(readGatewaySecret(secret)) === gatewayKey)) return lines;
+  return [
+    ...lines,
+    "WARNING: these are not the keys of the backup's cluster. If you have its cluster.json and keys, restore with those. Otherwise:",
+    '  without its gateway.secret, IRC passwords and push subscriptions end, and users of single sign-on must sign in again',
+    '  without its client.key and balancer.key, terminals need a new link, SYNOD_TOKEN needs synod bot renew, and personal links to files end',
+  ];
 }
 
 /** Advice for the operator after a restore: a backup has no record of the locks and fencing numbers issued after it was made. */

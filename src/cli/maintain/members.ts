@@ -5,16 +5,13 @@
  *   add new servers to the file ─▶ change the membership through the log ─▶ delete removed servers from the file
  */
 
-import { lookup } from 'node:dns/promises';
 import { readFileSync, realpathSync, statSync } from 'node:fs';
-import { isIP } from 'node:net';
-import { networkInterfaces } from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { table } from '../../client/text/cluster';
 import { makeKeyFor, updateAddresses } from '../../config/keys/generate';
 import { serverHolder } from '../../config/keys/holders';
-import { publicKeysFile, readPublicKeys } from '../../config/keys/public-keys';
+import { readPublicKeys } from '../../config/keys/public-keys';
 import { writeAtomically } from '../../config/keys/text-file';
 import { checkConfig } from '../../config/load';
 import { ConfigError } from '../../config/problems';
@@ -26,20 +23,27 @@ import type { MemberReport } from '../../protocol/wire/peer';
 import { ChangeOfMembers, latestOf } from '../../server/peers/member-change';
 import { configOf, print, type ReportFlags, transportOf } from '../context';
 import { usageError } from '../errors';
-import { fillHostFolder, folderOf, nameHost, updateHostFolders } from '../run/host-folders';
+import { checkHosts, deployTo } from '../run/deploy';
+import { fillHostFolder, folderOf, hostsIn, NEEDS_OWN_NAME, nameHost, updateHostFolders } from '../run/host-folders';
+import { locate, requireLocalHost, UNKNOWN_NAME } from '../run/host-names';
+import { dnsSteps } from '../run/init-steps';
 import { serverKeys } from '../security';
+import { balancersFor, serverWordsOf } from './member-hosts';
 import { requestFrom, requestMembers } from './server-requests';
 
 /** The interval at which the servers are polled during a membership change. */
 const POLL_MS = 100;
 /** A busy server may miss a request, so it counts as down only after this many unanswered ones. */
 const FIRST_POLLS = 3;
+const COPY_FOLDERS = 'copy each host its folder, and restart Synod and Caddy there, one host after the other.';
 
 export interface MembersFlags extends ReportFlags {
   /** How long to wait for the membership change, in seconds. */
   readonly timeout?: number;
   /** For a cluster that has only loopback addresses: the host name by which new servers will reach this host. */
   readonly thisHost?: string;
+  /** Whether to run `synod deploy` before and after the change. */
+  readonly deploy?: boolean;
 }
 
 interface Newcomer {
@@ -47,36 +51,56 @@ interface Newcomer {
   readonly server: ServerConfig;
 }
 
-/** @param servers the ID of each server to remove, and `ID=HOST:PORT` of each to add @throws ExitError, ConfigError */
+/** @param words host names; or the ID of each server to remove, and `ID=HOST:PORT` of each to add @throws ExitError, ConfigError */
 export async function members(
   action: 'add' | 'remove' | 'replace' | undefined,
-  servers: readonly string[],
+  words: readonly string[],
   flags: MembersFlags,
 ): Promise<void> {
   let config = configOf(flags);
   if (action === undefined) return show(config, await firstPoll(config), flags);
   const moved = flags.thisHost === undefined ? undefined : await movedTo(flags.thisHost.toLowerCase(), config);
-  const { newcomers, leavers } = parse(action, servers, moved ? checkConfig(config.file, moved.content) : config);
+  const before = moved ? checkConfig(config.file, moved.content) : config;
+  const configured = config.servers.map(({ id }) => id);
+  const parseWith = (used: readonly number[]) => parse(action, serverWordsOf(action, words, before, used), before);
+  // Parse before any server is asked, to report mistakes at once. Only the servers know which ids are free, though.
+  const reports = await firstPoll(config, parseWith(configured).leavers);
+  refuseOlderFile(config, reports);
+  const known = [...configured, ...reports.flatMap(({ used }) => used)];
+  const { newcomers, leavers } = parseWith(known);
   const change = new ChangeOfMembers(
     newcomers.map(({ server }) => server.id),
     leavers,
   );
-  const reports = await firstPoll(config, leavers);
-  refuseOlderFile(config, reports);
-  const known = [...config.servers.map(({ id }) => id), ...reports.flatMap(({ used }) => used)];
   const unknownId = leavers.find((id) => !known.includes(id));
   const objection = unknownId
     ? `there is no server ${unknownId}; synod members lists the ids`
     : change.objection(reports);
   if (objection !== undefined) throw new ExitError(EXIT.failure, `${config.cluster}: ${objection}`);
+  const withoutLeavers: Edit = (all) => all.filter(({ id }) => !leavers.includes(id));
+  const servers = withoutLeavers([...before.servers, ...newcomers.map(({ server }) => server)]);
+  const future = { ...before, balancers: balancersFor(before, servers) };
+  const hosts = hostsIn({ ...future, servers });
+  for (const { host } of newcomers)
+    if ((await locate(host)) === 'unknown')
+      throw usageError(`${host}: this host does not know that name; ${UNKNOWN_NAME}`);
+  if (flags.deploy) checkHosts(future, hosts, { thisHost: moved?.host });
   if (moved) config = await move(config, moved.host, moved.content);
-  config = await admit(config, newcomers, moved !== undefined);
+  config = await admit(config, newcomers);
+  if (newcomers.length > 0)
+    await (flags.deploy ? deployTo(config, hosts) : printStarts(config, newcomers, moved?.host));
   const transport = transportOf(config, serverKeys(config).security);
   const done = await execute(change, config, transport, flags).finally(() => transport.close());
-  await rewrite(config, (all) => all.filter(({ id }) => !leavers.includes(id)), done);
+  config = await rewrite(config, withoutLeavers, done);
+  if (flags.deploy) await deployTo(config, hosts);
   print(`The members are ${done.members.join(', ')}.`);
-  if (!isOnOneHost(config)) print(`Copy ${config.file} to all hosts once more.`);
-  if (leavers.length > 0) print('A removed server stops once it has this configuration. Then delete its data folder.');
+  if (!flags.deploy && !isOnOneHost(config)) print(`Once more: ${COPY_FOLDERS}`);
+  const gone = hostsIn(before).filter((host) => !hosts.includes(host));
+  if (gone.length > 0)
+    print(`Switch off ${gone.join(', ')}, and delete the folder there: it has keys and all messages.`);
+  else if (leavers.length > 0)
+    print('A removed server stops once it has this configuration. Then delete its data folder.');
+  if (config.gateway && config.url && !isOnOneHost(config)) print(...dnsSteps(config.url, hosts));
 }
 
 function parse(action: string, words: readonly string[], config: ClusterConfig) {
@@ -92,8 +116,8 @@ function parse(action: string, words: readonly string[], config: ClusterConfig) 
       `members ${action}: two servers would share a port; each server needs two consecutive ports of its own`,
     );
   if (fits && areIds && ids.length > 0) return { newcomers, leavers };
-  const example = { add: '4=node4:7420 5=node5:7422', remove: '4 5', replace: '3 4=node4:7420' }[action];
-  throw usageError(`members ${action}: name each server once, like: synod members ${action} ${example}`);
+  const example = { add: 'node4 node5', remove: 'node4 node5', replace: 'node3 node4' }[action];
+  throw usageError(`members ${action}: name each host or server once, like: synod members ${action} ${example}`);
 }
 
 function newcomerOf(word: string, config: ClusterConfig): Newcomer {
@@ -101,13 +125,16 @@ function newcomerOf(word: string, config: ClusterConfig): Newcomer {
   const [, digits, host = '', port] = /^(\d+)=([[A-Za-z0-9].*):(\d+)$/.exec(word) ?? [];
   const [id, pub, rep] = [Number(digits), `tcp://${host}:${port}`, `tcp://${host}:${Number(port) + 1}`];
   if (!isAddress(pub) || !isAddress(rep))
-    throw refuse('not ID=HOST:PORT; write it like 4=node4:7420, for a server that uses the ports 7420 and 7421');
+    throw refuse(
+      'neither a host nor ID=HOST:PORT; write it like 4=node4:7420, for a server that uses the ports 7420 and 7421',
+    );
   if (isLoopbackHost(host) !== isOnOneHost(config)) {
     const advice = isOnOneHost(config)
       ? 'add --this-host NAME, the name by which the new server reaches this host'
       : 'use the name by which other hosts reach it';
     throw refuse(`loopback addresses like 127.0.0.1 cannot be mixed with other addresses; ${advice}`);
   }
+  if (isChatName(host, config)) throw refuse(NEEDS_OWN_NAME);
   const conflict = conflictOf({ id, pub, rep }, config);
   if (conflict !== undefined) throw refuse(conflict);
   // The new server's data folder goes next to those of the existing servers.
@@ -126,6 +153,10 @@ function conflictOf({ id, pub, rep }: Omit<ServerConfig, 'dataDir'>, config: Clu
     return `the member at ${other.pub} has this id; take one that was never used, such as ${Math.max(...servers.map((one) => one.id)) + 1}`;
   if (!other && !balancers.some((one) => isShared(one.clients, one.servers))) return undefined;
   return `${other ? `server ${other.id}` : 'a balancer'} has that port or the next one; choose two free ports`;
+}
+
+function isChatName(host: string, { url }: ClusterConfig): boolean {
+  return url !== undefined && !isLoopbackHost(host) && host.toLowerCase() === hostOf(url);
 }
 
 function isOnOneHost({ servers }: ClusterConfig): boolean {
@@ -219,6 +250,7 @@ async function movedTo(host: string, config: ClusterConfig) {
   if (!isAddress(`tcp://${host}:1`) || isLoopbackHost(host))
     throw usageError(`--this-host ${host}: allowed: a name or an IP address that the other hosts know`);
   if (!isOnOneHost(config)) return undefined;
+  if (isChatName(host, config)) throw usageError(`--this-host ${host}: ${NEEDS_OWN_NAME}`);
   await requireLocalHost(host);
   const content: unknown = JSON.parse(readFileSync(config.file, 'utf8'), (_, value) =>
     typeof value === 'string' && isAddress(value) && isLoopbackHost(hostOf(value))
@@ -228,28 +260,15 @@ async function movedTo(host: string, config: ClusterConfig) {
   return { host, content };
 }
 
-/** Checks that `host` can be this host's name. With a mistyped name, the cluster would fail to restart. @throws ExitError */
-async function requireLocalHost(host: string): Promise<void> {
-  const refuse = (why: string) => usageError(`--this-host ${host}: ${why}`);
-  const bare = host.replaceAll(/[[\]]/g, '');
-  if (!(await lookup(bare).catch(() => undefined)))
-    throw refuse('this host does not know that name; check its spelling, or add it to DNS or /etc/hosts');
-  if (isIP(bare) && !Object.values(networkInterfaces()).some((all) => all?.some(({ address }) => address === bare)))
-    throw refuse('no interface of this host has that address; correct it, or use a name if this host is behind NAT');
-}
-
 /** Writes the configuration with addresses that other hosts can reach. Running processes use them only after a restart. */
 async function move({ file }: ClusterConfig, host: string, content: unknown) {
   await nameHost(path.dirname(file), host);
   await writeAtomically(realpathSync(file), content, statSync(file).mode);
-  const config = checkConfig(file, content);
-  await updateAddresses(config);
-  print(`This host is ${host} now. Reload what runs here: systemctl reload synod, or kill -HUP for synod run.`);
-  return config;
+  return checkConfig(file, content);
 }
 
-/** Adds the new servers and their keys to the configuration, and prints how to start them. Idempotent. */
-async function admit(before: ClusterConfig, newcomers: readonly Newcomer[], wasAlone: boolean) {
+/** Adds the new servers and their keys to the configuration. Idempotent. */
+async function admit(before: ClusterConfig, newcomers: readonly Newcomer[]) {
   const unknown = newcomers
     .map(({ server }) => server)
     .filter(({ id }) => !before.servers.some((one) => one.id === id));
@@ -259,18 +278,21 @@ async function admit(before: ClusterConfig, newcomers: readonly Newcomer[], wasA
   for (const holder of unknown.map(({ id }) => serverHolder(id))) {
     if (!readPublicKeys(next, []).has(holder)) await makeKeyFor(next, holder);
   }
-  const config = await rewrite(before, edit);
-  if (newcomers.length === 0) return config;
-  if (!isOnOneHost(config) && !wasAlone)
-    print(`Copy ${config.file} and ${publicKeysFile(config)} to all hosts. Restart nothing.`);
+  return rewrite(before, edit);
+}
+
+/** Prints how to start the new servers without `--deploy`. @param newName this host's, if it has just got one */
+async function printStarts(config: ClusterConfig, newcomers: readonly Newcomer[], newName?: string): Promise<void> {
+  if (newName)
+    print(`This host is ${newName} now. Reload Caddy, and Synod: systemctl reload synod, or kill -HUP for synod run.`);
+  else if (!isOnOneHost(config)) print(`For the present members, ${COPY_FOLDERS}`);
   for (const { host, server } of newcomers) {
     if (isLoopbackHost(host)) print(`Start: synod server --config ${shellWord(config.file)} --id ${server.id}`);
     else {
-      const folder = await fillHostFolder(config, host);
+      const folder = await fillHostFolder(config, host.toLowerCase());
       print(`Copy ${folder} to ${host}, and start there: synod run --config ${shellWord(folderOf(host))}`);
     }
   }
-  return config;
 }
 
 type Edit = (servers: readonly ServerConfig[]) => readonly ServerConfig[];
@@ -281,13 +303,22 @@ function readRawConfig({ file }: ClusterConfig): Pick<ClusterConfig, 'servers'> 
   return JSON.parse(readFileSync(file, 'utf8'));
 }
 
-/** Returns the configuration with `edit` applied to its servers. Records the `agreed` membership unless the file's is newer. */
+/** Returns the configuration with `edit` applied to its servers, and their balancers. Records the `agreed` membership unless the file's is newer. */
 function edited(config: ClusterConfig, edit: Edit, agreed?: Agreed): unknown {
   const { founders } = config;
   const now = readRawConfig(config);
   const before = 'founders' in now ? now : { generation: 0, members: founders };
   const { generation, members } = agreed && agreed.generation >= (before.generation ?? 0) ? agreed : before;
-  return { ...now, servers: edit(now.servers), founders, generation, members };
+  const servers = edit(now.servers);
+  return {
+    ...now,
+    servers,
+    balancer: undefined,
+    balancers: balancersFor(config, servers),
+    founders,
+    generation,
+    members,
+  };
 }
 
 /** Validates the edited configuration, then writes it and its copies in the per-host folders. @throws ConfigError, ExitError */
@@ -296,6 +327,7 @@ async function rewrite(config: ClusterConfig, edit: Edit, agreed?: Agreed): Prom
   const content = edited(config, edit, agreed);
   const next = checkConfig(file, content);
   await writeAtomically(realpathSync(file), content, statSync(file).mode);
+  if (!isOnOneHost(next)) await updateAddresses(next);
   await updateHostFolders(next);
   return next;
 }

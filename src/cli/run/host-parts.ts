@@ -10,6 +10,8 @@ import type { ServerFlags } from './server';
 
 export interface HostFlags extends ConfigFlags, MonitorFlags {
   readonly log?: string;
+  /** The system user as whom a gateway runs if it has a process of its own. */
+  readonly gatewayUser?: string;
 }
 
 export type HostPart = { readonly name: string } & (

@@ -17,11 +17,13 @@ import type { Health } from '../../monitor/metrics';
 import { keepNotifying, systemdNotify } from '../../monitor/systemd';
 import { chatCommand, configOf } from '../context';
 import { refuseOldData } from '../folders';
+import { GatewayUser } from './gateway-user';
 import { hostsIn } from './host-folders';
+import { refuseWrongHost } from './host-names';
 import { type HostFlags, type HostPart, partsOf } from './host-parts';
 import { type EndingSignal, signalStatus } from './lifetime';
 import { REPORTS, type Report } from './monitor';
-import { Supervised, synod, watchOver } from './supervise';
+import { type CommandLine, Supervised, synod, watchOver } from './supervise';
 
 /**
  * The interval between hang checks. A child is killed after `STUCK_POLLS` checks without a health report. Checks are counted
@@ -43,6 +45,7 @@ const log = logOf('synod');
 /** @returns the exit status @throws ConfigError, StorageError */
 export async function run(flags: HostFlags): Promise<number> {
   await refuseOldData(configOf(flags));
+  await refuseWrongHost(configOf(flags));
   return watchOver(new Host(flags));
 }
 
@@ -58,6 +61,7 @@ class Host {
   private readonly parts = new Map<string, Part>();
   private readonly config: ClusterConfig;
   private readonly wanted: readonly HostPart[];
+  private readonly gatewayUser: GatewayUser | undefined;
   /** A fingerprint of the configuration and installed version at the servers' last start. A reload uses it to detect changes. */
   private loaded: string;
   /** The exit status; set once shutdown has begun. */
@@ -67,6 +71,7 @@ class Host {
   constructor(private readonly flags: HostFlags) {
     this.config = configOf(flags);
     this.wanted = partsOf(this.config, flags);
+    this.gatewayUser = flags.gatewayUser === undefined ? undefined : new GatewayUser(flags.gatewayUser);
     this.loaded = stateOfFiles(this.config);
   }
 
@@ -77,9 +82,10 @@ class Host {
     process.env[REPORTS] = '1';
     const inOneProcess = onlyServerOf(this.config, this.wanted);
     if (inOneProcess) this.add(ALL, commandOf('run', { ...this.flags, config: this.config.file, inOneProcess }));
-    else this.addEach(this.wanted);
+    else this.addEach(this.config, this.wanted);
     systemTimers.every(POLL_INTERVAL_MS, () => {
       for (const part of this.parts.values()) part.checkForHang();
+      this.gatewayUser?.refresh();
     });
     await Promise.race([this.welcome(), sleep(READY_MS)]);
     if (notify) keepNotifying(notify, () => this.health(), systemTimers, process.env.WATCHDOG_USEC);
@@ -110,7 +116,7 @@ class Host {
     this.loaded = state;
     const all = this.parts.get(ALL);
     if (!all) await this.reloadParts(config, wanted, hasChanged);
-    else if (!onlyServerOf(config, wanted)) await this.split(all, wanted);
+    else if (!onlyServerOf(config, wanted)) await this.split(all, config, wanted);
     else if (hasChanged) await this.restartCluster(config);
     else all.process.reload();
     if (!this.isEnding) log.info('reloaded');
@@ -121,7 +127,7 @@ class Host {
     if (hasChanged) await this.restartCluster(config);
     if (this.isEnding) return;
     const gateway = this.parts.get(GATEWAY);
-    const commands = new Map(wanted.map(({ name, kind, flags }) => [name, commandOf(kind, flags)]));
+    const commands = this.commandsOf(config, wanted);
     for (const [name, command] of commands) if (!this.parts.has(name)) this.add(name, command, false);
     if (gateway && gateway.command.join() !== commands.get(GATEWAY)?.join())
       log.warn('changes to "gateway" in the configuration take effect only after a restart');
@@ -130,15 +136,22 @@ class Host {
   }
 
   /** Replaces the all-in-one process with separate server, balancer and gateway processes, once the cluster has grown. */
-  private async split(all: Part, wanted: readonly HostPart[]): Promise<void> {
+  private async split(all: Part, config: ClusterConfig, wanted: readonly HostPart[]): Promise<void> {
     all.isSplit = true;
     all.process.stop('SIGTERM');
     await all.process.ended;
-    if (!this.isEnding) this.addEach(wanted);
+    if (!this.isEnding) this.addEach(config, wanted);
   }
 
-  private addEach(wanted: readonly HostPart[]): void {
-    for (const { name, kind, flags } of wanted) this.add(name, commandOf(kind, flags));
+  private addEach(config: ClusterConfig, wanted: readonly HostPart[]): void {
+    for (const [name, command] of this.commandsOf(config, wanted)) this.add(name, command);
+  }
+
+  /** The command of each part, by its name. A gateway with a user of its own gets its files here. */
+  private commandsOf(config: ClusterConfig, wanted: readonly HostPart[]): ReadonlyMap<string, readonly string[]> {
+    const flagsOf = ({ kind, flags }: HostPart) =>
+      kind === 'gateway' && this.gatewayUser ? this.gatewayUser.handOver(config, flags) : flags;
+    return new Map(wanted.map((part) => [part.name, commandOf(part.kind, flagsOf(part))]));
   }
 
   /** Restarts this host's servers and balancers all at once, because a new version may be incompatible with the old one. */
@@ -153,7 +166,7 @@ class Host {
 
   /** Starts a child process. @param isNeeded whether to stop all other children if this one fails and is not restarted */
   private add(name: string, command: readonly string[], isNeeded = true): void {
-    const part = new Part(name, command);
+    const part = new Part(name, command, this.gatewayUser?.confine(synod(command), name === GATEWAY) ?? synod(command));
     this.parts.set(name, part);
     part.process.start();
     void part.process.ended.then((status) => {
@@ -165,7 +178,11 @@ class Host {
 
   private continuesWithout(name: string, status: number, isNeeded: boolean): boolean {
     // The server was removed from the cluster, which also ended the balancer and gateway in its process. Restart those two.
-    if (name === ALL && status === EXIT.removed) this.addEach(this.wanted.filter(({ kind }) => kind !== 'server'));
+    if (name === ALL && status === EXIT.removed)
+      this.addEach(
+        this.config,
+        this.wanted.filter(({ kind }) => kind !== 'server'),
+      );
     const continues = (status === EXIT.removed || !isNeeded) && this.parts.size > 0;
     if (continues) log.warn(`continuing without ${name === ALL ? 'its server' : name}`);
     return continues;
@@ -210,13 +227,14 @@ class Part {
   constructor(
     private readonly name: string,
     readonly command: readonly string[],
+    commandLine: CommandLine,
   ) {
     const onStart = (child: ChildProcess) => {
       this.child = child;
       child.on('message', (report: Report) => child === this.child && this.onReport(report));
       child.once('exit', () => child === this.child && this.forget());
     };
-    this.process = new Supervised('synod', name, synod(command), { finalAtFirst: ALREADY_RUNNING, onStart });
+    this.process = new Supervised('synod', name, commandLine, { finalAtFirst: ALREADY_RUNNING, onStart });
   }
 
   replace(): void {

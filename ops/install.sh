@@ -1,0 +1,20 @@
+#!/bin/sh
+# Installs the host folder that is the current directory. synod deploy runs this as root, and then starts the unit.
+set -e
+umask 022
+systemd-sysusers --inline 'u synod' 'u synod-gateway'
+mkdir -pm 700 /var/lib/synod
+[ ! -O /var/lib/synod ] || chown -hR synod: /var/lib/synod
+tar -cf - -- * | runuser -u synod -- tar -xpf - -C /var/lib/synod
+install -m 644 synod.service /etc/systemd/system/
+systemctl enable --quiet synod
+
+# With another proxy on this host, mask caddy.
+[ -e Caddyfile ] && [ "$(systemctl is-enabled caddy)" != masked ] || exit 0
+command -v caddy || { apt-get update && apt-get install --yes caddy cron; }
+install -m 644 Caddyfile /etc/caddy/synod.caddy
+grep -qsx 'import synod.caddy' /etc/caddy/Caddyfile || printf '\nimport synod.caddy\n' >> /etc/caddy/Caddyfile
+systemctl enable --quiet caddy
+systemctl reload-or-restart caddy
+install -D -m 755 "$(dirname "$0")/irc-certificate.sh" /etc/cron.hourly/synod-irc-certificate
+/etc/cron.hourly/synod-irc-certificate

@@ -1,0 +1,164 @@
+/**
+ * `synod deploy`: gives each host its folder, installs what it lacks (ops/install.sh), and restarts the hosts one at a time.
+ * It checks all hosts before it changes any, and can be run again after any failure.
+ */
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { withBackup } from '../../backup/folder';
+import { updateAddresses } from '../../config/keys/generate';
+import { readPublicKeys } from '../../config/keys/public-keys';
+import { type ClusterConfig, hostOf } from '../../config/schema';
+import { EXIT, ExitError } from '../../lib/exit';
+import { shellWord } from '../../lib/format';
+import { logOf } from '../../lib/log';
+import { ROOT, VERSION } from '../../lib/version';
+import { type ConfigFlags, configOf, print } from '../context';
+import { forgetMemberChanges } from '../data/backup';
+import { usageError } from '../errors';
+import { caddyfileOf } from './caddyfile';
+import { inviteFirstAdmin } from './first-admin';
+import { FILE, fillHostFolder, hostsIn, KEYS, keyFilesOf, runsHere, THIS_HOST_FILE } from './host-folders';
+import { bare, UNKNOWN_NAME } from './host-names';
+import { Shell } from './ssh';
+
+export interface DeployFlags extends ConfigFlags {
+  /** Whether to install this version also on hosts that have the package. */
+  readonly upgrade?: boolean;
+  /** The folder of a backup that replaces the cluster's data. */
+  readonly restore?: string;
+  readonly fenceAbove?: number;
+  /** The name that `synod members` is about to give this host. */
+  readonly thisHost?: string | undefined;
+}
+
+/** The folder from which a host runs. */
+const HOME = '/var/lib/synod';
+/** The folder in which files arrive. Only root can enter it. */
+const STAGE = '/var/lib/synod-incoming';
+const SYNOD = '/usr/local/bin/synod';
+const OPS = '/usr/local/lib/node_modules/synod/ops';
+const PACKAGE_FILES = ['package.json', 'dist/program', 'dist/web', 'src/bin.js', 'docs', 'ops'];
+/** The exit status with which a host reports its first failed requirement; later ones count up from it. */
+const UNMET = 100;
+
+/** @param names the hosts to deploy to; all if there are none @throws ExitError, ConfigError */
+export async function deploy(names: readonly string[], flags: DeployFlags): Promise<void> {
+  const config = configOf(flags);
+  const all = hostsIn(config);
+  const hosts = names.length > 0 ? [...new Set(names.map((name) => name.toLowerCase()))] : all;
+  const unknown = hosts.find((host) => !all.includes(host));
+  if (unknown) throw usageError(`${unknown}: no host of ${config.file}; allowed: ${all.join(', ')}`);
+  const missing = hosts.flatMap((host) => keyFilesOf(config, host)).find((file) => !existsSync(file));
+  if (missing) throw usageError(`${missing}: not found; use the folder that synod init made, which has all keys`);
+  checkHosts(config, hosts, flags);
+  if (flags.restore !== undefined) await withBackup(flags.restore, 'read', (backup) => backup.load());
+  await deployTo(flags.restore === undefined ? config : await forgetMemberChanges(config), hosts, flags);
+  if (config.firstNick !== undefined) await inviteFirstAdmin(config, config.firstNick, false, logOf('synod'));
+}
+
+/** Changes nothing. @throws ExitError with the first reason why `deployTo` would fail or do harm */
+export function checkHosts(config: ClusterConfig, hosts: readonly string[], flags: DeployFlags = {}): void {
+  const machines = new Map<string, string>();
+  for (const host of hosts) {
+    const refuse = (why: string) => new ExitError(EXIT.failure, `${host}: ${why}`);
+    const needs = requirementsOf(config, host, hosts, flags);
+    const tests = needs.map(([test], at) => `{ ${test}; } >/dev/null 2>&1 || exit ${UNMET + at}`);
+    const identify = 'cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/net';
+    const { status, output, errors } = new Shell(host, host === flags.thisHost || runsHere(config, host)).attempt(
+      [...tests, identify].join('\n'),
+    );
+    const noLogin = `cannot log in as root (${errors.split('\n').at(-1)}); check its DNS record and your ssh key. To skip a dead host, name the others`;
+    if (status !== 0) throw refuse(needs[Number(status) - UNMET]?.[1] ?? noLogin);
+    if (machines.has(output)) throw refuse(`is the same machine as ${machines.get(output)}; correct its DNS record`);
+    machines.set(output, host);
+  }
+}
+
+/** A shell test that a host must pass, and what to say if it does not. */
+type Requirement = readonly [test: string, advice: string];
+
+function requirementsOf(config: ClusterConfig, host: string, hosts: readonly string[], { upgrade }: DeployFlags) {
+  const hasCaddyfile = caddyfileOf(config, host) !== undefined;
+  const names = hasCaddyfile && config.url ? [...hosts, hostOf(config.url)] : hosts;
+  // Keys are replaced one at a time, so a host of this cluster knows at least one of them.
+  const anyKey = [...readPublicKeys(config, []).values()].map((key) => `-e ${shellWord(key)}`).join(' ');
+  const moveAway = `correct the name or its DNS record, or stop synod there and move ${HOME} away`;
+  const named = `${HOME}/${THIS_HOST_FILE}`;
+  const all: readonly (Requirement | false)[] = [
+    ['[ "$(id -u)" = 0 ]', 'only root can install; run this as root'],
+    ['[ -d /run/systemd/system ]', 'does not run systemd; start synod run there in another way'],
+    [
+      'PATH=/usr/local/bin:/usr/bin:/bin; node --version && npm --version',
+      'has no Node; install Node 24 and npm in /usr or /usr/local',
+    ],
+    hasCaddyfile && [
+      'command -v caddy || command -v apt-get || [ -L /etc/systemd/system/caddy.service ]',
+      'has no Caddy; install it',
+    ],
+    ...names.map((name) => [`getent ahosts ${bare(name)}`, `does not know the name ${name}; ${UNKNOWN_NAME}`] as const),
+    [`[ ! -e ${HOME}/${FILE} ] || grep -F ${anyKey} ${HOME}/${KEYS}/public.json`, `has another cluster; ${moveAway}`],
+    [`[ ! -e ${named} ] || grep -ixF ${shellWord(host)} ${named}`, `has the folder of another host; ${moveAway}`],
+    !upgrade && [
+      `[ ! -e ${SYNOD} ] || [ "$(${SYNOD} --version)" = ${VERSION} ]`,
+      `has another version than ${VERSION}; use that version here, or run synod deploy --upgrade`,
+    ],
+  ];
+  return all.filter((one) => one !== false);
+}
+
+/** Deploys to hosts that have passed `checkHosts`. @throws ExitError, ConfigError */
+export async function deployTo(config: ClusterConfig, hosts: readonly string[], flags: DeployFlags = {}) {
+  const { restore, fenceAbove = 0 } = flags;
+  await updateAddresses(config);
+  const shells = hosts.map((host) => new Shell(host, runsHere(config, host)));
+  if (restore !== undefined)
+    for (const shell of shells) shell.run('if [ -e /etc/systemd/system/synod.service ]; then systemctl stop synod; fi');
+  const running = shells.filter((shell) => shell.attempt('systemctl is-active synod').status === 0);
+  const stopped = shells.filter((shell) => !running.includes(shell));
+  for (const shell of stopped) await install(config, shell, flags);
+  if (restore !== undefined) print(shells.map((shell) => restoreAt(shell, restore, fenceAbove))[0] ?? '');
+  // A start waits for a majority, so these hosts start together. They come first, so that the others can be spared.
+  for (const shell of stopped) shell.run('systemctl start --no-block synod');
+  for (const shell of running) {
+    await install(config, shell, flags);
+    shell.run('systemctl restart synod');
+  }
+  for (const shell of shells)
+    print(`${shell.host}: ${shell.run('systemctl start synod; systemctl show --value -p StatusText synod')}`);
+}
+
+async function install(config: ClusterConfig, shell: Shell, { upgrade }: DeployFlags): Promise<void> {
+  print(`${shell.host}: installing`);
+  const folder = await fillHostFolder(config, shell.host);
+  const lacks = (file: string) => shell.attempt(`[ -e ${file} ]`).status === 1;
+  shell.run(`rm -rf ${STAGE}; mkdir -m 700 ${STAGE}`);
+  if (upgrade || lacks(SYNOD)) {
+    shell.send(ROOT, PACKAGE_FILES, `${STAGE}/package`);
+    shell.run(
+      `cd ${STAGE}; umask 022; tar -czf synod.tgz package; npm install --global --prefix /usr/local ./synod.tgz`,
+    );
+  }
+  const keys = keyFilesOf(config, shell.host).map((file) => path.join(KEYS, path.basename(file)));
+  // An import has filled these data folders. A host that was installed before has newer data.
+  const data = lacks(`${HOME}/${FILE}`) ? config.servers.map(({ dataDir }) => path.basename(dataDir)) : [];
+  const files = [FILE, THIS_HOST_FILE, 'Caddyfile', 'synod.service', ...keys, ...data];
+  shell.send(
+    folder,
+    files.filter((name) => existsSync(path.join(folder, name))),
+    `${STAGE}/host`,
+  );
+  const top = path.dirname(config.file);
+  const secret = config.signIn && path.relative(top, config.signIn.oidc.clientSecretFile);
+  if (secret && !secret.startsWith('..')) shell.send(top, [secret], `${STAGE}/host`);
+  shell.run(`cd ${STAGE}/host; sh ${OPS}/install.sh; rm -r ${STAGE}`);
+}
+
+/** Moves a host's data aside, and restores the backup there. @returns what `synod restore` reports, without its next step */
+function restoreAt(shell: Shell, backup: string, fenceAbove: number): string {
+  shell.run(`mkdir -pm 700 ${STAGE}`);
+  shell.send(backup, ['.'], `${STAGE}/backup`);
+  const report = shell.run(`cd ${HOME}; aside=$(mktemp -d before-restore-XXXX)
+    for old in server-*; do [ ! -e "$old" ] || mv "$old" "$aside"; done; rmdir --ignore-fail-on-non-empty "$aside"
+    ${SYNOD} restore ${STAGE}/backup --fence-above ${fenceAbove} --config ${HOME}; chown -hR synod: .; rm -r ${STAGE}`);
+  return report.replace(/\n.*$/, '');
+}

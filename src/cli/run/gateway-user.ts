@@ -1,0 +1,91 @@
+/**
+ * Runs the gateway as a user of its own, because strangers reach it. That user cannot enter the host's folder, and gets copies
+ * of the few files that it needs. `synod run` has the capabilities for this from ops/synod.service, and passes them to no child.
+ */
+import { execFileSync } from 'node:child_process';
+import { closeSync, fchownSync, openSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import path from 'node:path';
+import { gatewaySecretFile } from '../../config/keys/gateway-secret';
+import { CLIENT, keyFileOf } from '../../config/keys/holders';
+import { publicKeysFile } from '../../config/keys/public-keys';
+import { OWNER_ONLY } from '../../config/keys/text-file';
+import type { ClusterConfig } from '../../config/schema';
+import { usageError } from '../errors';
+import type { GatewayFlags } from './gateway';
+import { FILE } from './host-folders';
+import type { CommandLine } from './supervise';
+
+export class GatewayUser {
+  private readonly folder = process.env.RUNTIME_DIRECTORY ?? '';
+  private readonly uid: number;
+  private readonly gid: number;
+  /** The path of each original, by the name of its copy. */
+  private readonly originals = new Map<string, string>();
+  private readonly copied = new Map<string, string>();
+
+  /** @throws ExitError */
+  constructor(name: string) {
+    const idOf = (flag: string) => Number(execFileSync('id', [flag, name], { stdio: 'pipe' }));
+    if (!this.folder) throw usageError('--gateway-user: works only in synod.service; leave it out');
+    try {
+      [this.uid, this.gid] = [idOf('-u'), idOf('-g')];
+    } catch {
+      throw usageError(`--gateway-user ${name}: no such user; create it with systemd-sysusers --inline 'u ${name}'`);
+    }
+  }
+
+  /** Wraps a child's command line, so that it runs without capabilities, and as this user if it is the gateway. */
+  confine(commandLine: CommandLine, isGateway: boolean): CommandLine {
+    const user = isGateway ? [`--reuid=${this.uid}`, `--regid=${this.gid}`, '--clear-groups'] : [];
+    return ['setpriv', '--inh-caps=-all', '--ambient-caps=-all', ...user, ...commandLine];
+  }
+
+  /** Copies the configuration and the gateway's files. @returns the flags with the paths of the copies */
+  handOver(config: ClusterConfig, flags: GatewayFlags): GatewayFlags {
+    const share = (original: string | undefined, name: string) => {
+      if (original) this.originals.set(name, original);
+      return original && path.join(this.folder, name);
+    };
+    this.originals.clear();
+    for (const file of [publicKeysFile(config), keyFileOf(config, CLIENT), gatewaySecretFile(config)])
+      share(file, path.basename(file));
+    const content = { ...JSON.parse(readFileSync(config.file, 'utf8')), keys: '.' };
+    if (config.signIn) content.signIn.oidc.clientSecretFile = share(config.signIn.oidc.clientSecretFile, 'oidc.secret');
+    this.write(FILE, JSON.stringify(content));
+    const copies = {
+      config: path.join(this.folder, FILE),
+      tlsCert: share(flags.tlsCert, 'tls.crt'),
+      tlsKey: share(flags.tlsKey, 'tls.key'),
+      metricsTokenFile: share(flags.metricsTokenFile, 'metrics.token'),
+    };
+    this.refresh();
+    return { ...flags, ...copies };
+  }
+
+  /** Copies the files that have changed, such as a renewed certificate. */
+  refresh(): void {
+    for (const [name, original] of this.originals) {
+      try {
+        this.write(name, readFileSync(original, 'utf8'));
+      } catch {
+        // The gateway keeps the earlier copy, or reports that there is none.
+      }
+    }
+  }
+
+  private write(name: string, text: string): void {
+    if (this.copied.get(name) === text) return;
+    const next = path.join(this.folder, `${name}.new`);
+    rmSync(next, { force: true });
+    // A server may write to this folder too. With a new file and its descriptor, no link can redirect the change of owner.
+    const descriptor = openSync(next, 'wx', OWNER_ONLY);
+    try {
+      writeFileSync(descriptor, text);
+      fchownSync(descriptor, this.uid, this.gid);
+    } finally {
+      closeSync(descriptor);
+    }
+    renameSync(next, path.join(this.folder, name));
+    this.copied.set(name, text);
+  }
+}
