@@ -25,7 +25,7 @@ import { configOf, print, type ReportFlags, transportOf } from '../context';
 import { usageError } from '../errors';
 import { checkHosts, deployTo } from '../run/deploy';
 import { fillHostFolder, folderOf, hostsIn, NEEDS_OWN_NAME, nameHost, updateHostFolders } from '../run/host-folders';
-import { locate, requireLocalHost, UNKNOWN_NAME } from '../run/host-names';
+import { requireKnownNames, requireLocalHost } from '../run/host-names';
 import { dnsSteps } from '../run/init-steps';
 import { serverKeys } from '../security';
 import { balancersFor, serverWordsOf } from './member-hosts';
@@ -77,30 +77,34 @@ export async function members(
     ? `there is no server ${unknownId}; synod members lists the ids`
     : change.objection(reports);
   if (objection !== undefined) throw new ExitError(EXIT.failure, `${config.cluster}: ${objection}`);
-  const withoutLeavers: Edit = (all) => all.filter(({ id }) => !leavers.includes(id));
-  const servers = withoutLeavers([...before.servers, ...newcomers.map(({ server }) => server)]);
-  const future = { ...before, balancers: balancersFor(before, servers) };
-  const hosts = hostsIn({ ...future, servers });
-  for (const { host } of newcomers)
-    if ((await locate(host)) === 'unknown')
-      throw usageError(`${host}: this host does not know that name; ${UNKNOWN_NAME}`);
-  if (flags.deploy) checkHosts(future, hosts, { thisHost: moved?.host });
+  const all = [...before.servers, ...newcomers.map(({ server }) => server)];
+  const withoutLeavers: Edit = (servers) => servers.filter(({ id }) => !leavers.includes(id));
+  const future = { ...before, servers: withoutLeavers(all), balancers: balancersFor(before, withoutLeavers(all)) };
+  // A server that leaves but still runs may be the leader, so it must learn of the new ones too.
+  const running = before.servers.filter(({ id }) => newcomers.length > 0 && reports.some((one) => one.id === id));
+  const involved = hostsIn({ ...future, servers: [...future.servers, ...running] });
+  await requireKnownNames(newcomers.map(({ host }) => host));
+  if (flags.deploy) checkHosts(future, involved, { thisHost: moved?.host });
   if (moved) config = await move(config, moved.host, moved.content);
   config = await admit(config, newcomers);
   if (newcomers.length > 0)
-    await (flags.deploy ? deployTo(config, hosts) : printStarts(config, newcomers, moved?.host));
+    await (flags.deploy ? deployTo(config, involved) : printStarts(config, newcomers, moved?.host));
   const transport = transportOf(config, serverKeys(config).security);
   const done = await execute(change, config, transport, flags).finally(() => transport.close());
   config = await rewrite(config, withoutLeavers, done);
-  if (flags.deploy) await deployTo(config, hosts);
+  if (flags.deploy) await deployTo(config, hostsIn(config));
   print(`The members are ${done.members.join(', ')}.`);
-  if (!flags.deploy && !isOnOneHost(config)) print(`Once more: ${COPY_FOLDERS}`);
+  if (!flags.deploy && !isOnOneHost(config)) print(`Once more, ${COPY_FOLDERS}`);
+  print(...lastSteps(before, config, leavers));
+}
+
+function lastSteps(before: ClusterConfig, config: ClusterConfig, leavers: readonly number[]): readonly string[] {
+  const hosts = hostsIn(config);
   const gone = hostsIn(before).filter((host) => !hosts.includes(host));
+  const dns = config.gateway && config.url && !isOnOneHost(config) ? dnsSteps(config.url, hosts) : [];
   if (gone.length > 0)
-    print(`Switch off ${gone.join(', ')}, and delete the folder there: it has keys and all messages.`);
-  else if (leavers.length > 0)
-    print('A removed server stops once it has this configuration. Then delete its data folder.');
-  if (config.gateway && config.url && !isOnOneHost(config)) print(...dnsSteps(config.url, hosts));
+    return [...dns, `Take ${gone.join(', ')} out of DNS, stop Synod there, and delete its folder: it has keys and all messages.`];
+  return leavers.length > 0 ? ['A removed server stops once it has this configuration. Then delete its data folder.'] : dns;
 }
 
 function parse(action: string, words: readonly string[], config: ClusterConfig) {

@@ -67,7 +67,7 @@ export function checkHosts(config: ClusterConfig, hosts: readonly string[], flag
     const { status, output, errors } = new Shell(host, host === flags.thisHost || runsHere(config, host)).attempt(
       [...tests, identify].join('\n'),
     );
-    const noLogin = `cannot log in as root (${errors.split('\n').at(-1)}); check its DNS record and your ssh key. To skip a dead host, name the others`;
+    const noLogin = `cannot log in as root (${errors.split('\n').at(-1)}); check its DNS record and your ssh key`;
     if (status !== 0) throw refuse(needs[Number(status) - UNMET]?.[1] ?? noLogin);
     if (machines.has(output)) throw refuse(`is the same machine as ${machines.get(output)}; correct its DNS record`);
     machines.set(output, host);

@@ -61,7 +61,7 @@ export function dnsSteps(url: string, hosts: readonly string[]): readonly string
   const unnamed = hosts.filter((host) => !canBePublic(host));
   const warning = `${unnamed.join(', ')}: no public DNS name, so no certificate: browsers cannot move there when their host dies. Use names like a.example.org, or set balancers[].url`;
   return [
-    `Open the ports ${webPorts(url)} on each host, and create these DNS records (AAAA for IPv6):`,
+    `Open the ports ${webPorts(url)} on each host. DNS needs these records (AAAA for IPv6):`,
     ...hosts.filter(canBePublic).map((host) => `  ${host}.  A  <the address of that host>`),
     ...hosts.map((host) => `  ${hostOf(url)}.  A  <the address of ${host}>`),
     ...(unnamed.length > 0 ? [warning] : []),
