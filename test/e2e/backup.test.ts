@@ -62,7 +62,7 @@ test('a backup under load has all that was acknowledged; old clients and an old 
   for (const id of [1, 2]) {
     await cluster.signal(`server ${id}`, 'SIGKILL');
     cluster.wipe(id);
-    await run(cluster, 'restore', backup, '--id', String(id));
+    expect(await run(cluster, 'restore', backup, '--id', String(id))).not.toContain('gateway.secret');
   }
   for (const id of [1, 2]) cluster.startServer(id);
   await alice.until(({ code }) => code === 'other-log', 'that the log is another one');
@@ -75,7 +75,7 @@ test('a backup under load has all that was acknowledged; old clients and an old 
   cluster.startServer(3);
   await cluster.untilEqual();
 
-  await run(single, 'restore', backup);
+  expect(await run(single, 'restore', backup)).toContain('without its gateway.secret, IRC passwords');
   single.startAll();
   await single.untilServing();
   const historyOf = async (one: Cluster) => {

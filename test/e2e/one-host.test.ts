@@ -311,8 +311,8 @@ test('synod members gives this host a name for the new ones, and each host runs 
       .join();
   expect(['.', '192.0.2.202', '192.0.2.203'].map(runsIn)).toEqual([
     'server 1,balancer 1,gateway',
-    'server 2',
-    'server 3',
+    'server 2,balancer 2,gateway',
+    'server 3,balancer 3,gateway',
   ]);
   // With several servers, a fault of the gateway must not take one of them with it.
   host.child.kill('SIGHUP');

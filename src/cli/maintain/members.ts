@@ -103,8 +103,13 @@ function lastSteps(before: ClusterConfig, config: ClusterConfig, leavers: readon
   const gone = hostsIn(before).filter((host) => !hosts.includes(host));
   const dns = config.gateway && config.url && !isOnOneHost(config) ? dnsSteps(config.url, hosts) : [];
   if (gone.length > 0)
-    return [...dns, `Take ${gone.join(', ')} out of DNS, stop Synod there, and delete its folder: it has keys and all messages.`];
-  return leavers.length > 0 ? ['A removed server stops once it has this configuration. Then delete its data folder.'] : dns;
+    return [
+      ...dns,
+      `Take ${gone.join(', ')} out of DNS, stop Synod there, and delete its folder: it has keys and all messages.`,
+    ];
+  return leavers.length > 0
+    ? ['A removed server stops once it has this configuration. Then delete its data folder.']
+    : dns;
 }
 
 function parse(action: string, words: readonly string[], config: ClusterConfig) {

@@ -2,7 +2,8 @@
  * `synod deploy`: gives each host its folder, installs what it lacks (ops/install.sh), and restarts the hosts one at a time.
  * It checks all hosts before it changes any, and can be run again after any failure.
  */
-import { existsSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { withBackup } from '../../backup/folder';
 import { updateAddresses } from '../../config/keys/generate';
@@ -11,7 +12,7 @@ import { type ClusterConfig, hostOf } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
 import { logOf } from '../../lib/log';
-import { ROOT, VERSION } from '../../lib/version';
+import { ROOT } from '../../lib/version';
 import { type ConfigFlags, configOf, print } from '../context';
 import { forgetMemberChanges } from '../data/backup';
 import { usageError } from '../errors';
@@ -36,7 +37,9 @@ const HOME = '/var/lib/synod';
 /** The folder in which files arrive. Only root can enter it. */
 const STAGE = '/var/lib/synod-incoming';
 const SYNOD = '/usr/local/bin/synod';
-const OPS = '/usr/local/lib/node_modules/synod/ops';
+const PACKAGE = '/usr/local/lib/node_modules/synod';
+/** This file identifies a build, because it names the other files by their hashes. Checkouts between releases share a version. */
+const MAIN = 'dist/program/main.js';
 const PACKAGE_FILES = ['package.json', 'dist/program', 'dist/web', 'src/bin.js', 'docs', 'ops'];
 /** The exit status with which a host reports its first failed requirement; later ones count up from it. */
 const UNMET = 100;
@@ -77,13 +80,15 @@ export function checkHosts(config: ClusterConfig, hosts: readonly string[], flag
 /** A shell test that a host must pass, and what to say if it does not. */
 type Requirement = readonly [test: string, advice: string];
 
-function requirementsOf(config: ClusterConfig, host: string, hosts: readonly string[], { upgrade }: DeployFlags) {
+function requirementsOf(config: ClusterConfig, host: string, hosts: readonly string[], flags: DeployFlags) {
   const hasCaddyfile = caddyfileOf(config, host) !== undefined;
   const names = hasCaddyfile && config.url ? [...hosts, hostOf(config.url)] : hosts;
   // Keys are replaced one at a time, so a host of this cluster knows at least one of them.
   const anyKey = [...readPublicKeys(config, []).values()].map((key) => `-e ${shellWord(key)}`).join(' ');
   const moveAway = `correct the name or its DNS record, or stop synod there and move ${HOME} away`;
   const named = `${HOME}/${THIS_HOST_FILE}`;
+  const build = createHash('sha256').update(readFileSync(path.join(ROOT, MAIN))).digest('hex');
+  const generation = `"$(grep -soP '"generation": *\\K\\d+' ${HOME}/${FILE} || echo 0)"`;
   const all: readonly (Requirement | false)[] = [
     ['[ "$(id -u)" = 0 ]', 'only root can install; run this as root'],
     ['[ -d /run/systemd/system ]', 'does not run systemd; start synod run there in another way'],
@@ -98,9 +103,10 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
     ...names.map((name) => [`getent ahosts ${bare(name)}`, `does not know the name ${name}; ${UNKNOWN_NAME}`] as const),
     [`[ ! -e ${HOME}/${FILE} ] || grep -F ${anyKey} ${HOME}/${KEYS}/public.json`, `has another cluster; ${moveAway}`],
     [`[ ! -e ${named} ] || grep -ixF ${shellWord(host)} ${named}`, `has the folder of another host; ${moveAway}`],
-    !upgrade && [
-      `[ ! -e ${SYNOD} ] || [ "$(${SYNOD} --version)" = ${VERSION} ]`,
-      `has another version than ${VERSION}; use that version here, or run synod deploy --upgrade`,
+    !flags.restore && [`[ ${generation} -le ${config.generation ?? 0} ]`, `has a newer ${FILE}; use the newest copy`],
+    !flags.upgrade && [
+      `[ ! -e ${SYNOD} ] || sha256sum ${PACKAGE}/${MAIN} | grep ${build}`,
+      'has another version of Synod; use that one here, or run synod deploy --upgrade',
     ],
   ];
   return all.filter((one) => one !== false);
@@ -150,7 +156,7 @@ async function install(config: ClusterConfig, shell: Shell, { upgrade }: DeployF
   const top = path.dirname(config.file);
   const secret = config.signIn && path.relative(top, config.signIn.oidc.clientSecretFile);
   if (secret && !secret.startsWith('..')) shell.send(top, [secret], `${STAGE}/host`);
-  shell.run(`cd ${STAGE}/host; sh ${OPS}/install.sh; rm -r ${STAGE}`);
+  shell.run(`cd ${STAGE}/host; sh ${PACKAGE}/ops/install.sh; rm -r ${STAGE}`);
 }
 
 /** Moves a host's data aside, and restores the backup there. @returns what `synod restore` reports, without its next step */

@@ -12,7 +12,7 @@ export async function inviteFirstAdmin(config: ClusterConfig, nick: string, json
   try {
     const code = newCode('recover', thisMachine);
     await rescue(config, { nick, code, isFirst: true });
-    const text = `open this link to be ${nick}, the first admin. It works once, within a week; until then each start replaces it`;
+    const text = `open this link to be ${nick}, the first admin. It works once, within a week; a newer link replaces it`;
     printLink(nick, linkOf(targetOf({ config: config.file }).baseLink(), { join: code, nick }), text, { json });
   } catch (error) {
     if (error instanceof RescueRefused && error.refusal.reason === 'has-admin') return;

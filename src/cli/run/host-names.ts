@@ -27,8 +27,7 @@ async function locate(host: string): Promise<'here' | 'elsewhere' | 'unknown'> {
 
 /** @throws ExitError if a name does not resolve */
 export async function requireKnownNames(hosts: readonly string[]): Promise<void> {
-  for (const host of hosts)
-    if ((await locate(host)) === 'unknown') throw usageError(`${host}: ${UNKNOWN_HERE}`);
+  for (const host of hosts) if ((await locate(host)) === 'unknown') throw usageError(`${host}: ${UNKNOWN_HERE}`);
 }
 
 /** Checks that `host` can be this host's name. With a mistyped name, the cluster would fail to restart. @throws ExitError */

@@ -1,0 +1,51 @@
+/** `synod deploy`, against an ssh that only records what it is asked to run. */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { synod } from './cluster';
+import { BIN } from './constants';
+import { testWith } from './programs';
+
+const folder = mkdtempSync(path.join(tmpdir(), 'synod-deploy-'));
+const at = (name: string) => path.join(folder, name);
+const flags = ['--hosts', 'a.example.org,b.example.org,c.example.org', '--url', 'https://chat.example.org'];
+beforeAll(() => synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at('mine')]));
+afterAll(() => rmSync(folder, { recursive: true }));
+
+/** @param cases branches of a shell `case` on the host's first letter and the script, such as `b*is-active*) exit 3;;` */
+function deploy(cases: string) {
+  const ssh = [
+    '#!/bin/sh',
+    'shift $(($# - 2)); host=$(echo $1 | cut -c 6)',
+    `echo $host $2 >> ${at('log')}`,
+    `case "$host $2" in ${cases} *boot_id*) echo $host;; *'tar -xopf'*) tar -tf - | sed "s/^/$host gets /" >> ${at('log')};; esac`,
+  ];
+  writeFileSync(at('ssh'), ssh.join('\n'), { mode: 0o755 });
+  writeFileSync(at('log'), '');
+  const env = { ...process.env, PATH: `${folder}:${process.env.PATH}` };
+  const result = spawnSync(process.execPath, [BIN, 'deploy', '--config', at('mine')], { env, encoding: 'utf8' });
+  return { ...result, log: readFileSync(at('log'), 'utf8').trim().split('\n') };
+}
+
+test('each host gets only its own server key, a stopped host starts first, and the others restart in turn', () => {
+  const { status, log } = deploy('b*is-active*) exit 3;;');
+  expect(status).toBe(0);
+  const steps = log.flatMap((line) => /^(\w) .*(server-\d\.key|no-block|restart)/.exec(line)?.slice(1).join(' ') ?? []);
+  expect(steps).toEqual(['b server-2.key', 'b no-block', 'a server-1.key', 'a restart', 'c server-3.key', 'c restart']);
+});
+
+test.each([
+  ['c*) echo no route >&2; exit 255;;', 'cannot log in as root (no route)'],
+  ['c*) exit 102;;', 'has no Node'],
+  ['c*) echo a;;', 'is the same machine as a.example.org'],
+])('if the last host answers with "%s", one line says why, and no host is changed', (cases, why) => {
+  const { status, stderr, log } = deploy(cases);
+  expect([status, ...stderr.trim().split('\n')]).toEqual([1, expect.stringContaining(`c.example.org: ${why}`)]);
+  expect(log.filter((line) => !line.includes('boot_id'))).toEqual([]);
+});
+
+testWith(['caddy'], "Caddy accepts a host's Caddyfile", async () => {
+  const { status, stdout } = spawnSync('caddy', ['adapt', '--config', at('mine/a.example.org/Caddyfile')]);
+  expect([status, String(stdout)]).toEqual([0, expect.stringContaining('{"dial":"c.example.org:80"}')]);
+});
