@@ -87,7 +87,9 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
   const anyKey = [...readPublicKeys(config, []).values()].map((key) => `-e ${shellWord(key)}`).join(' ');
   const moveAway = `correct the name or its DNS record, or stop synod there and move ${HOME} away`;
   const named = `${HOME}/${THIS_HOST_FILE}`;
-  const build = createHash('sha256').update(readFileSync(path.join(ROOT, MAIN))).digest('hex');
+  const build = createHash('sha256')
+    .update(readFileSync(path.join(ROOT, MAIN)))
+    .digest('hex');
   const generation = `"$(grep -soP '"generation": *\\K\\d+' ${HOME}/${FILE} || echo 0)"`;
   const all: readonly (Requirement | false)[] = [
     ['[ "$(id -u)" = 0 ]', 'only root can install; run this as root'],

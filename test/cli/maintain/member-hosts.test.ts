@@ -45,5 +45,8 @@ test('a replaced host takes its balancer along, the new one gets one, and a host
 
 test("if all hosts are behind the chat's URL, so is a new one", () => {
   const before = configWith(config.balancers.map((one) => ({ ...one, url: URL })));
-  expect(balancersFor(before, [...before.servers, serverAt('d', 4)]).at(-1)).toEqual({ ...balancerAt('d', 4), url: URL });
+  expect(balancersFor(before, [...before.servers, serverAt('d', 4)]).at(-1)).toEqual({
+    ...balancerAt('d', 4),
+    url: URL,
+  });
 });

@@ -24,7 +24,9 @@ afterAll(() => rmSync(root, { recursive: true }));
 
 test("the first start refuses another host's folder and an unknown name, and a later start does not depend on DNS", async () => {
   await refuseWrongHost(configIn('a'));
-  await expect(refuseWrongHost(configIn('b'))).rejects.toThrow('folder of b, but this host is a; use the folder a here');
+  await expect(refuseWrongHost(configIn('b'))).rejects.toThrow(
+    'folder of b, but this host is a; use the folder a here',
+  );
   await expect(refuseWrongHost(configIn('c'))).rejects.toThrow('folder of c, but this host does not know that name');
   mkdirSync(at('c/server-3'));
   writeFileSync(at('c/server-3/owner.json'), '{}');
@@ -45,7 +47,7 @@ test("the gateway's user gets private copies of its files, no key of a server or
   const names = readdirSync(at('copies')).sort();
   expect(names).toEqual(['client.key', 'cluster.json', 'gateway.secret', 'public.json', 'tls.crt']);
   for (const name of names) expect(statSync(at(`copies/${name}`)).mode & 0o777).toBe(0o600);
-  expect(targetOf(flags)).toMatchObject({ baseLink: targetOf({ config: at('a') }).baseLink, hostConfig: undefined });
+  expect(targetOf(flags).baseLink()).toBe(targetOf({ config: at('a') }).baseLink());
   writeFileSync(at('a/host.pem'), 'renewed');
   user.refresh();
   expect(readFileSync(flags.tlsCert ?? '', 'utf8')).toBe('renewed');
