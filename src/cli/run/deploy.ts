@@ -18,7 +18,7 @@ import { forgetMemberChanges } from '../data/backup';
 import { usageError } from '../errors';
 import { caddyfileOf } from './caddyfile';
 import { inviteFirstAdmin } from './first-admin';
-import { FILE, fillHostFolder, hostsIn, KEYS, keyFilesOf, runsHere, THIS_HOST_FILE } from './host-folders';
+import { FILE, fillHostFolder, HOME, hostsIn, KEYS, keyFilesOf, runsHere, THIS_HOST_FILE } from './host-folders';
 import { bare, UNKNOWN_NAME } from './host-names';
 import { Shell } from './ssh';
 
@@ -32,8 +32,6 @@ export interface DeployFlags extends ConfigFlags {
   readonly thisHost?: string | undefined;
 }
 
-/** The folder from which a host runs. */
-const HOME = '/var/lib/synod';
 /** The folder in which files arrive. Only root can enter it. */
 const STAGE = '/var/lib/synod-incoming';
 const SYNOD = '/usr/local/bin/synod';

@@ -10,6 +10,8 @@ import { BY_UMASK, makeFolder } from '../../lib/directories';
 import { ROOT } from '../../lib/version';
 import { caddyfileOf } from './caddyfile';
 
+/** Where a host's folder is under systemd. */
+export const HOME = '/var/lib/synod';
 export const FILE = 'cluster.json';
 export const KEYS = 'keys';
 /** The file that contains this host's name, spelled as in the configured addresses. */
