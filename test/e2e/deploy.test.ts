@@ -14,7 +14,7 @@ beforeAll(() => synod(['init', ...flags, '--admin', 'A'.repeat(43), '--out', at(
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** @param cases branches of a shell `case` on the host's first letter and the script, such as `b*is-active*) exit 3;;` */
-function deploy(cases: string) {
+function deploy(cases: string, config = 'mine', ...hosts: string[]) {
   const ssh = [
     '#!/bin/sh',
     'shift $(($# - 2)); host=$(echo $1 | cut -c 6)',
@@ -24,7 +24,7 @@ function deploy(cases: string) {
   writeFileSync(at('ssh'), ssh.join('\n'), { mode: 0o755 });
   writeFileSync(at('log'), '');
   const env = { ...process.env, PATH: `${folder}:${process.env.PATH}` };
-  const result = spawnSync(process.execPath, [BIN, 'deploy', '--config', at('mine')], { env, encoding: 'utf8' });
+  const result = spawnSync(process.execPath, [BIN, 'deploy', ...hosts, '--config', at(config)], { env, encoding: 'utf8' });
   return { ...result, log: readFileSync(at('log'), 'utf8').trim().split('\n') };
 }
 
@@ -43,6 +43,11 @@ test.each([
   const { status, stderr, log } = deploy(cases);
   expect([status, ...stderr.trim().split('\n')]).toEqual([1, expect.stringContaining(`c.example.org: ${why}`)]);
   expect(log.filter((line) => !line.includes('boot_id'))).toEqual([]);
+});
+
+test("a copy of a host's folder is deployed to that host, and not to this machine", () => {
+  const { log } = deploy('a*) exit 255;;', 'mine/a.example.org', 'a.example.org');
+  expect(log).toEqual([expect.stringMatching(/^a .*boot_id/)]);
 });
 
 testWith(['caddy'], "Caddy accepts a host's Caddyfile", async () => {

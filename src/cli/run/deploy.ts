@@ -8,7 +8,7 @@ import path from 'node:path';
 import { withBackup } from '../../backup/folder';
 import { updateAddresses } from '../../config/keys/generate';
 import { readPublicKeys } from '../../config/keys/public-keys';
-import { type ClusterConfig, hostOf } from '../../config/schema';
+import { type ClusterConfig, hostOf, isLoopbackHost } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
 import { logOf } from '../../lib/log';
@@ -65,14 +65,18 @@ export function checkHosts(config: ClusterConfig, hosts: readonly string[], flag
     const needs = requirementsOf(config, host, hosts, flags);
     const tests = needs.map(([test], at) => `{ ${test}; } >/dev/null 2>&1 || exit ${UNMET + at}`);
     const identify = 'cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/net';
-    const { status, output, errors } = new Shell(host, host === flags.thisHost || runsHere(config, host)).attempt(
-      [...tests, identify].join('\n'),
-    );
+    const { status, output, errors } = shellAt(config, host, flags).attempt([...tests, identify].join('\n'));
     const noLogin = `cannot log in as root (${errors.split('\n').at(-1)}); check its DNS record and your ssh key`;
     if (status !== 0) throw refuse(needs[Number(status) - UNMET]?.[1] ?? noLogin);
     if (machines.has(output)) throw refuse(`is the same machine as ${machines.get(output)}; correct its DNS record`);
     machines.set(output, host);
   }
+}
+
+/** Only the installed folder proves that this is the host that it names: a copy of it may be on any machine. */
+function shellAt(config: ClusterConfig, host: string, { thisHost }: DeployFlags): Shell {
+  const isInstalled = path.resolve(config.file, '..') === HOME;
+  return new Shell(host, isLoopbackHost(host) || (isInstalled && (host === thisHost || runsHere(config, host))));
 }
 
 /** A shell test that a host must pass, and what to say if it does not. */
@@ -116,7 +120,7 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
 export async function deployTo(config: ClusterConfig, hosts: readonly string[], flags: DeployFlags = {}) {
   const { restore, fenceAbove = 0 } = flags;
   await updateAddresses(config);
-  const shells = hosts.map((host) => new Shell(host, runsHere(config, host)));
+  const shells = hosts.map((host) => shellAt(config, host, flags));
   if (restore !== undefined)
     for (const shell of shells) shell.run('if [ -e /etc/systemd/system/synod.service ]; then systemctl stop synod; fi');
   const running = shells.filter((shell) => shell.attempt('systemctl is-active synod').status === 0);
