@@ -24,7 +24,10 @@ function deploy(cases: string, config = 'mine', ...hosts: string[]) {
   writeFileSync(at('ssh'), ssh.join('\n'), { mode: 0o755 });
   writeFileSync(at('log'), '');
   const env = { ...process.env, PATH: `${folder}:${process.env.PATH}` };
-  const result = spawnSync(process.execPath, [BIN, 'deploy', ...hosts, '--config', at(config)], { env, encoding: 'utf8' });
+  const result = spawnSync(process.execPath, [BIN, 'deploy', ...hosts, '--config', at(config)], {
+    env,
+    encoding: 'utf8',
+  });
   return { ...result, log: readFileSync(at('log'), 'utf8').trim().split('\n') };
 }
 
