@@ -42,6 +42,7 @@ export function Viewer({ chat, message }: { chat: Chat; message: MessageEvent })
   };
 
   const { url = '', name, bytes } = message.file as Attachment;
+  const { href, ...saving } = downloadLink(url);
   const nick = shownNick(message);
   return (
     <Modal chat={chat} class="viewer" title={name} isBare>
@@ -58,7 +59,7 @@ export function Viewer({ chat, message }: { chat: Chat; message: MessageEvent })
           </p>
           {previous && <IconButton icon="back" label="Previous image" onClick={() => show(previous)} />}
           {next && <IconButton icon="next" label="Next image" onClick={() => show(next)} />}
-          <a class="icon-button" {...downloadLink(url)} aria-label="Download" title="Download">
+          <a class="icon-button" href={href} {...saving} aria-label="Download" title="Download">
             <Icon name="download" />
           </a>
           <IconButton icon="close" label="Close" autofocus onClick={() => chat.navigation.close()} />
