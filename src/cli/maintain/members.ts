@@ -23,7 +23,7 @@ import type { MemberReport } from '../../protocol/wire/peer';
 import { ChangeOfMembers, latestOf } from '../../server/peers/member-change';
 import { configOf, print, type ReportFlags, transportOf } from '../context';
 import { usageError } from '../errors';
-import { checkHosts, deployTo } from '../run/deploy';
+import { checkHosts, deployNewcomers, deployTo } from '../run/deploy';
 import { fillHostFolder, folderOf, hostsIn, NEEDS_OWN_NAME, nameHost, updateHostFolders } from '../run/host-folders';
 import { requireKnownNames, requireLocalHost } from '../run/host-names';
 import { dnsSteps } from '../run/init-steps';
@@ -35,7 +35,6 @@ import { requestFrom, requestMembers } from './server-requests';
 const POLL_MS = 100;
 /** A busy server may miss a request, so it counts as down only after this many unanswered ones. */
 const FIRST_POLLS = 3;
-const COPY_FOLDERS = 'copy each host its folder, and restart Synod and Caddy there, one host after the other.';
 
 export interface MembersFlags extends ReportFlags {
   /** How long to wait for the membership change, in seconds. */
@@ -87,14 +86,17 @@ export async function members(
   if (flags.deploy) checkHosts(future, involved, { thisHost: moved?.host });
   if (moved) config = await move(config, moved.host, moved.content);
   config = await admit(config, newcomers);
+  // A host that has just got its name listens on loopback until it restarts.
+  const deploy = moved ? deployTo : deployNewcomers;
   if (newcomers.length > 0)
-    await (flags.deploy ? deployTo(config, involved) : printStarts(config, newcomers, moved?.host));
+    await (flags.deploy ? deploy(config, involved) : printStarts(config, newcomers, moved?.host));
   const transport = transportOf(config, serverKeys(config).security);
   const done = await execute(change, config, transport, flags).finally(() => transport.close());
   config = await rewrite(config, withoutLeavers, done);
   if (flags.deploy) await deployTo(config, hostsIn(config));
   print(`The members are ${done.members.join(', ')}.`);
-  if (!flags.deploy && !isOnOneHost(config)) print(`Once more, ${COPY_FOLDERS}`);
+  if (!flags.deploy && !isOnOneHost(config))
+    print('Once more, copy each host its folder. Then restart Synod and Caddy there, one host after the other.');
   print(...lastSteps(before, config, leavers));
 }
 
@@ -294,7 +296,7 @@ async function admit(before: ClusterConfig, newcomers: readonly Newcomer[]) {
 async function printStarts(config: ClusterConfig, newcomers: readonly Newcomer[], newName?: string): Promise<void> {
   if (newName)
     print(`This host is ${newName} now. Reload Caddy, and Synod: systemctl reload synod, or kill -HUP for synod run.`);
-  else if (!isOnOneHost(config)) print(`For the present members, ${COPY_FOLDERS}`);
+  else if (!isOnOneHost(config)) print('Copy each present member its folder. Restart nothing yet.');
   for (const { host, server } of newcomers) {
     if (isLoopbackHost(host)) print(`Start: synod server --config ${shellWord(config.file)} --id ${server.id}`);
     else {

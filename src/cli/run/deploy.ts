@@ -137,6 +137,17 @@ export async function deployTo(config: ClusterConfig, hosts: readonly string[], 
     print(`${shell.host}: ${shell.run('systemctl start synod; systemctl show --value -p StatusText synod')}`);
 }
 
+/**
+ * Starts the new hosts of a membership change, and restarts no other: if it replaces a dead host, a restart would stop the chat.
+ * Running servers and balancers find the new servers in their configuration by themselves. @throws ExitError, ConfigError
+ */
+export async function deployNewcomers(config: ClusterConfig, hosts: readonly string[]): Promise<void> {
+  for (const shell of hosts.map((host) => shellAt(config, host, {}))) {
+    await install(config, shell, {});
+    shell.run('systemctl start --no-block synod');
+  }
+}
+
 async function install(config: ClusterConfig, shell: Shell, { upgrade }: DeployFlags): Promise<void> {
   print(`${shell.host}: installing`);
   const folder = await fillHostFolder(config, shell.host);
