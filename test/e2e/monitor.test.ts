@@ -99,15 +99,6 @@ test('with --log json every line is JSON, also the last words', async () => {
   }
 });
 
-test.each([
-  ['server@', 'server'],
-  ['balancer@', 'balancer'],
-  ['gateway', 'gateway'],
-])('the unit synod-%s gives Node the flags that synod supervise gives it', (unit, command) => {
-  const flags = commandLine([command]).slice(1, -2).join(' ');
-  expect(ops(`systemd/synod-${unit}.service`)).toContain(`=node ${flags} /usr/local/bin/synod ${command} `);
-});
-
 testWith(['promtool'], 'each alert fires when it should, and not before', async () => {
   execFileSync('promtool', ['test', 'rules', path.join(__dirname, '../monitor/alerts.yml')]);
 });

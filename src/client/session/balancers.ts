@@ -113,7 +113,7 @@ class Failover implements BalancerConnection {
   private reportedState: ConnectionState | 'nothing' = 'nothing';
   /** The client's first `hello` frame, buffered until a connection opens. */
   private hello: Frames | undefined;
-  private hasAskedForAddresses = false;
+  private hasRequestedAddresses = false;
   private ticks = 0;
   /** For how many ticks the client has been looking for another endpoint. */
   private searchTicks = 0;
@@ -217,7 +217,7 @@ class Failover implements BalancerConnection {
     connection.isUp = state === 'up';
     if (connection === this.current) {
       this.availability = 'unheard';
-      this.hasAskedForAddresses = false;
+      this.hasRequestedAddresses = false;
       // The silence of an earlier socket says nothing about this one.
       if (state === 'up') this.silentTicks &&= 0;
       this.scheduleTick();
@@ -270,8 +270,8 @@ class Failover implements BalancerConnection {
   /** Only an endpoint with a server is asked for the addresses: one that was taken out of the cluster has an outdated list. */
   private onHealthy(): void {
     this.stopSearching();
-    if (this.hasAskedForAddresses || !this.balancers.addressBook?.learn) return;
-    this.hasAskedForAddresses = true;
+    if (this.hasRequestedAddresses || !this.balancers.addressBook?.learn) return;
+    this.hasRequestedAddresses = true;
     sendIfUp(this.current, ADDRESSES_REQUEST);
   }
 
@@ -295,7 +295,7 @@ class Failover implements BalancerConnection {
     this.stopSearching();
     this.current = next;
     this.availability = availabilityOf(info);
-    this.hasAskedForAddresses = false;
+    this.hasRequestedAddresses = false;
     this.silentTicks = undefined;
     this.sendingTicks = this.stallTicks = 0;
     this.reportState('down');

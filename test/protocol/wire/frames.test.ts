@@ -108,5 +108,7 @@ test('text that is not UTF-8, and an unknown name, are refused', () => {
 test('a frame that is too long is refused, even if it is valid JSON', () => {
   const unknown = (spaces: number) => decodeToClient(Buffer.from(`\u0002${' '.repeat(spaces)}[[5]]`));
   expect(unknown(100)).toEqual({ type: 'unknown' });
-  expect(unknown(2048)).toBeUndefined();
+  expect(unknown(16 * 1024)).toBeUndefined();
+  const request = (spaces: number) => decodeClient(Buffer.from(`\u0001${' '.repeat(spaces)}[[4]]`));
+  expect([request(100), request(2048)]).toEqual([{ type: 'info-request' }, undefined]);
 });
