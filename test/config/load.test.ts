@@ -409,7 +409,7 @@ describe('a list of balancers', () => {
       'balancers[1].clients: found "tcp://a:2", allowed: a unique address; balancers[0].servers has the same',
       listing(one, { ...two, clients: one.servers }),
     ],
-    ['balancers[0].colour: unknown key, allowed: id, clients, servers, listen', listing({ ...one, colour: 1 })],
+    ['balancers[0].colour: unknown key, allowed: id, clients, servers, listen, url', listing({ ...one, colour: 1 })],
     [
       'has both balancer and balancers; keep only the list',
       written((config) => Object.assign(config, { balancers: [one] })),

@@ -110,5 +110,5 @@ test('a frame that is too long is refused, even if it is valid JSON', () => {
   expect(unknown(100)).toEqual({ type: 'unknown' });
   expect(unknown(16 * 1024)).toBeUndefined();
   const request = (spaces: number) => decodeClient(Buffer.from(`\u0001${' '.repeat(spaces)}[[4]]`));
-  expect([request(100), request(2048)]).toEqual([{ type: 'info-request' }, undefined]);
+  expect([request(100), request(2048)]).toEqual([{ type: 'addresses-request' }, undefined]);
 });
