@@ -8,7 +8,7 @@ const ROOT = path.resolve(__dirname, '../..');
 const TSC = path.join(ROOT, 'node_modules/typescript-native/bin/tsc');
 
 /** With the certificates that `own-data.ts` has put aside. */
-const NPM_ENV = { ...process.env, NODE_EXTRA_CA_CERTS: process.env.NPM_EXTRA_CA_CERTS };
+const NPM_ENV = { NODE_EXTRA_CA_CERTS: process.env.NPM_EXTRA_CA_CERTS, ...process.env };
 
 /** A module with all that a careful project asks of its types. */
 const STRICT = {
@@ -25,20 +25,21 @@ const STRICT = {
   },
 };
 
+/** Packs this checkout, and installs it with `others` in a new project in that folder. */
+export function installPackage(project: string, ...others: string[]): void {
+  mkdirSync(project, { recursive: true });
+  run('npm', ['pack', '--silent', ROOT], project);
+  const packed = readdirSync(project).find((name) => name.endsWith('.tgz')) ?? '';
+  writeFileSync(path.join(project, 'package.json'), JSON.stringify({ type: 'module' }));
+  run('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', `./${packed}`, ...others], project);
+}
+
 /** @returns a folder whose modules can import `synod`, with the examples in it, compiled */
 export function projectWithPackage(): string {
-  const folder = mkdtempSync(path.join(tmpdir(), 'synod-packed-'));
-  const project = path.join(folder, 'project');
+  const project = path.join(mkdtempSync(path.join(tmpdir(), 'synod-packed-')), 'project');
   const examples = path.join(project, 'node_modules/synod/examples');
-  mkdirSync(project, { recursive: true });
-
-  run('npm', ['pack', '--silent', ROOT], folder);
-  const packed = readdirSync(folder).find((name) => name.endsWith('.tgz')) ?? '';
-
-  writeFileSync(path.join(project, 'package.json'), JSON.stringify({ type: 'module' }));
   const { devDependencies } = JSON.parse(readFileSync(path.join(ROOT, 'package.json'), 'utf8'));
-  const types = `@types/node@${devDependencies['@types/node']}`;
-  run('npm', ['install', '--prefer-offline', '--no-audit', '--no-fund', path.join(folder, packed), types], project);
+  installPackage(project, `@types/node@${devDependencies['@types/node']}`);
 
   writeFileSync(path.join(project, 'tsconfig.json'), JSON.stringify(STRICT));
   for (const name of readdirSync(examples)) copyFileSync(path.join(examples, name), path.join(project, name));

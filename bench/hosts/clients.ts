@@ -1,0 +1,151 @@
+/** The kinds of clients. Each message starts with a label, such as `m17`, that is unique in the run. */
+import path from 'node:path';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { run } from '../../test/chaos/tools';
+import type { ClientEvent } from '../../test/e2e/json-client';
+import { type Launch, launchChromium, launchFirefox, type Tab } from './browsers';
+import { ROOT_CERTIFICATE, SYNOD, start, until } from './install';
+import type { Site } from './network';
+
+/** How often a client sends, and so the resolution of all figures. */
+export const TICK_MS = 250;
+/** The room of the bystander, and of all who only read. Each other client has a room with its own name. */
+export const LOBBY = 'lobby';
+
+export interface Client {
+  readonly name: string;
+  /** By label: when the client confirmed its own message, or showed that of the bystander. Times are those of `Date.now`. */
+  readonly doneMs: Map<string, number>;
+  /** Absent if it only reads. */
+  readonly send?: (label: string, text: string) => void;
+  /** Absent if the client makes a new connection for each message. Else the folder that its command line names. */
+  readonly home?: string;
+  /** Labels that a tab showed twice at the same time. */
+  readonly doubled?: Set<string>;
+  /** Set for a tab that is closed before a fault, and opened during it. */
+  readonly reopens?: Tab;
+}
+
+type Create = (name: string, admin: Terminal) => Promise<Client>;
+
+export const CLIENTS: Readonly<Record<string, Create>> = {
+  terminal: async (name, admin) => openTerminal(name, 'office', await admin.invite(name), name),
+  'terminal-443': async (name, admin) => openTerminal(name, 'hotel', await admin.invite(name), name),
+  'chromium-writes': tab(launchChromium, 'writes'),
+  'firefox-writes': tab(launchFirefox, 'writes'),
+  'chromium-reads': tab(launchChromium, 'reads'),
+  'firefox-reads': tab(launchFirefox, 'reads'),
+  'chromium-opens': tab(launchChromium, 'opens'),
+  'firefox-opens': tab(launchFirefox, 'opens'),
+  webhook: addWebhook,
+};
+
+export type Terminal = Awaited<ReturnType<typeof openTerminal>>;
+
+/** Runs `synod chat LINK --json`. */
+export async function openTerminal(name: string, site: Site, link: string, room: string) {
+  const home = path.resolve('homes', name);
+  const identity = path.join(home, 'identity.pem');
+  const command = [SYNOD, 'chat', link, '--json', '--room', room, '--connect-timeout', '60'];
+  const env = { NODE_EXTRA_CA_CERTS: ROOT_CERTIFICATE };
+  const child = start(name, site, [...command, '--identity', identity], env);
+  const doneMs = new Map<string, number>();
+  const events: ClientEvent[] = [];
+  createInterface({ input: child.stdout }).on('line', (line) => {
+    const event: ClientEvent = JSON.parse(line);
+    if (event.type === 'ack') doneMs.set(String(event.id), Date.now());
+    else if (event.type !== 'message') events.push(event);
+  });
+  child.stdin.on('error', () => {}); // If it has ended, its messages are reported as lost.
+  const write = (input: object) => child.stdin.write(`${JSON.stringify(input)}\n`);
+  const linkFor = async (input: { type: string; nick: string; room?: string }) => {
+    write({ ...input, id: input.nick });
+    return String(
+      (await until(`a link for ${input.nick}`, () => events.find((e) => e.id === input.nick && e.link))).link,
+    );
+  };
+  await until(`${name} to connect`, () => events.some(({ type }) => type === 'welcome'));
+  return {
+    name,
+    home,
+    identity,
+    doneMs,
+    write,
+    send: (id: string, text: string) => void write({ type: 'post', id, room, text }),
+    invite: (nick: string) => linkFor({ type: 'invite-person', nick }),
+    addWebhook: (nick: string) => {
+      write({ type: 'join', room: nick, create: true });
+      return linkFor({ type: 'add-webhook', nick, room: nick });
+    },
+  };
+}
+
+async function addWebhook(name: string, admin: Terminal): Promise<Client> {
+  const url = await admin.addWebhook(name);
+  const doneMs = new Map<string, number>();
+  const send = (label: string, text: string) => {
+    const flags = ['-fsS', '-m', '10', '--retry', '3', '--cacert', ROOT_CERTIFICATE];
+    run('curl', [...flags, '-H', `Idempotency-Key: ${label}`, '-d', text, url]).then(
+      () => doneMs.set(label, Date.now()),
+      () => {}, // It stays unconfirmed.
+    );
+  };
+  return { name, doneMs, send };
+}
+
+/** Evaluates to the labels of committed messages and loaded pictures that have appeared since the last time, as JSON. */
+const TAKE_NEWS = `if (!window.news) {
+    window.news = [];
+    const seen = new Set();
+    const note = (label, isDoubled) => news.push([label, Date.now(), isDoubled]);
+    const look = () => {
+      const shown = new Set();
+      for (const { textContent } of document.querySelectorAll('article.message .text')) {
+        const [label] = textContent.split(' ', 1);
+        if (shown.has(label) || !seen.has(label)) note(label, shown.has(label));
+        shown.add(label);
+        seen.add(label);
+      }
+    };
+    new MutationObserver(look).observe(document, { childList: true, subtree: true });
+    document.addEventListener('load', ({ target }) => target.naturalWidth && note(target.alt, false), true);
+    look();
+  }
+  JSON.stringify(news.splice(0))`;
+
+const submit = (text: string) => `{
+    const input = Object.assign(document.querySelector('textarea'), { value: ${JSON.stringify(text)} });
+    input.dispatchEvent(new Event('input'));
+    input.form.requestSubmit();
+  }`;
+
+function tab(launch: Launch, role: 'writes' | 'reads' | 'opens'): Create {
+  return async (name, admin) => {
+    const home = path.resolve('homes', name);
+    const page = await launch(name, home);
+    const isIn = (room: string) => `Boolean(document.querySelector('textarea[aria-label$="${room}"]'))`;
+    await page.open(await admin.invite(name));
+    await until(`${name} to join`, () =>
+      page.evaluate(`document.querySelector('.ending button')?.click(); ${isIn(LOBBY)}`),
+    );
+    await until(`the service worker of ${name}`, () => page.evaluate('Boolean(navigator.serviceWorker.controller)'));
+    const client = { name, home, doneMs: new Map<string, number>(), doubled: new Set<string>() };
+    void collectNews(page, client.doneMs, client.doubled);
+    if (role !== 'writes') return role === 'opens' ? { ...client, reopens: page } : client;
+    await page.evaluate(submit(`/create ${name}`));
+    await until(`the room of ${name}`, () => page.evaluate(isIn(name)));
+    // A message that cannot be typed is reported as lost.
+    return { ...client, send: (_, text) => void page.evaluate(submit(text)).catch(() => {}) };
+  };
+}
+
+async function collectNews(page: Tab, doneMs: Map<string, number>, doubled: Set<string>): Promise<never> {
+  for (; ; await sleep(TICK_MS)) {
+    const news = await page.evaluate(TAKE_NEWS).catch(() => '[]'); // It fails while the tab navigates.
+    for (const [label, timeMs, isDoubled] of JSON.parse(String(news))) {
+      if (isDoubled) doubled.add(label);
+      if (!doneMs.has(label)) doneMs.set(label, timeMs);
+    }
+  }
+}

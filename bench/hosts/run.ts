@@ -1,0 +1,169 @@
+/** The measurement, as the first process of its namespaces: all that it starts ends with it. Arguments: a folder, and `Settings`. */
+import { copyFileSync } from 'node:fs';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { endWith } from '../../test/harness/command';
+import { tableHead, tableLine } from '../lib/table';
+import { CLIENTS, type Client, LOBBY, openTerminal, type Terminal, TICK_MS } from './clients';
+import { CHAT_URL, install, putFirst, synod, until, untilHealthy } from './install';
+import { connections, createNetwork, delayPackets, FAULTS, filter, steerTo } from './network';
+import { longestWaitMs, Traffic } from './traffic';
+
+export type Settings = Readonly<Record<'faults' | 'hosts' | 'clients', readonly string[]>>;
+
+/** A fault ends after this long even if a client has not recovered. */
+const MAX_FAULT_MS = 20_000;
+const MAX_RUN_MS = 30 * 60_000;
+const MAX_PICTURE_MS = 10_000;
+/** The slow network: the delay in each direction, and for how long moves are counted. */
+const SLOW = { delayMs: 750, forMs: 30_000 };
+const PICTURE = path.join(__dirname, '../../src/web/static/icon.png');
+
+/** In milliseconds; infinite for a client that was not served again while the fault lasted. */
+type Outages = ReadonlyMap<Client, number>;
+
+const [folder = '', json = ''] = process.argv.slice(2);
+const settings: Settings = JSON.parse(json);
+const problems: string[] = [];
+const seconds = (ms: number) => (Number.isFinite(ms) ? `${(ms / 1000).toFixed(1)} s` : 'down');
+
+process.chdir(folder);
+endWith(Promise.race([measure(), sleep(MAX_RUN_MS).then(() => Promise.reject(new Error('the run took too long')))]));
+
+async function measure(): Promise<void> {
+  await createNetwork();
+  console.log(`All hosts had their certificates after ${seconds(await install())}.`);
+  const [link = ''] = /https:\S+/.exec(await synod('people', 'recover', 'ann', '--server-key')) ?? [];
+  const bystander = await openTerminal('bystander', 'home', link, LOBBY);
+  const clients: Client[] = [bystander];
+  for (const [name, create] of Object.entries(CLIENTS)) {
+    if (settings.clients.includes(name)) clients.push(await create(name, bystander));
+  }
+
+  const traffic = new Traffic(clients);
+  const rounds = new Map<string, Outages[]>();
+  for (const fault of settings.faults.filter((name) => name in FAULTS)) {
+    rounds.set(fault, await atEachHost(fault, traffic, bystander));
+  }
+  const moves = settings.faults.includes('slow') ? await countMoves(traffic) : new Map();
+  traffic.stop();
+  await waitAtMost(MAX_FAULT_MS, () => clients.every(({ doneMs }) => doneMs.has(traffic.sent.at(-1)?.label ?? '')));
+
+  const columns = [
+    'client'.padEnd(15),
+    ...[...rounds.keys(), 'moves', 'lost', 'doubled'].map((one) => one.padStart(6)),
+  ];
+  process.stdout.write(`\nThe longest wait at any host, and the moves on a slow network:\n\n${tableHead(columns)}`);
+  for (const client of clients) {
+    const worst = [...rounds.values()].map((all) => Math.max(...all.map((outages) => outages.get(client) ?? 0)));
+    const { lost, doubled } = await countErrors(client, traffic, bystander);
+    if (lost + doubled > 0) problems.push(`${client.name} lost or doubled messages`);
+    console.log(tableLine(columns, [client.name, ...worst.map(seconds), moves.get(client) ?? '', lost, doubled]));
+  }
+  if (problems.length > 0) throw new Error(problems.join('; '));
+}
+
+/** Takes a follower first and then the leader, so that both kinds are hit. */
+async function atEachHost(fault: string, traffic: Traffic, bystander: Terminal): Promise<Outages[]> {
+  const rounds: Outages[] = [];
+  for (let left = settings.hosts; left.length > 0; ) {
+    const leader = await untilHealthy();
+    const host = left.find((one) => (one === leader) === rounds.length > 0) ?? String(left[0]);
+    left = left.filter((one) => one !== host);
+    await gatherAt(host, traffic, bystander);
+    const time = new Date().toISOString().slice(11, 23);
+    const outages = await inflict(fault, host, traffic, bystander);
+    const waits = [...outages].map(([{ name }, ms]) => `${name} ${seconds(ms)}`);
+    console.log(`${time} ${fault}, ${host}${host === leader ? ' (leader)' : ''}: ${waits.join(', ')}`);
+    rounds.push(outages);
+  }
+  return rounds;
+}
+
+/** Moves the bystander away from the host, and all others to it, because a fault elsewhere would prove nothing. */
+async function gatherAt(host: string, traffic: Traffic, bystander: Client): Promise<void> {
+  await putFirst(host);
+  await until(`all clients to be at ${host}`, async () => {
+    await filter(steerTo(host));
+    await sleep(1000);
+    await filter([]);
+    const [probe] = traffic.sent.slice(-1);
+    const astray = [...(await traffic.busiestConnections())].filter(
+      ([client, at]) =>
+        !at || !client.doneMs.has(String(probe?.label)) || (at.host === host) === (client === bystander),
+    );
+    if (astray.length === 0) return true;
+    throw new Error(astray.map(([{ name }, at]) => `${name} is at ${at?.host ?? 'no host'}`).join(', '));
+  });
+}
+
+async function inflict(fault: string, host: string, traffic: Traffic, bystander: Terminal): Promise<Outages> {
+  const { clients } = traffic;
+  await Promise.all(clients.map(({ reopens }) => reopens?.open('about:blank')));
+  await filter(FAULTS[fault]?.(host) ?? []);
+  traffic.isLarge = fault === 'mtu';
+  const startMs = Date.now();
+  // A tab that cannot load is reported as down.
+  for (const { reopens } of clients) reopens?.open(CHAT_URL).catch(() => {});
+  await waitAtMost(MAX_FAULT_MS, () => clients.every((client) => traffic.hasRecovered(client, startMs)));
+  if (fault === 'gone') await checkPicture(host, clients, bystander);
+  traffic.isLarge = false;
+  const endMs = Date.now();
+  await filter([]);
+
+  const messages = traffic.between(startMs, endMs);
+  await waitAtMost(MAX_FAULT_MS, () => clients.every((client) => Number.isFinite(longestWaitMs(client, messages))));
+  const outageOf = (client: Client) => {
+    const wasServed = messages.some(({ label }) => Number(client.doneMs.get(label)) < endMs);
+    // Only a webhook chooses its address for each message, so nothing can move it to another host.
+    if (!wasServed && client.home) problems.push(`${client.name} was down while ${host} was ${fault}`);
+    return wasServed ? longestWaitMs(client, messages) : Number.POSITIVE_INFINITY;
+  };
+  return new Map(clients.map((client) => [client, outageOf(client)]));
+}
+
+async function checkPicture(host: string, clients: readonly Client[], bystander: Terminal): Promise<void> {
+  const file = `${host}.png`;
+  copyFileSync(PICTURE, file);
+  bystander.write({ type: 'command', room: LOBBY, text: `/upload ${path.resolve(file)}` });
+  const without = () => clients.filter(({ send, doneMs }) => !send && !doneMs.has(file));
+  await waitAtMost(MAX_PICTURE_MS, () => without().length === 0);
+  for (const { name } of without()) problems.push(`${name} loaded no picture while ${host} was gone`);
+}
+
+/** Slows the network for the rest of the run. @returns how often each client gave up the connection that it was using */
+async function countMoves(traffic: Traffic): Promise<Map<Client, number>> {
+  await untilHealthy();
+  const used = await traffic.busiestConnections();
+  const moves = new Map([...used.keys()].map((client) => [client, 0]));
+  await delayPackets(SLOW.delayMs);
+  for (const endMs = Date.now() + SLOW.forMs; Date.now() < endMs; ) {
+    const busiest = await traffic.busiestConnections();
+    const open = new Set((await connections()).map(({ id }) => id));
+    for (const [client, connection] of used) {
+      if (connection && open.has(connection.id)) continue;
+      if (connection) moves.set(client, Number(moves.get(client)) + 1);
+      used.set(client, busiest.get(client));
+    }
+  }
+  for (const [{ name }, count] of moves) if (count > 1) problems.push(`${name} moved back and forth`);
+  return moves;
+}
+
+/** Compares what was sent with the log, or for a reader with what it showed. */
+async function countErrors({ name, send, home, doneMs, doubled }: Client, { sent }: Traffic, admin: Terminal) {
+  const room = name === admin.name ? LOBBY : name;
+  const history = send && (await synod('history', '--json', '--room', room, '--identity', admin.identity));
+  const labels = history?.match(/(?<="text":")m\d+/g) ?? (send ? [] : [...doneMs.keys()]);
+  const distinct = new Set(labels);
+  // When curl gives up, it says so.
+  const owed = sent.filter(({ label }) => home || doneMs.has(label));
+  return {
+    lost: owed.filter(({ label }) => !distinct.has(label)).length,
+    doubled: labels.length - distinct.size + (doubled?.size ?? 0),
+  };
+}
+
+async function waitAtMost(maxMs: number, isOver: () => boolean): Promise<void> {
+  for (const endMs = Date.now() + maxMs; Date.now() < endMs && !isOver(); ) await sleep(TICK_MS);
+}

@@ -1,0 +1,59 @@
+/** Lets all clients talk without a pause, and tells how long their messages waited, and at which hosts the clients are. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { type Client, TICK_MS } from './clients';
+import { type Connection, connections } from './network';
+
+/** A client has recovered once it has been served for this long. */
+const STEADY_MS = 3000;
+/** Longer than any packet. */
+const LARGE = ' and so on'.repeat(200);
+
+export interface Sent {
+  readonly label: string;
+  readonly sentMs: number;
+}
+
+export class Traffic {
+  isLarge = false;
+  /** In each tick, all who write send the same label, each to their own room. */
+  readonly sent: Sent[] = [];
+  private readonly timer: NodeJS.Timeout;
+
+  constructor(readonly clients: readonly Client[]) {
+    this.timer = setInterval(() => {
+      const label = `m${this.sent.length}`;
+      this.sent.push({ label, sentMs: Date.now() });
+      for (const { send } of clients) send?.(label, this.isLarge ? label + LARGE : label);
+    }, TICK_MS);
+  }
+
+  stop(): void {
+    clearInterval(this.timer);
+  }
+
+  between(fromMs: number, toMs = Date.now()): Sent[] {
+    return this.sent.filter(({ sentMs }) => sentMs >= fromMs && sentMs <= toMs);
+  }
+
+  /** Whether the client is done with the first message after `fromMs`, and with all of the `STEADY_MS` that followed. */
+  hasRecovered({ doneMs }: Client, fromMs: number): boolean {
+    const backMs = doneMs.get(this.between(fromMs)[0]?.label ?? '') ?? Number.POSITIVE_INFINITY;
+    const steadyMs = backMs + STEADY_MS;
+    return Date.now() > steadyMs && this.between(fromMs, steadyMs).every(({ label }) => doneMs.has(label));
+  }
+
+  /** The connection on which each client receives the most within a second. Idle connections and probes do not count. */
+  async busiestConnections(): Promise<Map<Client, Connection | undefined>> {
+    const before = new Map((await connections()).map(({ id, receivedBytes }) => [id, receivedBytes]));
+    await sleep(1000);
+    const growth = ({ id, receivedBytes }: Connection) => receivedBytes - (before.get(id) ?? receivedBytes);
+    const busy = (await connections()).filter((one) => growth(one) > 0).sort((a, b) => growth(b) - growth(a));
+    const attached = this.clients.filter(({ home }) => home);
+    return new Map(attached.map((client) => [client, busy.find(({ owner }) => owner.includes(`${client.home}/`))]));
+  }
+}
+
+/** The longest wait for one of these messages, in milliseconds. Infinite if the client is not done with all of them. */
+export function longestWaitMs({ doneMs }: Client, messages: readonly Sent[]): number {
+  return Math.max(0, ...messages.map(({ label, sentMs }) => (doneMs.get(label) ?? Number.POSITIVE_INFINITY) - sentMs));
+}
