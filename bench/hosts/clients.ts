@@ -1,4 +1,4 @@
-/** The kinds of clients. Each message starts with a label, such as `m17`, that is unique in the run. */
+/** The kinds of clients. Messages are numbered from 0, and their text starts with that number, as in `m17`. */
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,18 +15,20 @@ export const LOBBY = 'lobby';
 
 export interface Client {
   readonly name: string;
-  /** By label: when the client confirmed its own message, or showed that of the bystander. Times are those of `Date.now`. */
-  readonly doneMs: Map<string, number>;
+  /** By number: when the client confirmed its own message, or showed that of the bystander. Times are those of `Date.now`. */
+  readonly doneMs: Map<number, number>;
   /** Absent if it only reads. */
-  readonly send?: (label: string, text: string) => void;
+  readonly send?: (number: number, text: string) => void;
   /** Absent if the client makes a new connection for each message. Else the folder that its command line names. */
   readonly home?: string;
-  /** Labels that a tab showed twice at the same time. */
-  readonly doubled?: Set<string>;
-  /** Set for a tab that is closed before a fault, and opened during it. */
-  readonly reopens?: Tab;
+  /** Set for a browser. A tab that `opens` is closed before each fault, and opened as that begins. */
+  readonly tab?: { readonly page: Tab; readonly role: Role; readonly screen: Screen };
 }
 
+/** The names of the pictures that a tab has loaded, and the numbers of the messages that it has left out or shown twice. */
+type Screen = Readonly<Record<'pictures' | 'lost' | 'doubled', Set<string | number>>>;
+
+type Role = 'writes' | 'reads' | 'opens';
 type Create = (name: string, admin: Terminal) => Promise<Client>;
 
 export const CLIENTS: Readonly<Record<string, Create>> = {
@@ -50,11 +52,11 @@ export async function openTerminal(name: string, site: Site, link: string, room:
   const command = [SYNOD, 'chat', link, '--json', '--room', room, '--connect-timeout', '60'];
   const env = { NODE_EXTRA_CA_CERTS: ROOT_CERTIFICATE };
   const child = start(name, site, [...command, '--identity', identity], env);
-  const doneMs = new Map<string, number>();
+  const doneMs = new Map<number, number>();
   const events: ClientEvent[] = [];
   createInterface({ input: child.stdout }).on('line', (line) => {
     const event: ClientEvent = JSON.parse(line);
-    if (event.type === 'ack') doneMs.set(String(event.id), Date.now());
+    if (event.type === 'ack') doneMs.set(Number(event.id), Date.now());
     else if (event.type !== 'message') events.push(event);
   });
   child.stdin.on('error', () => {}); // If it has ended, its messages are reported as lost.
@@ -71,8 +73,7 @@ export async function openTerminal(name: string, site: Site, link: string, room:
     home,
     identity,
     doneMs,
-    write,
-    send: (id: string, text: string) => void write({ type: 'post', id, room, text }),
+    send: (id: number, text: string) => void write({ type: 'post', id, room, text }),
     invite: (nick: string) => linkFor({ type: 'invite-person', nick }),
     addWebhook: (nick: string) => {
       write({ type: 'join', room: nick, create: true });
@@ -83,35 +84,35 @@ export async function openTerminal(name: string, site: Site, link: string, room:
 
 async function addWebhook(name: string, admin: Terminal): Promise<Client> {
   const url = await admin.addWebhook(name);
-  const doneMs = new Map<string, number>();
-  const send = (label: string, text: string) => {
+  const doneMs = new Map<number, number>();
+  const send = (number: number, text: string) => {
     const flags = ['-fsS', '-m', '10', '--retry', '3', '--cacert', ROOT_CERTIFICATE];
-    run('curl', [...flags, '-H', `Idempotency-Key: ${label}`, '-d', text, url]).then(
-      () => doneMs.set(label, Date.now()),
+    run('curl', [...flags, '-H', `Idempotency-Key: m${number}`, '-d', text, url]).then(
+      () => doneMs.set(number, Date.now()),
       () => {}, // It stays unconfirmed.
     );
   };
   return { name, doneMs, send };
 }
 
-/** Evaluates to the labels of committed messages and loaded pictures that have appeared since the last time, as JSON. */
+/** Scrolls to the end, and evaluates to what has appeared since the last time: rows of kind, value and time, as JSON. */
 const TAKE_NEWS = `if (!window.news) {
     window.news = [];
-    const seen = new Set();
-    const note = (label, isDoubled) => news.push([label, Date.now(), isDoubled]);
+    const note = (kind, value) => news.push([kind, value, Date.now()]);
     const look = () => {
-      const shown = new Set();
-      for (const { textContent } of document.querySelectorAll('article.message .text')) {
-        const [label] = textContent.split(' ', 1);
-        if (shown.has(label) || !seen.has(label)) note(label, shown.has(label));
-        shown.add(label);
-        seen.add(label);
+      const texts = [...document.querySelectorAll('article.message .text')];
+      const numbers = texts.flatMap(({ textContent }) => textContent.match(/(?<=^m)\\d+/) ?? []).map(Number);
+      for (let at = 1; at < numbers.length; at += 1) {
+        if (numbers[at] <= numbers[at - 1]) note('doubled', numbers[at]);
+        for (let missing = numbers[at - 1] + 1; missing < numbers[at]; missing += 1) note('lost', missing);
       }
+      note('latest', numbers.at(-1) ?? -1);
     };
     new MutationObserver(look).observe(document, { childList: true, subtree: true });
-    document.addEventListener('load', ({ target }) => target.naturalWidth && note(target.alt, false), true);
+    document.addEventListener('load', ({ target }) => target.naturalWidth && note('pictures', target.alt), true);
     look();
   }
+  document.querySelector('.to-end')?.click();
   JSON.stringify(news.splice(0))`;
 
 const submit = (text: string) => `{
@@ -120,7 +121,7 @@ const submit = (text: string) => `{
     input.form.requestSubmit();
   }`;
 
-function tab(launch: Launch, role: 'writes' | 'reads' | 'opens'): Create {
+function tab(launch: Launch, role: Role): Create {
   return async (name, admin) => {
     const home = path.resolve('homes', name);
     const page = await launch(name, home);
@@ -130,9 +131,10 @@ function tab(launch: Launch, role: 'writes' | 'reads' | 'opens'): Create {
       page.evaluate(`document.querySelector('.ending button')?.click(); ${isIn(LOBBY)}`),
     );
     await until(`the service worker of ${name}`, () => page.evaluate('Boolean(navigator.serviceWorker.controller)'));
-    const client = { name, home, doneMs: new Map<string, number>(), doubled: new Set<string>() };
-    void collectNews(page, client.doneMs, client.doubled);
-    if (role !== 'writes') return role === 'opens' ? { ...client, reopens: page } : client;
+    const screen: Screen = { pictures: new Set(), lost: new Set(), doubled: new Set() };
+    const client = { name, home, tab: { page, role, screen }, doneMs: new Map<number, number>() };
+    void collectNews(page, client.doneMs, screen);
+    if (role !== 'writes') return client;
     await page.evaluate(submit(`/create ${name}`));
     await until(`the room of ${name}`, () => page.evaluate(isIn(name)));
     // A message that cannot be typed is reported as lost.
@@ -140,12 +142,13 @@ function tab(launch: Launch, role: 'writes' | 'reads' | 'opens'): Create {
   };
 }
 
-async function collectNews(page: Tab, doneMs: Map<string, number>, doubled: Set<string>): Promise<never> {
+async function collectNews(page: Tab, doneMs: Map<number, number>, screen: Screen): Promise<never> {
   for (; ; await sleep(TICK_MS)) {
     const news = await page.evaluate(TAKE_NEWS).catch(() => '[]'); // It fails while the tab navigates.
-    for (const [label, timeMs, isDoubled] of JSON.parse(String(news))) {
-      if (isDoubled) doubled.add(label);
-      if (!doneMs.has(label)) doneMs.set(label, timeMs);
+    for (const [kind, value, timeMs] of JSON.parse(String(news))) {
+      // A tab renders only the end of a room, so the latest message stands for all before it.
+      if (kind === 'latest') while (doneMs.size <= value) doneMs.set(doneMs.size, timeMs);
+      else screen[kind as keyof Screen].add(value);
     }
   }
 }

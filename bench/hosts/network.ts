@@ -65,8 +65,8 @@ export async function createNetwork(): Promise<void> {
   await filter([]);
 }
 
-/** From now on, delays each packet between the hosts and the office or the hotel. */
-export async function delayPackets(delayMs: number): Promise<void> {
+/** Delays each packet between the hosts and the office or the hotel. @returns what ends that */
+export async function delayPackets(delayMs: number): Promise<() => void> {
   const link = spawn('ip', ['netns', 'exec', 'router', './badlink', '-device=slow', `-delay=${delayMs}ms`]);
   await Promise.race([once(link.stdout, 'data'), once(link, 'exit')]);
   const divert = (from: string, to: string) => `ip -n router rule add iif ${from} to ${addressOf(to)} table 1`;
@@ -77,6 +77,8 @@ export async function delayPackets(delayMs: number): Promise<void> {
     ip -n router link set slow up
     ip -n router route add default dev slow table 1
     ${rules.join('\n')}`);
+  // The device ends with the program, and its route with the device.
+  return () => link.stdin.end();
 }
 
 export interface Connection {

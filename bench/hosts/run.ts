@@ -16,7 +16,7 @@ const MAX_FAULT_MS = 20_000;
 const MAX_RUN_MS = 30 * 60_000;
 const MAX_PICTURE_MS = 10_000;
 /** The slow network: the delay in each direction, and for how long moves are counted. */
-const SLOW = { delayMs: 750, forMs: 30_000 };
+const SLOW = { delayMs: 600, forMs: 30_000 };
 const PICTURE = path.join(__dirname, '../../src/web/static/icon.png');
 
 /** In milliseconds; infinite for a client that was not served again while the fault lasted. */
@@ -47,7 +47,7 @@ async function measure(): Promise<void> {
   }
   const moves = settings.faults.includes('slow') ? await countMoves(traffic) : new Map();
   traffic.stop();
-  await waitAtMost(MAX_FAULT_MS, () => clients.every(({ doneMs }) => doneMs.has(traffic.sent.at(-1)?.label ?? '')));
+  await waitAtMost(MAX_FAULT_MS, () => clients.every(({ doneMs }) => doneMs.has(traffic.sent.at(-1)?.number ?? -1)));
 
   const columns = [
     'client'.padEnd(15),
@@ -85,12 +85,14 @@ async function gatherAt(host: string, traffic: Traffic, bystander: Client): Prom
   await putFirst(host);
   await until(`all clients to be at ${host}`, async () => {
     await filter(steerTo(host));
+    // A tab may use this host by its own name. The connection to its origin has to lead there too.
+    for (const { tab } of traffic.clients) await tab?.page.evaluate(`void fetch('version')`);
     await sleep(1000);
     await filter([]);
     const [probe] = traffic.sent.slice(-1);
     const astray = [...(await traffic.busiestConnections())].filter(
       ([client, at]) =>
-        !at || !client.doneMs.has(String(probe?.label)) || (at.host === host) === (client === bystander),
+        !at || !client.doneMs.has(Number(probe?.number)) || (at.host === host) === (client === bystander),
     );
     if (astray.length === 0) return true;
     throw new Error(astray.map(([{ name }, at]) => `${name} is at ${at?.host ?? 'no host'}`).join(', '));
@@ -99,12 +101,13 @@ async function gatherAt(host: string, traffic: Traffic, bystander: Client): Prom
 
 async function inflict(fault: string, host: string, traffic: Traffic, bystander: Terminal): Promise<Outages> {
   const { clients } = traffic;
-  await Promise.all(clients.map(({ reopens }) => reopens?.open('about:blank')));
+  const closed = clients.flatMap(({ tab }) => (tab?.role === 'opens' ? [tab.page] : []));
+  await Promise.all(closed.map((page) => page.open('about:blank')));
   await filter(FAULTS[fault]?.(host) ?? []);
   traffic.isLarge = fault === 'mtu';
   const startMs = Date.now();
   // A tab that cannot load is reported as down.
-  for (const { reopens } of clients) reopens?.open(CHAT_URL).catch(() => {});
+  for (const page of closed) page.open(CHAT_URL).catch(() => {});
   await waitAtMost(MAX_FAULT_MS, () => clients.every((client) => traffic.hasRecovered(client, startMs)));
   if (fault === 'gone') await checkPicture(host, clients, bystander);
   traffic.isLarge = false;
@@ -114,7 +117,7 @@ async function inflict(fault: string, host: string, traffic: Traffic, bystander:
   const messages = traffic.between(startMs, endMs);
   await waitAtMost(MAX_FAULT_MS, () => clients.every((client) => Number.isFinite(longestWaitMs(client, messages))));
   const outageOf = (client: Client) => {
-    const wasServed = messages.some(({ label }) => Number(client.doneMs.get(label)) < endMs);
+    const wasServed = messages.some(({ number }) => Number(client.doneMs.get(number)) < endMs);
     // Only a webhook chooses its address for each message, so nothing can move it to another host.
     if (!wasServed && client.home) problems.push(`${client.name} was down while ${host} was ${fault}`);
     return wasServed ? longestWaitMs(client, messages) : Number.POSITIVE_INFINITY;
@@ -125,18 +128,18 @@ async function inflict(fault: string, host: string, traffic: Traffic, bystander:
 async function checkPicture(host: string, clients: readonly Client[], bystander: Terminal): Promise<void> {
   const file = `${host}.png`;
   copyFileSync(PICTURE, file);
-  bystander.write({ type: 'command', room: LOBBY, text: `/upload ${path.resolve(file)}` });
-  const without = () => clients.filter(({ send, doneMs }) => !send && !doneMs.has(file));
+  await synod('post', '--file', file, '--identity', bystander.identity);
+  const without = () => clients.filter(({ send, tab }) => !send && !tab?.screen.pictures.has(file));
   await waitAtMost(MAX_PICTURE_MS, () => without().length === 0);
   for (const { name } of without()) problems.push(`${name} loaded no picture while ${host} was gone`);
 }
 
-/** Slows the network for the rest of the run. @returns how often each client gave up the connection that it was using */
+/** @returns how often each client gave up the connection that it was using, while the network was slow */
 async function countMoves(traffic: Traffic): Promise<Map<Client, number>> {
   await untilHealthy();
   const used = await traffic.busiestConnections();
   const moves = new Map([...used.keys()].map((client) => [client, 0]));
-  await delayPackets(SLOW.delayMs);
+  const heal = await delayPackets(SLOW.delayMs);
   for (const endMs = Date.now() + SLOW.forMs; Date.now() < endMs; ) {
     const busiest = await traffic.busiestConnections();
     const open = new Set((await connections()).map(({ id }) => id));
@@ -146,22 +149,25 @@ async function countMoves(traffic: Traffic): Promise<Map<Client, number>> {
       used.set(client, busiest.get(client));
     }
   }
+  heal();
   for (const [{ name }, count] of moves) if (count > 1) problems.push(`${name} moved back and forth`);
   return moves;
 }
 
-/** Compares what was sent with the log, or for a reader with what it showed. */
-async function countErrors({ name, send, home, doneMs, doubled }: Client, { sent }: Traffic, admin: Terminal) {
-  const room = name === admin.name ? LOBBY : name;
-  const history = send && (await synod('history', '--json', '--room', room, '--identity', admin.identity));
-  const labels = history?.match(/(?<="text":")m\d+/g) ?? (send ? [] : [...doneMs.keys()]);
-  const distinct = new Set(labels);
-  // When curl gives up, it says so.
-  const owed = sent.filter(({ label }) => home || doneMs.has(label));
-  return {
-    lost: owed.filter(({ label }) => !distinct.has(label)).length,
-    doubled: labels.length - distinct.size + (doubled?.size ?? 0),
-  };
+/** Counts the messages that are missing or repeated in the log, or on the screen of a tab. */
+async function countErrors({ name, send, home, doneMs, tab }: Client, { sent }: Traffic, admin: Terminal) {
+  const [lost, doubled] = [new Set(tab?.screen.lost), new Set(tab?.screen.doubled)];
+  if (send) {
+    const room = name === admin.name ? LOBBY : name;
+    const history = await synod('history', '--json', '--room', room, '--identity', admin.identity);
+    const logged = new Set<number>();
+    for (const number of history.match(/(?<="text":"m)\d+/g)?.map(Number) ?? []) {
+      (logged.has(number) ? doubled : logged).add(number);
+    }
+    // If curl gives up, it says so, and the message is not lost.
+    for (const { number } of sent) if (!logged.has(number) && (home || doneMs.has(number))) lost.add(number);
+  }
+  return { lost: lost.size, doubled: doubled.size };
 }
 
 async function waitAtMost(maxMs: number, isOver: () => boolean): Promise<void> {

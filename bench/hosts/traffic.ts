@@ -9,21 +9,21 @@ const STEADY_MS = 3000;
 const LARGE = ' and so on'.repeat(200);
 
 export interface Sent {
-  readonly label: string;
+  readonly number: number;
   readonly sentMs: number;
 }
 
 export class Traffic {
   isLarge = false;
-  /** In each tick, all who write send the same label, each to their own room. */
+  /** In each tick, all who write send the same number, each to their own room. */
   readonly sent: Sent[] = [];
   private readonly timer: NodeJS.Timeout;
 
   constructor(readonly clients: readonly Client[]) {
     this.timer = setInterval(() => {
-      const label = `m${this.sent.length}`;
-      this.sent.push({ label, sentMs: Date.now() });
-      for (const { send } of clients) send?.(label, this.isLarge ? label + LARGE : label);
+      const number = this.sent.length;
+      this.sent.push({ number, sentMs: Date.now() });
+      for (const { send } of clients) send?.(number, `m${number}${this.isLarge ? LARGE : ''}`);
     }, TICK_MS);
   }
 
@@ -37,9 +37,9 @@ export class Traffic {
 
   /** Whether the client is done with the first message after `fromMs`, and with all of the `STEADY_MS` that followed. */
   hasRecovered({ doneMs }: Client, fromMs: number): boolean {
-    const backMs = doneMs.get(this.between(fromMs)[0]?.label ?? '') ?? Number.POSITIVE_INFINITY;
+    const backMs = doneMs.get(this.between(fromMs)[0]?.number ?? -1) ?? Number.POSITIVE_INFINITY;
     const steadyMs = backMs + STEADY_MS;
-    return Date.now() > steadyMs && this.between(fromMs, steadyMs).every(({ label }) => doneMs.has(label));
+    return Date.now() > steadyMs && this.between(fromMs, steadyMs).every(({ number }) => doneMs.has(number));
   }
 
   /** The connection on which each client receives the most within a second. Idle connections and probes do not count. */
@@ -55,5 +55,8 @@ export class Traffic {
 
 /** The longest wait for one of these messages, in milliseconds. Infinite if the client is not done with all of them. */
 export function longestWaitMs({ doneMs }: Client, messages: readonly Sent[]): number {
-  return Math.max(0, ...messages.map(({ label, sentMs }) => (doneMs.get(label) ?? Number.POSITIVE_INFINITY) - sentMs));
+  return Math.max(
+    0,
+    ...messages.map(({ number, sentMs }) => (doneMs.get(number) ?? Number.POSITIVE_INFINITY) - sentMs),
+  );
 }
