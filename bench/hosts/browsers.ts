@@ -25,7 +25,7 @@ export const launchChromium: Launch = async (_, home) => {
   await trustCa(`${home}/.pki/nssdb`);
   const { chromium } = await import('playwright-core');
   const context = await chromium.launchPersistentContext(`${home}/profile`, {
-    executablePath: findProgram('chromium-headless-shell') ?? CHROMIUM,
+    executablePath: findProgram('chromium-headless-shell') ?? String(CHROMIUM),
     args: ['--disable-gpu'],
     env: { ...process.env, HOME: home },
     viewport: { width: 800, height: 600 },

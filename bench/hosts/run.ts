@@ -45,9 +45,12 @@ async function measure(): Promise<void> {
   for (const fault of settings.faults.filter((name) => name in FAULTS)) {
     rounds.set(fault, await atEachHost(fault, traffic, bystander));
   }
-  const moves = settings.faults.includes('slow') ? await countMoves(traffic) : new Map();
+  const isSlowToo = settings.faults.includes('slow');
+  const slowMs = Date.now();
+  const moves = isSlowToo ? await countMoves(traffic) : new Map();
   traffic.stop();
   await waitAtMost(MAX_FAULT_MS, () => clients.every(({ doneMs }) => doneMs.has(traffic.sent.at(-1)?.number ?? -1)));
+  if (isSlowToo) rounds.set('slow', [new Map(clients.map((one) => [one, longestWaitMs(one, traffic.between(slowMs))]))]);
 
   const columns = [
     'client'.padEnd(15),
