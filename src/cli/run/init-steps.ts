@@ -5,7 +5,7 @@ import { type ClusterConfig, hostOf } from '../../config/schema';
 import { shellWord } from '../../lib/format';
 import { ownName } from '../../lib/processes';
 import { canBePublic } from './caddyfile';
-import { folderOf, hostsIn } from './host-folders';
+import { folderOf, HOME, hostsIn } from './host-folders';
 
 /** The steps for a cluster on this host that has no web app. */
 export function localSteps(config: ClusterConfig): readonly string[] {
@@ -24,8 +24,8 @@ export function oneHostSteps(folder: string, url: string, clientsPort: number): 
     importStep(folder),
     'Start it in one of three ways. Its last line is your invitation: open it, and you are the admin.',
     'With systemd, as root:',
-    `  mv -T ${out} /var/lib/synod`,
-    `  ${ownName()} deploy --config /var/lib/synod`,
+    ...(path.resolve(folder) === HOME ? [] : [`  mv -T ${out} ${HOME}`]),
+    `  ${ownName()} deploy --config ${HOME}`,
     'With Docker, after "docker build --tag synod ." in a checkout:',
     `  cd ${out} && docker compose up --detach && docker compose logs --follow synod`,
     'By hand:',
@@ -61,7 +61,7 @@ export function dnsSteps(url: string, hosts: readonly string[]): readonly string
   const unnamed = hosts.filter((host) => !canBePublic(host));
   const warning = `${unnamed.join(', ')}: no public DNS name, so no certificate: browsers cannot move there when their host dies. Use names like a.example.org, or set balancers[].url`;
   return [
-    `Open the ports ${webPorts(url)} on each host, and create these DNS records (AAAA for IPv6):`,
+    `Open the ports ${webPorts(url)} on each host. DNS needs these records (AAAA for IPv6):`,
     ...hosts.filter(canBePublic).map((host) => `  ${host}.  A  <the address of that host>`),
     ...hosts.map((host) => `  ${hostOf(url)}.  A  <the address of ${host}>`),
     ...(unnamed.length > 0 ? [warning] : []),
