@@ -13,6 +13,8 @@ export type Settings = Readonly<Record<'faults' | 'hosts' | 'clients', readonly 
 
 /** A fault ends after this long even if a client has not recovered. */
 const MAX_FAULT_MS = 20_000;
+/** Enough for curl's first retry. Where that fails, so do the others, because they dial the same address. */
+const MAX_WEBHOOK_MS = 13_000;
 const MAX_RUN_MS = 30 * 60_000;
 const MAX_PICTURE_MS = 10_000;
 /** The slow network: the delay in each direction, and for how long moves are counted. */
@@ -50,7 +52,8 @@ async function measure(): Promise<void> {
   const moves = isSlowToo ? await countMoves(traffic) : new Map();
   traffic.stop();
   await waitAtMost(MAX_FAULT_MS, () => clients.every(({ doneMs }) => doneMs.has(traffic.sent.at(-1)?.number ?? -1)));
-  if (isSlowToo) rounds.set('slow', [new Map(clients.map((one) => [one, longestWaitMs(one, traffic.between(slowMs))]))]);
+  if (isSlowToo)
+    rounds.set('slow', [new Map(clients.map((one) => [one, longestWaitMs(one, traffic.between(slowMs))]))]);
 
   const columns = [
     'client'.padEnd(15),
@@ -111,7 +114,8 @@ async function inflict(fault: string, host: string, traffic: Traffic, bystander:
   const startMs = Date.now();
   // A tab that cannot load is reported as down.
   for (const page of closed) page.open(CHAT_URL).catch(() => {});
-  await waitAtMost(MAX_FAULT_MS, () => clients.every((client) => traffic.hasRecovered(client, startMs)));
+  const isGivenUp = ({ home }: Client) => !home && Date.now() - startMs > MAX_WEBHOOK_MS;
+  await waitAtMost(MAX_FAULT_MS, () => clients.every((one) => traffic.hasRecovered(one, startMs) || isGivenUp(one)));
   if (fault === 'gone') await checkPicture(host, clients, bystander);
   traffic.isLarge = false;
   const endMs = Date.now();
