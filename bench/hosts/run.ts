@@ -7,7 +7,7 @@ import { tableHead, tableLine } from '../lib/table';
 import { CLIENTS, type Client, LOBBY, openTerminal, type Terminal, TICK_MS } from './clients';
 import { CHAT_URL, install, putFirst, synod, until, untilHealthy } from './install';
 import { connections, createNetwork, delayPackets, FAULTS, filter, steerTo } from './network';
-import { longestWaitMs, Traffic } from './traffic';
+import { longestWaitMs, type Sent, Traffic } from './traffic';
 
 export type Settings = Readonly<Record<'faults' | 'hosts' | 'clients', readonly string[]>>;
 
@@ -48,12 +48,12 @@ async function measure(): Promise<void> {
     rounds.set(fault, await atEachHost(fault, traffic, bystander));
   }
   const isSlowToo = settings.faults.includes('slow');
-  const slowMs = Date.now();
+  const lastPhaseFrom = traffic.sent.length - 1;
   const moves = isSlowToo ? await countMoves(traffic) : new Map();
   traffic.stop();
-  await waitAtMost(MAX_FAULT_MS, () => clients.every(({ doneMs }) => doneMs.has(traffic.sent.at(-1)?.number ?? -1)));
-  if (isSlowToo)
-    rounds.set('slow', [new Map(clients.map((one) => [one, longestWaitMs(one, traffic.between(slowMs))]))]);
+  const last = traffic.sent.slice(lastPhaseFrom);
+  await untilDone(clients, last);
+  if (isSlowToo) rounds.set('slow', [new Map(clients.map((client) => [client, longestWaitMs(client, last)]))]);
 
   const columns = [
     'client'.padEnd(15),
@@ -122,7 +122,7 @@ async function inflict(fault: string, host: string, traffic: Traffic, bystander:
   await filter([]);
 
   const messages = traffic.between(startMs, endMs);
-  await waitAtMost(MAX_FAULT_MS, () => clients.every((client) => Number.isFinite(longestWaitMs(client, messages))));
+  await untilDone(clients, messages);
   const outageOf = (client: Client) => {
     const wasServed = messages.some(({ number }) => Number(client.doneMs.get(number)) < endMs);
     // Only a webhook chooses its address for each message, so nothing can move it to another host.
@@ -175,6 +175,10 @@ async function countErrors({ name, send, home, doneMs, tab }: Client, { sent }: 
     for (const { number } of sent) if (!logged.has(number) && (home || doneMs.has(number))) lost.add(number);
   }
   return { lost: lost.size, doubled: doubled.size };
+}
+
+function untilDone(clients: readonly Client[], messages: readonly Sent[]): Promise<void> {
+  return waitAtMost(MAX_FAULT_MS, () => clients.every((client) => Number.isFinite(longestWaitMs(client, messages))));
 }
 
 async function waitAtMost(maxMs: number, isOver: () => boolean): Promise<void> {
