@@ -1,4 +1,5 @@
 /** The kinds of clients. Messages are numbered from 0, and their text starts with that number, as in `m17`. */
+import { appendFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -89,7 +90,7 @@ async function addWebhook(name: string, admin: Terminal): Promise<Client> {
     const flags = ['-fsS', '-m', '10', '--retry', '3', '--cacert', ROOT_CERTIFICATE];
     run('curl', [...flags, '-H', `Idempotency-Key: m${number}`, '-d', text, url]).then(
       () => doneMs.set(number, Date.now()),
-      () => {}, // It stays unconfirmed.
+      ({ message }) => appendFileSync(`logs/${name}.log`, `${message}\n`),
     );
   };
   return { name, doneMs, send };

@@ -47,13 +47,10 @@ async function measure(): Promise<void> {
   for (const fault of settings.faults.filter((name) => name in FAULTS)) {
     rounds.set(fault, await atEachHost(fault, traffic, bystander));
   }
-  const isSlowToo = settings.faults.includes('slow');
-  const lastPhaseFrom = traffic.sent.length - 1;
-  const moves = isSlowToo ? await countMoves(traffic) : new Map();
+  const slow = settings.faults.includes('slow') ? await slowDown(traffic) : undefined;
+  if (slow) rounds.set('slow', [slow.waits]);
   traffic.stop();
-  const last = traffic.sent.slice(lastPhaseFrom);
-  await untilDone(clients, last);
-  if (isSlowToo) rounds.set('slow', [new Map(clients.map((client) => [client, longestWaitMs(client, last)]))]);
+  await untilDone(clients, traffic.sent.slice(-1));
 
   const columns = [
     'client'.padEnd(15),
@@ -64,7 +61,7 @@ async function measure(): Promise<void> {
     const worst = [...rounds.values()].map((all) => Math.max(...all.map((outages) => outages.get(client) ?? 0)));
     const { lost, doubled } = await countErrors(client, traffic, bystander);
     if (lost + doubled > 0) problems.push(`${client.name} lost or doubled messages`);
-    console.log(tableLine(columns, [client.name, ...worst.map(seconds), moves.get(client) ?? '', lost, doubled]));
+    console.log(tableLine(columns, [client.name, ...worst.map(seconds), slow?.moves.get(client) ?? '', lost, doubled]));
   }
   if (problems.length > 0) throw new Error(problems.join('; '));
 }
@@ -141,13 +138,14 @@ async function checkPicture(host: string, clients: readonly Client[], bystander:
   for (const { name } of without()) problems.push(`${name} loaded no picture while ${host} was gone`);
 }
 
-/** @returns how often each client gave up the connection that it was using, while the network was slow */
-async function countMoves(traffic: Traffic): Promise<Map<Client, number>> {
+/** Ends the traffic on a slow network. @returns the longest waits, and how often each client gave up its connection */
+async function slowDown(traffic: Traffic): Promise<{ waits: Outages; moves: Map<Client, number> }> {
   await untilHealthy();
   const used = await traffic.busiestConnections();
   const moves = new Map([...used.keys()].map((client) => [client, 0]));
   const heal = await delayPackets(SLOW.delayMs);
-  for (const endMs = Date.now() + SLOW.forMs; Date.now() < endMs; ) {
+  const startMs = Date.now();
+  while (Date.now() < startMs + SLOW.forMs) {
     const busiest = await traffic.busiestConnections();
     const open = new Set((await connections()).map(({ id }) => id));
     for (const [client, connection] of used) {
@@ -156,9 +154,13 @@ async function countMoves(traffic: Traffic): Promise<Map<Client, number>> {
       used.set(client, busiest.get(client));
     }
   }
+  // Healing drops the packets that are on their way.
+  traffic.stop();
+  const messages = traffic.between(startMs);
+  await untilDone(traffic.clients, messages);
   heal();
   for (const [{ name }, count] of moves) if (count > 1) problems.push(`${name} moved back and forth`);
-  return moves;
+  return { moves, waits: new Map(traffic.clients.map((client) => [client, longestWaitMs(client, messages)])) };
 }
 
 /** Counts the messages that are missing or repeated in the log, or on the screen of a tab. */
