@@ -64,6 +64,10 @@ function roundOf(session: number, sent: readonly Command[]): Round {
 function logOf(seed: number): readonly Round[] {
   const drawn = fc.sample(fc.tuple(fc.constantFrom(1, 2), commands, others), { seed, numRuns: 30 });
   return [
+    ...[0, 1].map((after) => ({
+      ms: 1,
+      entries: [{ type: 'announce', key: 'disks', after, announced: [], text: 'an alert' } as const],
+    })),
     roundOf(1, [say(room, '@bob'), say(room, 'text')]),
     ...[[vouching('eve', id(9))], checking('eve', 'denied'), checking('eve', 'denied')].map((sent) =>
       roundOf(0xd00, sent),

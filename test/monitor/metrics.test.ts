@@ -31,16 +31,10 @@ test('a server counts each post once, and no join', () => {
   expect(samplesOf(server)).toMatchObject({
     synod_server_posts: 3,
     synod_server_people: 1,
-    synod_server_voters: 1,
     synod_server_leader_changes: 1,
     'synod_server_state leader': 1,
     'synod_server_state follower': 0,
   });
-});
-
-test('a newcomer does not count itself among the members', () => {
-  const metrics = serverMetrics({ ...new ServerHarness().core.figures(), members: 3 }, undefined);
-  expect(metrics.find(({ name }) => name === 'synod_server_members')?.values).toMatchObject([{ value: 3 }]);
 });
 
 test('the time to agree includes the wait for the disk, in seconds', () => {

@@ -1,0 +1,40 @@
+import { OPEN_TO_ALL } from '../../../src/chat/access';
+import type { Entry } from '../../../src/chat/commands';
+import { ClusterWatch } from '../../../src/cli/run/watch-cluster';
+import type { Logger } from '../../../src/lib/log';
+import { CHECK_MS } from '../../../src/monitor/announcer';
+import type { Transport } from '../../../src/protocol/transport/transport';
+import type { RunningServer } from '../../../src/server/process';
+import { CONFIG } from '../../monitor/reports';
+import { personKey } from '../../people';
+import { ServerHarness } from '../../server/harness';
+
+afterEach(() => jest.useRealTimers());
+
+test('the leader starts the grace period for a backup, and tells the first admin of a dead balancer, once', async () => {
+  jest.useFakeTimers();
+  const harness = new ServerHarness({}, undefined, { ...OPEN_TO_ALL, firstAdmin: personKey(1) });
+  const proposed: string[] = [];
+  const server = {
+    hasEnded: () => false,
+    figures: () => harness.core.figures(),
+    propose: (entry: Entry) => {
+      proposed.push(entry.type === 'announce' ? entry.text : entry.type);
+      harness.perform(harness.core.proposeEntry(entry));
+    },
+  } as RunningServer;
+  const config = { ...CONFIG, servers: CONFIG.servers.slice(0, 1), balancers: [CONFIG.balancers[0]] as const };
+  const watch = new ClusterWatch(1, () => ({ ...config, url: undefined }), { warn: () => {} } as unknown as Logger);
+  watch.start(server, { connectDealer: () => {} } as unknown as Transport);
+  const run = async (times: number) => {
+    for (let left = times; left > 0; left -= 1) {
+      await jest.advanceTimersByTimeAsync(CHECK_MS);
+      harness.pass(20);
+    }
+  };
+  await run(12);
+  expect(proposed).toEqual(['backed-up']);
+  harness.enter(1, 1, 'ann');
+  await run(12);
+  expect(proposed).toEqual(['backed-up', expect.stringMatching(/^Alert: the balancer on node1 does not answer/)]);
+});
