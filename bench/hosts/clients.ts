@@ -1,0 +1,155 @@
+/** The kinds of clients. Messages are numbered from 0, and their text starts with that number, as in `m17`. */
+import { appendFileSync } from 'node:fs';
+import path from 'node:path';
+import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { run } from '../../test/chaos/tools';
+import type { ClientEvent } from '../../test/e2e/json-client';
+import { type Launch, launchChromium, launchFirefox, type Tab } from './browsers';
+import { ROOT_CERTIFICATE, SYNOD, start, until } from './install';
+import type { Site } from './network';
+
+/** How often a client sends, and so the resolution of all figures. */
+export const TICK_MS = 250;
+/** The room of the bystander, and of all who only read. Each other client has a room with its own name. */
+export const LOBBY = 'lobby';
+
+export interface Client {
+  readonly name: string;
+  /** By number: when the client confirmed its own message, or showed that of the bystander. Times are those of `Date.now`. */
+  readonly doneMs: Map<number, number>;
+  /** Absent if it only reads. */
+  readonly send?: (number: number, text: string) => void;
+  /** Absent if the client makes a new connection for each message. Else the folder that its command line names. */
+  readonly home?: string;
+  /** Set for a browser. A tab that `opens` is closed before each fault, and opened as that begins. */
+  readonly tab?: { readonly page: Tab; readonly role: Role; readonly screen: Screen };
+}
+
+/** The names of the pictures that a tab has loaded, and the numbers of the messages that it has left out or shown twice. */
+type Screen = Readonly<Record<'pictures' | 'lost' | 'doubled', Set<string | number>>>;
+
+type Role = 'writes' | 'reads' | 'opens';
+type Create = (name: string, admin: Terminal) => Promise<Client>;
+
+export const CLIENTS: Readonly<Record<string, Create>> = {
+  terminal: async (name, admin) => openTerminal(name, 'office', await admin.invite(name), name),
+  'terminal-443': async (name, admin) => openTerminal(name, 'hotel', await admin.invite(name), name),
+  'chromium-writes': tab(launchChromium, 'writes'),
+  'firefox-writes': tab(launchFirefox, 'writes'),
+  'chromium-reads': tab(launchChromium, 'reads'),
+  'firefox-reads': tab(launchFirefox, 'reads'),
+  'chromium-opens': tab(launchChromium, 'opens'),
+  'firefox-opens': tab(launchFirefox, 'opens'),
+  webhook: addWebhook,
+};
+
+export type Terminal = Awaited<ReturnType<typeof openTerminal>>;
+
+/** Runs `synod chat LINK --json`. */
+export async function openTerminal(name: string, site: Site, link: string, room: string) {
+  const home = path.resolve('homes', name);
+  const identity = path.join(home, 'identity.pem');
+  const command = [SYNOD, 'chat', link, '--json', '--room', room, '--connect-timeout', '60'];
+  const env = { NODE_EXTRA_CA_CERTS: ROOT_CERTIFICATE };
+  const child = start(name, site, [...command, '--identity', identity], env);
+  const doneMs = new Map<number, number>();
+  const events: ClientEvent[] = [];
+  createInterface({ input: child.stdout }).on('line', (line) => {
+    const event: ClientEvent = JSON.parse(line);
+    if (event.type === 'ack') doneMs.set(Number(event.id), Date.now());
+    else if (event.type !== 'message') events.push(event);
+  });
+  child.stdin.on('error', () => {}); // If it has ended, its messages are reported as lost.
+  const write = (input: object) => child.stdin.write(`${JSON.stringify(input)}\n`);
+  const linkFor = async (input: { type: string; nick: string; room?: string }) => {
+    write({ ...input, id: input.nick });
+    return String(
+      (await until(`a link for ${input.nick}`, () => events.find((e) => e.id === input.nick && e.link))).link,
+    );
+  };
+  await until(`${name} to connect`, () => events.some(({ type }) => type === 'welcome'));
+  return {
+    name,
+    home,
+    identity,
+    doneMs,
+    send: (id: number, text: string) => void write({ type: 'post', id, room, text }),
+    invite: (nick: string) => linkFor({ type: 'invite-person', nick }),
+    addWebhook: (nick: string) => {
+      write({ type: 'join', room: nick, create: true });
+      return linkFor({ type: 'add-webhook', nick, room: nick });
+    },
+  };
+}
+
+async function addWebhook(name: string, admin: Terminal): Promise<Client> {
+  const url = await admin.addWebhook(name);
+  const doneMs = new Map<number, number>();
+  const send = (number: number, text: string) => {
+    const flags = ['-fsS', '-m', '10', '--retry', '3', '--cacert', ROOT_CERTIFICATE];
+    run('curl', [...flags, '-H', `Idempotency-Key: m${number}`, '-d', text, url]).then(
+      () => doneMs.set(number, Date.now()),
+      ({ message }) => appendFileSync(`logs/${name}.log`, `${message}\n`),
+    );
+  };
+  return { name, doneMs, send };
+}
+
+/** Scrolls to the end, and evaluates to what has appeared since the last time: rows of kind, value and time, as JSON. */
+const TAKE_NEWS = `if (!window.news) {
+    window.news = [];
+    const note = (kind, value) => news.push([kind, value, Date.now()]);
+    const look = () => {
+      const texts = [...document.querySelectorAll('article.message .text')];
+      const numbers = texts.flatMap(({ textContent }) => textContent.match(/(?<=^m)\\d+/) ?? []).map(Number);
+      for (let at = 1; at < numbers.length; at += 1) {
+        if (numbers[at] <= numbers[at - 1]) note('doubled', numbers[at]);
+        for (let missing = numbers[at - 1] + 1; missing < numbers[at]; missing += 1) note('lost', missing);
+      }
+      note('latest', numbers.at(-1) ?? -1);
+    };
+    new MutationObserver(look).observe(document, { childList: true, subtree: true });
+    document.addEventListener('load', ({ target }) => target.naturalWidth && note('pictures', target.alt), true);
+    look();
+  }
+  document.querySelector('.to-end')?.click();
+  JSON.stringify(news.splice(0))`;
+
+const submit = (text: string) => `{
+    const input = Object.assign(document.querySelector('textarea'), { value: ${JSON.stringify(text)} });
+    input.dispatchEvent(new Event('input'));
+    input.form.requestSubmit();
+  }`;
+
+function tab(launch: Launch, role: Role): Create {
+  return async (name, admin) => {
+    const home = path.resolve('homes', name);
+    const page = await launch(name, home);
+    const isIn = (room: string) => `Boolean(document.querySelector('textarea[aria-label$="${room}"]'))`;
+    await page.open(await admin.invite(name));
+    await until(`${name} to join`, () =>
+      page.evaluate(`document.querySelector('.ending button')?.click(); ${isIn(LOBBY)}`),
+    );
+    await until(`the service worker of ${name}`, () => page.evaluate('Boolean(navigator.serviceWorker.controller)'));
+    const screen: Screen = { pictures: new Set(), lost: new Set(), doubled: new Set() };
+    const client = { name, home, tab: { page, role, screen }, doneMs: new Map<number, number>() };
+    void collectNews(page, client.doneMs, screen);
+    if (role !== 'writes') return client;
+    await page.evaluate(submit(`/create ${name}`));
+    await until(`the room of ${name}`, () => page.evaluate(isIn(name)));
+    // A message that cannot be typed is reported as lost.
+    return { ...client, send: (_, text) => void page.evaluate(submit(text)).catch(() => {}) };
+  };
+}
+
+async function collectNews(page: Tab, doneMs: Map<number, number>, screen: Screen): Promise<never> {
+  for (; ; await sleep(TICK_MS)) {
+    const news = await page.evaluate(TAKE_NEWS).catch(() => '[]'); // It fails while the tab navigates.
+    for (const [kind, value, timeMs] of JSON.parse(String(news))) {
+      // A tab renders only the end of a room, so the latest message stands for all before it.
+      if (kind === 'latest') while (doneMs.size <= value) doneMs.set(doneMs.size, timeMs);
+      else screen[kind as keyof Screen].add(value);
+    }
+  }
+}
