@@ -138,6 +138,6 @@ export class ServerLifecycle {
   }
 
   private beat(server: ConnectedServer): void {
-    this.out.toServer(server.peer, { type: 'beat', instance: server.balancer });
+    this.out.toServer(server.peer, { type: 'beat', instance: server.balancer, padding: server.beat.padding });
   }
 }

@@ -11,6 +11,7 @@ import type { Round, ServerId } from './ballot';
 import type { ReplicaContext } from './context';
 import type { RequestId } from './effects';
 import type { RequestValue, Values } from './messages';
+import { Stall } from './stall';
 
 export class CatchUp {
   /** This server has been waiting since `sinceMs` for all rounds below `round`. */
@@ -20,13 +21,21 @@ export class CatchUp {
   private failures = 0;
   /** The last request for a snapshot, made because `peer` had truncated the round `missing`. Kept to avoid duplicate requests. */
   private cutOff: { readonly peer: ServerId; readonly missing: Round; readonly atMs: number } | undefined;
+  private readonly stall: Stall;
 
   constructor(
     private readonly context: ReplicaContext,
     /** All rounds below this are known to be chosen, from the votes that this server received. */
     private readonly chosen: () => Round,
     private readonly leader: () => ServerId,
-  ) {}
+  ) {
+    this.stall = new Stall(context);
+  }
+
+  /** Whether the leader has long been ahead, and this server has committed nothing meanwhile. */
+  get isStalled(): boolean {
+    return this.stall.isTooLong;
+  }
 
   /** How many rounds are known to be chosen, but not committed here. */
   get behind(): number {
@@ -35,7 +44,8 @@ export class CatchUp {
   }
 
   tick(): void {
-    const { memory, nowMs, limits } = this.context;
+    const { memory, nowMs, limits, peers } = this.context;
+    this.stall.update(peers.having(memory.committed).includes(this.leader()));
     if (this.requested && nowMs - this.requested.sinceMs >= this.timeoutMs(this.requested.peer)) this.onNoProgress();
     if (this.behind === 0) this.goal = undefined;
     else if (!this.goal || memory.committed >= this.goal.round) this.setGoal();

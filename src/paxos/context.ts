@@ -3,7 +3,7 @@ import type { Round, ServerId } from './ballot';
 import type { Effect, RequestId, StoredState } from './effects';
 import { Memory } from './memory';
 import type { BroadcastMessage, PaxosReply, PaxosRequest, VoterStanding } from './messages';
-import type { ReplicaOptions } from './options';
+import { HUNG_TIMEOUTS, type ReplicaOptions } from './options';
 import { Membership } from './quorum';
 
 /** Why a message was ignored. Each reason is counted, for tests and debugging. */
@@ -55,6 +55,16 @@ export class ReplicaContext {
 
   get isOverloaded(): boolean {
     return this.options.isOverloaded?.() ?? false;
+  }
+
+  /** Whether this server's votes may be late for reasons that another leader would not change. */
+  get isBusy(): boolean {
+    return this.isOverloaded || this.options.writingSinceMs?.() !== undefined;
+  }
+
+  get hasHungDisk(): boolean {
+    const sinceMs = this.options.writingSinceMs?.() ?? this.nowMs;
+    return this.nowMs - sinceMs >= HUNG_TIMEOUTS * this.limits.electionTimeoutMs;
   }
 
   get me(): number {
@@ -129,6 +139,8 @@ export interface Peer {
   clients: number;
   /** False if the peer's last heartbeat reply said that it is not a voter. */
   voting: boolean;
+  /** Whether the peer's last heartbeat reply said that it is writing or overloaded. */
+  busy: boolean;
   /** When the last message from the peer arrived, on the caller's clock. */
   lastHeardMs: number;
   /** The send time of the latest message that the peer answered. A leader steps down without recent answers from a majority. */
@@ -154,7 +166,16 @@ export class Peers {
     const known = this.peers.get(id);
     if (known) return known;
     const never = Number.NEGATIVE_INFINITY;
-    const peer = { id, committed: 0, clients: 0, voting: true, lastHeardMs: never, answeredMs: never, connected: true };
+    const peer = {
+      id,
+      committed: 0,
+      clients: 0,
+      voting: true,
+      busy: false,
+      lastHeardMs: never,
+      answeredMs: never,
+      connected: true,
+    };
     this.peers.set(id, peer);
     return peer;
   }
@@ -181,5 +202,10 @@ export class Peers {
     let count = 0;
     for (const peer of this.members) if (peer.answeredMs >= sinceMs) count += 1;
     return count;
+  }
+
+  /** How many of the peers that `answeredSince` counts could vote at once. */
+  readySince(sinceMs: number): number {
+    return this.members.filter(({ answeredMs, busy }) => answeredMs >= sinceMs && !busy).length;
   }
 }

@@ -68,6 +68,7 @@ export type RoleReason =
   // The server stepped down, or lost the election:
   | 'a higher ballot was seen'
   | 'no majority answered for an election timeout'
+  | 'this server could not commit'
   | 'no majority promised in time'
   | 'a snapshot was installed'
   | 'this server may not vote'

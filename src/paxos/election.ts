@@ -6,7 +6,8 @@
  *       ▲                              │ refused                            │ too slow                  │ no majority
  *       └──────────────────────────────┴────────────────────────────────────┴───────────────────────────┘
  *
- * A leader or candidate that promises a higher ballot, or is overloaded, becomes a follower.
+ * A leader or candidate that promises a higher ballot, or is overloaded, becomes a follower. So does a leader that commits nothing
+ * while other servers could (ADR 62).
  *
  * Invariant: a server raises its ballot only after a majority said that it has no leader either. Only one rule here matters for
  * safety: a leader or candidate that has promised a higher ballot steps down. The rest affects how soon there is a leader.
@@ -17,8 +18,9 @@ import type { ReplicaContext } from './context';
 import type { RequestId, Role, RoleReason } from './effects';
 import { Heartbeats } from './heartbeats';
 import type { Alive, Heartbeat, PreVote, PreVoteReply, PromiseMessage } from './messages';
-import { RETRY_SHARE } from './options';
+import { RETRY_SHARE, STALL_TIMEOUTS } from './options';
 import type { Proposer } from './proposer';
+import { Stall } from './stall';
 
 export class Election {
   role: Role = 'follower';
@@ -34,6 +36,7 @@ export class Election {
   phaseOne: PhaseOne | undefined;
 
   private readonly heartbeats: Heartbeats;
+  private readonly stall: Stall;
   private readonly candidateTime = new CandidateTime();
   /** The highest counter seen in any ballot. */
   private highestCounter = 0;
@@ -49,6 +52,7 @@ export class Election {
     private readonly proposer: Proposer,
   ) {
     this.heartbeats = new Heartbeats(context);
+    this.stall = new Stall(context);
   }
 
   /** Starts the election timer, at startup or when this server becomes a voter. A single-server cluster elects itself at once. */
@@ -66,11 +70,7 @@ export class Election {
       if (this.role !== 'follower') this.becomeFollower('this server is overloaded');
       return;
     }
-    if (this.role === 'leader') {
-      if (this.heartbeats.hasQuorum) this.heartbeats.tick(this.ballot);
-      else this.becomeFollower('no majority answered for an election timeout');
-      return;
-    }
+    if (this.role === 'leader') return this.tickAsLeader();
     this.preVotes?.tick();
     this.phaseOne?.tick();
     if (nowMs < this.dueMs) return;
@@ -178,7 +178,8 @@ export class Election {
     const voted = followed ? ballot : memory.promised;
     // A server that may not vote is alive, but must not count towards the leader's majority.
     const counted = memory.standing === 'voter' ? voted : floorOf(memory.generation);
-    return { type: 'Alive', ballot: counted, committed: memory.committed, beat, clients: options.clients?.() ?? 0 };
+    const clients = options.clients?.() ?? 0;
+    return { type: 'Alive', ballot: counted, committed: memory.committed, beat, clients, busy: this.context.isBusy };
   }
 
   /**
@@ -292,6 +293,24 @@ export class Election {
     this.report('elected by a majority');
     this.proposer.lead(ballot, adopted);
     this.heartbeats.start(ballot);
+    this.stall.update(false);
+  }
+
+  private tickAsLeader(): void {
+    if (!this.heartbeats.hasQuorum) return this.becomeFollower('no majority answered for an election timeout');
+    this.stall.update(this.proposer.inFlight > 0 && this.isReplaceable);
+    // The long election timer lets the other servers stand first.
+    if (this.stall.isTooLong) this.becomeFollower('this server could not commit', NO_BALLOT, STALL_TIMEOUTS);
+    else this.heartbeats.tick(this.ballot);
+  }
+
+  /**
+   * Whether another leader may do better. A majority of the others must be ready to vote. If this server's disk hangs, one is
+   * enough, because it may reach servers that this one does not.
+   */
+  private get isReplaceable(): boolean {
+    const { peers, nowMs, limits, membership, hasHungDisk } = this.context;
+    return peers.readySince(nowMs - limits.electionTimeoutMs) >= (hasHungDisk ? 1 : membership.majority);
   }
 
   /** Handles a heartbeat reply. Replies are broadcast, so it may answer another leader's heartbeat. */

@@ -23,6 +23,8 @@ export class Forwarder {
   private out: { readonly commands: readonly Uint8Array[]; to: ServerId; dueMs: number } | undefined;
   /** When the leader last answered, or this batch was first sent, whichever is later. */
   private answeredMs = 0;
+  /** Whether an earlier leader did not answer, and none has since. A change of leader alone does not prove that commands get through. */
+  private wasCutOff = false;
 
   constructor(private readonly context: ReplicaContext) {
     this.backlog = new Backlog(context.limits.backlogBytes);
@@ -37,7 +39,7 @@ export class Forwarder {
     const { nowMs, limits } = this.context;
     if (this.out) {
       if (nowMs >= this.out.dueMs) this.send(leader, this.out.commands);
-    } else if (this.backlog.first || nowMs - this.answeredMs >= limits.requestTimeoutMs) {
+    } else if (this.backlog.first || this.wasCutOff || nowMs - this.answeredMs >= limits.requestTimeoutMs) {
       this.serial += 1;
       this.answeredMs = nowMs;
       this.send(leader, takeBatch([this.backlog], limits.batchBytes));
@@ -48,18 +50,20 @@ export class Forwarder {
     if (!this.isAnswer(from, serial)) return this.context.ignore('late answer');
     this.out = undefined;
     this.answeredMs = this.context.nowMs;
+    this.wasCutOff = false;
   }
 
   /** Schedules a retry, one heartbeat interval from now, of the batch that the leader refused because its queue is full. */
   onNoCapacity(): void {
     if (this.out) this.out.dueMs = this.context.nowMs + this.context.limits.heartbeatMs;
     this.answeredMs = this.context.nowMs;
+    this.wasCutOff = false;
   }
 
   /** Whether the leader answers what this server forwards. */
   get reachesLeader(): boolean {
     const { nowMs, limits } = this.context;
-    return !this.out || nowMs - this.answeredMs < MAX_TIMEOUTS * limits.requestTimeoutMs;
+    return !this.wasCutOff && (!this.out || nowMs - this.answeredMs < MAX_TIMEOUTS * limits.requestTimeoutMs);
   }
 
   /** Whether a reply is for the batch in flight, and comes from the server to which that batch was sent. */
@@ -68,6 +72,7 @@ export class Forwarder {
   }
 
   drop(): void {
+    this.wasCutOff = !this.reachesLeader;
     this.backlog.clear();
     this.out = undefined;
     this.answeredMs = this.context.nowMs;

@@ -92,6 +92,8 @@ export const Alive = typed('Alive', {
   committed: count,
   beat: count,
   clients: count,
+  /** Whether the sender is writing to its disk or overloaded, which explains a missing vote. */
+  busy: flag,
 });
 export type Alive = Of<typeof Alive>;
 

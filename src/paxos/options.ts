@@ -80,6 +80,11 @@ export interface ReplicaOptions {
    * still answers heartbeats, so a leader that needs its vote waits for it. If its vote is not needed, it catches up later.
    */
   isOverloaded?(): boolean;
+  /**
+   * When the disk began the write that is under way, on the clock that you pass to `tick`; undefined if it is idle. With this, slow
+   * disks cause no elections, and a hung one is noticed.
+   */
+  writingSinceMs?(): number | undefined;
 }
 
 /**
@@ -93,6 +98,12 @@ export const HINT_WRITE_MS = 1_000;
 
 /** Shortens the wait after a failed election: the retry comes after a random 1 to 2 × RETRY_SHARE × `electionTimeoutMs`. */
 export const RETRY_SHARE = 0.25;
+
+/** A server is stalled after it has waited for this many election timeouts without committing a round. */
+export const STALL_TIMEOUTS = 5;
+
+/** A disk counts as hung, and no longer as slow, once one write has taken this many election timeouts. */
+export const HUNG_TIMEOUTS = 15;
 
 /** @throws PaxosError `bad-options` */
 export function checkOptions({ me, servers, generation, limits }: ReplicaOptions): void {

@@ -209,7 +209,7 @@ export class Replica {
 
   /** The present state, for status displays and logs. */
   view(): ReplicaView {
-    return viewOf(this.context, this.election, this.forwarder.reachesLeader, this.catchUp.behind);
+    return viewOf(this.context, this.election, this.forwarder.reachesLeader, this.catchUp);
   }
 
   /** The committed values from a round on, at most `limit` of them. For tools and tests. */
@@ -269,7 +269,14 @@ export class Replica {
     this.announceDueMs = nowMs + limits.heartbeatMs;
     if (generation === 0 || this.election.followed.server !== 0) return;
     const clients = options.clients?.() ?? 0;
-    outbox.broadcast({ type: 'Alive', ballot: floorOf(generation), committed, beat: 0, clients });
+    outbox.broadcast({
+      type: 'Alive',
+      ballot: floorOf(generation),
+      committed,
+      beat: 0,
+      clients,
+      busy: this.context.isBusy,
+    });
   }
 
   private isPeer(id: ServerId): boolean {
@@ -398,6 +405,7 @@ export class Replica {
   private onAlive(from: ServerId, message: Alive): void {
     this.notePeerCommitted(from, message.committed);
     this.notePeerServing(from, message.clients, message.ballot.server !== 0);
+    this.context.peers.get(from).busy = message.busy;
     this.election.onAlive(from, message);
   }
 

@@ -1,5 +1,6 @@
 /** A read-only view of a replica's state, for status displays and logs. */
 import type { Ballot, Round, ServerId } from './ballot';
+import type { CatchUp } from './catch-up';
 import type { ReplicaContext } from './context';
 import type { Role } from './effects';
 import type { Election } from './election';
@@ -41,6 +42,8 @@ export interface ReplicaView {
   readonly majority: boolean;
   /** How many rounds are known to be chosen, but not committed here. */
   readonly behind: number;
+  /** Whether this server's disk hangs, or it fails to learn the rounds that its leader has committed. */
+  readonly stalled: boolean;
   readonly peers: readonly PeerView[];
 }
 
@@ -49,7 +52,7 @@ export function viewOf(
   context: ReplicaContext,
   election: Election,
   reachesLeader: boolean,
-  behind: number,
+  { behind, isStalled }: CatchUp,
 ): ReplicaView {
   const { memory, peers } = context;
   const { role, followed } = election;
@@ -65,6 +68,7 @@ export function viewOf(
     first: memory.log.first,
     majority: election.majority && (role === 'leader' || reachesLeader),
     behind,
+    stalled: isStalled || context.hasHungDisk,
     peers: [...peers.all()].map(({ id, committed: theirs, clients, voting, connected, lastHeardMs }) => {
       return { id, committed: theirs, clients, voting, connected, lastHeardMs };
     }),

@@ -106,6 +106,8 @@ export class ServerCore {
   private out: ServerEffect[] = [];
   private paxosEffects: Effect[] = [];
   private draining = false;
+  /** The writes that are not durable yet: how many, and when the disk last began one or finished one. */
+  private readonly writes = { count: 0, sinceMs: 0 };
   private retryDueMs = 0;
   /** Whether there has been activity since the last tick. */
   private isActive = true;
@@ -132,6 +134,7 @@ export class ServerCore {
         assemble: (commands) => encodeBatch(this.logClock.now, commands),
         clients: () => this.clients.size,
         isOverloaded: () => this.checkpoints.isOverloaded,
+        writingSinceMs: () => (this.writes.count > 0 ? this.writes.sinceMs : undefined),
       },
       stored.log,
     );
@@ -299,6 +302,8 @@ export class ServerCore {
 
   /** Call when a write is durable. Performs the Paxos effects that waited for it. */
   onDurable(then: readonly Effect[]): readonly ServerEffect[] {
+    this.writes.count -= 1;
+    this.writes.sinceMs = this.nowMs();
     this.execute(then);
     return this.take();
   }
@@ -577,6 +582,11 @@ export class ServerCore {
         this.out.push(effect);
         break;
       case 'persist':
+        if (this.writes.count === 0) this.writes.sinceMs = this.nowMs();
+        this.writes.count += 1;
+        this.isActive = true;
+        this.out.push(effect);
+        break;
       case 'wake':
         this.isActive = true;
         this.out.push(effect);

@@ -99,11 +99,11 @@ export class Housekeeping {
     this.disconnected.set(client.openId, { session: client.session, dueMs });
   }
 
-  /** Whether this server can serve clients: there is a leader, this server has caught up, and the log has a log ID. */
+  /** Whether this server can serve clients: there is a leader, this server keeps up with it, and the log has a log ID. */
   serving(): boolean {
-    const { majority, behind } = this.context.view();
+    const { majority, behind, stalled } = this.context.view();
     const { servingLagRounds } = this.context.options.limits.server;
-    const keepsUp = behind <= servingLagRounds && !this.context.isOverloaded();
+    const keepsUp = behind <= servingLagRounds && !stalled && !this.context.isOverloaded();
     return majority && keepsUp && hasLogId(this.context.chat.logId);
   }
 

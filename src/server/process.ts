@@ -23,7 +23,7 @@ import type {
 import { unbundled } from '../protocol/wire/bundles';
 import { createClientCodec } from '../protocol/wire/client';
 import { decodeToServer } from '../protocol/wire/frames';
-import { type Checkup, createPeerCodec, type PeerEnvelope } from '../protocol/wire/peer';
+import { type Checkup, createPeerCodec, type PeerEnvelope, paddingOf } from '../protocol/wire/peer';
 import { loadStored, type StoredServer } from '../store/data-folder/load';
 import { HistoryError } from '../store/history/bytes';
 import { executeTask, type FileTask } from '../store/journal/file-tasks';
@@ -303,7 +303,8 @@ class ServerProcess implements RunningServer {
 
   private encode(message: PeerMessage, requestId: number): Uint8Array {
     const { logId, logClock, tip, members } = this.core;
-    const envelope = { from: this.self.id, logId, requestId, wallMs: logClock.wallMs, message, tip };
+    const padding = paddingOf(message);
+    const envelope = { from: this.self.id, logId, requestId, wallMs: logClock.wallMs, message, tip, padding };
     return this.peerCodec.encodePeer(envelope, members.version);
   }
 

@@ -1,9 +1,18 @@
 /** Which servers are accepted, which are refused, and when a server counts as dead. */
-import { REFUSAL_TEXTS, type RefuseReason } from '../../src/protocol/wire/frames';
+import { PADDING, REFUSAL_TEXTS, type RefuseReason } from '../../src/protocol/wire/frames';
 import { type Beat, type FakeClient, type FakeServer, LIMITS, lastOf, World } from './world';
 
 const refusal = (server: FakeServer) => lastOf(server, 'refused')?.reason;
 const connected = (world: World) => world.info().connected;
+
+test('a heartbeat is answered with its own padding, so that both directions are tested', () => {
+  const world = World.open();
+  const server = world.server(1);
+  for (const padding of [PADDING, undefined]) {
+    world.beat(server, { padding });
+    expect(lastOf(server, 'beat')?.padding).toBe(padding);
+  }
+});
 
 describe('registration', () => {
   test.each<[string, number, Partial<Beat>, RefuseReason]>([

@@ -47,7 +47,7 @@ describe('catch-up', () => {
     const bench = new Bench({ servers: 5 });
     bench.step(2, heartbeat(3));
     for (const peer of [3, 4, 5])
-      bench.step(peer, { type: 'Alive', ballot: ballot(1, 2), committed: 3, beat: 1, clients: 0 });
+      bench.step(peer, { type: 'Alive', ballot: ballot(1, 2), committed: 3, beat: 1, clients: 0, busy: false });
     const order = requestsTo(bench.wait(1200), 'RequestValue');
     expect(order.slice(0, 4)).toEqual([2, 3, 4, 5]);
   });
@@ -81,7 +81,7 @@ describe('catch-up', () => {
   ])('does not wait long for server %d once its connection has closed', (gone, requestedAfterMs, other) => {
     const bench = new Bench();
     bench.step(2, heartbeat(3));
-    bench.step(3, { type: 'Alive', ballot: ballot(1, 2), committed: 3, beat: 1, clients: 0 });
+    bench.step(3, { type: 'Alive', ballot: ballot(1, 2), committed: 3, beat: 1, clients: 0, busy: false });
     expect(requestsTo(bench.wait(requestedAfterMs), 'RequestValue').at(-1)).toBe(gone);
     bench.setConnection(gone, 'down');
     expect(requestsTo(bench.wait(110), 'RequestValue')).toEqual([other]);
@@ -105,7 +105,7 @@ describe('a peer that has cut off the missing rounds', () => {
     const bench = new Bench({ servers: 5, state });
     bench.step(2, heartbeat(30));
     for (const peer of [3, 4, 5])
-      bench.step(peer, { type: 'Alive', ballot: ballot(1, 2), committed: 30, beat: 1, clients: 0 });
+      bench.step(peer, { type: 'Alive', ballot: ballot(1, 2), committed: 30, beat: 1, clients: 0, busy: false });
     bench.wait(80);
     return bench;
   };

@@ -16,7 +16,7 @@ const refusal = (counter: number, more: Partial<PreVoteReply> = {}): PreVoteRepl
   ...more,
 });
 const alive = (counter: number, server: number, beat: number) =>
-  ({ type: 'Alive', ballot: ballot(counter, server), committed: 0, beat, clients: 0 }) as const;
+  ({ type: 'Alive', ballot: ballot(counter, server), committed: 0, beat, clients: 0, busy: false }) as const;
 
 describe('a follower', () => {
   test('stands for election after one to two election timeouts without a heartbeat', () => {
@@ -47,12 +47,12 @@ describe('a follower', () => {
     const views = () => bench.replica.view().peers.map(({ id, clients, voting }) => ({ id, clients, voting }));
     expect(views().map(({ voting }) => voting)).toEqual([true, true]);
     bench.step(2, { ...heartbeat(1, 2), clients: 4 });
-    bench.step(3, { type: 'Alive', ballot: NO_BALLOT, committed: 0, beat: 1, clients: 5 });
+    bench.step(3, { type: 'Alive', ballot: NO_BALLOT, committed: 0, beat: 1, clients: 5, busy: false });
     expect(views()).toEqual([
       { id: 2, clients: 4, voting: true },
       { id: 3, clients: 5, voting: false },
     ]);
-    bench.step(3, { type: 'Alive', ballot: ballot(1, 2), committed: 0, beat: 2, clients: 6 });
+    bench.step(3, { type: 'Alive', ballot: ballot(1, 2), committed: 0, beat: 2, clients: 6, busy: false });
     expect(views()[1]).toEqual({ id: 3, clients: 6, voting: true });
   });
 

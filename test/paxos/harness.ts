@@ -75,6 +75,8 @@ export class Node {
   life = 0;
   paused = false;
   overloaded = false;
+  /** When the disk began its latest write. */
+  writingSinceMs = 0;
   readonly inbox: (() => void)[] = [];
   /** What this process has applied, in order. Starts with the rounds of its snapshot. */
   applied: AcceptedValue[] = [];
@@ -174,6 +176,7 @@ export class Cluster {
         assemble: (commands) => Buffer.from(commands.map((command) => Buffer.from(command).toString()).join(' ')),
         clients: () => node.pending.length,
         isOverloaded: () => node.overloaded,
+        writingSinceMs: () => (node.disk.busy ? node.writingSinceMs : undefined),
       },
       node.disk.load(),
     );
@@ -557,6 +560,7 @@ export class Cluster {
   private write(node: Node, life: number): void {
     if (node.disk.busy || node.disk.under.length === 0) return;
     node.disk.busy = true;
+    node.writingSinceMs = this.nowMs;
     const batch = node.disk.under.splice(0);
     const { disk } = node;
     const slowMs = this.slowDisks.get(node.id);

@@ -74,6 +74,79 @@ describe('an overloaded server', () => {
   });
 });
 
+/** Counts how often any server becomes the leader from now on. */
+function countElections(cluster: Cluster): () => number {
+  let elections = 0;
+  cluster.onEffect = (_, effect) => {
+    if (effect.type === 'role' && effect.role === 'leader') elections += 1;
+  };
+  return () => elections;
+}
+
+describe('a leader whose heartbeats are answered, but which commits nothing', () => {
+  test.each([3, 5])('gives way for good if its Accepts are lost, among %i servers', (count) => {
+    const cluster = healthy(count, count);
+    const leader = cluster.leader()!.id;
+    const elections = countElections(cluster);
+    cluster.filter = (from, _, { type }) => from !== leader || type !== 'Accept';
+    const command = cluster.propose(leader);
+    expect(cluster.runUntil(() => isCommitted(cluster, command), 4000)).toBe(true);
+    cluster.run(10_000);
+    expect(elections()).toBe(1);
+  });
+
+  test('gives way if its disk hangs and it reaches only one of two followers', () => {
+    const cluster = healthy(3, 1);
+    const leader = cluster.leader()!.id;
+    const [near, far] = cluster.servers.filter((id) => id !== leader);
+    cluster.filter = (from, to) => ![from, to].includes(leader) || ![from, to].includes(far!);
+    cluster.slowDisks.set(leader, 1_000_000);
+    const command = cluster.propose(near!);
+    expect(cluster.runUntil(() => isCommitted(cluster, command), 12_000)).toBe(true);
+    expect(cluster.node(leader).replica!.view().stalled).toBe(true);
+  });
+
+  test.each<[string, (cluster: Cluster, followers: readonly number[]) => void]>([
+    ['all disks are slow', (cluster) => cluster.servers.forEach((id) => void cluster.slowDisks.set(id, 3500))],
+    ["the followers' disks are slow", (cluster, ids) => ids.forEach((id) => void cluster.slowDisks.set(id, 10_000))],
+    [
+      'the followers are overloaded',
+      (cluster, ids) => {
+        for (const id of ids) cluster.node(id).overloaded = true;
+      },
+    ],
+    [
+      'its own disk is slow, and a follower is gone',
+      (cluster, [gone]) => {
+        cluster.crash(gone!);
+        cluster.slowDisks.set(cluster.leader()!.id, 3500);
+      },
+    ],
+  ])('stays if %s', (_, slowDown) => {
+    const cluster = healthy(3, 1);
+    const leader = cluster.leader()!;
+    const elections = countElections(cluster);
+    slowDown(
+      cluster,
+      cluster.servers.filter((id) => id !== leader.id),
+    );
+    for (let count = 0; count < 4; count += 1) cluster.run(4000).propose(leader.id);
+    expect([cluster.leader(), elections()]).toEqual([leader, 0]);
+  });
+});
+
+test('a follower that hears heartbeats but gets no values is stalled, until it gets them', () => {
+  const cluster = healthy(3, 1);
+  const follower = cluster.living.find((node) => node !== cluster.leader())!;
+  const isStalled = () => follower.replica!.view().stalled;
+  cluster.filter = (_, to, { type }) => to !== follower.id || (type !== 'Accept' && type !== 'Values');
+  expect(cluster.runUntil(isStalled, 3000)).toBe(false);
+  cluster.propose(follower.id);
+  expect(cluster.runUntil(isStalled, 3000)).toBe(true);
+  cluster.filter = () => true;
+  expect(cluster.runUntil(() => !isStalled(), 1000)).toBe(true);
+});
+
 describe('with slow disks', () => {
   test.each([400, 1000, 4000])(
     'a cluster whose syncs take %i ms elects another leader when the first one dies',
@@ -151,8 +224,8 @@ describe('with connections that are cut in one direction', () => {
   }
 
   const serves = (cluster: Cluster, id: number) => {
-    const { majority, behind } = cluster.node(id).replica!.view();
-    return majority && behind <= server.servingLagRounds;
+    const { majority, behind, stalled } = cluster.node(id).replica!.view();
+    return majority && !stalled && behind <= server.servingLagRounds;
   };
 
   test('a follower that hears its leader but cannot reach it says so, until it can', () => {
@@ -165,6 +238,16 @@ describe('with connections that are cut in one direction', () => {
     cluster.filter = () => true;
     expect(cluster.runUntil(() => serves(cluster, follower), 1000)).toBe(true);
     for (let ms = 0; ms < 5000; ms += 50) expect(serves(cluster.run(50), follower)).toBe(true);
+  });
+
+  test('a follower that reaches nobody does not say that it can serve just because the leader changed', () => {
+    const cluster = healthy(5, 7);
+    const leader = cluster.leader()!.id;
+    const follower = cluster.servers.find((id) => id !== leader)!;
+    cutOff(cluster, new Set(cluster.servers.map((id): Cut => `requested ${follower}>${id}`)));
+    cluster.run(3000).crash(leader);
+    expect(cluster.runUntil(() => serves(cluster, follower), 5000)).toBe(false);
+    expect(cluster.leader()).toBeDefined();
   });
 
   test('servers that say they can serve do commit, some always can, and leaders rarely change', () => {

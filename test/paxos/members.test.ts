@@ -65,7 +65,7 @@ test('a member of a later generation gets no promise and no vote', () => {
 test('the candidate asks a member again as soon as that has entered the generation', () => {
   const bench = server('first');
   bench.step(2, TOLD);
-  const effects = bench.step(4, { type: 'Alive', ballot: floorOf(1), committed: 1, beat: 0, clients: 0 });
+  const effects = bench.step(4, { type: 'Alive', ballot: floorOf(1), committed: 1, beat: 0, clients: 0, busy: false });
   expect(ofType(effects, 'request')).toMatchObject([{ type: 'request', to: 4, message: { type: 'PreVote' } }]);
 });
 

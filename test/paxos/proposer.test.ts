@@ -90,7 +90,7 @@ describe('the proposer', () => {
 
   test('repeats once for peers that answer for the first time on their connections, without backing off', () => {
     const bench = new Bench({ servers: 5 });
-    const alive = { type: 'Alive', ballot: bench.lead(), committed: 0, beat: 1, clients: 0 } as const;
+    const alive = { type: 'Alive', ballot: bench.lead(), committed: 0, beat: 1, clients: 0, busy: false } as const;
     const afterAnswers = (ms: number) =>
       acceptsOf([...[2, 3, 4, 5].flatMap((peer) => bench.step(peer, alive)), ...bench.wait(ms)]);
     bench.propose('a');
@@ -129,7 +129,7 @@ describe('the proposer', () => {
     const acceptsIn = (ms: number) => {
       const effects = bench.wait(ms);
       for (const { beat } of sent(effects, 'Heartbeat')) {
-        bench.step(2, { type: 'Alive', ballot: own, committed: 0, beat, clients: 0 });
+        bench.step(2, { type: 'Alive', ballot: own, committed: 0, beat, clients: 0, busy: false });
       }
       return acceptsOf(effects);
     };

@@ -58,6 +58,8 @@ export class Connection implements Closable {
   /** When the last message arrives each way: none overtakes it. */
   private lastOutMs = 0;
   private lastBackMs = 0;
+  /** The processes whose direction of the present connection is stalled behind a dropped packet. */
+  private readonly stalled = new Set<VirtualProcess>();
 
   constructor(
     private readonly network: Network,
@@ -93,6 +95,7 @@ export class Connection implements Closable {
       return;
     }
     const { process } = established.bound;
+    if (this.stalls(this.process, process, this.options.out, copy)) return;
     const arrive = process.guard(() => established.bound.onFrames(established, copy));
     this.lastOutMs = this.network.carry(this.process, process, this.options.out, copy, this.lastOutMs, arrive);
   }
@@ -101,6 +104,7 @@ export class Connection implements Closable {
   sendBack(frames: Frames): boolean {
     const { established } = this;
     if (!established) return false;
+    if (this.stalls(established.bound.process, this.process, this.options.back, frames)) return true;
     if (this.waiting >= HIGH_WATER) {
       this.network.tap.refused();
       return false;
@@ -153,6 +157,18 @@ export class Connection implements Closable {
     network.agenda.after(network.weather.between(0, NOTICED_MS), disconnected);
   }
 
+  /** As with TCP, nothing arrives after a message that is too large, until missing heartbeats close the connection. */
+  private stalls(from: VirtualProcess, to: VirtualProcess, channel: Channel, frames: Frames): boolean {
+    const { established, network, stalled } = this;
+    if (!stalled.has(from)) {
+      if (!network.weather.isTooLarge(from.host.name, to.host.name, frames)) return false;
+      stalled.add(from);
+      network.agenda.after(SILENT_MS, () => this.established === established && this.reset());
+    }
+    network.tap.sent(from, to.host.name, channel, frames, 'lost');
+    return true;
+  }
+
   /** How long it takes to notice that the other end is gone. */
   private noticedMs(): number {
     const { weather, agenda } = this.network;
@@ -172,6 +188,7 @@ export class Connection implements Closable {
     const established = { connection: this, bound };
     this.established = established;
     this.waiting = 0;
+    this.stalled.clear();
     bound.process.guard(() => bound.onUp(established))();
     this.process.guard(() => {
       if (this.established !== established) return;

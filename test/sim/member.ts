@@ -14,6 +14,7 @@ import type { Page, Posted, Shown, Transcript } from './history';
 import { secretsIn } from './history';
 import type { VirtualProcess } from './process';
 import { Violation } from './trace';
+import { MTU_BYTES } from './weather';
 
 const ROOMS = ['lobby', 'attic', 'cellar'];
 /** Refusals that a person may cause: somebody whom it speaks to is gone, or it may not do what it wants to. */
@@ -187,6 +188,12 @@ export class Member {
     const text = this.newText(randomInt(this.random, 0, 120));
     this.post(text, room, { type: 'say', room, text, kind: 'message' });
     return text;
+  }
+
+  /** Posts a message that does not fit in one packet. */
+  sayMuch(): void {
+    const [text, room] = [this.newText(MTU_BYTES), this.home[0] as string];
+    this.post(text, room, { type: 'say', room, text, kind: 'message' });
   }
 
   /** Reads nothing from the cluster until it is woken. */

@@ -113,6 +113,27 @@ export class NetworkTrouble {
     return id;
   }
 
+  /**
+   * One host's links to the others drop large packets, in one direction or both, until all is repaired. The host has a server, and
+   * a balancer if there are several. @returns the server's id
+   */
+  dropLarge(random: Random): number {
+    const { cluster } = this.scene;
+    const { leader, weather, servers, balancers } = cluster;
+    const server = cluster.spared(random.next() < 0.5 ? leader : pick(servers, random.next()));
+    const inside = [server, ...balancers.slice(1)].map(({ host }) => host.name);
+    const outside = [...servers, ...balancers].map(({ host }) => host.name).filter((name) => !inside.includes(name));
+    const which = pick(['sent', 'received', 'sent and received'], random.next()) as string;
+    for (const one of inside) {
+      for (const other of outside) {
+        if (which !== 'received') weather.dropLarge(one, other);
+        if (which !== 'sent') weather.dropLarge(other, one);
+      }
+    }
+    cluster.note(inside.join(' and '), `loses large packets that are ${which}`);
+    return server.id;
+  }
+
   /** A balancer is cut off until all is repaired. @returns how */
   cutOffBalancer(name: string, random: Random): string {
     const { cluster } = this.scene;

@@ -54,7 +54,7 @@ export const TARGETED: readonly FaultKind[] = [
 ];
 
 /** What lasts when all else is repaired: the others go on without whoever it hits. */
-export const LASTING = ['deaf', 'slow-for-minutes', 'one-way'] as const;
+export const LASTING = ['deaf', 'slow-for-minutes', 'one-way', 'mtu'] as const;
 /** What is so for a whole run: answers that pass for later ones, no disks; what lasts at its end, and what comes after it. */
 export const CONDITIONS = [
   'stale-answers',
@@ -147,11 +147,15 @@ const CONDITION_SHARES: Readonly<Record<Condition, number>> = {
   deaf: 0.2,
   'slow-for-minutes': 0.15,
   'one-way': 0.2,
+  mtu: 0.15,
   members: 0.25,
   greedy: 0.25,
   restores: 0.2,
   versions: 0.2,
 };
+
+/** These conditions are drawn from streams of their own, so that they change nothing else of a seed's plan. */
+const OWN_STREAMS: Partial<Record<Condition, number>> = { versions: 41, mtu: 62 };
 
 /** How many rounds a leader has under way. */
 const ROUNDS = [
@@ -171,7 +175,8 @@ export function planOf(seed: number, options: PlanOptions = {}): Plan {
   const servers = pick(random, SIZES);
   const on = new Set<FaultKind | Condition>(FAULT_KINDS.filter(() => random.next() < SHARE_ON));
   for (const condition of CONDITIONS) {
-    const source = condition === 'versions' ? streamOf(seed, 41) : random;
+    const purpose = OWN_STREAMS[condition];
+    const source = purpose === undefined ? random : streamOf(seed, purpose);
     if (source.next() < CONDITION_SHARES[condition]) on.add(condition);
   }
   if (servers >= GHOST.servers && random.next() < GHOST.share) on.add('ghost');

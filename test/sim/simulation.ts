@@ -19,6 +19,10 @@ import { Warden } from './warden';
 const CALM_WITHIN_MS = 30_000;
 /** The same while something stays wrong. */
 const LASTING_WITHIN_MS = 60_000;
+/** The same while one host drops large packets. */
+const MTU_WITHIN_MS = 15_000;
+/** About this long after posts go on despite that host, its stalled connections are open again. */
+const RECONNECTED_MS = 3000;
 /** A run of so many events does not end. */
 const MAX_EVENTS = 500_000;
 /** A run in which little happens goes on for so many times as long as its faults. */
@@ -150,9 +154,21 @@ class Run {
   private async goOnDespite(lasting: Lasting): Promise<void> {
     const { cluster, trouble } = this;
     const hit = trouble.last(lasting, this.random);
-    await this.goOn(() => cluster.checks.equal(cluster.running.filter(({ id }) => id !== hit)), LASTING_WITHIN_MS);
+    const othersAreEqual = () => cluster.checks.equal(cluster.running.filter(({ id }) => id !== hit));
+    if (lasting === 'mtu') await this.goOnWithLargePosts(othersAreEqual);
+    else await this.goOn(othersAreEqual, LASTING_WITHIN_MS);
     trouble.repair();
     await this.goOn(() => this.isEqual());
+  }
+
+  /** Large posts are confirmed in time, also after the stalled connections were closed and opened again. */
+  private async goOnWithLargePosts(isEqual: () => boolean): Promise<void> {
+    const { cluster } = this;
+    for (const pauseMs of [0, RECONNECTED_MS]) {
+      await this.until(() => false, cluster.nowMs + pauseMs);
+      for (const member of cluster.members) member.process.guard(() => member.sayMuch())();
+      await this.goOn(isEqual, MTU_WITHIN_MS);
+    }
   }
 
   private async goOnDespiteGreed(greedy: Greedy): Promise<void> {

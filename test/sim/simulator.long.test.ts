@@ -25,6 +25,11 @@ test.each([
   expect((await simulate(planOf(seed))).violation).toBeUndefined();
 });
 
+test.each([4, 11])("posts go on while one host's links drop large packets, with seed %i", async (seed) => {
+  const plan = planOf(seed, { servers: 3, kinds: ['mtu'] });
+  expect((await simulate({ ...plan, durationMs: 1000, minEvents: 0 })).violation).toBeUndefined();
+});
+
 test.each(mutants.map(({ name, changes }) => [name, changes] as const))(
   'the bug %s can still be planted',
   (_, changes) => {

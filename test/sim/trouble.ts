@@ -55,6 +55,8 @@ export class Trouble implements Scene {
         return this.hosts.slowForGood(random);
       case 'one-way':
         return this.network.cutOneWay(random);
+      case 'mtu':
+        return this.network.dropLarge(random);
       default:
         return unreachable(lasting);
     }

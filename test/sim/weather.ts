@@ -28,6 +28,9 @@ const TRAVEL_MS = { min: 0.1, more: 0.4 };
 const RECONNECT_MS = { min: 20, max: 300 };
 const HASTY_MS = { min: 1, max: 10 };
 
+/** The largest message that passes a way that drops large packets. Less than a real MTU, because texts are shorter here too. */
+export const MTU_BYTES = 800;
+
 export class Weather {
   /** An answer that comes late is taken for that of whatever is asked then. */
   staleAnswers = false;
@@ -43,6 +46,8 @@ export class Weather {
   /** Ways on which nothing arrives, and on which nothing of some kind does until then. */
   private readonly cuts = new Map<Way, number>();
   private readonly runs = new Map<Way, number>();
+  /** The ways that silently drop large packets. */
+  private readonly blackHoles = new Set<Way>();
 
   constructor(private readonly random: Random) {}
 
@@ -51,6 +56,7 @@ export class Weather {
     this.sumUp();
     this.cuts.clear();
     this.runs.clear();
+    this.blackHoles.clear();
   }
 
   /** @returns what ends it */
@@ -69,6 +75,15 @@ export class Weather {
 
   isCut(from: string, to: string, nowMs: number): boolean {
     return this.cuts.size > 0 && nowMs < (this.cuts.get(way(from, to)) ?? 0);
+  }
+
+  dropLarge(from: string, to: string): void {
+    this.blackHoles.add(way(from, to));
+  }
+
+  isTooLarge(from: string, to: string, frames: readonly Uint8Array[]): boolean {
+    if (this.blackHoles.size === 0 || !this.blackHoles.has(way(from, to))) return false;
+    return frames.reduce((bytes, frame) => bytes + frame.length, 0) > MTU_BYTES;
   }
 
   /** All of one kind is lost on that way, as when a queue is full or a reader was slow to join. */

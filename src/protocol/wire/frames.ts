@@ -18,6 +18,7 @@ import {
   listOf,
   type Of,
   oneOf,
+  optional,
   record,
   type Schema,
   textLike,
@@ -55,6 +56,13 @@ const ClusterName = textLike(/^[\w.-]{0,64}$/, 'the name of a cluster');
 /** Identifies a running process: 16 random hexadecimal digits. */
 const Instance = textLike(/^[0-9a-f]{16}$/, 'an instance');
 const version = countTo(255);
+
+/**
+ * Makes a message larger than one Ethernet packet. A link that drops large packets then stalls at once, and is handled like one that
+ * is cut, instead of passing heartbeats and no posts (ADR 62).
+ */
+export const PADDING = ' '.repeat(1500);
+export const Padding = optional(textTo(PADDING.length));
 
 /**
  * A recipient of a payload. `number` counts the payloads that the server has sent on this assignment: 1, 2, 3, …, modulo 2³².
@@ -163,6 +171,7 @@ export const FromServer = union(
      */
     established: flag,
     clients: count,
+    padding: Padding,
   }),
   /** The server has stopped serving this client, which must ask the balancer for a server again (`hello`). */
   typed('unassign', { assignment: Assignment }),
@@ -194,9 +203,9 @@ export const REFUSAL_TEXTS: Readonly<Record<RefuseReason, string>> = {
 export const ToServer = union(
   /**
    * The balancer's heartbeat. `instance` changes when the balancer restarts or the server registers again. A change tells the
-   * server that its earlier client assignments are no longer valid.
+   * server that its earlier client assignments are no longer valid. `padding` is that of the server's last heartbeat.
    */
-  typed('beat', { instance: Instance }),
+  typed('beat', { instance: Instance, padding: Padding }),
   typed('assign', { assignment: Assignment }),
   typed('gone', { assignment: Assignment }),
   typed('refused', { reason: RefuseReason }),

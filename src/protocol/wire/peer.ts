@@ -1,5 +1,5 @@
 /**
- * The payloads between servers: `[version, cluster, log ID, from, request number, clock, message, tip]`. A message is either part
+ * The payloads between servers: `[version, cluster, log ID, from, request number, clock, message, tip, padding]`. A message is either part
  * of Paxos, or requests or carries a status, a file of the store or a digest.
  */
 
@@ -28,6 +28,7 @@ import {
 import { MAX_SERVERS, ServerId } from '../../paxos/ballot';
 import { PaxosMessage } from '../../paxos/messages';
 import { SERVER_STATES } from './client';
+import { PADDING, Padding } from './frames';
 import { packPayload, unpackPayload } from './msgpack';
 
 // ---- The status of a server ---------------------------------------------------------------------------------------
@@ -264,8 +265,18 @@ export const PeerEnvelope = record({
   message: PeerMessage,
   /** Where the sender's log ends; undefined if it has no events, or the sender is not a server. */
   tip: optional(Tip),
+  padding: Padding,
 });
 export type PeerEnvelope = Of<typeof PeerEnvelope>;
+
+/**
+ * Pads the messages that test a link for large packets: each server's digest, an idle follower's probe of its leader, and pre-votes,
+ * so that a server behind such a link wins no election.
+ */
+export function paddingOf(message: PeerEnvelope['message']): string | undefined {
+  const isProbe = message.type === 'Forward' && message.commands.length === 0;
+  return isProbe || ['StateDigest', 'PreVote', 'PreVoteReply'].includes(message.type) ? PADDING : undefined;
+}
 
 export type PeerCodec = ReturnType<typeof createPeerCodec>;
 

@@ -3,13 +3,15 @@
  * A balancer is identified by its index in the configuration's list, from 0.
  */
 import { EXIT } from '../../lib/exit';
-import { type Assignment, OLDEST_VERSION, REFUSAL_TEXTS, type RefuseReason } from '../../protocol/wire/frames';
+import { type Assignment, OLDEST_VERSION, PADDING, REFUSAL_TEXTS, type RefuseReason } from '../../protocol/wire/frames';
 import type { ServerContext } from '../context';
 import type { Housekeeping } from '../housekeeping';
 import { type AssignedClient, balancerOf } from './assigned';
 
 /** A balancer replies to each heartbeat. After this many go unanswered, client traffic from it is probably being lost too. */
 const UNANSWERED_BEATS = 8;
+/** One of this many heartbeats is padded. All are while the server takes no clients, so that a new connection is tested first. */
+const PADDED_EVERY = 4;
 /** When a balancer has been silent for this long, the clients still assigned through it are dropped. Milliseconds. */
 const ABANDONED_MS = 10_000;
 /** A balancer does not acknowledge `unassign`, so it is repeated after this many of its heartbeat replies. */
@@ -22,6 +24,8 @@ interface Balancer {
   /** When the balancer last replied; undefined if it never has. */
   heardMs: number | undefined;
   beatDueMs: number;
+  /** How many heartbeats were sent. */
+  beats: number;
   /** The state reported to the balancer in the last heartbeat. */
   reported: { readonly serving: boolean; readonly clients: number };
   refuses: boolean;
@@ -43,6 +47,7 @@ export class Balancers {
       instance: '',
       heardMs: undefined,
       beatDueMs: Number.NEGATIVE_INFINITY,
+      beats: 0,
       reported: { serving: false, clients: 0 },
       refuses: false,
       isAbandoned: false,
@@ -132,6 +137,8 @@ export class Balancers {
     const balancer = this.get(at);
     balancer.beatDueMs = nowMs + options.limits.server.beatMs;
     balancer.reported = { serving: this.takesClients(at, nowMs), clients: clients.size };
+    balancer.beats += 1;
+    const isPadded = !balancer.reported.serving || balancer.beats % PADDED_EVERY === 0;
     send({
       type: 'toBalancer',
       balancer: at,
@@ -145,6 +152,7 @@ export class Balancers {
         majority: view.majority,
         established: chat.logId !== '',
         ...balancer.reported,
+        padding: isPadded ? PADDING : undefined,
       },
     });
   }

@@ -1,4 +1,5 @@
 /** A server with two balancers. */
+import { PADDING } from '../../../src/protocol/wire/frames';
 import { assignmentOf } from '../../../src/server/clients/assigned';
 import { UNASSIGN_REPEATS } from '../../../src/server/clients/balancers';
 import { ServerHarness } from '../harness';
@@ -44,6 +45,21 @@ test('the clients of a silent one are given up, and it is told if it returns', (
   for (let left = UNASSIGN_REPEATS; left > 0; left -= 1)
     expect(beat(1)).toEqual([{ type: 'toBalancer', frame: { type: 'unassign', assignment: assignmentOf(1, 7) } }]);
   expect(beat(1)).toEqual([]);
+});
+
+test('one heartbeat in four is padded, and every one to a balancer that does not answer', () => {
+  const { server, beat } = withTwo();
+  const paddedShareOf = (at: number) => {
+    const beats = server.effects.flatMap((effect) =>
+      effect.type === 'toBalancer' && effect.balancer === at && effect.frame.type === 'beat' ? [effect.frame] : [],
+    );
+    return beats.slice(-8).filter(({ padding }) => padding === PADDING).length / 8;
+  };
+  for (let seconds = 0; seconds < 6; seconds += 1) {
+    beat(0);
+    server.pass(1000, 50);
+  }
+  expect([0, 1].map(paddedShareOf)).toEqual([1 / 4, 1]);
 });
 
 test('the end of an assignment is repeated in case it was lost, but not to a restarted balancer', () => {
