@@ -6,6 +6,9 @@ import { MAX_KEYS } from './limits';
 /** `closed`: only invited people can connect. `open`: so can anybody who has the cluster's client key file. */
 export const ACCESS_MODES = ['closed', 'open'] as const;
 
+/** DNS allows no longer name. */
+export const MAX_HOST_UNITS = 255;
+
 export const AccessRules = record({
   mode: oneOf(ACCESS_MODES),
   /** The key of a device. While the cluster has no admin, this device is admitted and its owner becomes the first admin. */
@@ -16,6 +19,8 @@ export const AccessRules = record({
   anonymousUsers: flag,
   /** The key with which gateways prove that they may send push notifications. It belongs to no person. */
   gatewayKey: optional(PersonKey),
+  /** The host name in the chat's URL. Passkeys that were created under another name do not work there. */
+  webHost: optional(textTo(MAX_HOST_UNITS)),
 });
 export type AccessRules = Of<typeof AccessRules>;
 

@@ -226,7 +226,7 @@ export abstract class PeopleState extends LogState {
   setAccess(rules: AccessRules): void {
     this.access = rules;
     this.unlimited = undefined;
-    this.note(`${rules.mode} ${rules.firstAdmin} ${rules.anonymousUsers} ${rules.gatewayKey}`);
+    this.note(`${rules.mode} ${rules.firstAdmin} ${rules.anonymousUsers} ${rules.gatewayKey} ${rules.webHost}`);
     for (const key of rules.unlimited) this.note(key);
   }
 

@@ -3,7 +3,7 @@
  * devices, under keys that nobody can sign with, so whatever lists or revokes devices covers them too.
  */
 import type { Application } from './application';
-import { Identities, refuseOtherSignIn, signInRules } from './identity-state';
+import { Identities, signInRules } from './identity-state';
 import { isPasskey, isRecoveryCode, type PersonKey, withoutCommand } from './ids';
 import { type Device, type EditablePerson, freeDeviceName, hasDevice, MAX_DEVICES, type Person } from './people';
 import { type Refusal, refuse } from './refusals';
@@ -63,12 +63,6 @@ export function endSessionsOf(application: Application, person: Person, device: 
 export function hasProvider(state: ChatState, { key }: Person): boolean {
   const identity = state.table(Identities).of(key);
   return identity?.issuer === signInRules(state).issuer && identity.origin !== 'unconfirmed';
-}
-
-/** Whether removing a device would lock its person out. Passkeys and recovery codes do not help where single sign-on is required. */
-export function isLastWayIn(state: ChatState, person: Person, device: Device): boolean {
-  const works = (key: PersonKey) => !(isPasskey(key) || isRecoveryCode(key)) || !refuseOtherSignIn(state, person.role);
-  return !hasProvider(state, person) && !person.devices.some(({ key }) => key !== device.key && works(key));
 }
 
 /** The owner of a passkey or recovery code, unless it was revoked. */

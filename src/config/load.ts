@@ -42,7 +42,8 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     ]);
   }
   const { firstNick, ...people } = written.people;
-  const { gateway } = written;
+  const { gateway, url } = written;
+  const webHost = url && new URL(url).hostname;
   const absolute = (name: string | undefined) => name && path.resolve(folder, name);
   return {
     file,
@@ -54,9 +55,9 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     balancers,
     storage: written.storage,
     keys: path.resolve(folder, written.keys),
-    access: { mode: written.access, firstAdmin: undefined, ...people },
+    access: { mode: written.access, firstAdmin: undefined, ...people, webHost },
     signIn: written.signIn && signInOf(file, written.signIn.oidc),
-    url: written.url,
+    url,
     gateway: gateway && { ...gateway, tlsCert: absolute(gateway.tlsCert), tlsKey: absolute(gateway.tlsKey) },
     firstNick,
     limits: limitsOf(written.timeouts, written.limits),

@@ -1,7 +1,7 @@
 /** What a configuration file may contain, and the checked configuration that the program uses. */
 import { isIPv4, isIPv6 } from 'node:net';
 import * as z from 'zod';
-import { ACCESS_MODES, type AccessRules, MAX_ISSUER_UNITS, type SignInRules } from '../chat/access';
+import { ACCESS_MODES, type AccessRules, MAX_HOST_UNITS, MAX_ISSUER_UNITS, type SignInRules } from '../chat/access';
 import { baseUrlOf } from '../lib/format';
 import { A_NETWORK, isNetwork } from '../lib/networks';
 import { isKeyText } from '../lib/signer';
@@ -45,7 +45,7 @@ export function isAddress(text: string): boolean {
 /** Whether the web app can work at this URL. Browsers allow key generation only over HTTPS or on localhost. */
 export function isWebAppUrl(text: string): boolean {
   const secure = /^(?:https:\/\/[^#\s]+|http:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?(?:\/[^#\s]*)?)$/;
-  return secure.test(text) && URL.canParse(text);
+  return secure.test(text) && URL.canParse(text) && new URL(text).hostname.length <= MAX_HOST_UNITS;
 }
 
 /** Detects malformed IP addresses such as 10.0.0.256, 10.0.1 or [fe80:1], which the address patterns would accept. */

@@ -37,6 +37,18 @@ test('a recovery code adds one device, which may retry', () => {
   expect(methods(world)).toMatchObject({ rows: [{ passkey: true, recoveryCode: false }] });
 });
 
+test.each([
+  ['chat.example.org', true],
+  ['new.example.org', false],
+  ['example.org', false],
+])('if the chat is at %s, a passkey from chat.example.org counts as a way back in: %s', (webHost, counts) => {
+  const world = World.withTwo().governedBy(ALICE, { webHost });
+  world.does(BOB, { ...addPasskey(1), origin: 'https://chat.example.org:8443' });
+  expect(methods(world)).toMatchObject({ rows: [{ passkey: counts }] });
+  world.does(BOB, { type: 'remove-device', device: 'laptop' });
+  expect(names(world)).toEqual(counts ? ['passkey'] : ['laptop', 'passkey']);
+});
+
 test('a new recovery code replaces the old one, and is neither a password nor a token', () => {
   const world = prepared();
   const next = newCode('add-recovery-code', { randomBytes: (count) => new Uint8Array(count) });

@@ -5,9 +5,10 @@ import { Name, PersonKey } from '../ids';
 import { type Device, freeDeviceName, type Person, refuseDevice, unusedPasswordKey } from '../people';
 import { refuseCode } from '../preconditions';
 import { refuse } from '../refusals';
-import { endSessionsOf, isLastWayIn } from '../sign-in';
+import { endSessionsOf } from '../sign-in';
 import type { ChatState } from '../state';
 import { cancelLinksOf } from '../temporary-accounts';
+import { isLastWayIn } from './passkeys';
 
 /** The minimum length of a key prefix that selects a device. */
 const MIN_KEY = 4;

@@ -4,10 +4,11 @@ import { command, feature, internal, query, type Result } from '../feature';
 import { refuseOtherSignIn } from '../identity-state';
 import { CODE_HASH, isPasskey, isRecoveryCode, Name, PersonKey, passkeyKey, recoveryCodeKey } from '../ids';
 import { KeyedTable } from '../keyed-table';
-import { freeDeviceName, isBot, refuseDevice, refuseNewKey } from '../people';
+import { type Device, freeDeviceName, isBot, type Person, refuseDevice, refuseNewKey } from '../people';
 import { refuseCode } from '../preconditions';
 import { refuse } from '../refusals';
 import { hasProvider, revokeRecoveryCode } from '../sign-in';
+import type { ChatState } from '../state';
 import type { TableFormat } from '../table';
 
 export const MAX_PASSKEYS = 16;
@@ -36,6 +37,21 @@ export class Passkeys extends KeyedTable<Passkey> {
   onDevicesRevoked(_: PersonKey, devices: readonly PersonKey[]): void {
     for (const key of devices) if (this.byKey.delete(key)) this.state.note(`no passkey ${key}`);
   }
+}
+
+/** Whether a key is that of a passkey which works at the chat's URL. Browsers bind a passkey to the host name where it was created. */
+function isUsablePasskey(state: ChatState, key: PersonKey): boolean {
+  const { webHost } = state.access;
+  const origin = state.table(Passkeys).get(key)?.origin;
+  return origin !== undefined && (webHost === undefined || origin.replace(/:\d+$/, '').endsWith(`//${webHost}`));
+}
+
+/** Whether removing a device would lock its person out. Passkeys and recovery codes do not help where single sign-on is required. */
+export function isLastWayIn(state: ChatState, person: Person, device: Device): boolean {
+  const mayVouch = !refuseOtherSignIn(state, person.role);
+  const works = (key: PersonKey) =>
+    isPasskey(key) ? mayVouch && isUsablePasskey(state, key) : mayVouch || !isRecoveryCode(key);
+  return !hasProvider(state, person) && !person.devices.some(({ key }) => key !== device.key && works(key));
 }
 
 /** `id`: the hash of the WebAuthn credential ID. */
@@ -80,7 +96,7 @@ const signInMethods = query('sign-in-methods', {
     if (refuseOtherSignIn(state, person.role)) return [];
     const keys = person.devices.map((one) => one.key);
     return [
-      { passkey: keys.some(isPasskey), recoveryCode: keys.some(isRecoveryCode), provider: hasProvider(state, person) },
+      { passkey: keys.some((one) => isUsablePasskey(state, one)), recoveryCode: keys.some(isRecoveryCode), provider: hasProvider(state, person) },
     ];
   },
   format: (rows) =>
