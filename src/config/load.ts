@@ -58,6 +58,7 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     access: { mode: written.access, firstAdmin: undefined, ...people, webHost },
     signIn: written.signIn && signInOf(file, written.signIn.oidc),
     url,
+    formerHost: written.formerHost,
     gateway: gateway && { ...gateway, tlsCert: absolute(gateway.tlsCert), tlsKey: absolute(gateway.tlsKey) },
     firstNick,
     limits: limitsOf(written.timeouts, written.limits),

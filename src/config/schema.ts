@@ -35,6 +35,7 @@ const TO_CONNECT = {
 const TO_LISTEN = { error: 'where to listen on this host, like tcp://*:7101 or tcp://10.0.0.1:7101' };
 const A_NAME = { error: 'a name of 1 to 64 letters, digits, "-", "_" or "."' };
 export const A_URL = { error: 'an address like https://chat.example.org, or http://localhost:6680' };
+const A_HOST_NAME = { error: 'a host name in lower case, like old.example.org' };
 const A_FOLDER = { error: 'a folder, relative to this file or absolute' };
 
 /** Whether a text has the form of an address to which others can connect. */
@@ -212,6 +213,10 @@ export const clusterSchema = object('an object with cluster, servers and balance
   keys: folder.default('keys'),
   access: z.enum(ACCESS_MODES, { error: '"closed" or "open"' }).default('closed'),
   url: z.string(A_URL).refine(isWebAppUrl, A_URL).optional(),
+  formerHost: z
+    .string(A_NAME)
+    .regex(/^[a-z\d-]+(\.[a-z\d-]+)+$/, A_NAME)
+    .optional(),
   gateway: gateway.optional(),
   people: people.prefault({}),
   signIn: object('an object with oidc', { oidc }).optional(),
@@ -260,6 +265,8 @@ export interface ClusterConfig {
   /** The public URL of the web app. Invitation links begin with it. */
   readonly url?: string | undefined;
   /** The options of the gateway that `synod run` starts. Its file paths are absolute. */
+  /** The host name that `url` had before. Caddy keeps serving it, so that browsers can move. */
+  readonly formerHost?: string | undefined;
   readonly gateway?: ClusterFile['gateway'];
   /** The nick for which `synod run` creates an invitation while the chat has no admin yet. */
   readonly firstNick?: string | undefined;

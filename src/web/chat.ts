@@ -431,6 +431,12 @@ export class Chat {
     }
   }
 
+  /** The chat's URL, if this page is at another origin. */
+  get movedTo(): string | undefined {
+    const url = this.options.socket.greeting?.url;
+    return url && new URL(url).origin !== location.origin ? url : undefined;
+  }
+
   async checkSignInMethods(): Promise<void> {
     const answer = await this.requests.sendQuery({ type: 'query', what: 'sign-in-methods', name: '' });
     this.mayBeLockedOut = answer.type === 'answer' && answer.rows.some((row) => !Object.values(row).includes(true));

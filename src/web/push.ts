@@ -62,7 +62,7 @@ async function turnOnPush(chat: Chat, isRequested: boolean): Promise<void> {
   if (problem && isRequested) chat.act((model) => errorNotice(model, `${ONLY_OPEN}: ${problem}`));
 }
 
-async function turnOffPush(chat: Chat): Promise<void> {
+export async function turnOffPush(chat: Chat): Promise<void> {
   const [endpoint] = load<[string]>('push') ?? [];
   show(chat, 'off');
   if (endpoint === undefined) return;

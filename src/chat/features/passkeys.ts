@@ -96,7 +96,11 @@ const signInMethods = query('sign-in-methods', {
     if (refuseOtherSignIn(state, person.role)) return [];
     const keys = person.devices.map((one) => one.key);
     return [
-      { passkey: keys.some((one) => isUsablePasskey(state, one)), recoveryCode: keys.some(isRecoveryCode), provider: hasProvider(state, person) },
+      {
+        passkey: keys.some((one) => isUsablePasskey(state, one)),
+        recoveryCode: keys.some(isRecoveryCode),
+        provider: hasProvider(state, person),
+      },
     ];
   },
   format: (rows) =>

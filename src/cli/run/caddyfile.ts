@@ -12,12 +12,14 @@ export function canBePublic(host: string): boolean {
 
 /** @returns undefined unless the host has a gateway that expects a local proxy */
 export function caddyfileOf(config: ClusterConfig, host: string): string | undefined {
-  const { url, gateway, balancers } = config;
+  const { url, formerHost, gateway, balancers } = config;
   const balancer = balancers.find(({ clients }) => hostOf(clients) === host);
   if (!balancer || !url?.startsWith('https:') || !gateway?.proxies.includes('127.0.0.1')) return undefined;
   const chat = new URL(webAppAddress(url));
   const own = new URL(hostUrlOf(config, balancer) ?? chat);
-  const sites = new Set([chat.origin, ...(canBePublic(own.hostname) ? [own.origin] : [])]);
+  const former = Object.assign(new URL(chat), { hostname: formerHost ?? chat.hostname });
+  const shared = former.origin === chat.origin ? [chat] : [chat, former];
+  const sites = new Set([...shared.map(({ origin }) => origin), ...(canBePublic(own.hostname) ? [own.origin] : [])]);
   const peers = [...new Set(balancers.map(({ clients }) => hostOf(clients)))].filter((other) => other !== host);
   const toGateway = block(`reverse_proxy 127.0.0.1:${gateway.webPort}`, [
     '# Holds requests while the gateway restarts. A 502 would end an EventSource for good.',
@@ -35,7 +37,7 @@ export function caddyfileOf(config: ClusterConfig, host: string): string | undef
       ...(pathname === '/' ? toGateway : below),
       ...(peers.length > 0 ? onlyHttpChallenge : []),
     ]),
-    ...(peers.length > 0 ? challengeForwarding(chat, peers) : []),
+    ...(peers.length > 0 ? shared.flatMap((site) => challengeForwarding(site, peers)) : []),
     '',
   ].join('\n');
 }

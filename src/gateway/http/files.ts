@@ -77,7 +77,12 @@ export function fileRoutes(downloads: Downloads, requests: Requests, callers: Ca
   const asText = (headers: object) => (why: Problem) =>
     respond(`${why.message}\n`, 'text/plain; charset=utf-8', statusOf(why.code), headers);
   const download = ({ req, env }: Context<{ Bindings: Bindings }>, id: string, name?: string) => {
-    const file = { id, name, isPreview: req.query('preview') !== undefined, isSaved: req.query('download') !== undefined };
+    const file = {
+      id,
+      name,
+      isPreview: req.query('preview') !== undefined,
+      isSaved: req.query('download') !== undefined,
+    };
     const { headers } = env.incoming;
     const ticket =
       req.query('ticket') ?? /^Ticket (.+)/.exec(headers.authorization ?? '')?.[1] ?? ticketInCookies(headers);

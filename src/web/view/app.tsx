@@ -33,6 +33,7 @@ import { goTo, listedRooms, Sidebar } from './sidebar';
 import { ThreadView } from './thread';
 
 const SignedOut = lazy(async () => (await import('../sign-in/signed-out')).SignedOut);
+const Moved = lazy(async () => (await import('../sign-in/moved')).Moved);
 const PasskeyOffer = lazy(async () => (await import('../sign-in/offer')).PasskeyOffer);
 
 /** A connection problem gets a banner only after it has lasted this long. */
@@ -61,7 +62,7 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
   const icon = chatIcon(chat.model);
   useEffect(() => document.querySelector('[rel=icon]')?.setAttribute('href', icon), [icon]);
 
-  const { model, ending, announcements } = chat;
+  const { model, ending, announcements, movedTo } = chat;
   const rooms = roomsOf(model);
   if (ending) {
     const unsent =
@@ -93,8 +94,9 @@ export function App({ chat, gateway }: { chat: Chat; gateway: GatewayCheck }) {
           <main>
             <div class="room">
               <Header chat={chat} />
-              {chat.mayBeLockedOut && <PasskeyOffer chat={chat} fallback="" />}
-              <NotificationOffer chat={chat} />
+              {movedTo && <Moved chat={chat} url={movedTo} fallback="" />}
+              {!movedTo && chat.mayBeLockedOut && <PasskeyOffer chat={chat} fallback="" />}
+              {!movedTo && <NotificationOffer chat={chat} />}
               <Conversation key={name} chat={chat} pane="room" />
               <p class="typing truncated" aria-hidden="true">
                 {sanitize(formatTyping(model))}

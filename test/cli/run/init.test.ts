@@ -6,6 +6,7 @@ import { signerFor } from '../../../src/cli/chat/identity';
 import { targetOf } from '../../../src/cli/chat/target';
 import { identityOf } from '../../../src/cli/folders';
 import { keygen } from '../../../src/cli/maintain/keygen';
+import { caddyfileOf } from '../../../src/cli/run/caddyfile';
 import { partsOf } from '../../../src/cli/run/host-parts';
 import { init } from '../../../src/cli/run/init';
 import { commandOf } from '../../../src/cli/run/run';
@@ -257,6 +258,15 @@ describe('on several hosts', () => {
       }
       expect(caddyfileIn(out, 'b.example.org')).toContain('acme-challenge/* a.example.org:80 c.example.org:80 {');
       expect(told).not.toContain('no public DNS name');
+    });
+
+    test("the chat's former name is served, and gets certificates, like its present one", async () => {
+      const out = next();
+      await init({ ...flags, out });
+      const config = { ...loadConfig(path.join(out, 'cluster.json')), formerHost: 'old.example.org' };
+      const caddyfile = caddyfileOf(config, 'a.example.org');
+      expect(caddyfile).toContain(`\n${flags.url}, https://old.example.org, https://a.example.org {\n`);
+      expect(caddyfile).toContain('\nhttp://old.example.org {\n');
     });
 
     test('a name that cannot be public gets a warning, and Caddy asks for no certificate for it', async () => {

@@ -1,0 +1,32 @@
+/** The banner at an address other than the chat's URL, such as its former one. A browser's key works only at the origin that made it. */
+
+import { useState } from 'preact/hooks';
+import { linkOf } from '../../client/session/invitations';
+import type { Chat } from '../chat';
+import { sentence } from '../notice-text';
+import { turnOffPush } from '../push';
+
+export function Moved({ chat, url }: { chat: Chat; url: string }) {
+  const [isBusy, setBusy] = useState(false);
+  const move = async () => {
+    if (isBusy) return;
+    setBusy(true);
+    const outcome = await chat.requests.invite({ type: 'invite' });
+    if (outcome.type === 'error') chat.toasts.add(sentence(outcome.message), true);
+    else {
+      // Otherwise both addresses would show each notification.
+      await chat.prefer('notify', 'off', true);
+      await turnOffPush(chat);
+      location.assign(linkOf(url, { join: outcome.code, nick: chat.model.nick }));
+    }
+    setBusy(false);
+  };
+  return (
+    <div class="banner offer">
+      <p aria-live="polite">This chat is now at {new URL(url).host}.</p>
+      <button type="button" onClick={move}>
+        Sign in there
+      </button>
+    </div>
+  );
+}
