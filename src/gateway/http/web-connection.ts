@@ -6,6 +6,7 @@
 
 import { balancerKeyOf, connectBalancers } from '../../client/session/balancers';
 import type { ClientLimits } from '../../config/client-limits';
+import { baseUrlOf } from '../../lib/format';
 import { memoizeLast } from '../../lib/memoize';
 import { TokenBucket } from '../../lib/rate';
 import { keyText } from '../../lib/signer';
@@ -86,7 +87,8 @@ export class WebConnection implements Handler {
           cluster,
           balancerKey: balancerKeyOf(gateway),
           limits,
-          url,
+          // The gateway's own configuration counts first. While the URL is being changed, its balancer may still report the old one.
+          url: url && baseUrlOf(gateway.baseLink?.() ?? url),
           gateways,
         };
         this.hasSentHello = false;
