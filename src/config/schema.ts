@@ -284,9 +284,9 @@ export function endpointsOf({ balancers }: Pick<ClusterConfig, 'balancers'>): re
  */
 export function hostUrlOf({ url, gateway }: Pick<ClusterConfig, 'url' | 'gateway'>, balancer: BalancerConfig) {
   if (balancer.url) return baseUrlOf(balancer.url);
+  if (!gateway || !url?.startsWith('https:')) return undefined;
   const hostname = hostOf(balancer.clients);
-  if (!gateway || !url?.startsWith('https:') || isLoopbackHost(hostname)) return undefined;
-  return Object.assign(new URL(baseUrlOf(url)), { hostname }).href;
+  return isLoopbackHost(hostname) ? undefined : Object.assign(new URL(baseUrlOf(url)), { hostname }).href;
 }
 
 /** The hosts' own public addresses, to which clients move when the chat's URL leads to a dead host. */
