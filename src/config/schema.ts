@@ -214,8 +214,8 @@ export const clusterSchema = object('an object with cluster, servers and balance
   access: z.enum(ACCESS_MODES, { error: '"closed" or "open"' }).default('closed'),
   url: z.string(A_URL).refine(isWebAppUrl, A_URL).optional(),
   formerHost: z
-    .string(A_NAME)
-    .regex(/^[a-z\d-]+(\.[a-z\d-]+)+$/, A_NAME)
+    .string(A_HOST_NAME)
+    .regex(/^[a-z\d-]+(\.[a-z\d-]+)+$/, A_HOST_NAME)
     .optional(),
   gateway: gateway.optional(),
   people: people.prefault({}),
