@@ -2,22 +2,23 @@
  * `synod deploy`: gives each host its folder, installs what it lacks (ops/install.sh), and restarts the hosts one at a time.
  * It checks all hosts before it changes any, and can be run again after any failure.
  */
-import { existsSync } from 'node:fs';
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { withBackup } from '../../backup/folder';
 import { updateAddresses } from '../../config/keys/generate';
 import { readPublicKeys } from '../../config/keys/public-keys';
-import { type ClusterConfig, hostOf } from '../../config/schema';
+import { type ClusterConfig, hostOf, isLoopbackHost } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
 import { logOf } from '../../lib/log';
-import { ROOT, VERSION } from '../../lib/version';
+import { ROOT } from '../../lib/version';
 import { type ConfigFlags, configOf, print } from '../context';
 import { forgetMemberChanges } from '../data/backup';
 import { usageError } from '../errors';
 import { caddyfileOf } from './caddyfile';
 import { inviteFirstAdmin } from './first-admin';
-import { FILE, fillHostFolder, hostsIn, KEYS, keyFilesOf, runsHere, THIS_HOST_FILE } from './host-folders';
+import { FILE, fillHostFolder, HOME, hostsIn, KEYS, keyFilesOf, runsHere, THIS_HOST_FILE } from './host-folders';
 import { bare, UNKNOWN_NAME } from './host-names';
 import { Shell } from './ssh';
 
@@ -31,12 +32,12 @@ export interface DeployFlags extends ConfigFlags {
   readonly thisHost?: string | undefined;
 }
 
-/** The folder from which a host runs. */
-const HOME = '/var/lib/synod';
 /** The folder in which files arrive. Only root can enter it. */
 const STAGE = '/var/lib/synod-incoming';
 const SYNOD = '/usr/local/bin/synod';
-const OPS = '/usr/local/lib/node_modules/synod/ops';
+const PACKAGE = '/usr/local/lib/node_modules/synod';
+/** This file identifies a build, because it names the other files by their hashes. Checkouts between releases share a version. */
+const MAIN = 'dist/program/main.js';
 const PACKAGE_FILES = ['package.json', 'dist/program', 'dist/web', 'src/bin.js', 'docs', 'ops'];
 /** The exit status with which a host reports its first failed requirement; later ones count up from it. */
 const UNMET = 100;
@@ -64,26 +65,34 @@ export function checkHosts(config: ClusterConfig, hosts: readonly string[], flag
     const needs = requirementsOf(config, host, hosts, flags);
     const tests = needs.map(([test], at) => `{ ${test}; } >/dev/null 2>&1 || exit ${UNMET + at}`);
     const identify = 'cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/net';
-    const { status, output, errors } = new Shell(host, host === flags.thisHost || runsHere(config, host)).attempt(
-      [...tests, identify].join('\n'),
-    );
-    const noLogin = `cannot log in as root (${errors.split('\n').at(-1)}); check its DNS record and your ssh key. To skip a dead host, name the others`;
+    const { status, output, errors } = shellAt(config, host, flags).attempt([...tests, identify].join('\n'));
+    const noLogin = `cannot log in as root (${errors.split('\n').at(-1)}); check its DNS record and your ssh key`;
     if (status !== 0) throw refuse(needs[Number(status) - UNMET]?.[1] ?? noLogin);
     if (machines.has(output)) throw refuse(`is the same machine as ${machines.get(output)}; correct its DNS record`);
     machines.set(output, host);
   }
 }
 
+/** Only the installed folder proves that this is the host that it names: a copy of it may be on any machine. */
+function shellAt(config: ClusterConfig, host: string, { thisHost }: DeployFlags): Shell {
+  const isInstalled = path.resolve(config.file, '..') === HOME;
+  return new Shell(host, isLoopbackHost(host) || (isInstalled && (host === thisHost || runsHere(config, host))));
+}
+
 /** A shell test that a host must pass, and what to say if it does not. */
 type Requirement = readonly [test: string, advice: string];
 
-function requirementsOf(config: ClusterConfig, host: string, hosts: readonly string[], { upgrade }: DeployFlags) {
+function requirementsOf(config: ClusterConfig, host: string, hosts: readonly string[], flags: DeployFlags) {
   const hasCaddyfile = caddyfileOf(config, host) !== undefined;
   const names = hasCaddyfile && config.url ? [...hosts, hostOf(config.url)] : hosts;
   // Keys are replaced one at a time, so a host of this cluster knows at least one of them.
   const anyKey = [...readPublicKeys(config, []).values()].map((key) => `-e ${shellWord(key)}`).join(' ');
   const moveAway = `correct the name or its DNS record, or stop synod there and move ${HOME} away`;
   const named = `${HOME}/${THIS_HOST_FILE}`;
+  const build = createHash('sha256')
+    .update(readFileSync(path.join(ROOT, MAIN)))
+    .digest('hex');
+  const generation = `"$(grep -soP '"generation": *\\K\\d+' ${HOME}/${FILE} || echo 0)"`;
   const all: readonly (Requirement | false)[] = [
     ['[ "$(id -u)" = 0 ]', 'only root can install; run this as root'],
     ['[ -d /run/systemd/system ]', 'does not run systemd; start synod run there in another way'],
@@ -98,9 +107,10 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
     ...names.map((name) => [`getent ahosts ${bare(name)}`, `does not know the name ${name}; ${UNKNOWN_NAME}`] as const),
     [`[ ! -e ${HOME}/${FILE} ] || grep -F ${anyKey} ${HOME}/${KEYS}/public.json`, `has another cluster; ${moveAway}`],
     [`[ ! -e ${named} ] || grep -ixF ${shellWord(host)} ${named}`, `has the folder of another host; ${moveAway}`],
-    !upgrade && [
-      `[ ! -e ${SYNOD} ] || [ "$(${SYNOD} --version)" = ${VERSION} ]`,
-      `has another version than ${VERSION}; use that version here, or run synod deploy --upgrade`,
+    !flags.restore && [`[ ${generation} -le ${config.generation ?? 0} ]`, `has a newer ${FILE}; use the newest copy`],
+    !flags.upgrade && [
+      `[ ! -e ${SYNOD} ] || sha256sum ${PACKAGE}/${MAIN} | grep ${build}`,
+      'has another version of Synod; use that one here, or run synod deploy --upgrade',
     ],
   ];
   return all.filter((one) => one !== false);
@@ -110,7 +120,7 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
 export async function deployTo(config: ClusterConfig, hosts: readonly string[], flags: DeployFlags = {}) {
   const { restore, fenceAbove = 0 } = flags;
   await updateAddresses(config);
-  const shells = hosts.map((host) => new Shell(host, runsHere(config, host)));
+  const shells = hosts.map((host) => shellAt(config, host, flags));
   if (restore !== undefined)
     for (const shell of shells) shell.run('if [ -e /etc/systemd/system/synod.service ]; then systemctl stop synod; fi');
   const running = shells.filter((shell) => shell.attempt('systemctl is-active synod').status === 0);
@@ -125,6 +135,17 @@ export async function deployTo(config: ClusterConfig, hosts: readonly string[], 
   }
   for (const shell of shells)
     print(`${shell.host}: ${shell.run('systemctl start synod; systemctl show --value -p StatusText synod')}`);
+}
+
+/**
+ * Starts the new hosts of a membership change, and restarts no other: if it replaces a dead host, a restart would stop the chat.
+ * Running servers and balancers find the new servers in their configuration by themselves. @throws ExitError, ConfigError
+ */
+export async function deployNewcomers(config: ClusterConfig, hosts: readonly string[]): Promise<void> {
+  for (const shell of hosts.map((host) => shellAt(config, host, {}))) {
+    await install(config, shell, {});
+    shell.run('systemctl start --no-block synod');
+  }
 }
 
 async function install(config: ClusterConfig, shell: Shell, { upgrade }: DeployFlags): Promise<void> {
@@ -150,7 +171,7 @@ async function install(config: ClusterConfig, shell: Shell, { upgrade }: DeployF
   const top = path.dirname(config.file);
   const secret = config.signIn && path.relative(top, config.signIn.oidc.clientSecretFile);
   if (secret && !secret.startsWith('..')) shell.send(top, [secret], `${STAGE}/host`);
-  shell.run(`cd ${STAGE}/host; sh ${OPS}/install.sh; rm -r ${STAGE}`);
+  shell.run(`cd ${STAGE}/host; sh ${PACKAGE}/ops/install.sh; rm -r ${STAGE}`);
 }
 
 /** Moves a host's data aside, and restores the backup there. @returns what `synod restore` reports, without its next step */
