@@ -42,7 +42,8 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     ]);
   }
   const { firstNick, ...people } = written.people;
-  const { gateway } = written;
+  const { gateway, url } = written;
+  const webHost = url && new URL(url).hostname;
   const absolute = (name: string | undefined) => name && path.resolve(folder, name);
   return {
     file,
@@ -55,9 +56,10 @@ function resolve(file: string, written: ClusterFile): ClusterConfig {
     storage: written.storage,
     maxBackupAgeHours: written.maxBackupAgeHours,
     keys: path.resolve(folder, written.keys),
-    access: { mode: written.access, firstAdmin: undefined, ...people },
+    access: { mode: written.access, firstAdmin: undefined, ...people, webHost },
     signIn: written.signIn && signInOf(file, written.signIn.oidc),
-    url: written.url,
+    url,
+    formerHost: written.formerHost,
     gateway: gateway && { ...gateway, tlsCert: absolute(gateway.tlsCert), tlsKey: absolute(gateway.tlsKey) },
     firstNick,
     limits: limitsOf(written.timeouts, written.limits),

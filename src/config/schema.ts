@@ -1,7 +1,7 @@
 /** What a configuration file may contain, and the checked configuration that the program uses. */
 import { isIPv4, isIPv6 } from 'node:net';
 import * as z from 'zod';
-import { ACCESS_MODES, type AccessRules, MAX_ISSUER_UNITS, type SignInRules } from '../chat/access';
+import { ACCESS_MODES, type AccessRules, MAX_HOST_UNITS, MAX_ISSUER_UNITS, type SignInRules } from '../chat/access';
 import { baseUrlOf } from '../lib/format';
 import { A_NETWORK, isNetwork } from '../lib/networks';
 import { isKeyText } from '../lib/signer';
@@ -35,6 +35,7 @@ const TO_CONNECT = {
 const TO_LISTEN = { error: 'where to listen on this host, like tcp://*:7101 or tcp://10.0.0.1:7101' };
 const A_NAME = { error: 'a name of 1 to 64 letters, digits, "-", "_" or "."' };
 export const A_URL = { error: 'an address like https://chat.example.org, or http://localhost:6680' };
+const A_HOST_NAME = { error: 'a host name in lower case, like old.example.org' };
 const A_FOLDER = { error: 'a folder, relative to this file or absolute' };
 
 /** Whether a text has the form of an address to which others can connect. */
@@ -45,7 +46,7 @@ export function isAddress(text: string): boolean {
 /** Whether the web app can work at this URL. Browsers allow key generation only over HTTPS or on localhost. */
 export function isWebAppUrl(text: string): boolean {
   const secure = /^(?:https:\/\/[^#\s]+|http:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\])(?::\d+)?(?:\/[^#\s]*)?)$/;
-  return secure.test(text) && URL.canParse(text);
+  return secure.test(text) && URL.canParse(text) && new URL(text).hostname.length <= MAX_HOST_UNITS;
 }
 
 /** Detects malformed IP addresses such as 10.0.0.256, 10.0.1 or [fe80:1], which the address patterns would accept. */
@@ -213,6 +214,10 @@ export const clusterSchema = object('an object with cluster, servers and balance
   keys: folder.default('keys'),
   access: z.enum(ACCESS_MODES, { error: '"closed" or "open"' }).default('closed'),
   url: z.string(A_URL).refine(isWebAppUrl, A_URL).optional(),
+  formerHost: z
+    .string(A_HOST_NAME)
+    .regex(/^[a-z\d-]+(\.[a-z\d-]+)+$/, A_HOST_NAME)
+    .optional(),
   gateway: gateway.optional(),
   people: people.prefault({}),
   signIn: object('an object with oidc', { oidc }).optional(),
@@ -263,6 +268,8 @@ export interface ClusterConfig {
   /** The public URL of the web app. Invitation links begin with it. */
   readonly url?: string | undefined;
   /** The options of the gateway that `synod run` starts. Its file paths are absolute. */
+  /** The host name that `url` had before. Caddy keeps serving it, so that browsers can move. */
+  readonly formerHost?: string | undefined;
   readonly gateway?: ClusterFile['gateway'];
   /** The nick for which `synod run` creates an invitation while the chat has no admin yet. */
   readonly firstNick?: string | undefined;
@@ -280,9 +287,9 @@ export function endpointsOf({ balancers }: Pick<ClusterConfig, 'balancers'>): re
  */
 export function hostUrlOf({ url, gateway }: Pick<ClusterConfig, 'url' | 'gateway'>, balancer: BalancerConfig) {
   if (balancer.url) return baseUrlOf(balancer.url);
+  if (!gateway || !url?.startsWith('https:')) return undefined;
   const hostname = hostOf(balancer.clients);
-  if (!gateway || !url?.startsWith('https:') || isLoopbackHost(hostname)) return undefined;
-  return Object.assign(new URL(baseUrlOf(url)), { hostname }).href;
+  return isLoopbackHost(hostname) ? undefined : Object.assign(new URL(baseUrlOf(url)), { hostname }).href;
 }
 
 /** The hosts' own public addresses, to which clients move when the chat's URL leads to a dead host. */

@@ -59,6 +59,13 @@ const Instance = textLike(/^[0-9a-f]{16}$/, 'an instance');
 const version = countTo(255);
 
 /**
+ * Makes a message larger than one Ethernet packet. A link that drops large packets then stalls at once, and is handled like one that
+ * is cut, instead of passing heartbeats and no posts (ADR 62).
+ */
+export const PADDING = ' '.repeat(1500);
+export const Padding = optional(textTo(PADDING.length));
+
+/**
  * A recipient of a payload. `number` counts the payloads that the server has sent on this assignment: 1, 2, 3, …, modulo 2³².
  * From a gap the client detects lost payloads, and then reads what it missed.
  */
@@ -178,6 +185,7 @@ export const FromServer = union(
      */
     established: flag,
     clients: count,
+    padding: Padding,
   }),
   /** The server has stopped serving this client, which must ask the balancer for a server again (`hello`). */
   typed('unassign', { assignment: Assignment }),
@@ -209,9 +217,9 @@ export const REFUSAL_TEXTS: Readonly<Record<RefuseReason, string>> = {
 export const ToServer = union(
   /**
    * The balancer's heartbeat. `instance` changes when the balancer restarts or the server registers again. A change tells the
-   * server that its earlier client assignments are no longer valid.
+   * server that its earlier client assignments are no longer valid. `padding` is that of the server's last heartbeat.
    */
-  typed('beat', { instance: Instance }),
+  typed('beat', { instance: Instance, padding: Padding }),
   typed('assign', { assignment: Assignment }),
   typed('gone', { assignment: Assignment }),
   typed('refused', { reason: RefuseReason }),
