@@ -13,7 +13,7 @@ import type { Cancel } from '../lib/machine';
 import type { RefusalReason } from '../protocol/transport/security';
 import type { Frames, OnConnectionChange } from '../protocol/transport/transport';
 import { decodeBundle, encodeBundle, inGroups, nextNumber, type Parcel } from '../protocol/wire/bundles';
-import { decodeToClient, encodeClient } from '../protocol/wire/frames';
+import { decodeToClient, encodeClient, PADDING } from '../protocol/wire/frames';
 
 const EMPTY = new Uint8Array(0);
 /** The target size of a batch of client messages sent to the balancer. It is below the balancer's maximum frame size. */
@@ -28,7 +28,7 @@ const MIN_WAITING = 4;
 const MESSAGE_BYTES = 512;
 
 /** The status request is larger than a packet, so that a link which drops large packets does not pass for a working one. */
-const INFO_REQUEST = [encodeClient({ type: 'info-request' }), new Uint8Array(2048)];
+const PADDED_INFO_REQUEST = [encodeClient({ type: 'info-request' }), new Uint8Array(PADDING.length)];
 
 type OnFrames = Parameters<SharedConnection['open']>[0];
 
@@ -137,7 +137,7 @@ export class GatewayConnection implements SharedConnection {
     this.outgoing = [];
     this.sendBundle([]);
     this.hasServer = false;
-    this.dealer?.send(INFO_REQUEST);
+    this.dealer?.send(PADDED_INFO_REQUEST);
     this.setState('up');
   }
 
@@ -158,7 +158,7 @@ export class GatewayConnection implements SharedConnection {
     this.stallBeats = Math.max(0, this.stallBeats - 1);
     this.sendBundle([]);
     // If the balancer has no usable server, its answer makes the gateway fail over to another one.
-    this.dealer?.send(INFO_REQUEST);
+    this.dealer?.send(PADDED_INFO_REQUEST);
   }
 
   private send(channel: number, route: Uint8Array, payload: Uint8Array): void {

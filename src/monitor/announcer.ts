@@ -20,7 +20,7 @@ const RECOVERY_MS = [1, 4, 60, 720].map((minutes) => minutes * 60_000);
 
 export class Announcer {
   /** The names of the failing checks in each of the latest runs. */
-  private recent: readonly ReadonlySet<string>[] = [];
+  private recent: readonly Set<string>[] = [];
   /** For how long each open alert's checks have passed, by its key. */
   private passingMs = new Map<string, number>();
 
@@ -37,6 +37,9 @@ export class Announcer {
     const passing = open.filter((alert) => isPassing(alert, checks));
     this.passingMs = new Map(passing.map(({ key }) => [key, (this.passingMs.get(key) ?? 0) + CHECK_MS]));
     const over = passing.filter(({ key, incidents }) => (this.passingMs.get(key) ?? 0) >= recoveryMsOf(incidents));
+    // The failures of an incident that is over must not count towards the next one.
+    const ended = over.flatMap(({ announced }) => announced.map(({ name }) => name));
+    for (const names of this.recent) for (const name of ended) names.delete(name);
     const alertOf = (key: string) => alerts.find((alert) => alert.key === key);
     const due = failing.filter((check) => this.isLasting(check) && isNews(check, alertOf(keyOf(check))));
     const keys = [...new Set(due.map(keyOf))].filter((key) => key !== 'cluster');

@@ -224,6 +224,7 @@ class ServerProcess implements RunningServer {
         balancers: config.balancers.map(({ id }) => balancerName(id, config.balancers.length)),
         balancerKey: () => this.options.transport.keyAt(config.balancers[0].servers),
         url: config.url,
+        formerHost: config.formerHost,
         access: config.access,
         signIn: config.signIn?.rules,
         limits: config.limits,

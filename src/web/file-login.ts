@@ -6,18 +6,22 @@ import { saveHosts } from './saved-hosts';
 
 const YEAR_S = 365 * 86_400;
 
-/**
- * The login is valid exactly while the key is somebody's device, so it can be set before signing in.
- * @param gateways the other hosts, to which the service worker shows the same ticket in a header
- */
-export async function setFileLogin(signer: DeviceKey, gateways: readonly string[]): Promise<void> {
-  const ticket = ticketForAllFiles(signer.key, await signer.sign(ticketBytes()));
+/** The cookie is valid exactly while the key is somebody's device, so it can be set before signing in. */
+export async function setFileCookie(signer: DeviceKey): Promise<void> {
+  const ticket = await ticketOf(signer);
   const { pathname, port, protocol } = new URL('files/', location.href);
   const secure = protocol === 'https:' ? '; secure' : '';
   // biome-ignore lint/suspicious/noDocumentCookie: not all supported browsers have the Cookie Store API
   document.cookie = `${TICKET_COOKIE}${port}=${ticket}; path=${pathname}; max-age=${YEAR_S}; samesite=lax${secure}`;
-  // Without storage there is no service worker either, and files come from the web app's own host.
-  void saveHosts({ gateways, ticket }).catch(() => {});
+}
+
+/** Lets the service worker fetch files from these hosts. Without storage there is none, and files come from the own host. */
+export async function saveFileLogin(signer: DeviceKey, gateways: readonly string[]): Promise<void> {
+  await saveHosts({ gateways, ticket: await ticketOf(signer) }).catch(() => {});
+}
+
+async function ticketOf(signer: DeviceKey): Promise<string> {
+  return ticketForAllFiles(signer.key, await signer.sign(ticketBytes()));
 }
 
 /** The attributes of a link that saves a file. With `download`, Chromium would bypass the service worker, which finds a live host. */

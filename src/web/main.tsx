@@ -6,7 +6,7 @@ import { deferred } from '../lib/deferred';
 import { linkParts } from '../lib/format';
 import { keyText } from '../lib/signer';
 import { Chat } from './chat';
-import { setFileLogin } from './file-login';
+import { setFileCookie } from './file-login';
 import { GatewayCheck, NO_WEBSOCKETS } from './gateway-check';
 import { GatewaySockets } from './socket';
 import { convertOldState, deviceKey, GREETING, isKeyNew, load, save, takeOutboxes } from './storage';
@@ -26,20 +26,18 @@ async function start(getKey = deviceKey): Promise<void> {
   const greeted = deferred<Greeting>();
   let redraw: () => void = () => gateway.isBlocked && render(<Waiting text={NO_WEBSOCKETS} />, document.body);
   const gateway = new GatewayCheck(() => redraw());
-  let onGreeting = greeted.resolve;
   const socket = new GatewaySockets((greeting) => {
     save(GREETING, greeting);
-    onGreeting(greeting);
+    greeted.resolve(greeting);
   }, gateway);
   try {
     const signer = await getKey();
     convertOldState();
     // A tab that was still open with a replaced key may have saved posts of another person.
     const outboxes = (await takeOutboxes()).filter(({ saved }) => !saved || saved.device === keyText(signer.key));
+    await setFileCookie(signer);
     // The gateway's greeting has the cluster's name and limits. Prefer the saved one, so that the app can start while offline.
     const greeting = load<Greeting>(GREETING) ?? (await greeted.promise);
-    onGreeting = ({ gateways }) => void setFileLogin(signer, gateways);
-    await setFileLogin(signer, greeting.gateways);
     redraw = throttled(() => render(<App chat={chat} gateway={gateway} />, document.body));
     const chat = new Chat({ greeting, socket, signer, outboxes, onChange: redraw });
   } catch (error) {

@@ -5,7 +5,10 @@ import { GatewayDealer, type GatewayOptions, type Greeting } from '../client/ses
 import type { DeviceKey } from '../client/session/identity';
 import { type Machine, systemClock, systemTimers } from '../lib/machine';
 import type { ClientTransport, Dealer, OnConnectionChange, OnFrames } from '../protocol/transport/transport';
+import type { Addresses } from '../protocol/wire/frames';
+import { saveFileLogin } from './file-login';
 import type { GatewayCheck } from './gateway-check';
+import { GATEWAYS, load, save } from './storage';
 
 const OWN_URL = new URL('.', location.href).href;
 
@@ -19,8 +22,9 @@ const machine: Machine = {
 export class GatewaySockets implements ClientTransport {
   /** The URL fragment from which invitation links are built. */
   baseLink = '#';
-  /** The latest greeting of any gateway. */
+  /** The latest greeting at the web app's own URL. Another host may have left the cluster since. */
   greeting: Greeting | undefined;
+  private balancerKey = '';
   private readonly dealers = new Set<GatewayDealer>();
   /** The socket that connects while the web app loads its key. The first client takes it over. */
   private early: GatewayDealer | undefined;
@@ -34,9 +38,11 @@ export class GatewaySockets implements ClientTransport {
       onBaseLink: (fragment) => {
         this.baseLink = fragment;
       },
-      onGreeting: (greeting) => {
-        this.greeting = greeting;
+      onGreeting: (greeting, url) => {
+        this.balancerKey = greeting.balancerKey;
         check?.onOpened();
+        if (url !== OWN_URL) return;
+        this.greeting = greeting;
         onGreeting(greeting);
       },
       onFailed: () => void check?.onFailed(isOpen),
@@ -49,7 +55,7 @@ export class GatewaySockets implements ClientTransport {
   }
 
   keyAt(): string {
-    return this.greeting?.balancerKey ?? '';
+    return this.balancerKey;
   }
 
   /** @param url for the first call, the web app's own */
@@ -77,11 +83,17 @@ export class GatewaySockets implements ClientTransport {
   }
 }
 
-/** The options that all clients in this browser share. @param greeting used until a gateway has sent a newer one */
+/** The options that all clients in this browser share. */
 export function clientOptions(greeting: Greeting, transport: GatewaySockets, signer: DeviceKey) {
   return {
     endpoints: [OWN_URL],
-    addressBook: { all: () => [...new Set([OWN_URL, ...(transport.greeting ?? greeting).gateways])] },
+    addressBook: {
+      all: () => [...new Set([OWN_URL, ...(load<string[]>(GATEWAYS) ?? [])])],
+      learn: ({ gateways }: Addresses) => {
+        save(GATEWAYS, gateways);
+        void saveFileLogin(signer, gateways);
+      },
+    },
     cluster: greeting.cluster,
     nick: '',
     signer,

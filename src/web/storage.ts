@@ -9,6 +9,7 @@ import { fromRow, toRow } from '../lib/schema';
 const OUTBOX = 'outbox 2 ';
 export const DRAFTS = 'drafts 2';
 export const GREETING = 'greeting 2';
+export const GATEWAYS = 'gateways';
 const NOT_SAVED =
   'your unsent messages cannot be saved, because browser storage is full or disabled: keep this tab open until they are sent';
 

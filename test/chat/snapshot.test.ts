@@ -155,7 +155,7 @@ describe('a snapshot is refused, with the reason, if it has', () => {
     ['a kind that is none', field([1, 1], 'nicks'), 'chunk 1 of the snapshot is of an unknown kind'],
     ['no chunk', field([3], 'text'), `chunk 3 ${OUT}`],
     ['no number', field([1, 0], 'one'), `chunk 1 ${OUT}`],
-    ['a field too many', field([0, 2, 48], 0), 'the head: 49 values, not 48'],
+    ['a field too many', field([0, 2, 49], 0), 'the head: 50 values, not 49'],
     ['a count too few', field([0, 3, 3], undefined), `counts: ${NO_COUNT}`],
     ['a limit that is none', field([0, 2, 5], ''), `textBytes: ${NO_COUNT}`],
     ['a negative number', field([0, 2, 1], -1), `position: ${NO_COUNT}`],

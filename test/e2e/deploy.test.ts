@@ -53,6 +53,12 @@ test("a copy of a host's folder is deployed to that host, and not to this machin
   expect(log).toEqual([expect.stringMatching(/^a .*boot_id/)]);
 });
 
+test('a restore is refused for a minority of the hosts, and while a host that is left out still runs', () => {
+  const restore = (...hosts: string[]) => deploy('', 'mine', '--restore', at('none'), ...hosts).stderr;
+  expect(restore('a.example.org')).toContain('needs a majority');
+  expect(restore('a.example.org', 'b.example.org')).toContain('c.example.org still runs');
+});
+
 testWith(['caddy'], "Caddy accepts a host's Caddyfile", async () => {
   const { status, stdout } = spawnSync('caddy', ['adapt', '--config', at('mine/a.example.org/Caddyfile')]);
   expect([status, String(stdout)]).toEqual([0, expect.stringContaining('{"dial":"c.example.org:80"}')]);

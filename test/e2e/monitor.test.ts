@@ -3,7 +3,6 @@ import { execFileSync, spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
-import { synod as commandLine } from '../../src/cli/run/supervise';
 import type { ServerStatus } from '../../src/protocol/wire/peer';
 import { freePorts } from '../harness/ports';
 import { until } from '../protocol/transport/until';

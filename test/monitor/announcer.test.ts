@@ -119,3 +119,9 @@ test.each([1, 2, 5, 30, 200])(
     expect(texts.length).toBeLessThanOrEqual(16);
   },
 );
+
+test('a restart soon after an incident is over raises no second alert', () => {
+  const watch = new Watch();
+  expect([...watch.during(2 * MINUTE_MS, WITHOUT_NODE_3), ...watch.during(MINUTE_MS, WELL)]).toHaveLength(2);
+  expect(watch.during(CHECK_MS, WITHOUT_NODE_3)).toEqual([]);
+});

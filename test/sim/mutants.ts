@@ -20,8 +20,8 @@ export const mutants: readonly Mutant[] = [
   }),
   mutant('a-balancer-without-servers-keeps-its-clients', {
     path: 'src/client/session/balancers.ts',
-    from: "if (this.availability !== 'serves' || this.isSilent) this.probeOthers();",
-    to: "if (this.availability === 'unheard' || this.isSilent) this.probeOthers();",
+    from: "return this.availability === 'serves' && !this.isSilent && this.stallTicks === 0;",
+    to: "return this.availability !== 'unheard' && !this.isSilent;",
   }),
   mutant('deferred-commands-are-skipped', {
     path: 'src/chat/apply.ts',

@@ -76,6 +76,8 @@ export async function chat(given: ChatFlags, demoGreeting?: readonly string[]): 
   const keeping: Promise<string>[] = [];
   const connect: Omit<ConnectOptions, 'onEvent'> = {
     ...connection,
+    // A gateway relays no anonymous login.
+    ...(flags.anonymous && { addressBook: undefined }),
     nick,
     spareNicks,
     nickAdvice: NICK_ADVICE,

@@ -83,7 +83,7 @@ export async function members(
   const running = before.servers.filter(({ id }) => newcomers.length > 0 && reports.some((one) => one.id === id));
   const involved = hostsIn({ ...future, servers: [...future.servers, ...running] });
   await requireKnownNames(newcomers.map(({ host }) => host));
-  if (flags.deploy) checkHosts(future, involved, { thisHost: moved?.host });
+  if (flags.deploy) checkHosts(future, involved);
   if (moved) config = await move(config, moved.host, moved.content);
   config = await admit(config, newcomers);
   // A host that has just got its name listens on loopback until it restarts.

@@ -3,12 +3,12 @@
  * It checks all hosts before it changes any, and can be run again after any failure.
  */
 import { createHash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import path from 'node:path';
 import { withBackup } from '../../backup/folder';
 import { updateAddresses } from '../../config/keys/generate';
 import { readPublicKeys } from '../../config/keys/public-keys';
-import { type ClusterConfig, hostOf, isLoopbackHost } from '../../config/schema';
+import { type ClusterConfig, hostOf } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
 import { logOf } from '../../lib/log';
@@ -18,7 +18,7 @@ import { forgetMemberChanges } from '../data/backup';
 import { usageError } from '../errors';
 import { caddyfileOf } from './caddyfile';
 import { inviteFirstAdmin } from './first-admin';
-import { FILE, fillHostFolder, HOME, hostsIn, KEYS, keyFilesOf, runsHere, THIS_HOST_FILE } from './host-folders';
+import { FILE, fillHostFolder, HOME, hostsIn, KEYS, keyFilesOf, THIS_HOST_FILE } from './host-folders';
 import { bare, UNKNOWN_NAME } from './host-names';
 import { Shell } from './ssh';
 
@@ -28,8 +28,6 @@ export interface DeployFlags extends ConfigFlags {
   /** The folder of a backup that replaces the cluster's data. */
   readonly restore?: string;
   readonly fenceAbove?: number;
-  /** The name that `synod members` is about to give this host. */
-  readonly thisHost?: string | undefined;
 }
 
 /** The folder in which files arrive. Only root can enter it. */
@@ -52,31 +50,40 @@ export async function deploy(names: readonly string[], flags: DeployFlags): Prom
   const missing = hosts.flatMap((host) => keyFilesOf(config, host)).find((file) => !existsSync(file));
   if (missing) throw usageError(`${missing}: not found; use the folder that synod init made, which has all keys`);
   checkHosts(config, hosts, flags);
+  if (flags.restore !== undefined) refusePartialRestore(all, hosts);
   if (flags.restore !== undefined) await withBackup(flags.restore, 'read', (backup) => backup.load());
   await deployTo(flags.restore === undefined ? config : await forgetMemberChanges(config), hosts, flags);
   if (config.firstNick !== undefined) await inviteFirstAdmin(config, config.firstNick, false, logOf('synod'));
 }
 
+/** Hosts that are left out must be a stopped minority, or they could go on with the old log. @throws ExitError */
+function refusePartialRestore(all: readonly string[], hosts: readonly string[]): void {
+  const others = all.filter((host) => !hosts.includes(host));
+  if (others.length >= hosts.length)
+    throw usageError('--restore: needs a majority of the hosts; name none to restore all');
+  const running = others.find((host) => new Shell(host).attempt('systemctl is-active synod').status === 0);
+  if (running) throw usageError(`--restore: ${running} still runs; name it too, or stop it`);
+}
+
 /** Changes nothing. @throws ExitError with the first reason why `deployTo` would fail or do harm */
 export function checkHosts(config: ClusterConfig, hosts: readonly string[], flags: DeployFlags = {}): void {
+  // The service can write there, so it could plant a link or a unit that root would then follow or install.
+  if (`${realpathSync(config.file)}/`.startsWith(`${HOME}/`))
+    throw usageError(
+      `${HOME}: belongs to the service; use the folder that synod init made, or copy ${FILE} and ${KEYS} to one`,
+    );
   const machines = new Map<string, string>();
   for (const host of hosts) {
     const refuse = (why: string) => new ExitError(EXIT.failure, `${host}: ${why}`);
     const needs = requirementsOf(config, host, hosts, flags);
     const tests = needs.map(([test], at) => `{ ${test}; } >/dev/null 2>&1 || exit ${UNMET + at}`);
     const identify = 'cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/net';
-    const { status, output, errors } = shellAt(config, host, flags).attempt([...tests, identify].join('\n'));
+    const { status, output, errors } = new Shell(host).attempt([...tests, identify].join('\n'));
     const noLogin = `cannot log in as root (${errors.split('\n').at(-1)}); check its DNS record and your ssh key`;
     if (status !== 0) throw refuse(needs[Number(status) - UNMET]?.[1] ?? noLogin);
     if (machines.has(output)) throw refuse(`is the same machine as ${machines.get(output)}; correct its DNS record`);
     machines.set(output, host);
   }
-}
-
-/** Only the installed folder proves that this is the host that it names: a copy of it may be on any machine. */
-function shellAt(config: ClusterConfig, host: string, { thisHost }: DeployFlags): Shell {
-  const isInstalled = path.resolve(config.file, '..') === HOME;
-  return new Shell(host, isLoopbackHost(host) || (isInstalled && (host === thisHost || runsHere(config, host))));
 }
 
 /** A shell test that a host must pass, and what to say if it does not. */
@@ -120,7 +127,7 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
 export async function deployTo(config: ClusterConfig, hosts: readonly string[], flags: DeployFlags = {}) {
   const { restore, fenceAbove = 0 } = flags;
   await updateAddresses(config);
-  const shells = hosts.map((host) => shellAt(config, host, flags));
+  const shells = hosts.map((host) => new Shell(host));
   if (restore !== undefined)
     for (const shell of shells) shell.run('if [ -e /etc/systemd/system/synod.service ]; then systemctl stop synod; fi');
   const running = shells.filter((shell) => shell.attempt('systemctl is-active synod').status === 0);
@@ -142,7 +149,7 @@ export async function deployTo(config: ClusterConfig, hosts: readonly string[], 
  * Running servers and balancers find the new servers in their configuration by themselves. @throws ExitError, ConfigError
  */
 export async function deployNewcomers(config: ClusterConfig, hosts: readonly string[]): Promise<void> {
-  for (const shell of hosts.map((host) => shellAt(config, host, {}))) {
+  for (const shell of hosts.map((host) => new Shell(host))) {
     await install(config, shell, {});
     shell.run('systemctl start --no-block synod');
   }

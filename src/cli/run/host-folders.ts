@@ -41,16 +41,11 @@ export function belongsHere(config: ClusterConfig): (address: string) => boolean
   return (address) => (name === false ? isLoopbackHost(hostOf(address)) : hostOf(address) === name);
 }
 
-/** Whether a host runs from the configuration's own folder. */
-export function runsHere(config: ClusterConfig, host: string): boolean {
-  return belongsHere(config)(`tcp://${host}`);
-}
-
 /** The folder of a host: the configuration's own if that host runs from it, and otherwise one inside it. */
 function hostFolderOf(config: ClusterConfig, host: string): string {
   const top = path.dirname(config.file);
   const inner = path.join(top, folderOf(host));
-  return runsHere(config, host) && !existsSync(inner) ? top : inner;
+  return belongsHere(config)(`tcp://${host}`) && !existsSync(inner) ? top : inner;
 }
 
 /** The key files that a host needs: those of its processes, the client's, the gateway's secret, and the public keys. */

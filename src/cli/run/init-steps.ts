@@ -5,7 +5,7 @@ import { type ClusterConfig, hostOf } from '../../config/schema';
 import { shellWord } from '../../lib/format';
 import { ownName } from '../../lib/processes';
 import { canBePublic } from './caddyfile';
-import { folderOf, HOME, hostsIn } from './host-folders';
+import { folderOf, hostsIn } from './host-folders';
 
 /** The steps for a cluster on this host that has no web app. */
 export function localSteps(config: ClusterConfig): readonly string[] {
@@ -24,8 +24,7 @@ export function oneHostSteps(folder: string, url: string, clientsPort: number): 
     importStep(folder),
     'Start it in one of three ways. Its last line is your invitation: open it, and you are the admin.',
     'With systemd, as root:',
-    ...(path.resolve(folder) === HOME ? [] : [`  mv -T ${out} ${HOME}`]),
-    `  ${ownName()} deploy --config ${HOME}`,
+    `  ${ownName()} deploy --config ${out}`,
     'With Docker, after "docker build --tag synod ." in a checkout:',
     `  cd ${out} && docker compose up --detach && docker compose logs --follow synod`,
     'By hand:',

@@ -1,5 +1,7 @@
 /** Runs shell scripts as root on a host, and copies files there. */
+
 import { spawnSync } from 'node:child_process';
+import { isLoopbackHost } from '../../config/schema';
 import { EXIT, ExitError } from '../../lib/exit';
 import { shellWord } from '../../lib/format';
 import { bare } from './host-names';
@@ -7,11 +9,10 @@ import { bare } from './host-names';
 export class Shell {
   private readonly start: string;
 
-  constructor(
-    readonly host: string,
-    isHere: boolean,
-  ) {
-    this.start = isHere ? 'sh -c' : `ssh -o ConnectTimeout=10 -o ServerAliveInterval=10 root@${bare(host)}`;
+  constructor(readonly host: string) {
+    this.start = isLoopbackHost(host)
+      ? 'sh -c'
+      : `ssh -o ConnectTimeout=10 -o ServerAliveInterval=10 root@${bare(host)}`;
   }
 
   /** @param source a local command whose output the script reads */

@@ -2,6 +2,10 @@
  * Client-side failover (ADR 24, ADR 60). The client uses one endpoint: a balancer, or a gateway that relays to one. While that is
  * down, silent, without a server or confirms nothing, the client connects to the others beside it, and switches to the first that
  * is in a better state. The caller sees a single connection that closes and reopens.
+ *
+ *   healthy ── down, silent, no server or a stall ──▶ searching ── another endpoint is better ──▶ healthy, at that one
+ *      ▲                                                  │
+ *      └──────────── the present one recovers ────────────┘
  */
 import { Alarm, freshRandom, type Machine } from '../../lib/machine';
 import { randomInt } from '../../lib/prng';
@@ -31,6 +35,8 @@ const PROBE_EVERY_TICKS = 4;
 const GATEWAYS_AFTER_TICKS = 4;
 /** This many ticks after its timeout, a silent gateway is reported as down and dialled again: its name may lead elsewhere by now. */
 const LOST_AFTER_TICKS = 10;
+/** A search also dials the present gateway's URL, at this interval: a load balancer may lead to a better host by now. */
+const REDIAL_EVERY_TICKS = 16;
 /** How long the client looks for another endpoint after a stall. */
 const STALL_TICKS = 8;
 
@@ -170,7 +176,7 @@ class Failover implements BalancerConnection {
     return (this.silentTicks ?? 0) >= this.timeoutTicks + this.sendingTicks;
   }
 
-  /** A session behind a gateway may have no pings of its own with which to notice the silence. */
+  /** Whether a gateway has been silent for so long that the session is told. In a browser it has no pings of its own. */
   private get isGatewayLost(): boolean {
     const lostTicks = this.timeoutTicks + this.sendingTicks + LOST_AFTER_TICKS;
     return isGatewayUrl(this.current.endpoint) && this.current.isUp && (this.silentTicks ?? 0) >= lostTicks;
@@ -198,6 +204,7 @@ class Failover implements BalancerConnection {
     const probesAll = this.others.length > 0 && this.searchTicks % PROBE_EVERY_TICKS === 0;
     if (probesAll || this.silentTicks === PROBE_AFTER_TICKS) sendIfUp(this.current, INFO_REQUEST);
     if (probesAll) for (const other of this.others) sendIfUp(other, INFO_REQUEST);
+    if (this.searchTicks % REDIAL_EVERY_TICKS === 0) this.hangUpOnSameUrl();
     if (!this.isHealthy) this.search();
     if (this.isGatewayLost) this.reportState('down');
   }
@@ -324,7 +331,8 @@ class Failover implements BalancerConnection {
   private isWorthTrying(endpoint: string): boolean {
     const { current, searchTicks } = this;
     if (!isGatewayUrl(endpoint)) return endpoint !== current.endpoint;
-    if (endpoint === current.endpoint) return this.isGatewayLost;
+    if (endpoint === current.endpoint)
+      return this.isGatewayLost || this.stallTicks > 0 || searchTicks >= REDIAL_EVERY_TICKS;
     if (!isGatewayUrl(current.endpoint)) return searchTicks >= GATEWAYS_AFTER_TICKS && !this.reachesBalancer;
     return searchTicks >= GATEWAYS_AFTER_TICKS || !current.isUp || this.isSilent;
   }
@@ -332,6 +340,12 @@ class Failover implements BalancerConnection {
   private get reachesBalancer(): boolean {
     const answering = this.isSilent ? this.others : [this.current, ...this.others];
     return answering.some(({ endpoint, isUp }) => isUp && !isGatewayUrl(endpoint));
+  }
+
+  private hangUpOnSameUrl(): void {
+    const same = this.others.find(({ endpoint, isUp }) => isUp && endpoint === this.current.endpoint);
+    same?.dealer.close();
+    this.others = this.others.filter((other) => other !== same);
   }
 
   private stopSearching(): void {

@@ -28,7 +28,7 @@ export interface GatewayOptions {
   readonly machine: Machine;
   /** @param url begins with `ws:` or `wss:` */
   openSocket(url: string, protocol: string): TextSocket;
-  onGreeting?(greeting: Greeting): void;
+  onGreeting?(greeting: Greeting, url: string): void;
   /** Receives the fragment from which invitation links are built. The gateway sends it only after a login. */
   onBaseLink?(fragment: string): void;
   /** Called when an attempt ends without a greeting. */
@@ -123,7 +123,7 @@ export class GatewayDealer implements Dealer {
     this.cancelTimer();
     this.isUp = true;
     this.pauseMs = FIRST_PAUSE_MS;
-    this.options.onGreeting?.(greeting);
+    this.options.onGreeting?.(greeting, this.url);
     this.onConnectionChange('up');
   }
 }

@@ -2,6 +2,7 @@
  * The addresses at which a client can reach its cluster (ADR 60): those that it was given in a key file, link, token or
  * configuration, and those that the cluster last reported. The given ones are kept, as they may be the only way through a NAT.
  */
+
 import { createHash, randomUUID } from 'node:crypto';
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -11,6 +12,7 @@ import { xdgFolder } from '../../lib/files';
 import { baseUrlOf } from '../../lib/format';
 import type { Addresses } from '../../protocol/wire/frames';
 import { isAddress, isWebAppUrl, MAX_BALANCERS } from '../schema';
+import { DEFAULT_URL } from './invitation-link';
 
 const url = z.string().refine(isWebAppUrl);
 const schema = z.object({
@@ -47,8 +49,9 @@ export class KnownAddresses {
 
   /** The balancers, the chat's URL and the hosts' own URLs. */
   all(): readonly string[] {
-    const urls = [this.url, this.given.url, ...this.reported.gateways].filter((one) => one !== undefined);
-    return [...this.balancers, ...new Set(urls.map(baseUrlOf))];
+    const urls = [this.url, this.given.url, ...this.reported.gateways].flatMap((one) => one ?? []);
+    // Links of a chat without a URL have the default one, at which anything may listen on this machine.
+    return [...this.balancers, ...new Set(urls.map(baseUrlOf).filter((one) => one !== baseUrlOf(DEFAULT_URL)))];
   }
 
   learn(addresses: Addresses): void {

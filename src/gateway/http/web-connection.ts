@@ -1,7 +1,7 @@
 /**
- * The connection of the web app (src/web), or of a terminal that reaches no balancer. Both are full clients, so the gateway only
- * relays their frames, and answers their probes. Because that uses the gateway's cluster key,
- * only registered or invited devices are admitted. docs/reference/protocol.md describes the protocol.
+ * The connection of the web app (src/web), or of a terminal that reaches no balancer. Both are full clients, so the gateway relays
+ * their frames and answers their probes. It marks their logins as relayed, because they use the gateway's cluster key, and only
+ * registered or invited devices may do that. docs/reference/protocol.md describes the protocol.
  */
 
 import { balancerKeyOf, connectBalancers } from '../../client/session/balancers';
@@ -82,14 +82,13 @@ export class WebConnection implements Handler {
       gateway,
       (frames) => this.toWebApp(frames),
       (state) => {
-        const { url, gateways, balancers } = view.addresses();
+        const { url, balancers } = view.addresses();
         const greeting: GatewayGreeting<ClientLimits> = {
           cluster,
           balancerKey: balancerKeyOf(gateway),
           limits,
           // The gateway's own configuration counts first. While the URL is being changed, its balancer may still report the old one.
           url: url && baseUrlOf(gateway.baseLink?.() ?? url),
-          gateways,
         };
         this.hasSentHello = false;
         if (state === 'up') output.send(JSON.stringify(greeting));

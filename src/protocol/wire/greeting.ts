@@ -5,8 +5,6 @@ export interface GatewayGreeting<Limits> {
   readonly limits: Limits;
   /** The chat's URL, if it has one. */
   readonly url?: string | undefined;
-  /** The public URLs of the hosts' own gateways. */
-  readonly gateways: readonly string[];
 }
 
 /** The web app's content security policy. It may load only its own files, and open WebSockets to these gateways too. */

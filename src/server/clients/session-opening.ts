@@ -127,6 +127,10 @@ export class Openings {
       return refusal('this sign-in has expired; try again, and if that fails, ask an admin to check the clocks');
     this.budget -= PASSKEY_COST;
     const { origin, publicKey } = passkey;
+    // Whoever owns a name that the chat has given up could otherwise have people sign its requests.
+    const isOfChat = (name = '') => origin.replace(/:\d+$/, '').endsWith(`//${name}`);
+    if (options.url && ![new URL(options.url).hostname, options.formerHost].some(isOfChat))
+      return refusal('this passkey belongs to an address that the chat no longer has; sign in another way');
     const expected = {
       publicKey,
       urls: [origin, options.url ?? origin],

@@ -8,7 +8,7 @@ import type { DeviceKey } from '../../client/session/identity';
 import { deferred } from '../../lib/deferred';
 import { isAccessRevoked } from '../offline-copy-store';
 import { clientOptions, GatewaySockets } from '../socket';
-import { deviceKey, GREETING, load } from '../storage';
+import { deviceKey, GATEWAYS, GREETING, load } from '../storage';
 
 type Credential = Partial<Pick<ConnectOptions, 'code' | 'nick' | 'passkey' | 'signer'>>;
 type OnOpen = (session: ChatSession) => Promise<unknown>;
@@ -30,7 +30,8 @@ export async function keyForSignIn(): Promise<DeviceKey> {
 
 /** Deletes the drafts, unsent messages, offline copy and preferences. */
 export function forgetUser(): void {
-  for (const name of Object.keys(localStorage)) if (name !== GREETING) localStorage.removeItem(name);
+  for (const name of Object.keys(localStorage))
+    if (name !== GREETING && name !== GATEWAYS) localStorage.removeItem(name);
 }
 
 /** Signs in, runs `onOpen`, and loads the chat. @returns only if the servers refuse */

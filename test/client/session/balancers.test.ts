@@ -245,3 +245,17 @@ test('a silent gateway is reported as down, and as up when it answers after all'
   first.is('serving');
   expect(told).toEqual(['down', 'up']);
 });
+
+test('behind a load balancer, a gateway without a server is dialled again and again, until one has a server', () => {
+  const where = { endpoints: ['https://chat/'], addressBook: { all: () => ['https://chat/'] } };
+  const { sockets, first, told, reachOther } = assigned(undefined, where);
+  first.is('waiting');
+  for (const phase of ['waiting', 'serving'] as const) {
+    pass(4000);
+    reachOther().is(phase);
+  }
+  expect([sockets.map(({ isClosed }) => isClosed), told]).toEqual([
+    [true, true, false],
+    ['down', 'up'],
+  ]);
+});

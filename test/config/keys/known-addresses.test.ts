@@ -29,3 +29,7 @@ test('a damaged file, a folder that cannot be written and a report with an unusa
   unsaved.learn(REPORTED);
   expect(unsaved.url).toBe(REPORTED.url);
 });
+
+test('the default URL in the link of a chat that has none is never dialled', () => {
+  expect(new KnownAddresses({ ...GIVEN, url: 'http://localhost:6680/' }).all()).toEqual(GIVEN.balancers);
+});

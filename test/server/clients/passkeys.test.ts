@@ -12,8 +12,9 @@ const { key } = person(DEVICE);
 const proof = (how?: Parameters<typeof passkeyProof>[3]) => passkeyProof(PASSKEY, key, NOW, how);
 
 /** Alice registers a passkey, and a new device presents a proof or a code. @returns whom it is signed in as, or the refusal's code */
-function outcomeOf(shown: PasskeyProof | string, registered = addPasskey(PASSKEY)) {
+function outcomeOf(shown: PasskeyProof | string, registered = addPasskey(PASSKEY), urls = {}) {
   const server = new ServerHarness();
+  Object.assign(Reflect.get(server.core, 'options'), urls);
   for (const assignment of [1, 2]) server.assign(assignment);
   server.open(1, 1, 'alice');
   server.pass(10);
@@ -62,4 +63,12 @@ test.each(
 test('the ID of a passkey is no code', () => {
   const { id } = addPasskey(PASSKEY);
   expect([outcomeOf(id), outcomeOf(passkeyKey(id))]).toEqual(['bad-code', 'bad-code']);
+});
+
+test('after the chat has moved, a passkey of its old name works only while that name is configured', () => {
+  const url = 'https://new.example.org';
+  const outcomes = [{ url, formerHost: new URL(ORIGIN).hostname }, { url }].map((urls) =>
+    outcomeOf(proof(), undefined, urls),
+  );
+  expect(outcomes).toEqual(['alice', 'bad-passkey']);
 });
