@@ -1,11 +1,11 @@
 /** The clients' transport in a browser: WebSockets to the gateway that served the web app, or to that of another host. */
 
 import { randomBytes } from '#crypto';
+import type { AddressBook } from '../client/session/balancers';
 import { GatewayDealer, type GatewayOptions, type Greeting } from '../client/session/gateway-dealer';
 import type { DeviceKey } from '../client/session/identity';
 import { type Machine, systemClock, systemTimers } from '../lib/machine';
 import type { ClientTransport, Dealer, OnConnectionChange, OnFrames } from '../protocol/transport/transport';
-import type { Addresses } from '../protocol/wire/frames';
 import { saveFileLogin } from './file-login';
 import type { GatewayCheck } from './gateway-check';
 import { GATEWAYS, load, save } from './storage';
@@ -87,13 +87,7 @@ export class GatewaySockets implements ClientTransport {
 export function clientOptions(greeting: Greeting, transport: GatewaySockets, signer: DeviceKey) {
   return {
     endpoints: [OWN_URL],
-    addressBook: {
-      all: () => [...new Set([OWN_URL, ...(load<string[]>(GATEWAYS) ?? [])])],
-      learn: ({ gateways }: Addresses) => {
-        save(GATEWAYS, gateways);
-        void saveFileLogin(signer, gateways);
-      },
-    },
+    addressBook: addressBookOf(signer),
     cluster: greeting.cluster,
     nick: '',
     signer,
@@ -103,6 +97,16 @@ export function clientOptions(greeting: Greeting, transport: GatewaySockets, sig
     transport,
     transportHasHeartbeat: true,
     machine,
+  };
+}
+
+function addressBookOf(signer: DeviceKey): AddressBook {
+  return {
+    all: () => [...new Set([OWN_URL, ...(load<string[]>(GATEWAYS) ?? [])])],
+    learn: ({ gateways }) => {
+      save(GATEWAYS, gateways);
+      void saveFileLogin(signer, gateways);
+    },
   };
 }
 

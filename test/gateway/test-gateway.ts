@@ -50,6 +50,8 @@ export class TestGateway {
   private kill = () => {};
   private isCut = false;
   private tellConnection: OnConnectionChange = () => {};
+  /** The hosts' own URLs, as the cluster would report them. */
+  gateways: readonly string[] = [];
   private skippedMs = 0;
   /** The timers of the gateway that have neither fired nor were cancelled. */
   private readonly timers = new Set<{ readonly ms: number; readonly act: () => void }>();
@@ -210,7 +212,7 @@ export class TestGateway {
     };
     const files = { url: 'http://gateway/', sessionOf: () => undefined };
     const view = {
-      addresses: () => ({ balancers: where.endpoints, gateways: [] }),
+      addresses: () => ({ balancers: where.endpoints, gateways: this.gateways }),
       problem: () => fixed.sharedConnection.problem,
     };
     this.http = new HttpService(

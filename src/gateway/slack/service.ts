@@ -1,8 +1,10 @@
 /** The routes for programs that were written for Slack: its Web API, the bytes of uploads, and Socket Mode (ADR 59). */
+
 import { Hono } from 'hono';
 import { baseUrlOf } from '../../lib/format';
 import type { Logger } from '../../lib/log';
 import type { Machine } from '../../lib/machine';
+import type { ClusterView } from '../cluster-connection';
 import { bearerOf, type Caller, type Callers, REQUEST_BYTES } from '../http/api/callers';
 import { asStream } from '../http/api/events';
 import {
@@ -52,7 +54,7 @@ export class SlackService {
   constructor(
     private readonly requests: Requests,
     private readonly callers: Callers,
-    private readonly options: { readonly url: string; readonly sealingKey: Uint8Array },
+    private readonly options: { readonly url: string; readonly view: ClusterView; readonly sealingKey: Uint8Array },
     private readonly machine: Machine,
     private readonly log: Logger,
   ) {
@@ -107,9 +109,7 @@ export class SlackService {
     if (!token) fail('not_authed', 'send the token as Authorization: Bearer TOKEN, or as the field token of a form');
     const method = Object.hasOwn(METHODS, name) && METHODS[name];
     if (!method) fail('unknown_method', `${name.slice(0, 64)} is not supported by Synod; see docs/reference/slack.md`);
-    // Only the configured address has a proxy's scheme and path. A bot that bypasses the proxy may be unable to reach it.
-    const [own, direct] = [new URL(baseUrlOf(this.options.url)), new URL('/', requestUrl)];
-    const url = ('x-forwarded-for' in headers || direct.host === own.host ? own : direct).href;
+    const url = this.urlFor(new URL('/', requestUrl), 'x-forwarded-for' in headers);
     const grant: Call['grant'] = (use, details) => {
       const ticket = {
         ...details,
@@ -132,6 +132,15 @@ export class SlackService {
       const [result, withdraw] = queue.add('', '', () => method(new Call(caller, url, request, args, grant)));
       return json({ ok: true, ...fieldsOf(await request.wait(result).finally(withdraw)) });
     });
+  }
+
+  /** The gateway's address for a bot that has called `direct`. A bot that uses a host's own name stays with that host. */
+  private urlFor(direct: URL, isProxied: boolean): string {
+    const configured = [baseUrlOf(this.options.url), ...this.options.view.addresses().gateways].map(
+      (one) => new URL(one),
+    );
+    // Only a configured address has a proxy's scheme and path. A bot that bypasses the proxy may be unable to reach it.
+    return (configured.find(({ host }) => host === direct.host) ?? (isProxied ? (configured[0] as URL) : direct)).href;
   }
 
   private upload(request: PendingRequest, ticket = ''): Promise<Response> {

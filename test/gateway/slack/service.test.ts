@@ -537,3 +537,10 @@ story("an owner's bots share one budget for parsing requests and for converting 
   gateway.skip(1000);
   expect(textsOf(await history)).toHaveLength(4000);
 });
+
+story("a bot that calls a host's own name gets its socket at that host, and not at the chat's name", async (scene) => {
+  const own = scene.url.replace('http:', 'https:');
+  scene.gateway.gateways = [`${own}/`];
+  const { url } = await scene.call('apps.connections.open', {}, { 'x-forwarded-for': '192.0.2.1' });
+  expect(url).toContain(`${own.replace('http', 'ws')}/slack/socket`);
+});
