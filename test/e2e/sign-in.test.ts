@@ -94,7 +94,7 @@ testSignIn(
     await openSettings(page, 'Sign out');
     await press(page.locator('.manage'), 'Sign out');
     await sees(page, 'You have signed out.', 'main');
-    expect(await page.evaluate('Object.keys(localStorage)')).toEqual(['greeting']);
+    expect(await page.evaluate('Object.keys(localStorage).sort()')).toEqual(['gateways', 'greeting 2']);
     await press(page, 'Sign in with a passkey');
     await openSettings(page, 'Devices');
     await press(page, /^Remove: passkey/);
