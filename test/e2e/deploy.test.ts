@@ -15,6 +15,10 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 /** @param cases branches of a shell `case` on the host's first letter and the script, such as `b*is-active*) exit 3;;` */
 function deploy(cases: string, config = 'mine', ...hosts: string[]) {
+  return withSsh(cases, ['deploy', ...hosts, '--config', at(config)]);
+}
+
+function withSsh(cases: string, words: readonly string[], nodeFlags: readonly string[] = []) {
   const ssh = [
     '#!/bin/sh',
     'shift $(($# - 2)); host=$(echo $1 | cut -c 6)',
@@ -24,10 +28,7 @@ function deploy(cases: string, config = 'mine', ...hosts: string[]) {
   writeFileSync(at('ssh'), ssh.join('\n'), { mode: 0o755 });
   writeFileSync(at('log'), '');
   const env = { ...process.env, PATH: `${folder}:${process.env.PATH}` };
-  const result = spawnSync(process.execPath, [BIN, 'deploy', ...hosts, '--config', at(config)], {
-    env,
-    encoding: 'utf8',
-  });
+  const result = spawnSync(process.execPath, [...nodeFlags, BIN, ...words], { env, encoding: 'utf8' });
   return { ...result, log: readFileSync(at('log'), 'utf8').trim().split('\n') };
 }
 
@@ -57,6 +58,16 @@ test('a restore is refused for a minority of the hosts, and while a host that is
   const restore = (...hosts: string[]) => deploy('', 'mine', '--restore', at('none'), ...hosts).stderr;
   expect(restore('a.example.org')).toContain('needs a majority');
   expect(restore('a.example.org', 'b.example.org')).toContain('c.example.org still runs');
+});
+
+test('growing is refused, and changes nothing, if --this-host leads to another machine', async () => {
+  await synod(['init', '--url', 'https://chat.example.org', '--out', at('one')]);
+  const before = readFileSync(at('one/cluster.json'), 'utf8');
+  writeFileSync(at('dns.js'), "require('node:dns/promises').lookup = async () => [{ address: '192.0.2.1' }];");
+  const grow = ['members', 'add', 'b.example.org', 'c.example.org', '--this-host', 'a.example.org', '--deploy'];
+  const { stderr } = withSsh('', [...grow, '--config', at('one')], ['-r', at('dns.js')]);
+  expect(stderr).toContain('--this-host a.example.org: is another machine');
+  expect(readFileSync(at('one/cluster.json'), 'utf8')).toBe(before);
 });
 
 testWith(['caddy'], "Caddy accepts a host's Caddyfile", async () => {

@@ -23,7 +23,7 @@ import type { MemberReport } from '../../protocol/wire/peer';
 import { ChangeOfMembers, latestOf } from '../../server/peers/member-change';
 import { configOf, print, type ReportFlags, transportOf } from '../context';
 import { usageError } from '../errors';
-import { checkHosts, deployNewcomers, deployTo } from '../run/deploy';
+import { checkHosts, deployNewcomers, deployTo, refuseOtherMachine } from '../run/deploy';
 import { fillHostFolder, folderOf, hostsIn, NEEDS_OWN_NAME, nameHost, updateHostFolders } from '../run/host-folders';
 import { requireKnownNames, requireLocalHost } from '../run/host-names';
 import { dnsSteps } from '../run/init-steps';
@@ -59,6 +59,7 @@ export async function members(
   let config = configOf(flags);
   if (action === undefined) return show(config, await firstPoll(config), flags);
   const moved = flags.thisHost === undefined ? undefined : await movedTo(flags.thisHost.toLowerCase(), config);
+  if (moved && flags.deploy) refuseOtherMachine(moved.host);
   const before = moved ? checkConfig(config.file, moved.content) : config;
   const configured = config.servers.map(({ id }) => id);
   const parseWith = (used: readonly number[]) => parse(action, serverWordsOf(action, words, before, used), before);

@@ -39,6 +39,8 @@ const MAIN = 'dist/program/main.js';
 const PACKAGE_FILES = ['package.json', 'dist/program', 'dist/web', 'src/bin.js', 'docs', 'ops'];
 /** The exit status with which a host reports its first failed requirement; later ones count up from it. */
 const UNMET = 100;
+/** Prints something different on each machine, and in each container. */
+const IDENTIFY = 'cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/net';
 
 /** @param names the hosts to deploy to; all if there are none @throws ExitError, ConfigError */
 export async function deploy(names: readonly string[], flags: DeployFlags): Promise<void> {
@@ -77,13 +79,19 @@ export function checkHosts(config: ClusterConfig, hosts: readonly string[], flag
     const refuse = (why: string) => new ExitError(EXIT.failure, `${host}: ${why}`);
     const needs = requirementsOf(config, host, hosts, flags);
     const tests = needs.map(([test], at) => `{ ${test}; } >/dev/null 2>&1 || exit ${UNMET + at}`);
-    const identify = 'cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/net';
-    const { status, output, errors } = new Shell(host).attempt([...tests, identify].join('\n'));
+    const { status, output, errors } = new Shell(host).attempt([...tests, IDENTIFY].join('\n'));
     const noLogin = `cannot log in as root (${errors.split('\n').at(-1)}); check its DNS record and your ssh key`;
     if (status !== 0) throw refuse(needs[Number(status) - UNMET]?.[1] ?? noLogin);
     if (machines.has(output)) throw refuse(`is the same machine as ${machines.get(output)}; correct its DNS record`);
     machines.set(output, host);
   }
+}
+
+/** Because of NAT, DNS cannot tell whether `--this-host` names this machine, but a login can. @throws ExitError */
+export function refuseOtherMachine(host: string): void {
+  const there = new Shell(host).attempt(IDENTIFY);
+  if (there.status === 0 && there.output !== new Shell('localhost').attempt(IDENTIFY).output)
+    throw usageError(`--this-host ${host}: is another machine; correct the name or its DNS record`);
 }
 
 /** A shell test that a host must pass, and what to say if it does not. */
