@@ -12,6 +12,9 @@ import { GATEWAYS, load, save } from './storage';
 
 const OWN_URL = new URL('.', location.href).href;
 
+/** How long the hosts that the page's policy allows may take to answer, before the page is reloaded to get a newer policy. */
+const RELOAD_AFTER_MS = 1000;
+
 const machine: Machine = {
   clock: systemClock,
   pid: 0,
@@ -25,6 +28,7 @@ export class GatewaySockets implements ClientTransport {
   /** The latest greeting at the web app's own URL. Another host may have left the cluster since. */
   greeting: Greeting | undefined;
   private balancerKey = '';
+  private heardMs = 0;
   private readonly dealers = new Set<GatewayDealer>();
   /** The socket that connects while the web app loads its key. The first client takes it over. */
   private early: GatewayDealer | undefined;
@@ -48,6 +52,7 @@ export class GatewaySockets implements ClientTransport {
       onFailed: () => void check?.onFailed(isOpen),
     };
     this.early = this.dial(OWN_URL);
+    this.reloadForNewHosts();
     // The device has changed networks, so its sockets are dead or need not wait for their next attempt.
     addEventListener('online', () => {
       for (const dealer of [...this.dealers]) if (this.dealers.has(dealer)) dealer.connect();
@@ -60,7 +65,11 @@ export class GatewaySockets implements ClientTransport {
 
   /** @param url for the first call, the web app's own */
   connectDealer(url: string, onFrames: OnFrames, onConnectionChange: OnConnectionChange): Dealer {
-    const dealer = (this.early ?? this.dial(url)).listen(onFrames, onConnectionChange);
+    const onHeard: OnFrames = (frames) => {
+      this.heardMs = performance.now();
+      return onFrames(frames);
+    };
+    const dealer = (this.early ?? this.dial(url)).listen(onHeard, onConnectionChange);
     this.early = undefined;
     return {
       send: (frames) => dealer.send(frames),
@@ -74,6 +83,19 @@ export class GatewaySockets implements ClientTransport {
   close(): void {
     for (const dealer of this.dealers) dealer.close();
     this.dealers.clear();
+  }
+
+  /**
+   * A page's content security policy lists the hosts that there were when it was loaded. If only a newer host is left, the service
+   * worker can load the page again with the present list. Drafts and unsent messages are in storage.
+   */
+  private reloadForNewHosts(): void {
+    const knownAtLoad = (load<string[]>(GATEWAYS) ?? []).map((url) => new URL(url).host);
+    addEventListener('securitypolicyviolation', ({ blockedURI, timeStamp }) => {
+      const isNewHost = blockedURI.startsWith('ws') && !knownAtLoad.includes(new URL(blockedURI).host);
+      if (!isNewHost || !navigator.serviceWorker?.controller) return;
+      setTimeout(() => this.heardMs < timeStamp && location.reload(), RELOAD_AFTER_MS);
+    });
   }
 
   private dial(url: string): GatewayDealer {

@@ -1,14 +1,18 @@
 /** Clients find another host when theirs falls silent. One cluster is reached at several addresses, which stand for the hosts. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
+import type { Page } from 'playwright-core';
 import { until } from '../protocol/transport/until';
-import { cluster, enter, invite, network, ports, say, sees, testPage } from './browser';
+import { cluster, enter, invite, network, offences, ports, say, sees, testPage } from './browser';
 import { synod } from './cluster';
 
 const PICTURE = '.room figure img';
 const ICON = path.join(__dirname, '../../src/web/static/icon.png');
 let own: Awaited<ReturnType<typeof network>>;
 let other: typeof own;
+
+const hasWorker = (page: Page) => until('a worker', () => page.evaluate('!!navigator.serviceWorker.controller'));
 
 async function configure(): Promise<void> {
   [own, other] = [await network(), await network()];
@@ -25,8 +29,7 @@ testPage(
     await ann.joined();
     const writer = await enter(await invite('bob', '--url', own.url));
     const reader = await enter(await invite('carol', '--url', own.url));
-    for (const page of [writer, reader])
-      await until('a worker', () => page.evaluate('!!navigator.serviceWorker.controller'));
+    for (const page of [writer, reader]) await hasWorker(page);
 
     own.set('silent');
     await say(writer, 'from an open tab');
@@ -45,6 +48,26 @@ testPage(
     expect(ann.transcript().map(({ text }) => text)).toEqual(['from an open tab', 'from a new tab']);
   },
   { balancers: 2, configure },
+);
+
+testPage(
+  'a tab that was opened before a host was added goes on at that host',
+  async () => {
+    await cluster.client('ann').joined();
+    const page = await enter(await invite('bob', '--url', own.url));
+    await hasWorker(page);
+    cluster.configure(({ balancer }) => Object.assign(balancer ?? {}, { url: other.url }));
+    await cluster.signal('balancer', 'SIGTERM');
+    cluster.startBalancer(1);
+    await cluster.restartGateway('SIGTERM', () => cluster.untilServing());
+    await until('the tab knows the host', () => page.evaluate(`localStorage.gateways.includes('${other.url}')`));
+
+    own.set('silent');
+    await say(page, 'from an old tab');
+    await sees(page, 'from an old tab', '.message');
+    expect(offences.splice(0).filter((text) => !text.includes('connect-src'))).toEqual([]);
+  },
+  { configure },
 );
 
 testPage(

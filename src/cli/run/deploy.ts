@@ -80,7 +80,7 @@ export function checkHosts(config: ClusterConfig, hosts: readonly string[], flag
     const needs = requirementsOf(config, host, hosts, flags);
     const tests = needs.map(([test], at) => `{ ${test}; } >/dev/null 2>&1 || exit ${UNMET + at}`);
     const { status, output, errors } = new Shell(host).attempt([...tests, IDENTIFY].join('\n'));
-    const noLogin = `cannot log in as root (${errors.split('\n').at(-1)}); check its DNS record and your ssh key`;
+    const noLogin = `cannot log in as root (${errors.split('\n').at(-1)}); check its DNS record and your ssh key. If it is dead, name the others`;
     if (status !== 0) throw refuse(needs[Number(status) - UNMET]?.[1] ?? noLogin);
     if (machines.has(output)) throw refuse(`is the same machine as ${machines.get(output)}; correct its DNS record`);
     machines.set(output, host);
@@ -122,7 +122,10 @@ function requirementsOf(config: ClusterConfig, host: string, hosts: readonly str
     ...names.map((name) => [`getent ahosts ${bare(name)}`, `does not know the name ${name}; ${UNKNOWN_NAME}`] as const),
     [`[ ! -e ${HOME}/${FILE} ] || grep -F ${anyKey} ${HOME}/${KEYS}/public.json`, `has another cluster; ${moveAway}`],
     [`[ ! -e ${named} ] || grep -ixF ${shellWord(host)} ${named}`, `has the folder of another host; ${moveAway}`],
-    !flags.restore && [`[ ${generation} -le ${config.generation ?? 0} ]`, `has a newer ${FILE}; use the newest copy`],
+    !flags.restore && [
+      `[ ${generation} -le ${config.generation ?? 0} ]`,
+      `has a newer ${FILE}; use the newest copy. If a restore left this host out, stop synod there and move ${HOME} away`,
+    ],
     !flags.upgrade && [
       `[ ! -e ${SYNOD} ] || sha256sum ${PACKAGE}/${MAIN} | grep ${build}`,
       'has another version of Synod; use that one here, or run synod deploy --upgrade',

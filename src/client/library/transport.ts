@@ -14,7 +14,10 @@ export function createClientTransport(options: Parameters<typeof createZeroMqTra
   return {
     connectDealer: (address, onFrames, onConnectionChange, liveness) =>
       isGatewayUrl(address)
-        ? new GatewayDealer(address, { machine: thisMachine, openSocket }).listen(onFrames, onConnectionChange)
+        ? new GatewayDealer(address, { machine: thisMachine, openSocket, balancerKey: zeroMq.keyAt(address) }).listen(
+            onFrames,
+            onConnectionChange,
+          )
         : zeroMq.connectDealer(address, onFrames, onConnectionChange, liveness),
     keyAt: (address) => zeroMq.keyAt(address),
     close: (lingerMs) => zeroMq.close(lingerMs),

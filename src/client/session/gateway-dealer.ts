@@ -26,6 +26,8 @@ export interface TextSocket {
 
 export interface GatewayOptions {
   readonly machine: Machine;
+  /** The key that the cluster's balancers must have. Without it, the client takes the key from the greeting. */
+  readonly balancerKey?: string;
   /** @param url begins with `ws:` or `wss:` */
   openSocket(url: string, protocol: string): TextSocket;
   onGreeting?(greeting: Greeting, url: string): void;
@@ -118,6 +120,11 @@ export class GatewayDealer implements Dealer {
   }
 
   private onGreeting(greeting: Greeting): void {
+    const { balancerKey = greeting.balancerKey } = this.options;
+    if (balancerKey !== greeting.balancerKey) {
+      this.onClosed();
+      return this.onConnectionChange('down', 'other key');
+    }
     // The gateway greets again when it switches to another balancer. Report that as a reconnection.
     if (this.isUp) this.onConnectionChange('down');
     this.cancelTimer();
