@@ -35,14 +35,18 @@ export function serverWordsOf(
   });
 }
 
-/** The balancers after a change of the servers: each host with a server has one, and a host's last server takes it along. */
+/**
+ * The balancers after a change of the servers: a new host gets one, and a host's last server takes it along. If the operator has
+ * placed the balancers differently, so that some server's host has none, none is added while any is left.
+ */
 export function balancersFor(config: ClusterConfig, servers: readonly ServerConfig[]): ClusterConfig['balancers'] {
   const hostsOf = (list: readonly ServerConfig[]) => [...new Set(list.map(({ pub }) => hostOf(pub)))];
   const [before, after] = [hostsOf(config.servers), hostsOf(servers)];
+  const hasBalancer = (host: string) => config.balancers.some((one) => hostOf(one.servers) === host);
   if (after.every(isLoopbackHost)) return config.balancers;
   const hasLeft = (host: string) => before.includes(host) && !after.includes(host);
   const kept = config.balancers.filter((one) => !hasLeft(hostOf(one.servers)));
-  const lacking = after.filter((host) => !kept.some((one) => hostOf(one.servers) === host));
+  const lacking = before.every(hasBalancer) || kept.length === 0 ? after.filter((host) => !hasBalancer(host)) : [];
   const [port, lastId] = [firstPortOf(config), Math.max(...config.balancers.map(({ id }) => id))];
   // If a load balancer or a floating address serves all hosts, it serves the new ones too.
   const shared = config.balancers.every(({ url }) => url && url === config.url) && { url: config.url };

@@ -50,3 +50,8 @@ test("if all hosts are behind the chat's URL, so is a new one", () => {
     url: URL,
   });
 });
+
+test('if the balancers run on hosts of their own, a new server brings none', () => {
+  const before = configWith([balancerAt('edge', 1)]);
+  expect(balancersFor(before, [...before.servers, serverAt('d', 4)])).toEqual(before.balancers);
+});
