@@ -103,7 +103,7 @@ describe('a rule sees what breaks it', () => {
     [
       'client/session/session.ts',
       `import { apply } from '../../chat/apply';`,
-      'client may import only names, commands, ids, text, events, event-kinds, queries, limits, digest, log-id, epochs, erasure, scrub, replies, sidebar-row, refusals, cluster, notification-levels, attachments, mentions, search-query, search-words, features/settings, quiet-hours, display-names, usernames, features/profiles of chat',
+      'client may import only names, commands, ids, messages/text, messages/events, messages/event-kinds, queries, limits, state/digest, log/log-id, log/epochs, messages/erasure, messages/scrub, messages/replies, rooms/sidebar-row, refusals, log/cluster, notifications/notification-levels, messages/attachments, notifications/mentions, messages/search-query, messages/search-words, features/settings, notifications/quiet-hours, people/display-names, people/usernames, features/profiles of chat',
     ],
     [
       'client/session/session.ts',
@@ -175,7 +175,7 @@ const LINTED: readonly (readonly [string, string, string])[] = [
   ['client/terminal/view/view.ts', `const t = performance.now();`, 'noRestrictedGlobals'],
   ['lib/rate.ts', `const t = globalThis.performance.now();`, 'noRestrictedGlobals'],
   ['lib/prng.ts', `const seed = crypto.getRandomValues(bytes);`, 'noRestrictedGlobals'],
-  ['chat/digest.ts', `const bytes = Buffer.from(text);`, 'noRestrictedGlobals'],
+  ['chat/state/digest.ts', `const bytes = Buffer.from(text);`, 'noRestrictedGlobals'],
   ['server/process.ts', `if (bad) process.exit(1);`, 'noJsRestrictedProperties'],
   ['protocol/transport/outbox.ts', `const now = Date.now();`, 'noJsRestrictedProperties'],
   ['server/core.ts', `import { readFile } from 'node:fs/promises';`, 'noRestrictedImports'],

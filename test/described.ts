@@ -1,6 +1,6 @@
 /** What src/lib/schema.ts describes, in words: for docs/reference/protocol.md. */
 
-import { KINDS, numberOfKind } from '../src/chat/event-kinds';
+import { KINDS, numberOfKind } from '../src/chat/messages/event-kinds';
 import { record, type Schema } from '../src/lib/schema';
 import { Ballot } from '../src/paxos/ballot';
 import { AcceptedValue, CrashVector } from '../src/paxos/messages';

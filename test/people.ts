@@ -1,7 +1,7 @@
 /** People for tests, by number: the same ones each time. */
 import { createPrivateKey, createPublicKey } from 'node:crypto';
-import type { Seen } from '../src/chat/epochs';
 import type { PersonKey, SessionId } from '../src/chat/ids';
+import type { Seen } from '../src/chat/log/epochs';
 import { keyText, type Signer, signerOf } from '../src/lib/signer';
 import type { ClientRequest } from '../src/protocol/wire/client';
 import { proofOf, SALT_BYTES, sessionOf } from '../src/protocol/wire/proof';

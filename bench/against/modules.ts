@@ -2,12 +2,12 @@
  * Loads the modules of another build, so that a benchmark can drive a commit that is older than the benchmark.
  * Load only one build in a process, because each has its own native ZeroMQ.
  */
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 
 const PATHS = [
   'bench/history/fill',
   'bench/lib/cluster',
-  'src/chat/attachments',
   'src/chat/commands',
   'src/chat/features/uploads',
   'src/chat/machine',
@@ -24,7 +24,7 @@ const PATHS = [
 
 export type Modules = typeof import('../history/fill') &
   typeof import('../lib/cluster') &
-  typeof import('../../src/chat/attachments') &
+  typeof import('../../src/chat/messages/attachments') &
   typeof import('../../src/chat/commands') &
   typeof import('../../src/chat/features/uploads') &
   typeof import('../../src/chat/machine') &
@@ -39,5 +39,9 @@ export type Modules = typeof import('../history/fill') &
   typeof import('../../src/store/journal/server-storage');
 
 export function modulesOf(root: string): Modules {
-  return Object.assign({}, ...PATHS.map((module) => require(path.join(root, module))));
+  // 0.3.0 has no folder chat/messages.
+  const attachments = ['src/chat/messages/attachments.ts', 'src/chat/attachments.ts'].filter((file) =>
+    existsSync(path.join(root, file)),
+  );
+  return Object.assign({}, ...[...PATHS, ...attachments].map((module) => require(path.join(root, module))));
 }

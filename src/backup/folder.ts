@@ -12,9 +12,9 @@
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import * as z from 'zod';
-import { NEVER_ERASED } from '../chat/erasure';
-import { areSameLog } from '../chat/log-id';
+import { areSameLog } from '../chat/log/log-id';
 import type { ChatMachine } from '../chat/machine';
+import { NEVER_ERASED } from '../chat/messages/erasure';
 import { parseJson } from '../config/json';
 import { syncDirectory } from '../lib/directories';
 import { EXIT, ExitError } from '../lib/exit';

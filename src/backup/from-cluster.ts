@@ -11,7 +11,7 @@
  */
 
 import { NO_SESSION } from '../chat/ids';
-import { hasLogId } from '../chat/log-id';
+import { hasLogId } from '../chat/log/log-id';
 import { ChatMachine } from '../chat/machine';
 import { EXIT, ExitError } from '../lib/exit';
 import { hexOf } from '../lib/format';

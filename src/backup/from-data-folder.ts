@@ -7,7 +7,7 @@
  */
 import { closeSync, existsSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs';
 import path from 'node:path';
-import { hasLogId } from '../chat/log-id';
+import { hasLogId } from '../chat/log/log-id';
 import { ChatMachine } from '../chat/machine';
 import { EXIT, ExitError } from '../lib/exit';
 import type { StoredState } from '../paxos/effects';

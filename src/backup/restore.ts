@@ -6,14 +6,14 @@
  * the second half when they start (server/peers/founding.ts), so no two restores have the same log ID.
  */
 
-import { newCluster } from '../chat/cluster';
-import { Digest } from '../chat/digest';
+import { IdentityProvider, signInRules } from '../chat/access/identity-state';
+import { JoinLinks } from '../chat/access/join-link-table';
+import { revokeRecoveryCode } from '../chat/access/sign-in';
 import { Alerts } from '../chat/features/alerts';
 import { Locks } from '../chat/features/locks';
-import { IdentityProvider, signInRules } from '../chat/identity-state';
-import { JoinLinks } from '../chat/join-link-table';
-import { isRestored, restoredFrom } from '../chat/log-id';
-import { revokeRecoveryCode } from '../chat/sign-in';
+import { newCluster } from '../chat/log/cluster';
+import { isRestored, restoredFrom } from '../chat/log/log-id';
+import { Digest } from '../chat/state/digest';
 import { NO_BALLOT } from '../paxos/ballot';
 import type { DurableWrite } from '../paxos/effects';
 import { loadStored } from '../store/data-folder/load';

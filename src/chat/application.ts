@@ -1,8 +1,8 @@
 /** `Application` is the context for applying one batch of log entries. It holds the state and collects events and outcomes. */
 
-import { keyOfFile } from './attachments';
-import { payerOf } from './budgets';
-import type { Erasure } from './erasure';
+import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
+import { keyOfFile } from './messages/attachments';
+import type { Erasure } from './messages/erasure';
 import type {
   Applied,
   AttentionChange,
@@ -13,19 +13,19 @@ import type {
   Happening,
   Opened,
   Outcome,
-} from './events';
-import { NO_SESSION, type PersonKey, type SessionId, withoutCommand } from './ids';
+} from './messages/events';
+import { Texts } from './messages/text';
 import { AUDIT_ROOM, isConversation } from './names';
-import type { Resolution } from './notified';
-import { ANONYMOUS_MS, type EditablePerson, endMembership, isBot, type Person } from './people';
+import type { Resolution } from './notifications/notified';
+import { ANONYMOUS_MS, type EditablePerson, endMembership, isBot, type Person } from './people/people';
+import { payerOf } from './quotas/budgets';
+import { WorkBudget } from './quotas/work-budget';
 import { type Refusal, refuse } from './refusals';
-import { markBefore } from './retention';
-import { type EditableRoom, listenersOf, newRoom, type Room } from './rooms';
-import type { EditableSession, Session } from './sessions';
-import type { ChatState } from './state';
-import type { Table } from './table';
-import { Texts } from './text';
-import { WorkBudget } from './work-budget';
+import { markBefore } from './rooms/retention';
+import { type EditableRoom, listenersOf, newRoom, type Room } from './rooms/rooms';
+import type { EditableSession, Session } from './sessions/sessions';
+import type { ChatState } from './state/state';
+import type { Table } from './state/table';
 
 /** A nick change is announced in at most this many of the person's conversations, the newest ones. */
 const MAX_NOTIFIED_CONVERSATIONS = 256;

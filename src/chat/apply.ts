@@ -2,9 +2,8 @@
 
 import { unreachable } from '../lib/assert';
 import type { Fields } from '../lib/schema';
+import { GUEST_COMMANDS } from './access/guest-rights';
 import type { Application, Request } from './application';
-import { isExempt, sessionsInPool } from './budgets';
-import { withChange, withVersion } from './cluster';
 import {
   type Batch,
   carriedBy,
@@ -19,8 +18,6 @@ import {
   type Unassign,
   unbatched,
 } from './commands';
-import type { Outcome } from './events';
-import { applyAdvance, applyOnce } from './exactly-once';
 import { type CommandDescription, isFromGateway, type Result } from './feature';
 import { Alerts, applyAnnounce } from './features/alerts';
 import { removeEndedGuests } from './features/guests';
@@ -30,22 +27,25 @@ import { applyMessages } from './features/messages';
 import { applyRescue } from './features/people';
 import { applyActive, applySenderCommand, isSenderCommand } from './features/push';
 import { applyChunk } from './features/uploads';
-import { GUEST_COMMANDS } from './guest-rights';
-import { HOST_ADMIN_COMMANDS } from './host-admin';
 import { HOST_ADMIN } from './ids';
-import { hasLogId } from './log-id';
+import { withChange, withVersion } from './log/cluster';
+import { hasLogId } from './log/log-id';
+import type { Outcome } from './messages/events';
+import { Texts } from './messages/text';
 import { isConversation } from './names';
-import { notify, withParent } from './notify';
-import { applyAccess, applyOpen } from './open-session';
-import { pushOutcome } from './outcomes';
-import { isBot, type Person } from './people';
+import { notify, withParent } from './notifications/notify';
+import { HOST_ADMIN_COMMANDS } from './people/host-admin';
+import { isBot, type Person } from './people/people';
+import { cancelRescueLinks, forgetOverdue } from './people/temporary-accounts';
+import { isExempt, sessionsInPool } from './quotas/budgets';
 import { type Refusal, refuse, withoutNote } from './refusals';
-import { dueFloor } from './retention';
-import { isAbandoned } from './rooms';
-import type { EditableSession, Session } from './sessions';
-import type { ChatState } from './state';
-import { cancelRescueLinks, forgetOverdue } from './temporary-accounts';
-import { Texts } from './text';
+import { dueFloor } from './rooms/retention';
+import { isAbandoned } from './rooms/rooms';
+import { applyAdvance, applyOnce } from './sessions/exactly-once';
+import { applyAccess, applyOpen } from './sessions/open-session';
+import { pushOutcome } from './sessions/outcomes';
+import type { EditableSession, Session } from './sessions/sessions';
+import type { ChatState } from './state/state';
 
 /** What the server that received a group has added to it. */
 type Facts = Pick<Request, 'checked' | 'resolved'>;

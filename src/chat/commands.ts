@@ -20,11 +20,7 @@ import {
   typed,
   union,
 } from '../lib/schema';
-import { AccessRules, SignInRules } from './access';
-import { MAX_MEMBERS, MemberChange } from './cluster';
-import { seen } from './epochs';
-import { CheckedMessage } from './events';
-import { describeAdvance, describeOnce } from './exactly-once';
+import { AccessRules, SignInRules } from './access/access';
 import { numbered } from './feature';
 import { FEATURES } from './features';
 import { Announce, BackedUp } from './features/alerts';
@@ -35,9 +31,13 @@ import { Active } from './features/push';
 import { UploadedChunk } from './features/uploads';
 import { ID, Name, PersonKey, SessionId } from './ids';
 import { ChatLimits, MAX_GROUP_COMMANDS, MAX_TOUCH_SESSIONS } from './limits';
-import { hasLogId, LogId } from './log-id';
-import { Resolution } from './notified';
-import { Texts } from './text';
+import { MAX_MEMBERS, MemberChange } from './log/cluster';
+import { seen } from './log/epochs';
+import { hasLogId, LogId } from './log/log-id';
+import { CheckedMessage } from './messages/events';
+import { Texts } from './messages/text';
+import { Resolution } from './notifications/notified';
+import { describeAdvance, describeOnce } from './sessions/exactly-once';
 
 // ---- Commands -----------------------------------------------------------------------------------------------------
 

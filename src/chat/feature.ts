@@ -7,7 +7,7 @@ import { type Fields, type Typed, type TypedSchema, typed, type ValuesOf } from 
 import type { Application, Request } from './application';
 import type { PersonKey } from './ids';
 import { type Refusal, refuse } from './refusals';
-import type { ChatState, TableClass } from './state';
+import type { ChatState, TableClass } from './state/state';
 
 type None = Record<never, never>;
 

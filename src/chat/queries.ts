@@ -11,12 +11,12 @@ import {
   typed,
   type ValuesOf,
 } from '../lib/schema';
+import { GUEST_QUERIES } from './access/guest-rights';
 import { type DateOf, numbered, type QueryContext, type QueryDescription } from './feature';
 import { FEATURES } from './features';
-import { GUEST_QUERIES } from './guest-rights';
 import { MAX_RESULT_BYTES } from './limits';
+import { utf8Length } from './messages/text';
 import { explain, refuse } from './refusals';
-import { utf8Length } from './text';
 
 type Described = (typeof FEATURES)[number]['queries'][number];
 export type QueryKind = Described['what'];

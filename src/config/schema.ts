@@ -1,7 +1,13 @@
 /** What a configuration file may contain, and the checked configuration that the program uses. */
 import { isIPv4, isIPv6 } from 'node:net';
 import * as z from 'zod';
-import { ACCESS_MODES, type AccessRules, MAX_HOST_UNITS, MAX_ISSUER_UNITS, type SignInRules } from '../chat/access';
+import {
+  ACCESS_MODES,
+  type AccessRules,
+  MAX_HOST_UNITS,
+  MAX_ISSUER_UNITS,
+  type SignInRules,
+} from '../chat/access/access';
 import { baseUrlOf } from '../lib/format';
 import { A_NETWORK, isNetwork } from '../lib/networks';
 import { isKeyText } from '../lib/signer';
@@ -87,7 +93,7 @@ const KEYS = { error: `a list of at most ${MAX_KEYS} public keys` };
 const key = z.string(A_KEY).refine(isKeyText, A_KEY);
 const keys = z.array(key, KEYS).max(MAX_KEYS, KEYS).default([]);
 
-/** The `people` section. All keys except `firstNick` are explained in chat/access.ts. */
+/** The `people` section. All keys except `firstNick` are explained in chat/access/access.ts. */
 const people = object('an object', {
   firstAdmin: key.optional(),
   firstNick: z.string(A_NICK).min(1, A_NICK).max(128, A_NICK).optional(),

@@ -2,7 +2,7 @@
  * The one list of checks (ADR 63). It judges what the servers and balancers report. `synod status`, `synod doctor`, the metrics
  * and the alerts to the admins all show its results.
  */
-import { areOtherLogs, hasLogId } from '../chat/log-id';
+import { areOtherLogs, hasLogId } from '../chat/log/log-id';
 import { type ClusterConfig, hostOf, hostUrlOf, isLoopbackHost } from '../config/schema';
 import { balancerName, baseUrlOf, formatBytes, formatDuration } from '../lib/format';
 import type { BalancerInfo } from '../protocol/wire/frames';

@@ -3,18 +3,18 @@
  * the clients assigned here. Rounds arrive in order, each once, without gaps.
  */
 
-import { payerOf } from '../chat/budgets';
 import { countOfAll, type Entry } from '../chat/commands';
-import { isPostedMessage } from '../chat/event-kinds';
-import type { Applied, Closed, EventRun, Gap, Opened, Outcome } from '../chat/events';
-import { lastPositionOf } from '../chat/events';
 import { levelRows } from '../chat/features/notifications';
 import { listOwnRooms } from '../chat/features/read-markers';
 import type { PersonKey, SessionId } from '../chat/ids';
 import { MAX_WELCOME_CONVERSATIONS } from '../chat/limits';
-import { hasDevice } from '../chat/people';
+import { isPostedMessage } from '../chat/messages/event-kinds';
+import type { Applied, Closed, EventRun, Gap, Opened, Outcome } from '../chat/messages/events';
+import { lastPositionOf } from '../chat/messages/events';
+import { hasDevice } from '../chat/people/people';
+import { payerOf } from '../chat/quotas/budgets';
+import { COMMAND_BYTES } from '../chat/quotas/work-budget';
 import { explain, type Refusal } from '../chat/refusals';
-import { COMMAND_BYTES } from '../chat/work-budget';
 import { invariant } from '../lib/assert';
 import { EXIT } from '../lib/exit';
 import { pushTo } from '../lib/multimap';

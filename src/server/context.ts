@@ -1,6 +1,6 @@
 /** What the components of the server core share: its options, its state, and the effects through which it does I/O. */
 
-import type { AccessRules, SignInRules } from '../chat/access';
+import type { AccessRules, SignInRules } from '../chat/access/access';
 import type { ChatLimits } from '../chat/limits';
 import type { ChatMachine } from '../chat/machine';
 import type { ServerLimits } from '../config/server-limits';

@@ -8,14 +8,14 @@
  *                              └─── read ───▶ files of the store ─▶ pages ─▶ clients
  */
 
-import { isExempt, payerOf } from '../chat/budgets';
 import type { Entry } from '../chat/commands';
-import type { Tip } from '../chat/epochs';
 import { Alerts } from '../chat/features/alerts';
 import { auditedMessages, type Rescue, refuseRescue } from '../chat/features/people';
 import { maySend } from '../chat/features/push';
 import { Files } from '../chat/features/uploads';
+import type { Tip } from '../chat/log/epochs';
 import { ChatMachine } from '../chat/machine';
+import { isExempt, payerOf } from '../chat/quotas/budgets';
 import type { Refusal } from '../chat/refusals';
 import { unreachable } from '../lib/assert';
 import { EXIT } from '../lib/exit';

@@ -3,10 +3,10 @@
  * lost or regained. The leader also assigns a new log its log ID, proposes the configured limits, and ends expired sessions.
  */
 
-import { NO_SIGN_IN, sameRules, sameSignInRules } from '../chat/access';
-import { signInRules } from '../chat/identity-state';
+import { NO_SIGN_IN, sameRules, sameSignInRules } from '../chat/access/access';
+import { signInRules } from '../chat/access/identity-state';
 import { differingLimits } from '../chat/limits';
-import { hasLogId } from '../chat/log-id';
+import { hasLogId } from '../chat/log/log-id';
 import { randomInt } from '../lib/prng';
 import type { Ballot } from '../paxos/ballot';
 import { encodeEntry } from '../protocol/wire/batch';

@@ -1,8 +1,8 @@
 /** The web app's main loop: feeds events to the client's model, and performs the resulting effects. `view/` renders the model. */
 
 import type { Command } from '../chat/commands';
+import { rootOf } from '../chat/messages/replies';
 import { DEFAULT_ROOM, isConversation, roomLabel } from '../chat/names';
-import { rootOf } from '../chat/replies';
 import { type Action, JOIN_FIRST, post } from '../client/commands/actions';
 import { draftsOf } from '../client/model/drafts';
 import { andThen, type Effect, noEffects, passToSession, type Updated } from '../client/model/effects';

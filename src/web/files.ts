@@ -1,6 +1,7 @@
 /** Prepares a pasted, dropped or chosen file for upload, with the dimensions and a preview if it is an image. */
-import { safeName } from '../chat/attachments';
+
 import { MAX_STRING_BYTES } from '../chat/limits';
+import { safeName } from '../chat/messages/attachments';
 import { withoutLocation } from '../client/session/photo-location';
 import type { FileToSend } from '../client/session/transfers';
 

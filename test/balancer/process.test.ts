@@ -1,7 +1,7 @@
 /** The balancer on real sockets. Silence never counts as death here. Everything is noticed by closed connections. */
 
 import { type RunningBalancer, runBalancer } from '../../src/balancer/process';
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import { defaultLimits } from '../../src/config/limits';
 import type { ClusterConfig } from '../../src/config/schema';
 import { createLogger } from '../../src/lib/log';

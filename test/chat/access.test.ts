@@ -13,16 +13,16 @@
  * The guest is in P, and has no column: they may do what the member may, except in R, and except for `NOT_FOR_GUESTS`.
  */
 
-import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
-import { idOfSecret } from '../../src/chat/attachments';
+import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access/access';
 import { type Command, GroupCommand, type Open } from '../../src/chat/commands';
-import { eventsOf } from '../../src/chat/events';
 import { FEATURES } from '../../src/chat/features';
 import { Pushes } from '../../src/chat/features/push';
 import { Files } from '../../src/chat/features/uploads';
 import { FIRST_LIMITS } from '../../src/chat/limits';
+import { idOfSecret } from '../../src/chat/messages/attachments';
+import { eventsOf } from '../../src/chat/messages/events';
 import type { QueryKind } from '../../src/chat/queries';
-import { conversationKey } from '../../src/chat/rooms';
+import { conversationKey } from '../../src/chat/rooms/rooms';
 import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/client';
 import { ticketBytes, ticketForAllFiles } from '../../src/protocol/wire/ticket';
 import { addPasskey } from '../passkey';

@@ -3,7 +3,7 @@
 import type { Command, Entry } from '../../src/chat/commands';
 import { LINK_MS } from '../../src/chat/features/invitations';
 import { auditedMessages } from '../../src/chat/features/people';
-import { DEVICE_ALLOWANCE, newPerson } from '../../src/chat/people';
+import { DEVICE_ALLOWANCE, newPerson } from '../../src/chat/people/people';
 import { keyFor } from '../people';
 import { listMembers, runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';

@@ -1,6 +1,6 @@
+import { mayRead } from '../../src/chat/access/visibility';
 import { Alerts, type Announce, FORGET_MS } from '../../src/chat/features/alerts';
 import { listOwnRooms } from '../../src/chat/features/read-markers';
-import { mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';
 import { ALICE, BOB, id, restored, World } from './world';
 

@@ -1,13 +1,13 @@
 /** What is left of an anonymous user who was forgotten. */
 
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
+import { missedRanges } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { ReadMarkers } from '../../src/chat/features/read-markers';
 import type { SessionId } from '../../src/chat/ids';
 import type { ChatMachine } from '../../src/chat/machine';
-import { ANONYMOUS_MS } from '../../src/chat/people';
-import { MAX_ORPHANED } from '../../src/chat/temporary-accounts';
-import { missedRanges } from '../../src/chat/visibility';
+import { ANONYMOUS_MS } from '../../src/chat/people/people';
+import { MAX_ORPHANED } from '../../src/chat/people/temporary-accounts';
 import { backupOf, messagesIn } from '../backup/folders';
 import { keyFor } from '../people';
 import { fullDigest } from './full-digest';

@@ -1,10 +1,10 @@
 /** Bots and webhooks: who may make them, what they may do and read, and what ends them. */
 
-import { MAX_BOT_LEAVE_EVENTS } from '../../src/chat/bot-owners';
+import { mayRead, missedRanges } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { AUDIT_ROOM } from '../../src/chat/names';
-import type { Person } from '../../src/chat/people';
-import { mayRead, missedRanges } from '../../src/chat/visibility';
+import { MAX_BOT_LEAVE_EVENTS } from '../../src/chat/people/bot-owners';
+import type { Person } from '../../src/chat/people/people';
 import { keyFor } from '../people';
 import { fullDigest } from './full-digest';
 import { brokenPromises } from './promises';

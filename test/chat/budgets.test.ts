@@ -1,9 +1,6 @@
 /** A member gains nothing by making bots, and little by inviting themselves. A removal frees what they have taken. */
 
-import { idOfSecret } from '../../src/chat/attachments';
-import { BOTS_FACTOR, OwnBudgets } from '../../src/chat/budgets';
 import type { Command } from '../../src/chat/commands';
-import { MAX_KEYS_OF_PERSON, MAX_USED_KEYS, UsedKeys } from '../../src/chat/exactly-once';
 import { Locks, MAX_CLAIMS, SHARE_OF_QUEUE } from '../../src/chat/features/locks';
 import { Profiles, profileRow } from '../../src/chat/features/profiles';
 import { MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
@@ -17,7 +14,10 @@ import {
   MAX_UNERASED,
   MAX_UNERASED_OF_ONE,
 } from '../../src/chat/limits';
-import type { Person } from '../../src/chat/people';
+import { idOfSecret } from '../../src/chat/messages/attachments';
+import type { Person } from '../../src/chat/people/people';
+import { BOTS_FACTOR, OwnBudgets } from '../../src/chat/quotas/budgets';
+import { MAX_KEYS_OF_PERSON, MAX_USED_KEYS, UsedKeys } from '../../src/chat/sessions/exactly-once';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../src/config/limits';
 import { brokenPromises } from './promises';
 import { ALICE, code, id, restored, say, told, verdicts, World } from './world';

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { type Command, countOfAll, type Entry } from '../../src/chat/commands';
-import { ALL_MESSAGE_KINDS, decodeDetails } from '../../src/chat/event-kinds';
 import type { SessionId } from '../../src/chat/ids';
 import type { ChatMachine } from '../../src/chat/machine';
-import { ANONYMOUS_MS } from '../../src/chat/people';
+import { ALL_MESSAGE_KINDS, decodeDetails } from '../../src/chat/messages/event-kinds';
+import { ANONYMOUS_MS } from '../../src/chat/people/people';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { keyFor } from '../people';
 import {

@@ -1,9 +1,9 @@
 /** People with several devices, each with a key of its own. */
 
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import type { Command } from '../../src/chat/commands';
 import type { SessionId } from '../../src/chat/ids';
-import { DEVICE_ALLOWANCE } from '../../src/chat/people';
+import { DEVICE_ALLOWANCE } from '../../src/chat/people/people';
 import { keyFor } from '../people';
 import { listDevices, listMembers } from './queries';
 import { ALICE, BOB, code, id, restored, say, told, verdicts, World } from './world';

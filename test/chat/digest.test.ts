@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { Digest } from '../../src/chat/digest';
+import { Digest } from '../../src/chat/state/digest';
 import { fullDigest } from './full-digest';
 import { ALICE, World } from './world';
 

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import { DIRECTORY_ROWS, MAX_RESULT_BYTES } from '../../src/chat/limits';
 import { answerQuery } from '../../src/chat/queries';
-import type { Room } from '../../src/chat/rooms';
+import type { Room } from '../../src/chat/rooms/rooms';
 import { createClientCodec } from '../../src/protocol/wire/client';
 import { keyFor } from '../people';
 import { runQuery } from './queries';

@@ -1,14 +1,14 @@
 /** Idempotency keys and consumers: a command counts once, whichever session sends it. */
 
+import { missedRanges } from '../../src/chat/access/visibility';
 import type { AnswerCommand, Command, CommandOf, Entry, PlainCommand } from '../../src/chat/commands';
-import { MAX_KEYS_OF_PERSON, UsedKeys } from '../../src/chat/exactly-once';
 import { MAX_ANSWERS } from '../../src/chat/limits';
 import { ChatMachine } from '../../src/chat/machine';
 import { numberedName } from '../../src/chat/names';
-import { MAX_CONSUMERS } from '../../src/chat/people';
-import { conversationKey, conversationNumber } from '../../src/chat/rooms';
-import { missedRanges } from '../../src/chat/visibility';
-import { COMMAND_BYTES } from '../../src/chat/work-budget';
+import { MAX_CONSUMERS } from '../../src/chat/people/people';
+import { COMMAND_BYTES } from '../../src/chat/quotas/work-budget';
+import { conversationKey, conversationNumber } from '../../src/chat/rooms/rooms';
+import { MAX_KEYS_OF_PERSON, UsedKeys } from '../../src/chat/sessions/exactly-once';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../src/protocol/wire/batch';
 import { BlockWriter, runsOf } from '../../src/store/history/block';
 import { keyFor } from '../people';

@@ -1,9 +1,9 @@
 /** What follows from the description of a feature, for all of them. */
 import fc from 'fast-check';
 import { GroupCommand, PUBLIC_COMMANDS } from '../../src/chat/commands';
-import { ALL_MESSAGE_KINDS, type Detailed, encodeDetails, KINDS } from '../../src/chat/event-kinds';
-import { eventsOf, runOf } from '../../src/chat/events';
 import { FEATURES } from '../../src/chat/features';
+import { ALL_MESSAGE_KINDS, type Detailed, encodeDetails, KINDS } from '../../src/chat/messages/event-kinds';
+import { eventsOf, runOf } from '../../src/chat/messages/events';
 import { parseJsonInput } from '../../src/client/commands/input';
 import { eventOf } from '../../src/client/session/rooms';
 import { fromRow, record, toRow } from '../../src/lib/schema';

@@ -1,6 +1,6 @@
-import { Digest } from '../../src/chat/digest';
 import type { ChatMachine } from '../../src/chat/machine';
-import { SnapshotWalk } from '../../src/chat/snapshot';
+import { Digest } from '../../src/chat/state/digest';
+import { SnapshotWalk } from '../../src/chat/state/snapshot';
 
 /** A digest of everything that a snapshot of the state would hold. */
 export function fullDigest(machine: ChatMachine): string {

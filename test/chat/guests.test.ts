@@ -1,10 +1,10 @@
 import fc from 'fast-check';
-import { invitationsLeft } from '../../src/chat/allowances';
+import { GUEST_COMMANDS, GUEST_QUERIES } from '../../src/chat/access/guest-rights';
+import { mayRead, maySee } from '../../src/chat/access/visibility';
 import { type Command, GroupCommand } from '../../src/chat/commands';
-import { GUEST_COMMANDS, GUEST_QUERIES } from '../../src/chat/guest-rights';
 import { type ChatLimits, FIRST_LIMITS } from '../../src/chat/limits';
 import { answerQuery, isQueryKind, QUERIES } from '../../src/chat/queries';
-import { mayRead, maySee } from '../../src/chat/visibility';
+import { invitationsLeft } from '../../src/chat/quotas/allowances';
 import { resolveText } from '../../src/server/clients/resolve';
 import { valuesOf } from '../lib/values';
 import { keyFor } from '../people';

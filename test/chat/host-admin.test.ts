@@ -1,10 +1,10 @@
 /** What an operator does with the key of a server, without an account. */
 import type { Command, Entry } from '../../src/chat/commands';
 import { auditedMessages } from '../../src/chat/features/people';
-import { HOST_TOKEN_MS } from '../../src/chat/host-admin';
 import { HOST_ADMIN } from '../../src/chat/ids';
 import { HOST_ADMIN_NICK } from '../../src/chat/names';
-import { MAX_DEVICES } from '../../src/chat/people';
+import { HOST_TOKEN_MS } from '../../src/chat/people/host-admin';
+import { MAX_DEVICES } from '../../src/chat/people/people';
 import { answerQuery, QUERIES } from '../../src/chat/queries';
 import { keyFor } from '../people';
 import { ALICE, audited, BOB, code, id, restored, say, verdicts, World } from './world';

@@ -1,10 +1,10 @@
 /** Single sign-on in the state machine. test/gateway/sign-in/checker.test.ts covers the periodic check. */
-import type { SignInRules } from '../../src/chat/access';
+import type { SignInRules } from '../../src/chat/access/access';
+import { hasAccess, mayRead } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { auditedMessages } from '../../src/chat/features/people';
 import { Profiles } from '../../src/chat/features/profiles';
 import { HOST_ADMIN } from '../../src/chat/ids';
-import { hasAccess, mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';
 import { formattedQuery } from './queries';
 import { checking, RULES, vouching } from './vouching';

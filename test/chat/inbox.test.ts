@@ -1,11 +1,11 @@
 /** The bounds of inboxes and followed threads. */
 
 import type { Command } from '../../src/chat/commands';
-import { ReplacedText } from '../../src/chat/erasure';
 import { attentionIn, Inbox, MAX_INBOX } from '../../src/chat/features/inbox';
 import { MAX_THREADS_OF_ONE, QUIET_MS, Threads } from '../../src/chat/features/threads';
 import { FIRST_LIMITS } from '../../src/chat/limits';
-import { COMMAND_BYTES } from '../../src/chat/work-budget';
+import { ReplacedText } from '../../src/chat/messages/erasure';
+import { COMMAND_BYTES } from '../../src/chat/quotas/work-budget';
 import { fromRow, toRow } from '../../src/lib/schema';
 import { encodeEntry } from '../../src/protocol/wire/batch';
 import { pack, unpack } from '../../src/protocol/wire/msgpack';

@@ -1,8 +1,8 @@
-import { invitationsLeft } from '../../src/chat/allowances';
 import type { Command, CommandOf } from '../../src/chat/commands';
 import { DAY_MS, JOIN_LINKS } from '../../src/chat/limits';
-import type { Person } from '../../src/chat/people';
+import type { Person } from '../../src/chat/people/people';
 import { answerQuery } from '../../src/chat/queries';
+import { invitationsLeft } from '../../src/chat/quotas/allowances';
 import { PEOPLE } from '../../src/client/commands/people';
 import { keyFor } from '../people';
 import { ALICE, audited, BOB, code, id, restored, verdicts, World } from './world';

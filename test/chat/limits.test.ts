@@ -3,7 +3,7 @@
 import { toGroupCommands } from '../../src/chat/commands';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import { ChatMachine } from '../../src/chat/machine';
-import type { Chunk } from '../../src/chat/snapshot';
+import type { Chunk } from '../../src/chat/state/snapshot';
 import { fullDigest } from './full-digest';
 import { ALICE, fromChunks, LIMITS, say, verdicts, World } from './world';
 

@@ -1,7 +1,7 @@
 /** What idle rooms cost. */
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import { MAX_UNPACKED_ROOMS } from '../../src/chat/machine';
-import { unpackMarks } from '../../src/chat/retention';
+import { unpackMarks } from '../../src/chat/rooms/retention';
 import { ALICE, BOB, say, World } from './world';
 
 function addRooms(world: World): void {

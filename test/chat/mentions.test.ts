@@ -1,7 +1,8 @@
 /** Which words of a text are mentions or keywords, and how they are drawn. */
-import { KeywordIndex } from '../../src/chat/keywords';
-import { findMentions, mayMention } from '../../src/chat/mentions';
+
 import { fold } from '../../src/chat/names';
+import { KeywordIndex } from '../../src/chat/notifications/keywords';
+import { findMentions, mayMention } from '../../src/chat/notifications/mentions';
 import { blocksOf } from '../../src/client/text/markdown';
 import { plainMessage } from '../../src/gateway/webhooks/slack-message';
 

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { toGroupCommands } from '../../src/chat/commands';
 import type { Messages } from '../../src/chat/features/messages';
 import type { ChatMachine } from '../../src/chat/machine';
-import { Texts } from '../../src/chat/text';
+import { Texts } from '../../src/chat/messages/text';
 import { ALICE, BOB, type Done, say, verdicts, World } from './world';
 
 const text = fc.oneof(

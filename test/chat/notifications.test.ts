@@ -1,9 +1,9 @@
 /** Conversations of three to eight, levels, and who will not read a mention. */
 
+import { mayRead } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { levelRows } from '../../src/chat/features/notifications';
 import { formatQueryResult } from '../../src/chat/queries';
-import { mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';
 import { runQuery } from './queries';
 import { ALICE, BOB, id, restored, verdicts, World } from './world';

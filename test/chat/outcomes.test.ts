@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { Outcome } from '../../src/chat/events';
-import { OutcomeList } from '../../src/chat/outcomes';
+import type { Outcome } from '../../src/chat/messages/events';
 import { refuse } from '../../src/chat/refusals';
+import { OutcomeList } from '../../src/chat/sessions/outcomes';
 import { ALICE } from './world';
 
 function outcome(seq: number, more: Partial<Outcome> = {}): Outcome {

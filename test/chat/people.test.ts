@@ -1,10 +1,10 @@
 /** Who has a nick, who may connect, and what admins can do. */
 
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
+import { mayRead } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { LINK_MS } from '../../src/chat/features/invitations';
 import { ChatMachine } from '../../src/chat/machine';
-import { mayRead } from '../../src/chat/visibility';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { keyFor } from '../people';
 import { formattedQuery, listMembers, listRooms, runQuery } from './queries';

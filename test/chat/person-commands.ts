@@ -1,17 +1,17 @@
 /** Random commands about nicks and devices, commands of admins and of programs, and ways to open a session. */
 
 import fc from 'fast-check';
-import { ACCESS_MODES } from '../../src/chat/access';
-import { idOfSecret } from '../../src/chat/attachments';
+import { ACCESS_MODES } from '../../src/chat/access/access';
 import type { AnswerCommand, Command, Entry, Open } from '../../src/chat/commands';
 import { Locks } from '../../src/chat/features/locks';
 import { auditedMessages } from '../../src/chat/features/people';
 import { Pushes } from '../../src/chat/features/push';
 import type { PersonKey, SessionId } from '../../src/chat/ids';
 import { MIN_LEASE_MS } from '../../src/chat/limits';
-import { LEVELS } from '../../src/chat/notification-levels';
-import { ROOM_OPTIONS } from '../../src/chat/rooms';
-import type { ChatState } from '../../src/chat/state';
+import { idOfSecret } from '../../src/chat/messages/attachments';
+import { LEVELS } from '../../src/chat/notifications/notification-levels';
+import { ROOM_OPTIONS } from '../../src/chat/rooms/rooms';
+import type { ChatState } from '../../src/chat/state/state';
 import { keyFor } from '../people';
 import { code, id } from './world';
 

@@ -2,12 +2,12 @@
 
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
-import { eventsOf } from '../../src/chat/events';
 import { Profiles, profileRow } from '../../src/chat/features/profiles';
-import { refuseNick } from '../../src/chat/nicks';
-import type { Person } from '../../src/chat/people';
-import type { ChatState } from '../../src/chat/state';
-import { freeUsername } from '../../src/chat/usernames';
+import { eventsOf } from '../../src/chat/messages/events';
+import { refuseNick } from '../../src/chat/people/nicks';
+import type { Person } from '../../src/chat/people/people';
+import { freeUsername } from '../../src/chat/people/usernames';
+import type { ChatState } from '../../src/chat/state/state';
 import { eventOf } from '../../src/client/session/rooms';
 import { keyFor } from '../people';
 import { ServerHarness, say } from '../server/harness';

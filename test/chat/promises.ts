@@ -4,8 +4,8 @@ import { Locks } from '../../src/chat/features/locks';
 import { Pushes } from '../../src/chat/features/push';
 import { isReader } from '../../src/chat/ids';
 import { AUDIT_ROOM, fold, isConversation, skeletonsOf } from '../../src/chat/names';
-import { isBot } from '../../src/chat/people';
-import type { ChatState } from '../../src/chat/state';
+import { isBot } from '../../src/chat/people/people';
+import type { ChatState } from '../../src/chat/state/state';
 
 /** What does not hold, a line each. */
 export function brokenPromises(state: ChatState): readonly string[] {

@@ -1,12 +1,12 @@
 /** Asks a state what clients can ask. */
 
+import { invitedTo } from '../../src/chat/access/preconditions';
 import type { PersonKey } from '../../src/chat/ids';
 import { isConversation } from '../../src/chat/names';
-import { wasMember } from '../../src/chat/people';
-import { invitedTo } from '../../src/chat/preconditions';
+import { wasMember } from '../../src/chat/people/people';
 import { answerQuery, formatQueryResult, type QueryKind, type RowOf } from '../../src/chat/queries';
-import { conversationOf, type Room } from '../../src/chat/rooms';
-import type { ChatState } from '../../src/chat/state';
+import { conversationOf, type Room } from '../../src/chat/rooms/rooms';
+import type { ChatState } from '../../src/chat/state/state';
 
 /** @returns undefined: the query was refused */
 export function runQuery<What extends QueryKind>(state: ChatState, person: PersonKey, what: What, name = '') {

@@ -4,7 +4,7 @@ import { type Command, toGroupCommands } from '../../src/chat/commands';
 import { MARKERS_PER_ROW, ReadMarkers } from '../../src/chat/features/read-markers';
 import { FIRST_LIMITS } from '../../src/chat/limits';
 import type { ChatMachine } from '../../src/chat/machine';
-import { conversationKey } from '../../src/chat/rooms';
+import { conversationKey } from '../../src/chat/rooms/rooms';
 import { SchemaError } from '../../src/lib/schema';
 import { keyFor } from '../people';
 import { fullDigest } from './full-digest';

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
+import { missedRanges } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
-import type { ChatEvent } from '../../src/chat/events';
-import { MAX_MARKS, unpackMarks } from '../../src/chat/retention';
-import { conversationKey } from '../../src/chat/rooms';
-import { missedRanges } from '../../src/chat/visibility';
+import type { ChatEvent } from '../../src/chat/messages/events';
+import { MAX_MARKS, unpackMarks } from '../../src/chat/rooms/retention';
+import { conversationKey } from '../../src/chat/rooms/rooms';
 import { keyFor } from '../people';
 import { wasIn } from './queries';
 import { ALICE, BOB, id, say, told, verdicts, World } from './world';

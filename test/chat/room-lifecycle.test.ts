@@ -1,9 +1,9 @@
 /** Making a room on purpose, renaming, archiving and deleting it, and the rooms that new people start in. */
 
+import { mayRead, missedRanges } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { answerQuery } from '../../src/chat/queries';
-import { MAX_AUTO_JOINED, MAX_FORMER_NAMES, type RoomOption } from '../../src/chat/rooms';
-import { mayRead, missedRanges } from '../../src/chat/visibility';
+import { MAX_AUTO_JOINED, MAX_FORMER_NAMES, type RoomOption } from '../../src/chat/rooms/rooms';
 import { keyFor } from '../people';
 import { listRooms, runQuery } from './queries';
 import { ALICE, audited, BOB, code, id, say, told, verdicts, World } from './world';

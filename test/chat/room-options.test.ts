@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
+import { mayRead, missedRanges } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
 import { matches } from '../../src/chat/names';
-import { ONGOING } from '../../src/chat/people';
-import { mayRead, missedRanges } from '../../src/chat/visibility';
+import { ONGOING } from '../../src/chat/people/people';
 import { keyFor } from '../people';
 import { formattedQuery, listInvited, listMembers, listRooms, runQuery } from './queries';
 import { ALICE, BOB, code, id, say, told, verdicts, World } from './world';

@@ -1,5 +1,5 @@
+import { mayRead } from '../../src/chat/access/visibility';
 import type { Command } from '../../src/chat/commands';
-import { mayRead } from '../../src/chat/visibility';
 import { keyFor } from '../people';
 import { formattedQuery, listMembers, listRooms, runQuery, wasIn } from './queries';
 import { ALICE, BOB, id, LIMITS, say, told, verdicts, World } from './world';

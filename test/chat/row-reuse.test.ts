@@ -3,7 +3,7 @@
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
 import { ChatMachine } from '../../src/chat/machine';
-import { LISTS } from '../../src/chat/snapshot';
+import { LISTS } from '../../src/chat/state/snapshot';
 import { addPasskey } from '../passkey';
 import { fullDigest } from './full-digest';
 import { programCommands } from './person-commands';

@@ -1,6 +1,6 @@
 /** Snapshots reuse the encoding of a row object that they have seen (ADR 54), so a row that changes in place would be lost. */
 import type { ChatMachine } from '../../src/chat/machine';
-import { LISTS } from '../../src/chat/snapshot';
+import { LISTS } from '../../src/chat/state/snapshot';
 import { toRow } from '../../src/lib/schema';
 
 export class RowWatcher {

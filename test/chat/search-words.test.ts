@@ -1,6 +1,6 @@
 /** What a search finds in a text, and what it marks. */
 import fc from 'fast-check';
-import { placesOf, spacedWordsOf, termsOf, wordsOf } from '../../src/chat/search-words';
+import { placesOf, spacedWordsOf, termsOf, wordsOf } from '../../src/chat/messages/search-words';
 
 const marked = (typed: string, text: string) => {
   const places = placesOf(termsOf(typed), text);

@@ -2,7 +2,7 @@
 
 import type { Command } from '../../src/chat/commands';
 import { DEFAULT_SETTINGS, MAX_KEYWORDS, ownSettings } from '../../src/chat/features/settings';
-import { isPaused } from '../../src/chat/quiet-hours';
+import { isPaused } from '../../src/chat/notifications/quiet-hours';
 import { refusalOf } from '../../src/client/session/posts';
 import { keyFor } from '../people';
 import { ServerHarness } from '../server/harness';

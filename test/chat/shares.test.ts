@@ -1,10 +1,10 @@
 /** What one person may take of a round and of the state, and what gives it back. */
 
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import type { Command, Entry } from '../../src/chat/commands';
 import { syntheticKey } from '../../src/chat/ids';
 import type { ChatLimits } from '../../src/chat/limits';
-import { newPerson } from '../../src/chat/people';
+import { newPerson } from '../../src/chat/people/people';
 import { keyFor, NOTHING_SEEN } from '../people';
 import { ALICE, BOB, code, groupOf, id, say, told, verdicts, World } from './world';
 

@@ -1,11 +1,11 @@
 /** Passkeys and recovery codes in the state machine. test/server/clients/passkeys.test.ts has the signatures. */
 
+import { IdentityProvider, signInRules } from '../../src/chat/access/identity-state';
+import { MAX_NAMESAKES } from '../../src/chat/access/sign-in';
 import { MAX_PASSKEYS, Passkeys } from '../../src/chat/features/passkeys';
-import { IdentityProvider, signInRules } from '../../src/chat/identity-state';
 import { passkeyKey } from '../../src/chat/ids';
-import { DEVICE_ALLOWANCE, MAX_DEVICES, MAX_DEVICES_EVER } from '../../src/chat/people';
+import { DEVICE_ALLOWANCE, MAX_DEVICES, MAX_DEVICES_EVER } from '../../src/chat/people/people';
 import { answerQuery } from '../../src/chat/queries';
-import { MAX_NAMESAKES } from '../../src/chat/sign-in';
 import { isMadePassword, newCode } from '../../src/client/session/invitations';
 import { parseToken } from '../../src/config/keys/token';
 import { addPasskey } from '../passkey';

@@ -3,8 +3,7 @@
  */
 
 import fc from 'fast-check';
-import { OPEN_TO_ALL } from '../../src/chat/access';
-import { OwnBudgets } from '../../src/chat/budgets';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import {
   type Batch,
   type Command,
@@ -13,8 +12,6 @@ import {
   type Open,
   toGroupCommands,
 } from '../../src/chat/commands';
-import type { Applied } from '../../src/chat/events';
-import { UsedKeys } from '../../src/chat/exactly-once';
 import { Locks } from '../../src/chat/features/locks';
 import { Pins } from '../../src/chat/features/pins';
 import { Pushes } from '../../src/chat/features/push';
@@ -22,8 +19,11 @@ import { ReadMarkers } from '../../src/chat/features/read-markers';
 import { Settings } from '../../src/chat/features/settings';
 import type { SessionId } from '../../src/chat/ids';
 import { ChatMachine } from '../../src/chat/machine';
-import { ANONYMOUS_MS } from '../../src/chat/people';
-import { unpackMarks } from '../../src/chat/retention';
+import type { Applied } from '../../src/chat/messages/events';
+import { ANONYMOUS_MS } from '../../src/chat/people/people';
+import { OwnBudgets } from '../../src/chat/quotas/budgets';
+import { unpackMarks } from '../../src/chat/rooms/retention';
+import { UsedKeys } from '../../src/chat/sessions/exactly-once';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { resolveTexts } from '../../src/server/clients/resolve';
 import { keyFor, NOTHING_SEEN } from '../people';

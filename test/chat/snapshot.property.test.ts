@@ -1,9 +1,9 @@
 import fc from 'fast-check';
+import { hasAccess, missedRanges } from '../../src/chat/access/visibility';
 import { type Batch, GroupCommand, toGroupCommands } from '../../src/chat/commands';
-import { eventsOf } from '../../src/chat/events';
 import { ChatMachine } from '../../src/chat/machine';
-import { type Chunk, type SnapshotWalk, TABLES } from '../../src/chat/snapshot';
-import { hasAccess, missedRanges } from '../../src/chat/visibility';
+import { eventsOf } from '../../src/chat/messages/events';
+import { type Chunk, type SnapshotWalk, TABLES } from '../../src/chat/state/snapshot';
 import { toRow } from '../../src/lib/schema';
 import { pack, unpack } from '../../src/protocol/wire/msgpack';
 import { fullDigest } from './full-digest';

@@ -1,8 +1,8 @@
 import { type Command, type Entry, toGroupCommands } from '../../src/chat/commands';
 import { ChatMachine } from '../../src/chat/machine';
-import { conversationKey } from '../../src/chat/rooms';
-import { Session } from '../../src/chat/sessions';
-import type { Chunk, SnapshotWalk } from '../../src/chat/snapshot';
+import { conversationKey } from '../../src/chat/rooms/rooms';
+import { Session } from '../../src/chat/sessions/sessions';
+import type { Chunk, SnapshotWalk } from '../../src/chat/state/snapshot';
 import { SchemaError } from '../../src/lib/schema';
 import { keyFor, NOTHING_SEEN } from '../people';
 import { listMembers } from './queries';

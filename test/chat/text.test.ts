@@ -1,7 +1,7 @@
 /** Valid texts, and texts as bytes. */
 import fc from 'fast-check';
 import { FIRST_LIMITS } from '../../src/chat/limits';
-import { refuseText, Texts, utf8Length } from '../../src/chat/text';
+import { refuseText, Texts, utf8Length } from '../../src/chat/messages/text';
 
 const texts = fc.oneof(
   fc.string(),

@@ -1,11 +1,11 @@
 /** Files in the state: their quotas, their chunks, their messages, and what ends them. */
 
 import fc from 'fast-check';
-import { DOWNLOAD, idOfSecret, safeName, typeOf, urlOfFile } from '../../src/chat/attachments';
 import type { Command } from '../../src/chat/commands';
 import { Files, MIN_BYTES, UPLOAD_MS } from '../../src/chat/features/uploads';
 import type { SessionId } from '../../src/chat/ids';
-import { utf8Length } from '../../src/chat/text';
+import { DOWNLOAD, idOfSecret, safeName, typeOf, urlOfFile } from '../../src/chat/messages/attachments';
+import { utf8Length } from '../../src/chat/messages/text';
 import { fullDigest } from './full-digest';
 import { ALICE, BOB, code, id, restored, verdicts, World } from './world';
 

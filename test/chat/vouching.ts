@@ -1,7 +1,7 @@
 /** What a gateway sends for single sign-on. */
 import { createHash } from 'node:crypto';
 import fc from 'fast-check';
-import type { SignInRules } from '../../src/chat/access';
+import type { SignInRules } from '../../src/chat/access/access';
 import type { Command, CommandOf } from '../../src/chat/commands';
 import { keyFor } from '../people';
 import { id } from './world';

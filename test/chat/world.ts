@@ -1,9 +1,13 @@
 /** A chat state for tests. Each call applies one round and returns its results. */
 
-import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access';
+import { type AccessRules, OPEN_TO_ALL } from '../../src/chat/access/access';
 import { type Command, type Entry, type Group, type Open, toGroupCommands } from '../../src/chat/commands';
-import type { Seen } from '../../src/chat/epochs';
-import { decodeDetails } from '../../src/chat/event-kinds';
+import { MIN_BYTES } from '../../src/chat/features/uploads';
+import type { PersonKey, SessionId } from '../../src/chat/ids';
+import type { ChatLimits } from '../../src/chat/limits';
+import type { Seen } from '../../src/chat/log/epochs';
+import { ChatMachine } from '../../src/chat/machine';
+import { decodeDetails } from '../../src/chat/messages/event-kinds';
 import {
   type Applied,
   type ChatEvent,
@@ -12,14 +16,10 @@ import {
   eventsOf,
   type Opened,
   type Outcome,
-} from '../../src/chat/events';
-import { MIN_BYTES } from '../../src/chat/features/uploads';
-import type { PersonKey, SessionId } from '../../src/chat/ids';
-import type { ChatLimits } from '../../src/chat/limits';
-import { ChatMachine } from '../../src/chat/machine';
+} from '../../src/chat/messages/events';
 import { explain, type Refusal } from '../../src/chat/refusals';
-import { retentionText } from '../../src/chat/retention';
-import { SnapshotReader } from '../../src/chat/snapshot';
+import { retentionText } from '../../src/chat/rooms/retention';
+import { SnapshotReader } from '../../src/chat/state/snapshot';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { hashOfCode } from '../../src/protocol/wire/proof';
 import { keyFor, NOTHING_SEEN } from '../people';

@@ -3,7 +3,7 @@
  * expire only when the test says so. Only the chat clients of IRC connections run in real time.
  */
 
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import type { Command } from '../../src/chat/commands';
 import { ChatSession } from '../../src/client/session/chat-session';
 import { Client } from '../../src/client/session/client';

@@ -9,8 +9,8 @@ import { MAX_SUBSCRIPTIONS, MAX_SUBSCRIPTIONS_OF_ONE, Pushes } from '../../src/c
 import { MIN_BYTES } from '../../src/chat/features/uploads';
 import { type ChatLimits, MAX_KEYS, MAX_TERMINAL_NAME, MAX_UNERASED } from '../../src/chat/limits';
 import type { ChatMachine } from '../../src/chat/machine';
-import { maxRoomKeyUnits } from '../../src/chat/rooms';
-import { ChatFacts, LISTS, TABLES } from '../../src/chat/snapshot';
+import { maxRoomKeyUnits } from '../../src/chat/rooms/rooms';
+import { ChatFacts, LISTS, TABLES } from '../../src/chat/state/snapshot';
 import type { Schema } from '../../src/lib/schema';
 
 const KEY = 43;

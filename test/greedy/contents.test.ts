@@ -1,9 +1,9 @@
 /** Worst-case contents cause linear work, and a server does no more of it than the sender's budget allows. Steps are counted, not time. */
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
-import { KeywordIndex } from '../../src/chat/keywords';
-import { findMentions, isWordEnd, isWordStart, proseOf } from '../../src/chat/mentions';
 import { fold } from '../../src/chat/names';
+import { KeywordIndex } from '../../src/chat/notifications/keywords';
+import { findMentions, isWordEnd, isWordStart, proseOf } from '../../src/chat/notifications/mentions';
 import { normalizeWidth } from '../../src/client/terminal/view/cells';
 import { MATCHING_COST } from '../../src/server/clients/query-queue';
 import { TypingUpdates } from '../../src/server/clients/typing-updates';

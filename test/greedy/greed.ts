@@ -3,13 +3,14 @@
  * descriptions in chat/features, so a new one is covered by itself. The state machine's tests, the simulator and
  * `npm run greedy` use this.
  */
-import { idOfSecret } from '../../src/chat/attachments';
+
 import { type Command, type CommandOf, GroupCommand } from '../../src/chat/commands';
 import { LOCK_NAME } from '../../src/chat/features/locks';
 import type { PersonKey } from '../../src/chat/ids';
 import { type ChatLimits, MIN_LEASE_MS } from '../../src/chat/limits';
-import type { Person } from '../../src/chat/people';
-import type { ChatState } from '../../src/chat/state';
+import { idOfSecret } from '../../src/chat/messages/attachments';
+import type { Person } from '../../src/chat/people/people';
+import type { ChatState } from '../../src/chat/state/state';
 import { type Random, randomInt } from '../../src/lib/prng';
 import type { Schema } from '../../src/lib/schema';
 import { hashOfCode } from '../../src/protocol/wire/proof';

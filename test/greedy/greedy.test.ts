@@ -1,7 +1,7 @@
 /** Greedy members, anonymous users and admins against the state machine, with all that they send in a moment in one round. */
 
 import fc from 'fast-check';
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import { type Command, type Entry, GroupCommand } from '../../src/chat/commands';
 import { Locks } from '../../src/chat/features/locks';
 import type { PersonKey } from '../../src/chat/ids';

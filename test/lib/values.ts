@@ -1,6 +1,6 @@
 /** Random values of whatever src/lib/schema.ts describes, with the extremes that each may have. */
 import fc from 'fast-check';
-import { Texts } from '../../src/chat/text';
+import { Texts } from '../../src/chat/messages/text';
 import type { Of, Schema } from '../../src/lib/schema';
 
 /** Of a text: also what encoders get wrong. */

@@ -1,7 +1,7 @@
 /** In a room for announcements, only moderators start messages, and everybody reacts and replies in threads. */
 
 import type { Command } from '../../src/chat/commands';
-import { eventsOf } from '../../src/chat/events';
+import { eventsOf } from '../../src/chat/messages/events';
 import { ServerHarness, UNLIMITED_QUERIES } from './harness';
 
 const [ANN, BOB] = [1, 2];

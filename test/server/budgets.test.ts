@@ -1,5 +1,5 @@
 /** The rates of a server count a bot with its owner. */
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import type { Command } from '../../src/chat/commands';
 import { encodeEntry } from '../../src/protocol/wire/batch';
 import { SESSIONS_AT_FULL_RATE } from '../../src/server/clients/rate-limiter';

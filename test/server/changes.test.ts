@@ -1,9 +1,9 @@
 /** Replies, edits and deletions at a server, and what is left of a deleted text in its answers and files. */
 
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import type { AnswerCommand, Command, PlainCommand } from '../../src/chat/commands';
-import { eventsOf } from '../../src/chat/events';
 import { EDIT_BYTES, MAX_EDIT_BYTES_OF_ONE, MAX_UNERASED_OF_ONE } from '../../src/chat/limits';
+import { eventsOf } from '../../src/chat/messages/events';
 import type { MessageEvent } from '../../src/client/session/events';
 import { eventOf, withLater } from '../../src/client/session/rooms';
 import { executeTask } from '../../src/store/journal/file-tasks';

@@ -1,6 +1,6 @@
 /** What the server's core tells its clients, and when. The test does all steps by hand. */
 
-import { eventsOf } from '../../src/chat/events';
+import { eventsOf } from '../../src/chat/messages/events';
 import { openRequest, salt, sessionId } from '../people';
 import { LIMITS, ServerHarness, say } from './harness';
 

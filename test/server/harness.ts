@@ -1,6 +1,6 @@
 /** The core of a single server in a cluster of one. The test controls its clock and its disk. */
 
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import { type Command, toGroupCommands } from '../../src/chat/commands';
 import type { Rescue } from '../../src/chat/features/people';
 import { acksIn } from '../../src/client/session/posts';

@@ -1,7 +1,7 @@
 /** Whom a message notifies: what a server delivers, and what it lists in inboxes and followed threads. */
 import type { Command } from '../../src/chat/commands';
-import { eventsOf } from '../../src/chat/events';
-import { KeywordIndex } from '../../src/chat/keywords';
+import { eventsOf } from '../../src/chat/messages/events';
+import { KeywordIndex } from '../../src/chat/notifications/keywords';
 import { hashOfCode } from '../../src/protocol/wire/proof';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';
 

@@ -1,7 +1,7 @@
 /** A whole cluster in this process, on real sockets. Published messages get lost on purpose. */
 
 import { type RunningBalancer, runBalancer } from '../../src/balancer/process';
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import { fetchReport } from '../../src/cli/maintain/status';
 import { Client } from '../../src/client/session/client';
 import type { ClientEvent } from '../../src/client/session/events';

@@ -1,8 +1,8 @@
 /** What a server tells the clients of people who are removed or recovered, and of rooms and authors with new names. */
 
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import type { Command } from '../../src/chat/commands';
-import { eventsOf } from '../../src/chat/events';
+import { eventsOf } from '../../src/chat/messages/events';
 import { refuse } from '../../src/chat/refusals';
 import type { WireRun } from '../../src/protocol/wire/client';
 import { hashOfCode } from '../../src/protocol/wire/proof';

@@ -1,6 +1,6 @@
 /** Who gets a push, when, and when it goes away: what a server tells the sender. */
 
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import type { Command, CommandOf } from '../../src/chat/commands';
 import { ACTIVE_MS } from '../../src/chat/features/push';
 import type { PushesAnswer } from '../../src/protocol/wire/pushes';

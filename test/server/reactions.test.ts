@@ -1,4 +1,4 @@
-import { eventsOf } from '../../src/chat/events';
+import { eventsOf } from '../../src/chat/messages/events';
 import { ServerHarness, say } from './harness';
 
 test('a page has its messages and their reactions, however many of these follow them', async () => {

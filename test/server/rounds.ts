@@ -1,8 +1,8 @@
 /** Rounds of a log in which somebody posts, and what they lead to. */
 
 import { toGroupCommands } from '../../src/chat/commands';
-import type { EventRun } from '../../src/chat/events';
 import { ChatMachine } from '../../src/chat/machine';
+import type { EventRun } from '../../src/chat/messages/events';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../src/protocol/wire/batch';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';
 import { NOTHING_SEEN, personKey, sessionId } from '../people';

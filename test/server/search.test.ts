@@ -2,8 +2,8 @@
 
 import fc from 'fast-check';
 import type { Command } from '../../src/chat/commands';
-import { eventsOf } from '../../src/chat/events';
-import { placesOf, termsOf } from '../../src/chat/search-words';
+import { eventsOf } from '../../src/chat/messages/events';
+import { placesOf, termsOf } from '../../src/chat/messages/search-words';
 import { NO_PROGRESS } from '../../src/store/search/tasks';
 import { searchRequest } from '../store/search/in-memory';
 import { ServerHarness, say, UNLIMITED_QUERIES } from './harness';

@@ -3,7 +3,7 @@
  * can be killed and wiped.
  */
 
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import { type Command, toGroupCommands } from '../../src/chat/commands';
 import type { ChatLimits } from '../../src/chat/limits';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../src/config/limits';

@@ -7,11 +7,11 @@
  * consumers, IRC and Slack's API from these requests, in the session of each reader.
  */
 import fc from 'fast-check';
-import { OPEN_TO_ALL } from '../../src/chat/access';
-import { idOfSecret } from '../../src/chat/attachments';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import { type Command, GroupCommand } from '../../src/chat/commands';
+import { idOfSecret } from '../../src/chat/messages/attachments';
 import { QUERIES } from '../../src/chat/queries';
-import { MAX_FORMER_NAMES } from '../../src/chat/rooms';
+import { MAX_FORMER_NAMES } from '../../src/chat/rooms/rooms';
 import type { Schema } from '../../src/lib/schema';
 import { ClientRequest, type ServerMessage } from '../../src/protocol/wire/client';
 import { subscribing, VAPID } from '../chat/subscribing';

@@ -5,11 +5,11 @@
 
 import { isDeepStrictEqual } from 'node:util';
 import { type Batch, countOf } from '../../src/chat/commands';
-import { ALL_MESSAGE_KINDS } from '../../src/chat/event-kinds';
-import { eventsOf } from '../../src/chat/events';
 import type { PersonKey } from '../../src/chat/ids';
 import { ChatMachine } from '../../src/chat/machine';
-import type { ChatImage } from '../../src/chat/snapshot';
+import { ALL_MESSAGE_KINDS } from '../../src/chat/messages/event-kinds';
+import { eventsOf } from '../../src/chat/messages/events';
+import type { ChatImage } from '../../src/chat/state/snapshot';
 import { type Ballot, compareBallots, generationOf, NO_BALLOT, showBallot } from '../../src/paxos/ballot';
 import { checkReplica } from '../../src/paxos/invariants';
 import { type Change, senderGeneration } from '../../src/paxos/members';

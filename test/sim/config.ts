@@ -1,6 +1,6 @@
 /** The configuration of a virtual cluster: most of what is bounded has a small bound, so that it is reached. */
 
-import { OPEN_TO_ALL } from '../../src/chat/access';
+import { OPEN_TO_ALL } from '../../src/chat/access/access';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, type Limits, limitsOf } from '../../src/config/limits';
 import type { BalancerConfig, ClusterConfig, ServerConfig } from '../../src/config/schema';
 import { PROTOCOL_VERSION } from '../../src/protocol/wire/frames';

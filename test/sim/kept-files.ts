@@ -3,10 +3,10 @@
  * and every message that a room keeps can be read on each server, also where a file was damaged.
  */
 import { createHash } from 'node:crypto';
-import { ALL_MESSAGE_KINDS } from '../../src/chat/event-kinds';
-import { eventsOf } from '../../src/chat/events';
 import type { ChatMachine } from '../../src/chat/machine';
-import { withoutErased } from '../../src/chat/scrub';
+import { ALL_MESSAGE_KINDS } from '../../src/chat/messages/event-kinds';
+import { eventsOf } from '../../src/chat/messages/events';
+import { withoutErased } from '../../src/chat/messages/scrub';
 import type { ServerContext } from '../../src/server/context';
 import type { Checkpoints } from '../../src/server/disk/checkpoints';
 import { readPage } from '../../src/store/history/reading';

@@ -29,7 +29,7 @@ export const mutants: readonly Mutant[] = [
     to: '        session.lastSeq = firstSeq + count - 1;\n        break;',
   }),
   mutant('rooms-without-a-share', {
-    path: 'src/chat/preconditions.ts',
+    path: 'src/chat/access/preconditions.ts',
     from: 'totalOf(accountsOf(state, share), usedBy) >= limits.foundedPerPerson',
     to: 'false',
   }),
@@ -206,7 +206,7 @@ export const mutants: readonly Mutant[] = [
     to: "hash === ''",
   }),
   mutant('dedupe-not-in-the-snapshot', {
-    path: 'src/chat/outcomes.ts',
+    path: 'src/chat/sessions/outcomes.ts',
     from: 'new OutcomeList(runs, droppedThrough),',
     to: 'new OutcomeList([], runs.reduce((_, run) => run.firstSeq + run.count - 1, droppedThrough)),',
   }),
@@ -401,7 +401,7 @@ export const mutants: readonly Mutant[] = [
     to: 'void [id, refusal];',
   }),
   mutant('anybody-reads-a-private-room', {
-    path: 'src/chat/visibility.ts',
+    path: 'src/chat/access/visibility.ts',
     from: "return reader?.rooms.has(room) || (reader?.role !== 'guest' && !found.options.includes('invite-only'));",
     to: 'return true;',
   }),
@@ -442,12 +442,12 @@ export const mutants: readonly Mutant[] = [
     to: 'if (!live)',
   }),
   mutant('a-nick-is-whoevers-wants-it', {
-    path: 'src/chat/nicks.ts',
+    path: 'src/chat/people/nicks.ts',
     from: 'if (!conflict) return undefined;',
     to: 'if (conflict !== null) return undefined;',
   }),
   mutant('anybody-rules', {
-    path: 'src/chat/preconditions.ts',
+    path: 'src/chat/access/preconditions.ts',
     from: "if (state.isAdmin(key)) return undefined;\n  return refuse('only-admins'",
     to: "if (state !== undefined) return undefined;\n  return refuse('only-admins'",
   }),

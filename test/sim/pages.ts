@@ -1,5 +1,5 @@
 /** A page of history has every join and leave between its events, or says that some are omitted. */
-import type { ChatEvent, EventRun } from '../../src/chat/events';
+import type { ChatEvent, EventRun } from '../../src/chat/messages/events';
 import { Violation } from './trace';
 
 type Run = Pick<EventRun, 'kind' | 'position'>;

@@ -3,7 +3,7 @@
  * from what a server hears and what becomes of it. Nothing of this is in the code that is looked at.
  */
 import { type Batch, countOfAll } from '../../src/chat/commands';
-import type { ChatState } from '../../src/chat/state';
+import type { ChatState } from '../../src/chat/state/state';
 import { type Ballot, compareBallots, NO_BALLOT } from '../../src/paxos/ballot';
 import type { Ignored } from '../../src/paxos/context';
 import type { AcceptedValue, CrashVector, PaxosMessage, RecoverReply } from '../../src/paxos/messages';

@@ -1,5 +1,5 @@
 /** What becomes of a command is told in the same way however often it comes to the log. */
-import type { Outcome } from '../../src/chat/events';
+import type { Outcome } from '../../src/chat/messages/events';
 import { Violation } from './trace';
 
 export class Repeats {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { ChatMachine } from '../../src/chat/machine';
-import { type Marks, NO_MARK, packMarks } from '../../src/chat/retention';
-import { newRoom } from '../../src/chat/rooms';
-import { LISTS } from '../../src/chat/snapshot';
+import { type Marks, NO_MARK, packMarks } from '../../src/chat/rooms/retention';
+import { newRoom } from '../../src/chat/rooms/rooms';
+import { LISTS } from '../../src/chat/state/snapshot';
 import { toRow } from '../../src/lib/schema';
 import { batchesOf, logs } from '../chat/snapshot-log';
 import { restored } from '../chat/world';

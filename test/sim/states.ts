@@ -1,7 +1,7 @@
 /** Compares the whole states of two chats. That is cheaper than comparing their full digests, for which every row is encoded. */
 import type { ChatMachine } from '../../src/chat/machine';
-import { Mark, type Marks, unpackMarks } from '../../src/chat/retention';
-import { ChatFacts, type ChatImage, LISTS } from '../../src/chat/snapshot';
+import { Mark, type Marks, unpackMarks } from '../../src/chat/rooms/retention';
+import { ChatFacts, type ChatImage, LISTS } from '../../src/chat/state/snapshot';
 import { invariant } from '../../src/lib/assert';
 import { type Schema, toRow } from '../../src/lib/schema';
 

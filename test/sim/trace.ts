@@ -1,6 +1,6 @@
 /** What happened, as a line each, and as a number that any difference changes. */
 import { crc32 } from 'node:zlib';
-import { Digest } from '../../src/chat/digest';
+import { Digest } from '../../src/chat/state/digest';
 
 export class Trace {
   private readonly digest = new Digest();

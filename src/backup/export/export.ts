@@ -1,23 +1,23 @@
 /** Converts a backup to export records. Only the chat state and one segment are in memory at a time. */
 
-import { type Attachment, isOfFile } from '../../chat/attachments';
-import { OwnBudgets } from '../../chat/budgets';
-import { decodeDetails } from '../../chat/event-kinds';
-import { eventsOf } from '../../chat/events';
+import { EmailAddresses, Identities } from '../../chat/access/identity-state';
 import { Passkeys } from '../../chat/features/passkeys';
 import { Branding, pictureOf } from '../../chat/features/pictures';
 import { Profiles } from '../../chat/features/profiles';
 import { Settings } from '../../chat/features/settings';
 import { contentChunks, Files, type StoredFile } from '../../chat/features/uploads';
-import { GuestEndDates } from '../../chat/guest-end-dates';
-import { EmailAddresses, Identities } from '../../chat/identity-state';
 import { ALERT_SENDER, HOST_ADMIN, isRecoveryCode, type PersonKey } from '../../chat/ids';
 import type { ChatMachine } from '../../chat/machine';
+import { type Attachment, isOfFile } from '../../chat/messages/attachments';
+import { decodeDetails } from '../../chat/messages/event-kinds';
+import { eventsOf } from '../../chat/messages/events';
+import { replyDetailsIn } from '../../chat/messages/replies';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
-import { isBot } from '../../chat/people';
-import { isTimeZone } from '../../chat/quiet-hours';
-import { replyDetailsIn } from '../../chat/replies';
-import { conversationOf } from '../../chat/rooms';
+import { isTimeZone } from '../../chat/notifications/quiet-hours';
+import { GuestEndDates } from '../../chat/people/guest-end-dates';
+import { isBot } from '../../chat/people/people';
+import { OwnBudgets } from '../../chat/quotas/budgets';
+import { conversationOf } from '../../chat/rooms/rooms';
 import { runsOf } from '../../store/history/block';
 import { History } from '../../store/history/history';
 import { readFileChunk } from '../../store/history/reading';

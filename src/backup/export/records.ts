@@ -1,14 +1,14 @@
 /** The records of an export, one per line of JSON (docs/reference/export.md). A Slack export is converted to the same records. */
 
 import * as z from 'zod';
-import { MAX_ISSUER_UNITS } from '../../chat/access';
-import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../../chat/event-kinds';
+import { MAX_ISSUER_UNITS } from '../../chat/access/access';
+import { EMAIL_ADDRESS, IDENTITY_ID, IDENTITY_ORIGINS } from '../../chat/access/identity-state';
 import { MAX_ORIGIN_UNITS, MAX_PUBLIC_KEY_UNITS } from '../../chat/features/passkeys';
-import { EMAIL_ADDRESS, IDENTITY_ID, IDENTITY_ORIGINS } from '../../chat/identity-state';
 import { MAX_IN_CONVERSATION, MAX_NAME_UNITS, MAX_STRING_BYTES } from '../../chat/limits';
-import { MAX_DEVICES } from '../../chat/people';
-import { isTimeZone } from '../../chat/quiet-hours';
-import { ROOM_OPTIONS } from '../../chat/rooms';
+import { changesTarget, decodeDetails, KINDS, outlivesTarget } from '../../chat/messages/event-kinds';
+import { isTimeZone } from '../../chat/notifications/quiet-hours';
+import { MAX_DEVICES } from '../../chat/people/people';
+import { ROOM_OPTIONS } from '../../chat/rooms/rooms';
 import { showPath } from '../../config/problems';
 import { plain } from '../../gateway/irc/text';
 import { EXIT, ExitError } from '../../lib/exit';

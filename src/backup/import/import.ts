@@ -5,9 +5,9 @@
 
 import { rmSync } from 'node:fs';
 import path from 'node:path';
-import type { EventRun } from '../../chat/events';
 import { DAY_MS } from '../../chat/limits';
-import type { ImportedMessage } from '../../chat/table';
+import type { EventRun } from '../../chat/messages/events';
+import type { ImportedMessage } from '../../chat/state/table';
 import { counted } from '../../lib/format';
 import type { Snapshot } from '../../store/data-folder/snapshot-file';
 import { History } from '../../store/history/history';

@@ -1,10 +1,11 @@
 /** Gives every imported person a way in: single sign-on by their address, or else a personal link. */
+
+import { EmailAddresses } from '../../chat/access/identity-state';
 import { LINK_MS } from '../../chat/features/invitations';
 import { Profiles } from '../../chat/features/profiles';
-import { EmailAddresses } from '../../chat/identity-state';
 import type { PersonKey } from '../../chat/ids';
-import type { Person } from '../../chat/people';
-import type { ChatState } from '../../chat/state';
+import type { Person } from '../../chat/people/people';
+import type { ChatState } from '../../chat/state/state';
 import { linkOf, newCode } from '../../client/session/invitations';
 import type { OidcConfig } from '../../config/schema';
 import { counted } from '../../lib/format';

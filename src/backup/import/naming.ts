@@ -1,7 +1,7 @@
 /** Gives each imported person, author and room a valid, unique name that is as close as possible to the original. Pure. */
 import type { ChatLimits } from '../../chat/limits';
 import { nickName, roomName } from '../../chat/names';
-import { stemOf, withSuffix } from '../../chat/usernames';
+import { stemOf, withSuffix } from '../../chat/people/usernames';
 import { shown } from '../export/records';
 import type { Origin } from './catalogue';
 

@@ -5,29 +5,29 @@
  * over to its owner, with its rooms and conversations (chat/features/invitations.ts).
  */
 
-import type { AccessRules } from '../../chat/access';
+import type { AccessRules } from '../../chat/access/access';
+import { confirmedAt } from '../../chat/access/identity-policy';
+import { EmailAddresses, Identities, UNCHECKED } from '../../chat/access/identity-state';
 import { type Application, roomOfKey } from '../../chat/application';
-import { typeOf } from '../../chat/attachments';
-import { OwnBudgets } from '../../chat/budgets';
-import { newCluster } from '../../chat/cluster';
-import type { EventRun, Happening } from '../../chat/events';
 import { Passkeys } from '../../chat/features/passkeys';
 import { Branding, pictureOf, refusePicture, replacePicture } from '../../chat/features/pictures';
 import { Profiles } from '../../chat/features/profiles';
 import { ReadMarkers } from '../../chat/features/read-markers';
 import { Settings } from '../../chat/features/settings';
 import { applyChunk, attachmentOf, beginFile, Files, isWhole, type StoredFile } from '../../chat/features/uploads';
-import { GuestEndDates } from '../../chat/guest-end-dates';
-import { addHostAdmin } from '../../chat/host-admin';
-import { confirmedAt } from '../../chat/identity-policy';
-import { EmailAddresses, Identities, UNCHECKED } from '../../chat/identity-state';
 import { HOST_ADMIN, NO_SESSION, type PersonKey } from '../../chat/ids';
 import type { ChatLimits } from '../../chat/limits';
+import { newCluster } from '../../chat/log/cluster';
 import { ChatMachine } from '../../chat/machine';
-import { findMentions } from '../../chat/mentions';
+import { typeOf } from '../../chat/messages/attachments';
+import type { EventRun, Happening } from '../../chat/messages/events';
+import { isLongerThan, shorten } from '../../chat/messages/text';
 import { AUDIT_ROOM, fold, nickName } from '../../chat/names';
-import { Nicks } from '../../chat/nick-index';
-import { storedDetails } from '../../chat/notified';
+import { findMentions } from '../../chat/notifications/mentions';
+import { storedDetails } from '../../chat/notifications/notified';
+import { GuestEndDates } from '../../chat/people/guest-end-dates';
+import { addHostAdmin } from '../../chat/people/host-admin';
+import { Nicks } from '../../chat/people/nick-index';
 import {
   type EditablePerson,
   freeDeviceName,
@@ -36,11 +36,17 @@ import {
   MAX_FORMER_NICKS,
   newPerson,
   renewDeviceAllowance,
-} from '../../chat/people';
+} from '../../chat/people/people';
+import { OwnBudgets } from '../../chat/quotas/budgets';
 import { explain } from '../../chat/refusals';
-import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type RoomOption } from '../../chat/rooms';
-import type { ImportedMessage } from '../../chat/table';
-import { isLongerThan, shorten } from '../../chat/text';
+import {
+  conversationKey,
+  type EditableRoom,
+  MAX_AUTO_JOINED,
+  ROOM_OPTIONS,
+  type RoomOption,
+} from '../../chat/rooms/rooms';
+import type { ImportedMessage } from '../../chat/state/table';
 import { splitLine } from '../../gateway/irc/text';
 import { formatBytes, hexOf } from '../../lib/format';
 import type { Machine } from '../../lib/machine';

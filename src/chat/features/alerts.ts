@@ -6,11 +6,11 @@ import { count, flag, listOf, type Of, optional, record, text, textTo, typed } f
 import { type Application, roomOfKey } from '../application';
 import { feature } from '../feature';
 import { ALERT_SENDER, withoutCommand } from '../ids';
-import { KeyedTable } from '../keyed-table';
+import { shorten } from '../messages/text';
 import { ALERT_SENDER_NICK } from '../names';
-import { conversationKey } from '../rooms';
-import type { TableFormat } from '../table';
-import { shorten } from '../text';
+import { conversationKey } from '../rooms/rooms';
+import { KeyedTable } from '../state/keyed-table';
+import type { TableFormat } from '../state/table';
 
 /** An alert that ended this long ago is forgotten. Until then, a new incident counts as a repetition. */
 export const FORGET_MS = 12 * 3_600_000;

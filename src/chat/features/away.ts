@@ -3,14 +3,14 @@
 import { firstOf } from '../../lib/first-of';
 import { excerpt } from '../../lib/format';
 import { count, listOf, record, text } from '../../lib/schema';
+import { refuseMuted } from '../access/preconditions';
+import { mayList, mayRead, maySee, visiblePerson } from '../access/visibility';
 import { command, feature, listed, type QueryContext, query, type Result } from '../feature';
 import { HOST_ADMIN, PersonKey } from '../ids';
 import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
+import { refuseNote, withReason } from '../messages/text';
 import { fold, maskOf, matches } from '../names';
-import { type Person, PersonState } from '../people';
-import { refuseMuted } from '../preconditions';
-import { refuseNote, withReason } from '../text';
-import { mayList, mayRead, maySee, visiblePerson } from '../visibility';
+import { type Person, PersonState } from '../people/people';
 import { formatPerson, PERSON_ROW, personRow } from './membership';
 import { formatProfile, formatProfiles, PROFILE_ROW, Profiles, profileRow } from './profiles';
 

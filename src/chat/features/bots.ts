@@ -4,14 +4,6 @@
  */
 
 import { count, flag, listOf, oneOf, text, type ValuesOf, withDefault } from '../../lib/schema';
-import type { Request } from '../application';
-import { announceStopped, forgetHiddenPast, ownedBy, removeStrayBots } from '../bot-owners';
-import { OwnBudgets } from '../budgets';
-import { command, type DateOf, feature, internal, listed, type QueryContext, query, type Result } from '../feature';
-import { HOST_ADMIN, syntheticKey } from '../ids';
-import { formatRooms, kindOfBot, nickName } from '../names';
-import { findPerson, refuseNick } from '../nicks';
-import { type EditablePerson, isBot, newPerson, type Person, unusedPasswordKey } from '../people';
 import {
   mayManageBot,
   notInRoom,
@@ -21,11 +13,19 @@ import {
   refuseNewPerson,
   requireModerator,
   roomOf,
-} from '../preconditions';
+} from '../access/preconditions';
+import { hasAccess, mayRead } from '../access/visibility';
+import type { Request } from '../application';
+import { command, type DateOf, feature, internal, listed, type QueryContext, query, type Result } from '../feature';
+import { HOST_ADMIN, syntheticKey } from '../ids';
+import { formatRooms, kindOfBot, nickName } from '../names';
+import { announceStopped, forgetHiddenPast, ownedBy, removeStrayBots } from '../people/bot-owners';
+import { findPerson, refuseNick } from '../people/nicks';
+import { type EditablePerson, isBot, newPerson, type Person, unusedPasswordKey } from '../people/people';
+import { OwnBudgets } from '../quotas/budgets';
 import { explain, type Refusal, refuse } from '../refusals';
-import type { Room } from '../rooms';
-import type { ChatState } from '../state';
-import { hasAccess, mayRead } from '../visibility';
+import type { Room } from '../rooms/rooms';
+import type { ChatState } from '../state/state';
 import { type AdminResult, adminCommand, anyRoom } from './moderation';
 import { lockOut, remove } from './people';
 

@@ -1,9 +1,9 @@
 /** Consumers: named cursors that record how far a program has processed events. `advance` moves one (exactly-once.ts). */
 import { count, text } from '../../lib/schema';
-import { setConsumers, UsedKeys } from '../exactly-once';
 import { command, feature, listed, query, type Result } from '../feature';
-import { ConsumerName, MAX_CONSUMERS } from '../people';
+import { ConsumerName, MAX_CONSUMERS } from '../people/people';
 import { refuse } from '../refusals';
+import { setConsumers, UsedKeys } from '../sessions/exactly-once';
 
 /** Creates a consumer at the end of the log. If it already exists, its position is unchanged. */
 const addConsumer = command('add-consumer', { name: ConsumerName }, ({ state, person }, { name }): Result => {

@@ -1,13 +1,13 @@
 /** A person's devices, IRC passwords and tokens. A new one registers with a code when it opens its first session (open-session.ts). */
 import { count, flag, text, type ValuesOf } from '../../lib/schema';
+import { refuseCode } from '../access/preconditions';
+import { endSessionsOf } from '../access/sign-in';
 import { command, feature, internal, listed, query, type Result } from '../feature';
 import { Name, PersonKey } from '../ids';
-import { type Device, freeDeviceName, type Person, refuseDevice, unusedPasswordKey } from '../people';
-import { refuseCode } from '../preconditions';
+import { type Device, freeDeviceName, type Person, refuseDevice, unusedPasswordKey } from '../people/people';
+import { cancelLinksOf } from '../people/temporary-accounts';
 import { refuse } from '../refusals';
-import { endSessionsOf } from '../sign-in';
-import type { ChatState } from '../state';
-import { cancelLinksOf } from '../temporary-accounts';
+import type { ChatState } from '../state/state';
 import { isLastWayIn } from './passkeys';
 
 /** The minimum length of a key prefix that selects a device. */

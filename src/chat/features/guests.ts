@@ -5,18 +5,18 @@
 
 import { toDate } from '../../lib/format';
 import { count, listOf, text, withDefault } from '../../lib/schema';
+import { signInRules } from '../access/identity-state';
+import { notInRoom, requireAdmin, roomOf } from '../access/preconditions';
 import type { Application } from '../application';
-import { ownedBy } from '../bot-owners';
 import { command, feature, internal, listed, query, type Result } from '../feature';
-import { GuestEndDates } from '../guest-end-dates';
-import { signInRules } from '../identity-state';
 import { HOST_ADMIN, withoutCommand } from '../ids';
 import { nickName } from '../names';
-import { findPerson } from '../nicks';
-import type { Person } from '../people';
-import { notInRoom, requireAdmin, roomOf } from '../preconditions';
+import { ownedBy } from '../people/bot-owners';
+import { GuestEndDates } from '../people/guest-end-dates';
+import { findPerson } from '../people/nicks';
+import type { Person } from '../people/people';
+import { cancelLinksOf } from '../people/temporary-accounts';
 import { refuse } from '../refusals';
-import { cancelLinksOf } from '../temporary-accounts';
 import { inviteAs } from './invitations';
 import { endClaimsOf } from './locks';
 import { type AdminResult, adminCommand, anyRoom } from './moderation';

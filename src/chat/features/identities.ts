@@ -1,11 +1,8 @@
 /** Single sign-on (ADR 56): a gateway vouches for a device, and reports its periodic checks. Admins manage addresses and links. */
 import { firstOf } from '../../lib/first-of';
 import { count, flag, type Of, oneOf, optional, text, textTo } from '../../lib/schema';
-import { ISSUER, type SignInRules } from '../access';
-import { type Application, roomOfKey } from '../application';
-import { announceStopped, workingBotsOf } from '../bot-owners';
-import { feature, gatewayCommand, listed, query, type Result } from '../feature';
-import { CheckResult, confirmedAt, GRACE_DAYS, judge } from '../identity-policy';
+import { ISSUER, type SignInRules } from '../access/access';
+import { CheckResult, confirmedAt, GRACE_DAYS, judge } from '../access/identity-policy';
 import {
   EMAIL_ADDRESS,
   EmailAddress,
@@ -19,19 +16,22 @@ import {
   SealedToken,
   signInRules,
   UNCHECKED,
-} from '../identity-state';
+} from '../access/identity-state';
+import { refuseNewPerson } from '../access/preconditions';
+import { addSignedInDevice, enterAutoJoinRooms } from '../access/sign-in';
+import { refuseAccess } from '../access/visibility';
+import { type Application, roomOfKey } from '../application';
+import { feature, gatewayCommand, listed, query, type Result } from '../feature';
 import { isSynthetic, Name, PersonKey, withoutCommand } from '../ids';
 import { CHECK_BATCH, CHECK_LEASE_MS, DAY_MS } from '../limits';
-import { findPerson } from '../nicks';
-import { hasDevice, isBot, newPerson, type Person, refuseNewKey } from '../people';
-import { refuseNewPerson } from '../preconditions';
+import { announceStopped, workingBotsOf } from '../people/bot-owners';
+import { findPerson } from '../people/nicks';
+import { hasDevice, isBot, newPerson, type Person, refuseNewKey } from '../people/people';
+import { cancelLinksOf } from '../people/temporary-accounts';
+import { freeUsername } from '../people/usernames';
 import { explain, type Refusal, refuse } from '../refusals';
-import { conversationKey } from '../rooms';
-import { addSignedInDevice, enterAutoJoinRooms } from '../sign-in';
-import type { ChatState } from '../state';
-import { cancelLinksOf } from '../temporary-accounts';
-import { freeUsername } from '../usernames';
-import { refuseAccess } from '../visibility';
+import { conversationKey } from '../rooms/rooms';
+import type { ChatState } from '../state/state';
 import { type AdminResult, adminCommand } from './moderation';
 import { announceOwnerGone, changeRole, lockOut, refuseLastAdmin } from './people';
 import { Profiles } from './profiles';

@@ -2,17 +2,17 @@
 
 import { addTo, removeFrom } from '../../lib/multimap';
 import { count, flag, listOf, type Of, record, text } from '../../lib/schema';
-import { evictFairly } from '../fair-share';
+import { mayRead } from '../access/visibility';
 import { feature, listed, query } from '../feature';
 import type { PersonKey } from '../ids';
 import { roomLabel } from '../names';
-import { levelOf } from '../notification-levels';
-import { ONGOING, type Person } from '../people';
-import type { Mark } from '../retention';
-import { maxRoomKeyUnits } from '../rooms';
-import type { ChatState } from '../state';
-import type { Table, TableFormat } from '../table';
-import { mayRead } from '../visibility';
+import { levelOf } from '../notifications/notification-levels';
+import { ONGOING, type Person } from '../people/people';
+import { evictFairly } from '../quotas/fair-share';
+import type { Mark } from '../rooms/retention';
+import { maxRoomKeyUnits } from '../rooms/rooms';
+import type { ChatState } from '../state/state';
+import type { Table, TableFormat } from '../state/table';
 import { ReadMarkers } from './read-markers';
 import { Settings } from './settings';
 import { Threads, unreadReplies } from './threads';

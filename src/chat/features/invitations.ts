@@ -6,19 +6,19 @@
 
 import { counted } from '../../lib/format';
 import { count, countTo, text } from '../../lib/schema';
-import { invitationsLeft, mayInvite, needsNoAllowance, openInvitations, spentInvitations } from '../allowances';
+import { refuseOtherSignIn } from '../access/identity-state';
+import { refuseCode, refuseMuted, refuseNewPerson } from '../access/preconditions';
 import type { Request } from '../application';
 import { command, feature, internal, listed, query, type Result } from '../feature';
-import { refuseOtherSignIn } from '../identity-state';
 import { syntheticKey } from '../ids';
 import { MAX_INVITATIONS } from '../limits';
 import { nickName } from '../names';
-import { findPresent, refuseNick } from '../nicks';
-import { isBot, newPerson, type Person } from '../people';
-import { refuseCode, refuseMuted, refuseNewPerson } from '../preconditions';
+import { findPresent, refuseNick } from '../people/nicks';
+import { isBot, newPerson, type Person } from '../people/people';
+import { cancelLink } from '../people/temporary-accounts';
+import { invitationsLeft, mayInvite, needsNoAllowance, openInvitations, spentInvitations } from '../quotas/allowances';
 import { type Refusal, refuse } from '../refusals';
-import type { ChatState } from '../state';
-import { cancelLink } from '../temporary-accounts';
+import type { ChatState } from '../state/state';
 import { type AdminResult, adminCommand } from './moderation';
 
 /** How long an invitation link is valid. */

@@ -1,11 +1,11 @@
 /** Join links: one link for a whole team. Unlike an invitation it names nobody, and each newcomer chooses a username. */
 import { counted } from '../../lib/format';
 import { count, listOf, oneOf, text } from '../../lib/schema';
+import { refuseOtherSignIn } from '../access/identity-state';
+import { JoinLinks } from '../access/join-link-table';
+import { refuseCode } from '../access/preconditions';
 import { feature, internal, listed, query } from '../feature';
-import { refuseOtherSignIn } from '../identity-state';
-import { JoinLinks } from '../join-link-table';
 import { DAY_MS, JOIN_LINK_FIELDS, JOIN_LINKS } from '../limits';
-import { refuseCode } from '../preconditions';
 import { refuse } from '../refusals';
 import { type AdminResult, adminCommand } from './moderation';
 

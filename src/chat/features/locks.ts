@@ -19,22 +19,22 @@ import {
   typed,
   withDefault,
 } from '../../lib/schema';
+import { mayStartMessages, notInRoom, refuseInRoom, requireStrictModerator, roomOf } from '../access/preconditions';
+import { mayRead } from '../access/visibility';
 import type { Application, Releasing, Request } from '../application';
-import { payerOf } from '../budgets';
-import type { Happening } from '../events';
 import { command, event, feature, listed, query, type Result } from '../feature';
 import { PersonKey, withoutCommand } from '../ids';
-import { MapTable } from '../keyed-table';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../limits';
-import { findPerson } from '../nicks';
-import { isBot, type Person } from '../people';
-import { mayStartMessages, notInRoom, refuseInRoom, requireStrictModerator, roomOf } from '../preconditions';
+import type { Happening } from '../messages/events';
+import { refuseNote, withReason } from '../messages/text';
+import { findPerson } from '../people/nicks';
+import { isBot, type Person } from '../people/people';
+import { payerOf } from '../quotas/budgets';
 import { refuse } from '../refusals';
-import { maxRoomKeyUnits, type Room } from '../rooms';
-import type { ChatState } from '../state';
-import type { TableFormat } from '../table';
-import { refuseNote, withReason } from '../text';
-import { mayRead } from '../visibility';
+import { maxRoomKeyUnits, type Room } from '../rooms/rooms';
+import { MapTable } from '../state/keyed-table';
+import type { ChatState } from '../state/state';
+import type { TableFormat } from '../state/table';
 
 /** How many locks a person and their bots may together hold or wait for. */
 export const MAX_CLAIMS = 100;

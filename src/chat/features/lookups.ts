@@ -1,15 +1,15 @@
 /** Queries that find rooms and people by IDs which survive a rename. Programs written for Slack address both that way (ADR 59). */
 
 import { count, flag, listOf, text } from '../../lib/schema';
+import { noSuchRoom } from '../access/preconditions';
+import { areTogether, mayList, mayRead } from '../access/visibility';
 import { feature, listed, type QueryContext, query } from '../feature';
 import { HOST_ADMIN } from '../ids';
 import { MAX_IN_CONVERSATION } from '../limits';
 import { isConversation, numberedName } from '../names';
-import { isBot, type Person, wasMember } from '../people';
-import { noSuchRoom } from '../preconditions';
-import { conversationKey, conversationNumber, listenersOf, newRoom, partnersIn } from '../rooms';
-import type { ChatState } from '../state';
-import { areTogether, mayList, mayRead } from '../visibility';
+import { isBot, type Person, wasMember } from '../people/people';
+import { conversationKey, conversationNumber, listenersOf, newRoom, partnersIn } from '../rooms/rooms';
+import type { ChatState } from '../state/state';
 import { formatProfiles, PROFILE_ROW, profileRow } from './profiles';
 
 /**

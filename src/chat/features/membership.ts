@@ -2,8 +2,19 @@
 
 import { firstOf } from '../../lib/first-of';
 import { count, flag, optional, text, type ValuesOf, withDefault } from '../../lib/schema';
+import {
+  mayEnter,
+  newRoomKey,
+  noSuchRoom,
+  notInRoom,
+  readableRoom,
+  refuseInRoom,
+  refuseRoom,
+  refuseTakeover,
+  roomOf,
+} from '../access/preconditions';
+import { mayRead } from '../access/visibility';
 import { roomOfKey } from '../application';
-import { removeStrayBots } from '../bot-owners';
 import {
   command,
   event,
@@ -17,25 +28,14 @@ import {
 } from '../feature';
 import type { PersonKey } from '../ids';
 import { DIRECTORY_ROWS, MAX_NAME_UNITS } from '../limits';
+import { refuseNote, withReason } from '../messages/text';
 import { AUDIT_ROOM, badRoom, fold, isConversation, roomLabel, roomName } from '../names';
-import { isBot, type Person } from '../people';
-import {
-  mayEnter,
-  newRoomKey,
-  noSuchRoom,
-  notInRoom,
-  readableRoom,
-  refuseInRoom,
-  refuseRoom,
-  refuseTakeover,
-  roomOf,
-} from '../preconditions';
+import { removeStrayBots } from '../people/bot-owners';
+import { isBot, type Person } from '../people/people';
+import { forget } from '../people/temporary-accounts';
 import { refuse } from '../refusals';
-import { listenersOf, type Room } from '../rooms';
-import type { ChatState } from '../state';
-import { forget } from '../temporary-accounts';
-import { refuseNote, withReason } from '../text';
-import { mayRead } from '../visibility';
+import { listenersOf, type Room } from '../rooms/rooms';
+import type { ChatState } from '../state/state';
 
 /**
  * Joins a room. `create`: whether to create the room if it does not exist. If omitted, the room is created unless the name is a

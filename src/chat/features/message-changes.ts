@@ -1,10 +1,15 @@
 /** Replies to, edits of and deletions of a posted message (ADR 37). */
 
 import { count, text } from '../../lib/schema';
+import {
+  checkedMessage,
+  notInRoom,
+  refuseResponse,
+  requireStrictModerator,
+  roomOrConversation,
+} from '../access/preconditions';
+import { mayRead } from '../access/visibility';
 import type { Request } from '../application';
-import { accountsOf, totalOf } from '../budgets';
-import { bytesOfEdit, ReplacedText, stretchOf } from '../erasure';
-import type { CheckedMessage, EventRun } from '../events';
 import { aboutMessage, command, event, feature, messageKind, type Result } from '../feature';
 import type { PersonKey } from '../ids';
 import {
@@ -14,22 +19,17 @@ import {
   MAX_UNERASED,
   MAX_UNERASED_OF_ONE,
 } from '../limits';
+import { bytesOfEdit, ReplacedText, stretchOf } from '../messages/erasure';
+import type { CheckedMessage, EventRun } from '../messages/events';
+import { formatReplyCount, REPLY_DETAILS, THREAD_SUMMARY, type ThreadSummary, withReply } from '../messages/replies';
+import { refuseText } from '../messages/text';
 import { AUDIT_ROOM, isConversation } from '../names';
-import { MENTION_DETAILS } from '../notified';
-import {
-  checkedMessage,
-  notInRoom,
-  refuseResponse,
-  requireStrictModerator,
-  roomOrConversation,
-} from '../preconditions';
+import { MENTION_DETAILS } from '../notifications/notified';
+import { accountsOf, totalOf } from '../quotas/budgets';
 import { refuse } from '../refusals';
-import { formatReplyCount, REPLY_DETAILS, THREAD_SUMMARY, type ThreadSummary, withReply } from '../replies';
-import { maxRoomKeyUnits } from '../rooms';
-import type { ChatState } from '../state';
-import type { Table, TableFormat } from '../table';
-import { refuseText } from '../text';
-import { mayRead } from '../visibility';
+import { maxRoomKeyUnits } from '../rooms/rooms';
+import type { ChatState } from '../state/state';
+import type { Table, TableFormat } from '../state/table';
 
 /** A message tracks at most this many replies, the newest ones. */
 const MAX_REPLIES = 256;

@@ -1,21 +1,21 @@
 /** Messages in rooms, and direct messages. */
 
 import { checked, count, flag, type Of, oneOf, optional, text, textTo, typed } from '../../lib/schema';
+import { notInRoom, refuseInRoom, refuseMuted, refuseResponse, refuseRoom, roomOf } from '../access/preconditions';
 import { type Application, roomOfKey } from '../application';
-import { Attachment } from '../attachments';
 import { command, event, feature, internal, listed, messageKind, query, type Result } from '../feature';
 import { ALERT_SENDER } from '../ids';
 import { type ChatLimits, MAX_GROUP_COMMANDS, MAX_IN_CONVERSATION, MAX_TAGS_BYTES } from '../limits';
+import { Attachment } from '../messages/attachments';
+import { REPLY_DETAILS, REPLY_FIELDS } from '../messages/replies';
+import { refuseText, textsTo } from '../messages/text';
 import { isConversation, nicksIn, numberIn } from '../names';
-import { MENTION_DETAILS } from '../notified';
-import { isBot, type Person } from '../people';
-import { notInRoom, refuseInRoom, refuseMuted, refuseResponse, refuseRoom, roomOf } from '../preconditions';
+import { MENTION_DETAILS } from '../notifications/notified';
+import { isBot, type Person } from '../people/people';
 import { type Refusal, refuse } from '../refusals';
-import { REPLY_DETAILS, REPLY_FIELDS } from '../replies';
-import { conversationOf, type EditableRoom, type Room } from '../rooms';
-import type { EditableSession } from '../sessions';
-import type { ChatState } from '../state';
-import { refuseText, textsTo } from '../text';
+import { conversationOf, type EditableRoom, type Room } from '../rooms/rooms';
+import type { EditableSession } from '../sessions/sessions';
+import type { ChatState } from '../state/state';
 
 /** The kinds of message. `action` is posted with `/me`. As in IRC, a `notice` must never trigger an automatic reply. */
 export const MESSAGE_KINDS = ['message', 'action', 'notice'] as const;

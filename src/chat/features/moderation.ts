@@ -1,14 +1,14 @@
 /** Moderation: kicking and muting. The audit room records the actions of admins, and only admins can read it. */
 import { type Fields, flag, text, type ValuesOf, withDefault } from '../../lib/schema';
+import { invitedTo, requireAdmin } from '../access/preconditions';
 import type { Request } from '../application';
-import { announceStopped, removeBotsOf, workingBotsOf } from '../bot-owners';
 import { command, feature, messageKind, type Result } from '../feature';
-import { findPerson, findPresent } from '../nicks';
-import { invitedTo, requireAdmin } from '../preconditions';
+import { refuseNote, withReason } from '../messages/text';
+import { announceStopped, removeBotsOf, workingBotsOf } from '../people/bot-owners';
+import { findPerson, findPresent } from '../people/nicks';
 import { type Refusal, refuse } from '../refusals';
-import type { EditableRoom } from '../rooms';
-import type { ChatState } from '../state';
-import { refuseNote, withReason } from '../text';
+import type { EditableRoom } from '../rooms/rooms';
+import type { ChatState } from '../state/state';
 import { actorEvent, findIn } from './room-options';
 
 /** The result of an admin command: the text for the audit room, or the refusal. */

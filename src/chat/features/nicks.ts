@@ -1,9 +1,9 @@
 /** Changing one's nick. The old nick becomes available immediately. */
 import { text } from '../../lib/schema';
+import { refuseMuted } from '../access/preconditions';
 import { command, event, feature, type Result } from '../feature';
 import { nickName } from '../names';
-import { refuseNick } from '../nicks';
-import { refuseMuted } from '../preconditions';
+import { refuseNick } from '../people/nicks';
 
 const takeNick = command('nick', { nick: text }, ({ application, state, person, author }, { nick }): Result => {
   const shown = nickName(nick, state.limits);

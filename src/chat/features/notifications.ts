@@ -1,16 +1,16 @@
 /** Notification levels per room, and whether mentioned people will see a message. */
 import { flag, oneOf, text } from '../../lib/schema';
+import { noSuchRoom, notInRoom, readableRoom, roomOrConversation } from '../access/preconditions';
+import { visiblePerson } from '../access/visibility';
 import { command, feature, listed, query, type Result } from '../feature';
+import { withReason } from '../messages/text';
 import { isConversation, roomLabel } from '../names';
-import { Level, MAX_LEVELS, usualLevel } from '../notification-levels';
-import { MAX_MENTIONS } from '../notified';
-import type { Person } from '../people';
-import { noSuchRoom, notInRoom, readableRoom, roomOrConversation } from '../preconditions';
+import { Level, MAX_LEVELS, usualLevel } from '../notifications/notification-levels';
+import { MAX_MENTIONS } from '../notifications/notified';
+import type { Person } from '../people/people';
 import { refuse } from '../refusals';
-import { listenersOf } from '../rooms';
-import type { ChatState } from '../state';
-import { withReason } from '../text';
-import { visiblePerson } from '../visibility';
+import { listenersOf } from '../rooms/rooms';
+import type { ChatState } from '../state/state';
 
 /** Sets the sender's notification level for a room. The level is private, so no event is emitted. */
 const setLevel = command('level', { room: text, level: Level }, (request, { room: name, level }): Result => {

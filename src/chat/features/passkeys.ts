@@ -1,15 +1,15 @@
 /** Passkeys and recovery codes, with which a person signs in on a new device (sign-in.ts). `remove-device` revokes them. */
 import { flag, type Of, record, text, textLike, textTo } from '../../lib/schema';
+import { refuseOtherSignIn } from '../access/identity-state';
+import { refuseCode } from '../access/preconditions';
+import { hasProvider, revokeRecoveryCode } from '../access/sign-in';
 import { command, feature, internal, query, type Result } from '../feature';
-import { refuseOtherSignIn } from '../identity-state';
 import { CODE_HASH, isPasskey, isRecoveryCode, Name, PersonKey, passkeyKey, recoveryCodeKey } from '../ids';
-import { KeyedTable } from '../keyed-table';
-import { type Device, freeDeviceName, isBot, type Person, refuseDevice, refuseNewKey } from '../people';
-import { refuseCode } from '../preconditions';
+import { type Device, freeDeviceName, isBot, type Person, refuseDevice, refuseNewKey } from '../people/people';
 import { refuse } from '../refusals';
-import { hasProvider, revokeRecoveryCode } from '../sign-in';
-import type { ChatState } from '../state';
-import type { TableFormat } from '../table';
+import { KeyedTable } from '../state/keyed-table';
+import type { ChatState } from '../state/state';
+import type { TableFormat } from '../state/table';
 
 export const MAX_PASSKEYS = 16;
 export const MAX_ORIGIN_UNITS = 270;

@@ -15,19 +15,25 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../lib/schema';
-import { invitationsLeft } from '../allowances';
+import { Identities } from '../access/identity-state';
+import { refuseCode } from '../access/preconditions';
+import { hasAccess } from '../access/visibility';
 import { type Application, type Author, type Releasing, type Request, roomOfKey } from '../application';
-import { announceStopped, ownedBy, removeStrayBots, roomsOfAll, watchForMuting, workingBotsOf } from '../bot-owners';
-import { OwnBudgets } from '../budgets';
-import { setConsumers } from '../exactly-once';
 import { event, feature, internal, listed, type QueryContext, query } from '../feature';
-import { GuestEndDates } from '../guest-end-dates';
-import { addHostToken } from '../host-admin';
-import { Identities } from '../identity-state';
 import { CODE_HASH, HOST_ADMIN, Name, NO_SESSION, syntheticKey, withoutCommand } from '../ids';
 import { PEOPLE_ROWS } from '../limits';
 import { AUDIT_ROOM, fold, HOST_ADMIN_NICK, nickName } from '../names';
-import { findPerson, findPresent, refuseNick } from '../nicks';
+import {
+  announceStopped,
+  ownedBy,
+  removeStrayBots,
+  roomsOfAll,
+  watchForMuting,
+  workingBotsOf,
+} from '../people/bot-owners';
+import { GuestEndDates } from '../people/guest-end-dates';
+import { addHostToken } from '../people/host-admin';
+import { findPerson, findPresent, refuseNick } from '../people/nicks';
 import {
   type EditablePerson,
   isBot,
@@ -37,13 +43,14 @@ import {
   PersonState,
   Role,
   renewDeviceAllowance,
-} from '../people';
-import { refuseCode } from '../preconditions';
+} from '../people/people';
+import { cancelLinksOf, forget } from '../people/temporary-accounts';
+import { invitationsLeft } from '../quotas/allowances';
+import { OwnBudgets } from '../quotas/budgets';
 import { explain, type Refusal, refuse } from '../refusals';
-import { conversationKey } from '../rooms';
-import type { ChatState } from '../state';
-import { cancelLinksOf, forget } from '../temporary-accounts';
-import { hasAccess } from '../visibility';
+import { conversationKey } from '../rooms/rooms';
+import { setConsumers } from '../sessions/exactly-once';
+import type { ChatState } from '../state/state';
 import { DEVICE_ROW, deviceRows, formatDeviceUse } from './devices';
 import { LINK_MS } from './invitations';
 import { type AdminResult, adminCommand, reason } from './moderation';

@@ -4,15 +4,15 @@
  */
 
 import { type Of, oneOf, record, text, textTo, withDefault } from '../../lib/schema';
-import { FileId } from '../attachments';
-import { cleanProfileText, MAX_PROFILE_UNITS } from '../display-names';
+import { refuseMuted, requireAdmin } from '../access/preconditions';
 import { command, feature, internal, query, type Result } from '../feature';
 import type { PersonKey } from '../ids';
-import { findPerson } from '../nicks';
-import { refuseMuted, requireAdmin } from '../preconditions';
+import { FileId } from '../messages/attachments';
+import { cleanProfileText, MAX_PROFILE_UNITS } from '../people/display-names';
+import { findPerson } from '../people/nicks';
 import { refuse } from '../refusals';
-import type { ChatState } from '../state';
-import type { Table, TableFormat } from '../table';
+import type { ChatState } from '../state/state';
+import type { Table, TableFormat } from '../state/table';
 import { type AdminResult, adminCommand } from './moderation';
 import { Profiles } from './profiles';
 import { Files, isWhole, type StoredFile, uploadOf } from './uploads';

@@ -8,11 +8,6 @@
 import { counted } from '../../lib/format';
 import { addCount } from '../../lib/multimap';
 import { count, type Of, record, SchemaError, text } from '../../lib/schema';
-import type { Request } from '../application';
-import { accountsOf, isExempt, totalOf } from '../budgets';
-import { aboutMessage, command, event, feature, query, type Result } from '../feature';
-import type { PersonKey } from '../ids';
-import { isConversation, roomLabel } from '../names';
 import {
   budgetOf,
   checkedMessage,
@@ -22,12 +17,17 @@ import {
   readableRoom,
   refuseInRoom,
   roomOrConversation,
-} from '../preconditions';
+} from '../access/preconditions';
+import type { Request } from '../application';
+import { aboutMessage, command, event, feature, query, type Result } from '../feature';
+import type { PersonKey } from '../ids';
+import { isConversation, roomLabel } from '../names';
+import { accountsOf, isExempt, totalOf } from '../quotas/budgets';
 import { type Refusal, refuse } from '../refusals';
-import type { Mark } from '../retention';
-import { maxRoomKeyUnits, type Room } from '../rooms';
-import type { ChatState } from '../state';
-import type { ImportedEvent, ImportedMessage, Table, TableFormat } from '../table';
+import type { Mark } from '../rooms/retention';
+import { maxRoomKeyUnits, type Room } from '../rooms/rooms';
+import type { ChatState } from '../state/state';
+import type { ImportedEvent, ImportedMessage, Table, TableFormat } from '../state/table';
 
 /** The maximum number of pinned messages in one room. */
 export const MAX_PINS_IN_ROOM = 50;

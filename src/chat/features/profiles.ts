@@ -5,20 +5,20 @@
 
 import { addTo, removeFrom } from '../../lib/multimap';
 import { count, flag, type Of, optional, record, text, textTo, type ValuesOf, withDefault } from '../../lib/schema';
-import { mayInvite } from '../allowances';
-import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS, simplify, skeletonsOfName } from '../display-names';
+import { mayManageBot, noSuchRoom, readableRoom, refuseMuted, requireAdmin } from '../access/preconditions';
+import { visiblePerson } from '../access/visibility';
 import { command, feature, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
-import { KeyedTable } from '../keyed-table';
 import { MAX_NAME_UNITS } from '../limits';
 import { skeletonsOf } from '../names';
-import { findPresent } from '../nicks';
-import type { Person } from '../people';
-import { mayManageBot, noSuchRoom, readableRoom, refuseMuted, requireAdmin } from '../preconditions';
+import { AT_SIGN, cleanProfileText, MAX_PROFILE_UNITS, simplify, skeletonsOfName } from '../people/display-names';
+import { findPresent } from '../people/nicks';
+import type { Person } from '../people/people';
+import { mayInvite } from '../quotas/allowances';
 import { refuse } from '../refusals';
-import type { ChatState } from '../state';
-import type { TableFormat } from '../table';
-import { visiblePerson } from '../visibility';
+import { KeyedTable } from '../state/keyed-table';
+import type { ChatState } from '../state/state';
+import type { TableFormat } from '../state/table';
 import { Pushes } from './push';
 import { refuseTimeZone, Settings, TimeZone } from './settings';
 

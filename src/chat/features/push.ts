@@ -7,12 +7,12 @@ import { count, flag, listOf, type Of, oneOf, record, text, textTo, typed, type 
 import type { Application, Request } from '../application';
 import { command, feature, internal, query, type Result } from '../feature';
 import { PersonKey, SessionId } from '../ids';
-import { MapTable } from '../keyed-table';
-import { isBot } from '../people';
+import { isBot } from '../people/people';
 import { refuse } from '../refusals';
-import type { Session } from '../sessions';
-import type { ChatState } from '../state';
-import type { TableFormat } from '../table';
+import type { Session } from '../sessions/sessions';
+import { MapTable } from '../state/keyed-table';
+import type { ChatState } from '../state/state';
+import type { TableFormat } from '../state/table';
 
 /** The maximum length of a push service's endpoint URL. */
 const MAX_ENDPOINT_UNITS = 1024;

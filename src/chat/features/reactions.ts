@@ -1,10 +1,10 @@
 /** Reactions: an emoji or a short word below a message. */
 import { counted } from '../../lib/format';
 import { count, flag, text, textTo, withDefault } from '../../lib/schema';
+import { messageIn, notInRoom, refuseResponse, roomOrConversation } from '../access/preconditions';
 import { command, event, feature, type Happened, type Result } from '../feature';
-import { messageIn, notInRoom, refuseResponse, roomOrConversation } from '../preconditions';
+import { refuseText } from '../messages/text';
 import { refuse } from '../refusals';
-import { refuseText } from '../text';
 
 /** The maximum length of a reaction. It fits the longest emoji, and the names of custom emoji from Slack. */
 export const MAX_EMOJI_UNITS = 64;

@@ -2,17 +2,17 @@
 
 import { mapOfPairs, pairsOf } from '../../lib/compact';
 import { count, countFrom, flatListOf, type Of, record, SchemaError, text } from '../../lib/schema';
+import { notInRoom, roomOrConversation } from '../access/preconditions';
+import { mayRead } from '../access/visibility';
 import type { Request } from '../application';
 import { command, feature, listed, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
 import { isConversation } from '../names';
-import { isBot, type Person } from '../people';
-import { notInRoom, roomOrConversation } from '../preconditions';
+import { isBot, type Person } from '../people/people';
 import { refuse } from '../refusals';
-import { conversationOf, maxRoomKeyUnits } from '../rooms';
-import type { ChatState } from '../state';
-import type { Table, TableFormat } from '../table';
-import { mayRead } from '../visibility';
+import { conversationOf, maxRoomKeyUnits } from '../rooms/rooms';
+import type { ChatState } from '../state/state';
+import type { Table, TableFormat } from '../state/table';
 import { Pushes } from './push';
 
 /** How far a person has read in one room. */

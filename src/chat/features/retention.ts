@@ -1,6 +1,5 @@
 /** The command that sets a room's retention limit. ../retention.ts decides when messages are deleted. */
 import { count, flag, text } from '../../lib/schema';
-import { command, event, feature, internal, type Result } from '../feature';
 import {
   notInRoom,
   refuseInRoom,
@@ -8,10 +7,11 @@ import {
   requireModerator,
   requireStrictModerator,
   roomOf,
-} from '../preconditions';
+} from '../access/preconditions';
+import { command, event, feature, internal, type Result } from '../feature';
 import { type Refusal, refuse } from '../refusals';
-import { forecast, retentionText } from '../retention';
-import type { EditableRoom } from '../rooms';
+import { forecast, retentionText } from '../rooms/retention';
+import type { EditableRoom } from '../rooms/rooms';
 
 /** Sets a room's retention; 0 keeps everything. If that would delete messages, it is refused without `confirmed`. */
 const retain = command(

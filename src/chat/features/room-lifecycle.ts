@@ -2,18 +2,18 @@
 
 import { counted } from '../../lib/format';
 import { flag, text, withDefault } from '../../lib/schema';
+import { notInRoom, refuseMuted, refuseTakeover, requireLifecycleRight, roomOf } from '../access/preconditions';
+import { mayList, mayRead } from '../access/visibility';
 import type { Request } from '../application';
 import { command, event, feature, query, type Result } from '../feature';
 import { HOST_ADMIN } from '../ids';
 import { MAX_NAME_UNITS } from '../limits';
 import { badRoom, fold, isConversation, roomName } from '../names';
-import { endMembership } from '../people';
-import { notInRoom, refuseMuted, refuseTakeover, requireLifecycleRight, roomOf } from '../preconditions';
+import { endMembership } from '../people/people';
 import type { Action } from '../refusal-texts';
 import { type Refusal, refuse } from '../refusals';
-import { endOf } from '../retention';
-import { type EditableRoom, namesOf } from '../rooms';
-import { mayList, mayRead } from '../visibility';
+import { endOf } from '../rooms/retention';
+import { type EditableRoom, namesOf } from '../rooms/rooms';
 
 const MAX_SUGGESTED = 3;
 

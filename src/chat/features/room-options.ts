@@ -6,14 +6,6 @@
  */
 
 import { count, flag, listOf, text, withDefault } from '../../lib/schema';
-import { leaksToInviter } from '../allowances';
-import { type Request, roomOfKey } from '../application';
-import { isStray, removeStrayBots, watchForMuting } from '../bot-owners';
-import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
-import type { PersonKey } from '../ids';
-import { isConversation, roomLabel } from '../names';
-import { findPresent } from '../nicks';
-import { isBot, type Person } from '../people';
 import {
   invitedTo,
   mayManageBot,
@@ -28,15 +20,30 @@ import {
   requireModerator,
   requireStrictModerator,
   roomOf,
-} from '../preconditions';
+} from '../access/preconditions';
+import { maySee } from '../access/visibility';
+import { type Request, roomOfKey } from '../application';
+import { command, event, feature, listed, messageKind, query, type Result } from '../feature';
+import type { PersonKey } from '../ids';
+import { withReason } from '../messages/text';
+import { isConversation, roomLabel } from '../names';
+import { isStray, removeStrayBots, watchForMuting } from '../people/bot-owners';
+import { findPresent } from '../people/nicks';
+import { isBot, type Person } from '../people/people';
+import { dropForgotten } from '../people/temporary-accounts';
+import { leaksToInviter } from '../quotas/allowances';
 import type { Action } from '../refusal-texts';
 import { type Refusal, refuse } from '../refusals';
-import { retentionText } from '../retention';
-import { conversationKey, type EditableRoom, MAX_AUTO_JOINED, ROOM_OPTIONS, type Room, RoomOption } from '../rooms';
-import type { ChatState } from '../state';
-import { dropForgotten } from '../temporary-accounts';
-import { withReason } from '../text';
-import { maySee } from '../visibility';
+import { retentionText } from '../rooms/retention';
+import {
+  conversationKey,
+  type EditableRoom,
+  MAX_AUTO_JOINED,
+  ROOM_OPTIONS,
+  type Room,
+  RoomOption,
+} from '../rooms/rooms';
+import type { ChatState } from '../state/state';
 import { formatPerson, MEMBER_ROW, memberRow } from './membership';
 import { Settings } from './settings';
 

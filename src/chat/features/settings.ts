@@ -16,20 +16,20 @@ import {
   type ValuesOf,
   withDefault,
 } from '../../lib/schema';
+import { notInRoom, roomOrConversation } from '../access/preconditions';
+import { visibleAuthor, visiblePerson } from '../access/visibility';
 import type { Request } from '../application';
 import { command, type DateOf, feature, query, type Result } from '../feature';
 import { PersonKey } from '../ids';
-import { KeyedTable } from '../keyed-table';
-import { KeywordIndex } from '../keywords';
+import { refuseNote } from '../messages/text';
 import { fold, isConversation, roomLabel } from '../names';
-import { isBot } from '../people';
-import { notInRoom, roomOrConversation } from '../preconditions';
+import { KeywordIndex } from '../notifications/keywords';
+import { isBot } from '../people/people';
 import { type Refusal, refuse } from '../refusals';
-import { conversationOf, maxRoomKeyUnits } from '../rooms';
-import type { ChatState } from '../state';
-import type { TableFormat } from '../table';
-import { refuseNote } from '../text';
-import { visibleAuthor, visiblePerson } from '../visibility';
+import { conversationOf, maxRoomKeyUnits } from '../rooms/rooms';
+import { KeyedTable } from '../state/keyed-table';
+import type { ChatState } from '../state/state';
+import type { TableFormat } from '../state/table';
 import { Pushes } from './push';
 
 export const MAX_FAVOURITES = 64;

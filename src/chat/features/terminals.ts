@@ -16,7 +16,7 @@ import { oneOf, text, textLike, textTo } from '../../lib/schema';
 import { command, feature, gatewayCommand, internal, query, type Result } from '../feature';
 import { CODE_HASH } from '../ids';
 import { MAX_TERMINAL_NAME } from '../limits';
-import { refuseDevice } from '../people';
+import { refuseDevice } from '../people/people';
 import { refuse } from '../refusals';
 import { CODE_MS } from './devices';
 

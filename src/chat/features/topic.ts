@@ -1,9 +1,9 @@
 /** The topic of a room. */
 import { text } from '../../lib/schema';
-import { TOPIC } from '../erasure';
+import { notInRoom, refuseInRoom, refuseMuted, requireModerator, roomOf } from '../access/preconditions';
 import { command, event, feature, type Result } from '../feature';
-import { notInRoom, refuseInRoom, refuseMuted, requireModerator, roomOf } from '../preconditions';
-import { refuseNote } from '../text';
+import { TOPIC } from '../messages/erasure';
+import { refuseNote } from '../messages/text';
 
 /** An empty text removes the topic. The previous topic is erased. */
 const setTopic = command('topic', { room: text, text }, (request, { room: name, text }): Result => {

@@ -18,15 +18,6 @@ import {
   textTo,
   typed,
 } from '../../lib/schema';
-import { type Application, type Releasing, type Request, roomOfKey } from '../application';
-import { type Attachment, DOWNLOAD, FileId, idOfSecret, Pixels, safeName, typeOf } from '../attachments';
-import { accountsOf, isExempt, totalOf } from '../budgets';
-import { command, feature, internal, messageKind, type Result } from '../feature';
-import type { PersonKey } from '../ids';
-import { MapTable } from '../keyed-table';
-import { MAX_NAME_UNITS } from '../limits';
-import { isConversation } from '../names';
-import type { Person } from '../people';
 import {
   ANONYMOUS_BUDGET,
   budgetOf,
@@ -36,14 +27,23 @@ import {
   refuseResponse,
   refuseRoom,
   roomOf,
-} from '../preconditions';
+} from '../access/preconditions';
+import { type Application, type Releasing, type Request, roomOfKey } from '../application';
+import { command, feature, internal, messageKind, type Result } from '../feature';
+import type { PersonKey } from '../ids';
+import { MAX_NAME_UNITS } from '../limits';
+import { type Attachment, DOWNLOAD, FileId, idOfSecret, Pixels, safeName, typeOf } from '../messages/attachments';
+import { REPLY_FIELDS } from '../messages/replies';
+import { refuseText } from '../messages/text';
+import { isConversation } from '../names';
+import type { Person } from '../people/people';
+import { accountsOf, isExempt, totalOf } from '../quotas/budgets';
 import { type Refusal, refuse } from '../refusals';
-import { REPLY_FIELDS } from '../replies';
-import type { Mark } from '../retention';
-import { ANONYMOUS_SHARE, maxRoomKeyUnits } from '../rooms';
-import type { ChatState } from '../state';
-import type { TableFormat } from '../table';
-import { refuseText } from '../text';
+import type { Mark } from '../rooms/retention';
+import { ANONYMOUS_SHARE, maxRoomKeyUnits } from '../rooms/rooms';
+import { MapTable } from '../state/keyed-table';
+import type { ChatState } from '../state/state';
+import type { TableFormat } from '../state/table';
 import { conversationFor, refuseTarget } from './messages';
 
 /** An upload that was never posted is dropped this long after its last chunk. */

@@ -1,8 +1,8 @@
 /** `synod history`: prints the messages of a room, or searches all rooms, by paging through a running cluster. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ANYTHING, parseQuery } from '../../chat/messages/search-query';
 import { AUDIT_ROOM, DEFAULT_ROOM } from '../../chat/names';
-import { ANYTHING, parseQuery } from '../../chat/search-query';
 import { MAX_HISTORY } from '../../client/commands/queries';
 import type { FoundMessage, MessageEvent } from '../../client/session/events';
 import { datedLine, foundLine } from '../../client/text/events';

@@ -1,8 +1,8 @@
 /** `synod lock`: runs a command while it holds a lock. `lock-guard.ts` stops the command if the lock may be lost. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { withReason } from '../../chat/messages/text';
 import { DEFAULT_ROOM, isConversation } from '../../chat/names';
-import { withReason } from '../../chat/text';
 import { bareRoom } from '../../client/commands/actions';
 import type { ErrorEvent } from '../../client/session/events';
 import { DEFAULT_LEASE_MS, LEASE_OVER, Lease } from '../../client/session/lease';

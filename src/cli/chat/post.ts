@@ -1,8 +1,8 @@
 /** `synod post`: posts its arguments, its standard input or a file as one message. */
 
 import type { Command } from '../../chat/commands';
+import { isLongerThan, utf8Length } from '../../chat/messages/text';
 import { isConversation } from '../../chat/names';
-import { isLongerThan, utf8Length } from '../../chat/text';
 import { bareRoom } from '../../client/commands/actions';
 import { formatUpload } from '../../client/model/uploads';
 import type { UploadEvent } from '../../client/session/events';

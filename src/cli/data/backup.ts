@@ -5,7 +5,7 @@ import { withBackup } from '../../backup/folder';
 import { copyCluster } from '../../backup/from-cluster';
 import { copyStopped } from '../../backup/from-data-folder';
 import { refuseUsedFolders, restoreBackup } from '../../backup/restore';
-import { originOf } from '../../chat/log-id';
+import { originOf } from '../../chat/log/log-id';
 import { AUDIT_ROOM, isConversation } from '../../chat/names';
 import { gatewayKeyOf, gatewaySecretFile, readGatewaySecret } from '../../config/keys/gateway-secret';
 import { keyFileOf, serverHolder } from '../../config/keys/holders';

@@ -1,7 +1,7 @@
 /** Parses and formats references to a point in a room's history: positions, indexes, times and `synod://` links. */
 
+import { clipped } from '../../chat/messages/text';
 import { conversationName, fold, isConversation, nicksIn } from '../../chat/names';
-import { clipped } from '../../chat/text';
 import { toDate } from '../../lib/format';
 
 /** `position`: a position in the log. `index`: the index of a message in its room. `time`: milliseconds since the epoch. */

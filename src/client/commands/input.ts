@@ -1,7 +1,7 @@
 /** Parses user input, typed or JSON, into actions, and builds the text of `/help`. */
 
 import { type Command, PUBLIC_COMMANDS } from '../../chat/commands';
-import { clipped } from '../../chat/text';
+import { clipped } from '../../chat/messages/text';
 import { count, countFrom, flag, fromJson, optional, SchemaError, text } from '../../lib/schema';
 import { type Action, needs, post, problem, say, sendQuery } from './actions';
 import { BOTS_JSON } from './bots-and-locks';

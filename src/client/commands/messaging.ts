@@ -1,6 +1,6 @@
 /** Everyday slash commands: join and leave rooms, post, and manage one's own posts. */
 
-import { LEVELS } from '../../chat/notification-levels';
+import { LEVELS } from '../../chat/notifications/notification-levels';
 import { count, countFrom, optional, text } from '../../lib/schema';
 import { emojiOf, withEmoji } from '../text/emoji';
 import {

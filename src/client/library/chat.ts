@@ -1,11 +1,11 @@
 /** The library's public types. A room is named without `#`; a direct conversation by `@` and the other nicks: `@bob,carol`. */
 
-import type { Attachment } from '../../chat/attachments';
 import type { AnswerCommand, PublicCommand } from '../../chat/commands';
-import type { DetailedOther, MessageMarks } from '../../chat/event-kinds';
 import type { Happened } from '../../chat/feature';
+import type { Attachment } from '../../chat/messages/attachments';
+import type { DetailedOther, MessageMarks } from '../../chat/messages/event-kinds';
 import type { QueryKind, RowOf } from '../../chat/queries';
-import type { SidebarRow } from '../../chat/sidebar-row';
+import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import type { JsonOf } from '../../lib/schema';
 import type { SynodError } from './error';
 

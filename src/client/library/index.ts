@@ -1,5 +1,5 @@
 /** The entry point of the `synod` package: a client library for programs. See `docs/how-to/library.md` for a guide. */
-export type { Attachment } from '../../chat/attachments';
+export type { Attachment } from '../../chat/messages/attachments';
 export type {
   Answers,
   Chat,

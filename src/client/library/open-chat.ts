@@ -1,9 +1,9 @@
 /** Implements the library's `Chat` on top of a `ChatSession`. */
 
 import { hostname } from 'node:os';
-import { type Attachment, safeName } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import { MAX_LEASE_MS, MIN_LEASE_MS } from '../../chat/limits';
+import { type Attachment, safeName } from '../../chat/messages/attachments';
 import { isQueryKind, type QueryKind, type RowOf } from '../../chat/queries';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { KeyTarget } from '../../config/keys/key-file';

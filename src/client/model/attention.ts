@@ -1,7 +1,7 @@
 /** Notification levels of rooms, the inbox, and typing indicators. Pure. */
 
 import { fold, isConversation } from '../../chat/names';
-import { type Level, usualLevel } from '../../chat/notification-levels';
+import { type Level, usualLevel } from '../../chat/notifications/notification-levels';
 import { TYPING_AGAIN_MS, TYPING_MS } from '../../config/client-limits';
 import { linkTo } from '../commands/history-location';
 import type { AnswerEvent, InboxEvent, TypingEvent } from '../session/events';

@@ -3,10 +3,10 @@
  * selected one is inserted into the draft. Pure.
  */
 
-import { simplify } from '../../chat/display-names';
 import { MAX_NAME_UNITS } from '../../chat/limits';
 import { isConversation } from '../../chat/names';
-import { LEVELS } from '../../chat/notification-levels';
+import { LEVELS } from '../../chat/notifications/notification-levels';
+import { simplify } from '../../chat/people/display-names';
 import { PREFERENCE_CHOICES } from '../../config/preferences';
 import { OPTIONS } from '../commands/room-options';
 import { COMMANDS, expandAlias } from '../commands/table';

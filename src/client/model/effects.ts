@@ -1,9 +1,9 @@
 /** The side effects that model updates return. The terminal UI or the web app performs them in order. */
 
-import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { PictureUse } from '../../chat/features/pictures';
-import type { ReplyFields } from '../../chat/replies';
+import type { Attachment } from '../../chat/messages/attachments';
+import type { ReplyFields } from '../../chat/messages/replies';
 import type { Preferences } from '../../config/preferences';
 import type { Client } from '../session/client';
 import type { Invitation } from '../session/invitations';

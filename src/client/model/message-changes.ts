@@ -1,7 +1,7 @@
 /** Applies edits and deletions to every loaded copy of a message, and fetches the messages that replies quote. Pure. */
 
+import { MAX_COUNTED_REPLIES, rootOf, withReply } from '../../chat/messages/replies';
 import { fold } from '../../chat/names';
-import { MAX_COUNTED_REPLIES, rootOf, withReply } from '../../chat/replies';
 import { pushTo } from '../../lib/multimap';
 import type { HistoryEvent, MessageEvent, RoomEvent, SidebarEvent } from '../session/events';
 import { afterLater, changesText } from '../session/rooms';

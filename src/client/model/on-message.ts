@@ -1,10 +1,10 @@
 /** Applies an incoming message or room event to the model. For speed, its room is looked up and replaced only once. Pure. */
 
-import { changesTarget } from '../../chat/event-kinds';
+import { changesTarget } from '../../chat/messages/event-kinds';
+import { rootOf } from '../../chat/messages/replies';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
-import type { Level } from '../../chat/notification-levels';
-import { isPaused } from '../../chat/quiet-hours';
-import { rootOf } from '../../chat/replies';
+import type { Level } from '../../chat/notifications/notification-levels';
+import { isPaused } from '../../chat/notifications/quiet-hours';
 import { counted } from '../../lib/format';
 import type { MessageEvent, RoomEvent } from '../session/events';
 import { afterLater } from '../session/rooms';

@@ -1,8 +1,8 @@
 /** The state of one room or direct conversation (timeline, members, read position, draft), and how events update it. Pure. */
 
 import { fold, isConversation, nicksIn } from '../../chat/names';
-import { type Level, usualLevel } from '../../chat/notification-levels';
-import type { SidebarRow } from '../../chat/sidebar-row';
+import { type Level, usualLevel } from '../../chat/notifications/notification-levels';
+import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import type { AnswerEvent, HistoryEvent, MessageEvent, RoomEvent } from '../session/events';
 import { kindOf, marksOf } from '../session/rooms';
 import { eventText, shownText } from '../text/events';

@@ -1,10 +1,10 @@
 /** Executes the user's input: posts a message, queries the servers, or changes the model. Pure. */
 
 import type { Command } from '../../chat/commands';
-import { findMentions } from '../../chat/mentions';
+import type { ReplyFields } from '../../chat/messages/replies';
+import { utf8Length } from '../../chat/messages/text';
 import { conversationName, fold, isConversation, isGroup, nicksIn, roomLabel } from '../../chat/names';
-import type { ReplyFields } from '../../chat/replies';
-import { utf8Length } from '../../chat/text';
+import { findMentions } from '../../chat/notifications/mentions';
 import { counted } from '../../lib/format';
 import { type Action, say, type WindowCommand } from '../commands/actions';
 import { helpLines, parseInput } from '../commands/input';

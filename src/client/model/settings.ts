@@ -2,7 +2,7 @@
 
 import { DEFAULT_SETTINGS } from '../../chat/features/settings';
 import { fold, isConversation } from '../../chat/names';
-import { isPaused } from '../../chat/quiet-hours';
+import { isPaused } from '../../chat/notifications/quiet-hours';
 import { memoizeLast } from '../../lib/memoize';
 import type { AnswerEvent } from '../session/events';
 import { clockOf, dateTimeOf, isSameDay, localTimeZone } from '../text/dates';

@@ -1,7 +1,7 @@
 /** Applies the server's list of the user's rooms and conversations, and decides when a row must be fetched again. Pure. */
 
 import { fold, isConversation, nicksIn, numberedName } from '../../chat/names';
-import type { SidebarRow } from '../../chat/sidebar-row';
+import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import type { MessageEvent, RoomEvent, SidebarEvent } from '../session/events';
 import { isIgnored, type Viewer } from '../text/relevance';
 import { type Effect, sendQuery } from './effects';

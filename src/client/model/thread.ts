@@ -3,8 +3,8 @@
  * timeline is the root, followed by consecutive replies. Pure.
  */
 
+import { rootOf } from '../../chat/messages/replies';
 import { fold, isConversation } from '../../chat/names';
-import { rootOf } from '../../chat/replies';
 import type { AnswerEvent, ClientEvent, ErrorEvent, MessageEvent, ThreadEvent } from '../session/events';
 import { isInSameRoom } from '../text/recent-messages';
 import { threadDraftName } from './drafts';

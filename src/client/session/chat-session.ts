@@ -1,8 +1,8 @@
 /** A promise-based wrapper of `Client`: commands and queries resolve with their outcome. Used by the library, gateways and CLI. */
 
-import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../chat/features/settings';
+import type { Attachment } from '../../chat/messages/attachments';
 import type { QueryKind, RowOf } from '../../chat/queries';
 import { deferred } from '../../lib/deferred';
 import type { Client, ConnectOptions, SessionState } from './client';

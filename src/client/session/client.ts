@@ -1,8 +1,8 @@
 /** Runs a `ClientSession` on a real socket and clock. Used by the chat UIs, the library and the benchmarks. */
 
-import { type Attachment, urlOfFile } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { Profile } from '../../chat/features/profiles';
+import { type Attachment, urlOfFile } from '../../chat/messages/attachments';
 import { Alarm, freshRandom } from '../../lib/machine';
 import { memoizeLast } from '../../lib/memoize';
 import type { Signer } from '../../lib/signer';

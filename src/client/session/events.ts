@@ -3,13 +3,13 @@
  * docs/reference/json.md. Times are milliseconds since the epoch.
  */
 
-import type { Attachment } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
-import type { DetailedOther, MessageMarks } from '../../chat/event-kinds';
-import type { MentionDetails } from '../../chat/notified';
+import type { Attachment } from '../../chat/messages/attachments';
+import type { DetailedOther, MessageMarks } from '../../chat/messages/event-kinds';
+import type { Range } from '../../chat/messages/search-words';
+import type { MentionDetails } from '../../chat/notifications/notified';
 import type { QueryKind, QueryResult } from '../../chat/queries';
-import type { Range } from '../../chat/search-words';
-import type { SidebarRow } from '../../chat/sidebar-row';
+import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import type { ServerSummary } from '../../protocol/wire/client';
 import type { Invitation } from './invitations';
 

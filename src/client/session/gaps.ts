@@ -2,7 +2,7 @@
  * Checks that messages arrive without gaps or duplicates. Deleted messages also leave gaps, so each gap is looked up in the
  * room's history, and only messages that still exist count as missing.
  */
-import { isPostedMessage } from '../../chat/event-kinds';
+import { isPostedMessage } from '../../chat/messages/event-kinds';
 import { isConversation } from '../../chat/names';
 import { MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { WireEvent } from '../../protocol/wire/client';

@@ -1,7 +1,7 @@
 /** Queries about mentions: which mentioned people are absent, and which messages belong in the user's inbox. */
 
-import { findMentions } from '../../chat/mentions';
 import { fold } from '../../chat/names';
+import { findMentions } from '../../chat/notifications/mentions';
 import type { QueryKind, RowOf } from '../../chat/queries';
 import { MAX_NAME_UNITS } from '../../config/client-limits';
 import type { EffectQueue } from './effects';

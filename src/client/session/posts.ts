@@ -7,12 +7,12 @@
  */
 
 import { Command, type CommandOf, carriedBy, PLACEHOLDER, versionNeededBy } from '../../chat/commands';
-import { isPostedMessage } from '../../chat/event-kinds';
 import type { SessionId } from '../../chat/ids';
 import { MAX_STRING_BYTES } from '../../chat/limits';
+import { isPostedMessage } from '../../chat/messages/event-kinds';
+import { isLongerThan, utf8Length } from '../../chat/messages/text';
 import { isService, nicksIn } from '../../chat/names';
-import { isTimeZone } from '../../chat/quiet-hours';
-import { isLongerThan, utf8Length } from '../../chat/text';
+import { isTimeZone } from '../../chat/notifications/quiet-hours';
 import { type ClientLimits, isSendableName, MAX_SAVED_BYTES, MAX_SAVED_COMMANDS } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import { TokenBucket } from '../../lib/rate';

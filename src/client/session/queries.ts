@@ -6,10 +6,10 @@
  * An answer is emitted as an event, unless the query has an `onAnswer` callback.
  */
 
-import { changesTarget } from '../../chat/event-kinds';
-import { eventsOf } from '../../chat/events';
+import { changesTarget } from '../../chat/messages/event-kinds';
+import { eventsOf } from '../../chat/messages/events';
+import { MAX_THREAD_MESSAGES } from '../../chat/messages/replies';
 import { mayHaveMore, type RowOf } from '../../chat/queries';
-import { MAX_THREAD_MESSAGES } from '../../chat/replies';
 import { type ClientLimits, isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import type { Random } from '../../lib/prng';
 import { showBallot } from '../../paxos/ballot';

@@ -4,10 +4,16 @@
  */
 
 import type { Command } from '../../chat/commands';
-import { ALL_MESSAGE_KINDS, amended, decodeDetails, type EventKind, isPostedMessage } from '../../chat/event-kinds';
 import type { MessageKind } from '../../chat/features/messages';
+import {
+  ALL_MESSAGE_KINDS,
+  amended,
+  decodeDetails,
+  type EventKind,
+  isPostedMessage,
+} from '../../chat/messages/event-kinds';
+import { rootOf } from '../../chat/messages/replies';
 import { fold, isConversation } from '../../chat/names';
-import { rootOf } from '../../chat/replies';
 import { MAX_DELAYED_EVENTS, MAX_PAGE_MESSAGES } from '../../config/client-limits';
 import type { RoomState, WireEvent } from '../../protocol/wire/client';
 import type { EffectQueue } from './effects';

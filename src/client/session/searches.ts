@@ -1,8 +1,8 @@
 /** Runs a search. A server may return partial results so as not to delay other clients; further requests then fetch the rest. */
 
-import { eventsOf } from '../../chat/events';
-import { ANYTHING, type ParsedQuery, parseQuery } from '../../chat/search-query';
-import { MAX_MATCHES, placesOf, type Range, termsOf } from '../../chat/search-words';
+import { eventsOf } from '../../chat/messages/events';
+import { ANYTHING, type ParsedQuery, parseQuery } from '../../chat/messages/search-query';
+import { MAX_MATCHES, placesOf, type Range, termsOf } from '../../chat/messages/search-words';
 import type { EffectQueue } from './effects';
 import { type FoundMessage, idOf } from './events';
 import type { Queries, QueryOptions, ReplyTo } from './queries';

@@ -12,8 +12,8 @@
  */
 
 import { type Command, toGroupCommands } from '../../chat/commands';
-import { changesTarget } from '../../chat/event-kinds';
 import { MAX_WATCHED } from '../../chat/limits';
+import { changesTarget } from '../../chat/messages/event-kinds';
 import { type ClientLimits, isSendableName } from '../../config/client-limits';
 import { EXIT } from '../../lib/exit';
 import type { Random } from '../../lib/prng';

@@ -1,6 +1,6 @@
 /** Fetches the sidebar (the user's rooms and conversations with their unread counts), and keeps it up to date on request. */
 import { isConversation } from '../../chat/names';
-import type { SidebarRow } from '../../chat/sidebar-row';
+import type { SidebarRow } from '../../chat/rooms/sidebar-row';
 import { isSendableName, MAX_QUERIES } from '../../config/client-limits';
 import { TokenBucket } from '../../lib/rate';
 import type { EffectQueue } from './effects';

@@ -5,10 +5,10 @@
  *   upload ─▶ query the progress ─▶ chunks, a few at a time ─▶ share
  */
 
-import { idOfSecret } from '../../chat/attachments';
 import type { Command } from '../../chat/commands';
 import type { PictureUse } from '../../chat/features/pictures';
-import type { ReplyFields } from '../../chat/replies';
+import { idOfSecret } from '../../chat/messages/attachments';
+import type { ReplyFields } from '../../chat/messages/replies';
 import { hexOf } from '../../lib/format';
 import { type AckEvent, type ClientEvent, type ErrorEvent, SESSION_ENDED, type UploadEvent } from './events';
 import type { QueryReply, SingleQuery } from './queries';

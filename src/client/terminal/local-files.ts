@@ -3,7 +3,7 @@ import { constants, existsSync } from 'node:fs';
 import { open, rm, stat } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import path from 'node:path';
-import { safeName } from '../../chat/attachments';
+import { safeName } from '../../chat/messages/attachments';
 import { errorCode } from '../../lib/files';
 import { fileProblem } from '../../lib/system-errors';
 import { withoutLocation } from '../session/photo-location';

@@ -5,7 +5,7 @@
 
 import { constants } from 'node:os';
 import { setImmediate } from 'node:timers/promises';
-import type { Attachment } from '../../chat/attachments';
+import type { Attachment } from '../../chat/messages/attachments';
 import { DEFAULT_PREFERENCES, type Preferences } from '../../config/preferences';
 import { deferred } from '../../lib/deferred';
 import { EXIT } from '../../lib/exit';

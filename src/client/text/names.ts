@@ -1,8 +1,8 @@
 /** How the terminal and the web app name people. */
 
-import { simplify } from '../../chat/display-names';
 import type { Profile } from '../../chat/features/profiles';
 import { fold, isConversation, nicksIn, roomLabel } from '../../chat/names';
+import { simplify } from '../../chat/people/display-names';
 import type { MessageEvent } from '../session/events';
 import type { ProfileLookup } from '../session/profiles';
 import type { Span } from './markdown';

@@ -1,6 +1,7 @@
 /** Builds a message's browser notification. Open tabs and Web Push both use this code, so that duplicates can be recognized. */
+
+import { clipped } from '../../chat/messages/text';
 import { isConversation, isGroup, nicksIn } from '../../chat/names';
-import { clipped } from '../../chat/text';
 import { linkTo } from '../commands/history-location';
 import type { MessageEvent } from '../session/events';
 import { plainOf } from './markdown';

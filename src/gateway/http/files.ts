@@ -4,7 +4,7 @@
  */
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http';
 import { type Context, Hono } from 'hono';
-import { DOWNLOAD, safeName, urlOfFile } from '../../chat/attachments';
+import { DOWNLOAD, safeName, urlOfFile } from '../../chat/messages/attachments';
 import type { ChatSession } from '../../client/session/chat-session';
 import type { Client } from '../../client/session/client';
 import type { Content, FileToSend, TransferError } from '../../client/session/transfers';

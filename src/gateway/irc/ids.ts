@@ -2,8 +2,9 @@
  * The IRCv3 `msgid` of messages and room events. A message's ID is derived from its room and index, so an event can refer to its
  * target message without a history lookup.
  */
-import { Digest } from '../../chat/digest';
+
 import { fold, isConversation } from '../../chat/names';
+import { Digest } from '../../chat/state/digest';
 import type { RoomEvent } from '../../client/session/events';
 
 /** A location in a room's history. A message has `position` 0. A room event has its log position and the preceding message's index. */

@@ -1,7 +1,7 @@
 /** Converts chat messages and events to IRC lines. */
 
+import { clipped } from '../../chat/messages/text';
 import { fold, isConversation, isGroup, nicksIn } from '../../chat/names';
-import { clipped } from '../../chat/text';
 import type { MessageEvent, RoomEvent, TypingEvent } from '../../client/session/events';
 import { clockOf, dateOf } from '../../client/text/dates';
 import { eventText, quotation, shownText } from '../../client/text/events';

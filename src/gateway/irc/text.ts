@@ -1,7 +1,7 @@
 // biome-ignore-all lint/suspicious/noControlCharactersInRegex: IRC marks styles and CTCP with control characters
 /** Converts between chat text and IRC text, which has short single lines, and control codes for styles and `/me`. */
 import type { MessageKind } from '../../chat/features/messages';
-import { shorten } from '../../chat/text';
+import { shorten } from '../../chat/messages/text';
 
 const ACTION = /^\u0001ACTION(?![^ \u0001]) ?(.*)$/s;
 const CTCP = /^\u0001/;

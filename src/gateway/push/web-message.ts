@@ -1,5 +1,5 @@
 /** Formats a push for the web app's service worker (web/worker/push.ts). */
-import { eventsOf } from '../../chat/events';
+import { eventsOf } from '../../chat/messages/events';
 import type { MessageEvent } from '../../client/session/events';
 import { eventOf } from '../../client/session/rooms';
 import { isSafariEndpoint, noteOf, tagOf, type WebAppPush } from '../../client/text/notifications';

@@ -1,6 +1,6 @@
 /** Reads what the identity provider says about a person, and applies the configured rules for who may join. */
 import { MAX_NAME_UNITS } from '../../chat/limits';
-import { clipped } from '../../chat/text';
+import { clipped } from '../../chat/messages/text';
 import type { OidcConfig } from '../../config/schema';
 
 export type Claims = Readonly<Record<string, unknown>>;

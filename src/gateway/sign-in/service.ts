@@ -6,7 +6,7 @@
 import { createHash } from 'node:crypto';
 import { Hono } from 'hono';
 import { MAX_NAME_UNITS } from '../../chat/limits';
-import { clipped } from '../../chat/text';
+import { clipped } from '../../chat/messages/text';
 import { ConfigError } from '../../config/problems';
 import { type ClusterConfig, redirectUriOf } from '../../config/schema';
 import type { Logger } from '../../lib/log';

@@ -1,5 +1,5 @@
 /** Slack's identifiers. Each is computed from what it names, so all gateways agree without a table (ADR 59). Pure. */
-import type { Attachment } from '../../chat/attachments';
+import type { Attachment } from '../../chat/messages/attachments';
 import type { RowOf } from '../../chat/queries';
 
 export type RoomRow = RowOf<'own-rooms'>;

@@ -1,6 +1,7 @@
 /** Finds what Slack's identifiers name, with the rights of one bot. Its methods throw HttpError. */
+
+import { rootOf } from '../../chat/messages/replies';
 import type { QueryKind, RowOf } from '../../chat/queries';
-import { rootOf } from '../../chat/replies';
 import type { MessageEvent } from '../../client/session/events';
 import { pause } from '../../lib/machine';
 import type { Caller } from '../http/api/callers';

@@ -1,6 +1,6 @@
 /** The supported methods of Slack's Web API. docs/reference/slack.md lists them, and how they differ from Slack's. */
-import { idOfSecret, safeName } from '../../chat/attachments';
-import { MAX_THREAD_MESSAGES, rootOf } from '../../chat/replies';
+import { idOfSecret, safeName } from '../../chat/messages/attachments';
+import { MAX_THREAD_MESSAGES, rootOf } from '../../chat/messages/replies';
 import { linkTo } from '../../client/commands/history-location';
 import { messageCommandOf } from '../../client/library/arguments';
 import type { MessageEvent } from '../../client/session/events';

@@ -1,5 +1,5 @@
 /** Converts the JSON payloads of common webhook senders to text. Unknown fields are shown as they are, so that nothing is lost. */
-import { clipped } from '../../chat/text';
+import { clipped } from '../../chat/messages/text';
 import { folded } from '../../client/text/folding';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { type Fields, fieldsOf, listOf, stringOf } from './json';

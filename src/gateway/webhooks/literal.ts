@@ -1,5 +1,5 @@
 /** Puts text that strangers wrote, such as the title of an issue, into a message without giving it any effect there. */
-import { clipped } from '../../chat/text';
+import { clipped } from '../../chat/messages/text';
 import { sanitize } from '../../client/text/sanitize';
 import { stringOf } from './json';
 

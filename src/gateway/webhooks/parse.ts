@@ -2,7 +2,7 @@
  * Turns the body of a webhook into a message. Pure. A sender's `Content-Type` is often wrong, and `curl -d` labels everything as
  * a form, so the format is mostly detected from the body: JSON, a URL-encoded form, or bare text.
  */
-import { isLongerThan, shorten, utf8Length } from '../../chat/text';
+import { isLongerThan, shorten, utf8Length } from '../../chat/messages/text';
 import { sanitizeWithTabs } from '../../client/text/sanitize';
 import { fail } from '../http-error';
 import { decodeText } from './charset';

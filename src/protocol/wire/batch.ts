@@ -3,8 +3,8 @@
  * in four bytes. What Paxos calls a *command* is the bytes of one entry. The leader copies entries without decoding them.
  */
 
-import type { MemberChange } from '../../chat/cluster';
 import { type Batch, Entry, type Group, type LogTime } from '../../chat/commands';
+import type { MemberChange } from '../../chat/log/cluster';
 import { invariant } from '../../lib/assert';
 import { fromRow, isCount, toRow } from '../../lib/schema';
 import { readU32, writeU32 } from './bytes';

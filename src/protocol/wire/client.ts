@@ -15,12 +15,12 @@
  *     │                                      │ messages, which this acknowledges
  */
 
-import { FileId } from '../../chat/attachments';
 import { Visit } from '../../chat/commands';
 import { Name, SessionId } from '../../chat/ids';
-import { LogId } from '../../chat/log-id';
+import { LogId } from '../../chat/log/log-id';
+import { FileId } from '../../chat/messages/attachments';
+import { QUERY_FIELDS } from '../../chat/messages/search-query';
 import { QueryKind, QueryResult } from '../../chat/queries';
-import { QUERY_FIELDS } from '../../chat/search-query';
 import {
   bytes,
   bytesOf,
@@ -90,7 +90,7 @@ const OpenRequest = typed('open', {
   anonymous: flag,
   /** The log position of the last event that the client saw, or 0. The server uses it to detect a rollback of the log. */
   position: count,
-  /** A random ID of the stretch of log that contains `position`. It differs if a rollback replaced it (chat/epochs.ts). */
+  /** A random ID of the stretch of log that contains `position`. It differs if a rollback replaced it (chat/log/epochs.ts). */
   epoch: Name,
   /** The client has acknowledgements for all its commands up to this sequence number. */
   settled: count,

@@ -3,10 +3,10 @@
  * of Paxos, or requests or carries a status, a file of the store or a digest.
  */
 
-import { MemberChange, Ticket } from '../../chat/cluster';
-import { Tip } from '../../chat/epochs';
 import { Rescue } from '../../chat/features/people';
-import { LogId } from '../../chat/log-id';
+import { MemberChange, Ticket } from '../../chat/log/cluster';
+import { Tip } from '../../chat/log/epochs';
+import { LogId } from '../../chat/log/log-id';
 import { Refusal } from '../../chat/refusals';
 import {
   bytes,

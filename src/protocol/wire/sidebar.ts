@@ -1,5 +1,5 @@
 /** The messages that fetch a person's sidebar and keep it up to date (ADR 53). */
-import { SidebarRow } from '../../chat/sidebar-row';
+import { SidebarRow } from '../../chat/rooms/sidebar-row';
 import { count, flag, listOf, type Of, text, typed } from '../../lib/schema';
 
 /**

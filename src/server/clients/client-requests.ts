@@ -3,22 +3,22 @@
  * Requests arrive decoded and well-formed. This file checks whether they are allowed.
  */
 
-import { payerOf } from '../../chat/budgets';
+import { mayRead, mayReplay, maySee, missedRanges, visiblePerson } from '../../chat/access/visibility';
 import { countOfAll, type Group, versionNeededBy } from '../../chat/commands';
-import { type EventRun, runOf } from '../../chat/events';
 import { ownRoomFormerlyNamed } from '../../chat/features/membership';
 import { maySend } from '../../chat/features/push';
 import { Files, isWhole } from '../../chat/features/uploads';
 import type { PersonKey, SessionId } from '../../chat/ids';
 import { MAX_NAME_UNITS, MAX_WATCHED } from '../../chat/limits';
+import { type EventRun, runOf } from '../../chat/messages/events';
+import { MAX_THREAD_MESSAGES } from '../../chat/messages/replies';
+import { withoutErased } from '../../chat/messages/scrub';
+import { refuseQuery } from '../../chat/messages/search-query';
+import { utf8Length } from '../../chat/messages/text';
 import { fold } from '../../chat/names';
 import { answerQuery, QUERIES } from '../../chat/queries';
-import { MAX_THREAD_MESSAGES } from '../../chat/replies';
-import type { Room } from '../../chat/rooms';
-import { withoutErased } from '../../chat/scrub';
-import { refuseQuery } from '../../chat/search-query';
-import { utf8Length } from '../../chat/text';
-import { mayRead, mayReplay, maySee, missedRanges, visiblePerson } from '../../chat/visibility';
+import { payerOf } from '../../chat/quotas/budgets';
+import type { Room } from '../../chat/rooms/rooms';
 import { unreachable } from '../../lib/assert';
 import { NO_BALLOT } from '../../paxos/ballot';
 import { decodeGroup } from '../../protocol/wire/batch';

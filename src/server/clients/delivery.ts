@@ -3,18 +3,18 @@
  * client receives its events in position order: in one message, or in one per room if that is cheaper.
  */
 
-import { ALL_MESSAGE_KINDS, isPostedMessage } from '../../chat/event-kinds';
-import type { Applied, EventRun, Outcome } from '../../chat/events';
+import { hasAccess, maySee, visibleAuthor } from '../../chat/access/visibility';
 import { Profiles } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
+import { ALL_MESSAGE_KINDS, isPostedMessage } from '../../chat/messages/event-kinds';
+import type { Applied, EventRun, Outcome } from '../../chat/messages/events';
 import { isConversation } from '../../chat/names';
-import { hasNotified, storedDetails } from '../../chat/notified';
-import { detailsFor, reasonFor } from '../../chat/notify';
-import type { Person } from '../../chat/people';
+import { hasNotified, storedDetails } from '../../chat/notifications/notified';
+import { detailsFor, reasonFor } from '../../chat/notifications/notify';
+import type { Person } from '../../chat/people/people';
 import { explain } from '../../chat/refusals';
-import { conversationNumber } from '../../chat/rooms';
-import type { ChatState } from '../../chat/state';
-import { hasAccess, maySee, visibleAuthor } from '../../chat/visibility';
+import { conversationNumber } from '../../chat/rooms/rooms';
+import type { ChatState } from '../../chat/state/state';
 import { pushTo } from '../../lib/multimap';
 import type { AckRun, ServerMessage, WireRun } from '../../protocol/wire/client';
 import type { AssignedClient, AssignedClients } from './assigned';

@@ -1,12 +1,12 @@
 /** Decides who may download a file, and reads a byte range of it. */
 
-import { typeOf } from '../../chat/attachments';
+import { hasAccess, mayRead, maySee } from '../../chat/access/visibility';
 import { CHAT_ICON, PHOTOS } from '../../chat/features/pictures';
 import { contentChunks, type StoredFile } from '../../chat/features/uploads';
 import type { PersonKey } from '../../chat/ids';
-import { hasDevice } from '../../chat/people';
-import type { ChatState } from '../../chat/state';
-import { hasAccess, mayRead, maySee } from '../../chat/visibility';
+import { typeOf } from '../../chat/messages/attachments';
+import { hasDevice } from '../../chat/people/people';
+import type { ChatState } from '../../chat/state/state';
 import { isSignature } from '../../lib/signer';
 import type { ClientRequest, ServerMessage } from '../../protocol/wire/client';
 import { TICKET, ticketBytes } from '../../protocol/wire/ticket';

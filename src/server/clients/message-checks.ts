@@ -8,13 +8,13 @@
  * own (`ServerContext.checks`), which is charged before the work is done.
  */
 
-import { isExempt, payerOf } from '../../chat/budgets';
 import { countOfAll, type Group, messagesNeededBy } from '../../chat/commands';
-import type { ChatEvent, CheckedMessage } from '../../chat/events';
 import { MESSAGE_KINDS } from '../../chat/features/messages';
 import { Settings } from '../../chat/features/settings';
 import type { PersonKey, SessionId } from '../../chat/ids';
-import { withoutErased } from '../../chat/scrub';
+import type { ChatEvent, CheckedMessage } from '../../chat/messages/events';
+import { withoutErased } from '../../chat/messages/scrub';
+import { isExempt, payerOf } from '../../chat/quotas/budgets';
 import { addCount } from '../../lib/multimap';
 import { encodeEntry } from '../../protocol/wire/batch';
 import { messageAt } from '../../store/history/reading';

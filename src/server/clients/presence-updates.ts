@@ -2,10 +2,11 @@
  * Sends presence updates (online, offline, nick, away text) to the person, to everyone who shares a room or conversation with
  * them, and to their watchers. Updates are not events in the log. They are batched briefly and sent as one message per room.
  */
+
+import { maySee } from '../../chat/access/visibility';
 import type { PersonKey } from '../../chat/ids';
 import { fold } from '../../chat/names';
-import { listenersOf } from '../../chat/rooms';
-import { maySee } from '../../chat/visibility';
+import { listenersOf } from '../../chat/rooms/rooms';
 import { addTo } from '../../lib/multimap';
 import type { Presence } from '../../protocol/wire/client';
 import type { ServerContext } from '../context';

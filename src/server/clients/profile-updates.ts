@@ -1,9 +1,9 @@
 /** Sends changed profiles, in batches, to the clients that have queried any profile (ADR 57). */
 
+import { areTogether, mayList } from '../../chat/access/visibility';
 import { Profiles, profileRow } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
-import type { Person, Role } from '../../chat/people';
-import { areTogether, mayList } from '../../chat/visibility';
+import type { Person, Role } from '../../chat/people/people';
 import { pushTo } from '../../lib/multimap';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';

@@ -3,11 +3,11 @@
  * Some people are exempt.
  *
  * Each session has a bucket, and a person's sessions and bots share a larger one. The shared bucket is also charged for long
- * commands, and later for fan-out (chat/work-budget.ts).
+ * commands, and later for fan-out (chat/quotas/work-budget.ts).
  */
 
 import type { PersonKey, SessionId } from '../../chat/ids';
-import { COMMAND_BYTES } from '../../chat/work-budget';
+import { COMMAND_BYTES } from '../../chat/quotas/work-budget';
 import type { RateLimits } from '../../config/server-limits';
 import { TokenBucket } from '../../lib/rate';
 

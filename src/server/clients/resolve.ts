@@ -3,6 +3,7 @@
  * that receives the group does it, and logs the result (ADR 51).
  */
 
+import { visiblePerson } from '../../chat/access/visibility';
 import {
   carriedBy,
   countOf,
@@ -15,12 +16,11 @@ import {
 import { Settings } from '../../chat/features/settings';
 import { Threads } from '../../chat/features/threads';
 import type { PersonKey } from '../../chat/ids';
-import { findMentions, mayMention } from '../../chat/mentions';
-import { MAX_RESOLVED, Resolution, storedDetails } from '../../chat/notified';
-import { isReachable } from '../../chat/notify';
-import { listenersOf } from '../../chat/rooms';
-import type { ChatState } from '../../chat/state';
-import { visiblePerson } from '../../chat/visibility';
+import { findMentions, mayMention } from '../../chat/notifications/mentions';
+import { MAX_RESOLVED, Resolution, storedDetails } from '../../chat/notifications/notified';
+import { isReachable } from '../../chat/notifications/notify';
+import { listenersOf } from '../../chat/rooms/rooms';
+import type { ChatState } from '../../chat/state/state';
 import { toRow } from '../../lib/schema';
 import { editedMessage, messageAt, readPageWithLater } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';

@@ -1,9 +1,9 @@
 /** Sends clients their person's settings, and the chat's name and icon: when a session opens, and after each change. */
 
-import type { Applied } from '../../chat/events';
 import { Branding } from '../../chat/features/pictures';
 import { ownSettings, Settings } from '../../chat/features/settings';
 import type { PersonKey } from '../../chat/ids';
+import type { Applied } from '../../chat/messages/events';
 import { isConversation } from '../../chat/names';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';

@@ -1,23 +1,23 @@
 /** Answers the `sidebar` request by counting unread messages in the history, and tells clients when to repeat it (ADR 53). */
 
-import { isPostedMessage } from '../../chat/event-kinds';
-import type { Applied, EventRun } from '../../chat/events';
+import { mayStartMessages } from '../../chat/access/preconditions';
+import { mayRead } from '../../chat/access/visibility';
 import { attentionIn } from '../../chat/features/inbox';
 import { ClosedConversations, ReadMarkers } from '../../chat/features/read-markers';
 import { Settings } from '../../chat/features/settings';
 import type { PersonKey } from '../../chat/ids';
+import { isPostedMessage } from '../../chat/messages/event-kinds';
+import type { Applied, EventRun } from '../../chat/messages/events';
+import { replyDetailsIn } from '../../chat/messages/replies';
+import { withoutErased } from '../../chat/messages/scrub';
+import { utf8Length } from '../../chat/messages/text';
 import { isConversation, numberedName } from '../../chat/names';
-import { levelOf } from '../../chat/notification-levels';
-import { isReachable } from '../../chat/notify';
-import type { Person } from '../../chat/people';
-import { mayStartMessages } from '../../chat/preconditions';
-import { replyDetailsIn } from '../../chat/replies';
-import { conversationNumber, type Room } from '../../chat/rooms';
-import { withoutErased } from '../../chat/scrub';
-import type { SidebarRow } from '../../chat/sidebar-row';
-import type { ChatState } from '../../chat/state';
-import { utf8Length } from '../../chat/text';
-import { mayRead } from '../../chat/visibility';
+import { levelOf } from '../../chat/notifications/notification-levels';
+import { isReachable } from '../../chat/notifications/notify';
+import type { Person } from '../../chat/people/people';
+import { conversationNumber, type Room } from '../../chat/rooms/rooms';
+import type { SidebarRow } from '../../chat/rooms/sidebar-row';
+import type { ChatState } from '../../chat/state/state';
 import type { SidebarRequest } from '../../protocol/wire/sidebar';
 import { runsOf } from '../../store/history/block';
 import { eventAt, messageAt, readBelow } from '../../store/history/reading';

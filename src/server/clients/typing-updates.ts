@@ -2,10 +2,11 @@
  * Relays typing indicators to the other members of a room. They are best effort: servers forward them without logging them, and
  * drop them under load.
  */
-import { payerOf } from '../../chat/budgets';
+
+import { refuseResponse, roomOrConversation } from '../../chat/access/preconditions';
 import type { PersonKey } from '../../chat/ids';
-import { refuseResponse, roomOrConversation } from '../../chat/preconditions';
-import { listenersOf } from '../../chat/rooms';
+import { payerOf } from '../../chat/quotas/budgets';
+import { listenersOf } from '../../chat/rooms/rooms';
 import { MAX_TYPING, type Typing } from '../../protocol/wire/peer';
 import type { ServerContext } from '../context';
 import type { AssignedClient } from './assigned';

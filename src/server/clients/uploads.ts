@@ -3,9 +3,10 @@
  * flight and queues the rest, so uploads slow down as the cluster gets busy. People take turns.
  * A lost chunk is not acknowledged, so its client resends it.
  */
-import { isExempt, payerOf } from '../../chat/budgets';
+
 import { lengthOfChunk, uploadOf } from '../../chat/features/uploads';
 import type { PersonKey } from '../../chat/ids';
+import { isExempt, payerOf } from '../../chat/quotas/budgets';
 import { explain, refuse } from '../../chat/refusals';
 import { formatBytes } from '../../lib/format';
 import { TokenBucket } from '../../lib/rate';

@@ -16,8 +16,8 @@
  *
  * A segment is removed only if its replacement is on this disk and matches the hash in its name.
  */
-import { Erasure, type LastErasure, NEVER_ERASED } from '../../chat/erasure';
-import type { SnapshotWalk } from '../../chat/snapshot';
+import { Erasure, type LastErasure, NEVER_ERASED } from '../../chat/messages/erasure';
+import type { SnapshotWalk } from '../../chat/state/snapshot';
 import { checkSnapshot, type Snapshot, snapshotChunks } from '../../store/data-folder/snapshot-file';
 import { copiesOf, PART_COPIES, writeParts } from '../../store/data-folder/snapshot-parts';
 import { rewrite, startOfMerge } from '../../store/history/erasing';
@@ -136,7 +136,7 @@ export class Checkpoints {
 
   /**
    * Call after each applied round. Starts a checkpoint if the log has grown enough, or if the round erases deleted text.
-   * @param work the cost of applying and delivering the round, in bytes (chat/work-budget.ts)
+   * @param work the cost of applying and delivering the round, in bytes (chat/quotas/work-budget.ts)
    */
   onApplied(round: number, bytes: number, work: number, erasure?: Erasure): void {
     const { snapshotBytes, snapshotRounds } = this.context.options.limits.server;

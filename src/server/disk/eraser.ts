@@ -8,7 +8,7 @@
  *                  reports its progress to the others with its next digest
  */
 
-import { type LastErasure, NEVER_ERASED } from '../../chat/erasure';
+import { type LastErasure, NEVER_ERASED } from '../../chat/messages/erasure';
 import { encodeEntry } from '../../protocol/wire/batch';
 import type { StoredServer } from '../../store/data-folder/load';
 import { call } from '../../store/journal/file-tasks';

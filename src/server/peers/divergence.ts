@@ -14,8 +14,8 @@
  * covers those. It is kept only in memory and resets at each checkpoint, after which segment hashes protect the texts (ADR 13).
  */
 
-import { Digest } from '../../chat/digest';
-import { hasLogId } from '../../chat/log-id';
+import { hasLogId } from '../../chat/log/log-id';
+import { Digest } from '../../chat/state/digest';
 import type { Round, ServerId } from '../../paxos/ballot';
 import type { StateDigest } from '../../protocol/wire/peer';
 import type { ServerContext } from '../context';

@@ -11,8 +11,8 @@
  * founded at once. The names are random, so no log of an earlier restore names a folder of this one.
  */
 
-import { Digest } from '../../chat/digest';
-import { hasLogId, isRestored } from '../../chat/log-id';
+import { hasLogId, isRestored } from '../../chat/log/log-id';
+import { Digest } from '../../chat/state/digest';
 import type { Values } from '../../paxos/messages';
 import { decodeBatch, encodeBatch, encodeEntry } from '../../protocol/wire/batch';
 import type { ServerContext } from '../context';

@@ -2,7 +2,7 @@
  * A server's part in upgrades and membership changes. The leader enables a protocol version once all members support it. Each
  * server reports its readiness to `synod members`, and proposes the change that this command sends (member-change.ts).
  */
-import { hasLogId } from '../../chat/log-id';
+import { hasLogId } from '../../chat/log/log-id';
 import type { Change, Ticket } from '../../paxos/members';
 import { encodeEntry } from '../../protocol/wire/batch';
 import { OLDEST_VERSION, PROTOCOL_VERSION } from '../../protocol/wire/frames';

@@ -11,7 +11,7 @@
  *
  * Files that are already on disk are not fetched again: the hash in a file's name verifies its content.
  */
-import { areSameLog } from '../../chat/log-id';
+import { areSameLog } from '../../chat/log/log-id';
 import type { FileInfo, LatestSnapshot } from '../../protocol/wire/peer';
 import { openSnapshot, partsOf, type Snapshot } from '../../store/data-folder/snapshot-file';
 import type { ServerContext } from '../context';

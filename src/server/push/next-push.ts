@@ -1,5 +1,6 @@
 /** Computes the next push for a subscription. It depends only on the replicated state, so all servers and senders agree. */
 
+import { mayRead } from '../../chat/access/visibility';
 import { hasRead } from '../../chat/features/inbox';
 import {
   ACTIVE_MS,
@@ -11,12 +12,11 @@ import {
 import { Settings } from '../../chat/features/settings';
 import type { PersonKey } from '../../chat/ids';
 import { isConversation } from '../../chat/names';
-import { levelOf } from '../../chat/notification-levels';
-import type { Person } from '../../chat/people';
-import { isPaused } from '../../chat/quiet-hours';
-import { conversationNumber } from '../../chat/rooms';
-import type { ChatState } from '../../chat/state';
-import { mayRead } from '../../chat/visibility';
+import { levelOf } from '../../chat/notifications/notification-levels';
+import { isPaused } from '../../chat/notifications/quiet-hours';
+import type { Person } from '../../chat/people/people';
+import { conversationNumber } from '../../chat/rooms/rooms';
+import type { ChatState } from '../../chat/state/state';
 import type { EndedNotification } from '../../protocol/wire/pushes';
 import { mayBePushed } from './recipients';
 

@@ -3,8 +3,6 @@
  * timers here: a gateway is sent `pushes-due` when a round may have changed the result of its query.
  */
 
-import { isPostedMessage } from '../../chat/event-kinds';
-import { type Applied, type EventRun, eventsOf, runOf } from '../../chat/events';
 import {
   ACTIVE_MS,
   MAX_SUBSCRIPTIONS_OF_ONE,
@@ -14,8 +12,10 @@ import {
   type Subscription,
 } from '../../chat/features/push';
 import type { PersonKey } from '../../chat/ids';
-import type { Person } from '../../chat/people';
-import { clipped, Texts } from '../../chat/text';
+import { isPostedMessage } from '../../chat/messages/event-kinds';
+import { type Applied, type EventRun, eventsOf, runOf } from '../../chat/messages/events';
+import { clipped, Texts } from '../../chat/messages/text';
+import type { Person } from '../../chat/people/people';
 import { addCount } from '../../lib/multimap';
 import { TokenBucket } from '../../lib/rate';
 import { encodeEntry } from '../../protocol/wire/batch';

@@ -1,16 +1,16 @@
-/** Finds the subscriptions to notify of new messages. Each message has recorded whom it notifies (chat/notify.ts). */
+/** Finds the subscriptions to notify of new messages. Each message has recorded whom it notifies (chat/notifications/notify.ts). */
 
-import { isPostedMessage } from '../../chat/event-kinds';
-import type { ChatEvent } from '../../chat/events';
+import { mayRead } from '../../chat/access/visibility';
 import { MAX_NOTIFICATIONS, MAX_NOTIFIED, Pushes, type Subscription } from '../../chat/features/push';
 import { Settings } from '../../chat/features/settings';
+import { isPostedMessage } from '../../chat/messages/event-kinds';
+import type { ChatEvent } from '../../chat/messages/events';
 import { isConversation } from '../../chat/names';
-import { levelOf } from '../../chat/notification-levels';
-import { reasonsOf, storedDetails } from '../../chat/notified';
-import { type Person, wasMember } from '../../chat/people';
-import { listenersOf, type Room } from '../../chat/rooms';
-import type { ChatState } from '../../chat/state';
-import { mayRead } from '../../chat/visibility';
+import { levelOf } from '../../chat/notifications/notification-levels';
+import { reasonsOf, storedDetails } from '../../chat/notifications/notified';
+import { type Person, wasMember } from '../../chat/people/people';
+import { listenersOf, type Room } from '../../chat/rooms/rooms';
+import type { ChatState } from '../../chat/state/state';
 import type { PushesAnswer } from '../../protocol/wire/pushes';
 import type { Interval, Missed } from '../../store/history/reading';
 

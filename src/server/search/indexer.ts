@@ -7,11 +7,12 @@
  * Messages are indexed at most every few seconds, and not during a flood of posts. Nor are they while only a few are waiting, so
  * that the index thread of a quiet chat can exit. A search triggers indexing at once.
  */
-import { isOfFile } from '../../chat/attachments';
-import type { StoredErasure } from '../../chat/erasure';
-import { SEARCHED } from '../../chat/event-kinds';
-import type { Applied } from '../../chat/events';
-import { hasLogId } from '../../chat/log-id';
+
+import { hasLogId } from '../../chat/log/log-id';
+import { isOfFile } from '../../chat/messages/attachments';
+import type { StoredErasure } from '../../chat/messages/erasure';
+import { SEARCHED } from '../../chat/messages/event-kinds';
+import type { Applied } from '../../chat/messages/events';
 import { type Block, blocksOfRuns, encodeBlocks, runsOf } from '../../store/history/block';
 import { readBlocks } from '../../store/history/damage';
 import { Events, type SegmentInfo } from '../../store/history/segment';

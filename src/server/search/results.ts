@@ -1,13 +1,13 @@
 /** The steps around a search index lookup: choosing the rooms that a person may search, and reading the text of each hit. */
 
-import { decodeDetails } from '../../chat/event-kinds';
-import type { EventRun } from '../../chat/events';
+import { mayRead, maySee, visiblePerson } from '../../chat/access/visibility';
 import { Profiles } from '../../chat/features/profiles';
 import type { PersonKey } from '../../chat/ids';
+import { decodeDetails } from '../../chat/messages/event-kinds';
+import type { EventRun } from '../../chat/messages/events';
+import { placesOf, searchedText, termsOf } from '../../chat/messages/search-words';
 import { AUDIT_ROOM } from '../../chat/names';
-import { placesOf, searchedText, termsOf } from '../../chat/search-words';
-import type { ChatState } from '../../chat/state';
-import { mayRead, maySee, visiblePerson } from '../../chat/visibility';
+import type { ChatState } from '../../chat/state/state';
 import type { History } from '../../store/history/history';
 import { editedMessage } from '../../store/history/reading';
 import { unlessDamaged, type Work } from '../../store/journal/file-tasks';

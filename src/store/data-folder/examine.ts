@@ -2,9 +2,10 @@
  * Checks offline that a store is complete and undamaged. Also collects the data that compare.ts needs to compare it with the
  * stores of other servers.
  */
-import { keyOfFile } from '../../chat/attachments';
-import { Digest } from '../../chat/digest';
+
 import { Files } from '../../chat/features/uploads';
+import { keyOfFile } from '../../chat/messages/attachments';
+import { Digest } from '../../chat/state/digest';
 import { type Ballot, NO_BALLOT } from '../../paxos/ballot';
 import type { StoredState } from '../../paxos/effects';
 import { HistoryError } from '../history/bytes';

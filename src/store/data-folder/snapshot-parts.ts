@@ -5,8 +5,8 @@
  * Where a part ends depends only on its rows (content-defined chunking). All servers therefore write the same parts, whichever
  * they had before, and a row that is added or removed does not move the boundaries of distant parts.
  */
-import { Digest } from '../../chat/digest';
-import { type ChatImage, LISTS, sizeOf } from '../../chat/snapshot';
+import { Digest } from '../../chat/state/digest';
+import { type ChatImage, LISTS, sizeOf } from '../../chat/state/snapshot';
 import type { Schema } from '../../lib/schema';
 import { pack } from '../../protocol/wire/msgpack';
 import { call, type Work } from '../journal/file-tasks';

@@ -9,9 +9,9 @@
  */
 
 import { areUtf8 } from '#utf8';
-import { ALL_MESSAGE_KINDS, BINARY, kindOfNumber, numberOfKind } from '../../chat/event-kinds';
-import type { EventRun } from '../../chat/events';
-import { Texts } from '../../chat/text';
+import { ALL_MESSAGE_KINDS, BINARY, kindOfNumber, numberOfKind } from '../../chat/messages/event-kinds';
+import type { EventRun } from '../../chat/messages/events';
+import { Texts } from '../../chat/messages/text';
 import { invariant } from '../../lib/assert';
 import { ByteReader, ByteWriter, HistoryError } from './bytes';
 

@@ -1,9 +1,9 @@
 /** Rewrites segments without deleted data (ADR 37). The result depends only on the log, so all servers get identical files. */
 
-import { isOfFile, keyOfFile } from '../../chat/attachments';
-import { type Erasure, type MovedFloor, TOPIC } from '../../chat/erasure';
-import type { EventRun } from '../../chat/events';
-import { isSuperseded, scrub } from '../../chat/scrub';
+import { isOfFile, keyOfFile } from '../../chat/messages/attachments';
+import { type Erasure, type MovedFloor, TOPIC } from '../../chat/messages/erasure';
+import type { EventRun } from '../../chat/messages/events';
+import { isSuperseded, scrub } from '../../chat/messages/scrub';
 import { lowest } from '../../lib/binary-search';
 import { unlessDamaged, type Work } from '../journal/file-tasks';
 import { type Block, blocksOfRuns, runsOf } from './block';

@@ -2,8 +2,8 @@
  * All chat events, by position and by room. Events up to the last segment boundary are in segment files, and newer ones are in
  * memory. Both are read through the same interface (reading.ts).
  */
-import { Erasure, type StoredErasure } from '../../chat/erasure';
-import type { Applied, EventRun } from '../../chat/events';
+import { Erasure, type StoredErasure } from '../../chat/messages/erasure';
+import type { Applied, EventRun } from '../../chat/messages/events';
 import { invariant } from '../../lib/assert';
 import { setBounded } from '../../lib/bounded-map';
 import type { Work } from '../journal/file-tasks';

@@ -1,5 +1,5 @@
 /** Binary search over a room's messages by an increasing property, such as position or time. */
-import { type ChatEvent, eventsOf } from '../../chat/events';
+import { type ChatEvent, eventsOf } from '../../chat/messages/events';
 import type { Work } from '../journal/file-tasks';
 import { type Block, runsOf } from './block';
 import type { History } from './history';

@@ -13,9 +13,9 @@
  * sentinel entry in the format of a chunk.
  */
 
-import { Digest } from '../../chat/digest';
-import { ALL_MESSAGE_KINDS, SEARCHED } from '../../chat/event-kinds';
-import { type EventRun, lastPositionOf, sliceRun } from '../../chat/events';
+import { ALL_MESSAGE_KINDS, SEARCHED } from '../../chat/messages/event-kinds';
+import { type EventRun, lastPositionOf, sliceRun } from '../../chat/messages/events';
+import { Digest } from '../../chat/state/digest';
 import { lowest } from '../../lib/binary-search';
 import { addCount } from '../../lib/multimap';
 import { count, type Of, record, text } from '../../lib/schema';

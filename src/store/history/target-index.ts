@@ -8,11 +8,11 @@
  * list of all its `reply` events, which is stored in the same way.
  */
 
-import { ALL_MESSAGE_KINDS, encodeDetails } from '../../chat/event-kinds';
-import { changeMessages, type EventRun } from '../../chat/events';
-import { replyDetailsIn } from '../../chat/replies';
-import { afterEdit } from '../../chat/scrub';
-import { Texts } from '../../chat/text';
+import { ALL_MESSAGE_KINDS, encodeDetails } from '../../chat/messages/event-kinds';
+import { changeMessages, type EventRun } from '../../chat/messages/events';
+import { replyDetailsIn } from '../../chat/messages/replies';
+import { afterEdit } from '../../chat/messages/scrub';
+import { Texts } from '../../chat/messages/text';
 
 /**
  * Edits, reactions and replies are indexed by the message that they refer to. One index covers this many consecutive messages.

@@ -8,9 +8,9 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { Database, type JSValue, type Statement } from 'node-sqlite3-wasm';
-import type { StoredErasure } from '../../chat/erasure';
-import type { ChatEvent } from '../../chat/events';
-import { termsOf } from '../../chat/search-words';
+import type { StoredErasure } from '../../chat/messages/erasure';
+import type { ChatEvent } from '../../chat/messages/events';
+import { termsOf } from '../../chat/messages/search-words';
 import { FileChecksum, PAGE_BYTES } from './checksum';
 import { decodeRows, hashOfNick, type Row, storedWords } from './rows';
 import { type Find, type IndexResult, type IndexTask, NO_PROGRESS, type Progress, type SearchHit } from './tasks';

@@ -1,11 +1,12 @@
 /** Turns blocks of the history into the rows that the search index stores. */
-import { Digest } from '../../chat/digest';
-import { Erasure } from '../../chat/erasure';
-import { ALL_MESSAGE_KINDS, decodeDetails, SEARCHED } from '../../chat/event-kinds';
-import { type ChatEvent, eventsOf, lastPositionOf } from '../../chat/events';
+
+import { Erasure } from '../../chat/messages/erasure';
+import { ALL_MESSAGE_KINDS, decodeDetails, SEARCHED } from '../../chat/messages/event-kinds';
+import { type ChatEvent, eventsOf, lastPositionOf } from '../../chat/messages/events';
+import { withoutErased } from '../../chat/messages/scrub';
+import { searchedText, spacedWordsOf } from '../../chat/messages/search-words';
 import { fold } from '../../chat/names';
-import { withoutErased } from '../../chat/scrub';
-import { searchedText, spacedWordsOf } from '../../chat/search-words';
+import { Digest } from '../../chat/state/digest';
 import { blocksIn, runsOf } from '../history/block';
 import type { IndexTask } from './tasks';
 

@@ -2,8 +2,8 @@
 
 import { MAX_INVITATIONS } from '../../chat/limits';
 import { fold } from '../../chat/names';
+import { clockIn } from '../../chat/notifications/quiet-hours';
 import type { RowOf } from '../../chat/queries';
-import { clockIn } from '../../chat/quiet-hours';
 import { isIgnored } from '../../client/text/relevance';
 import { Avatar } from '../view/avatar';
 import { AffectedBots } from './bots';

@@ -1,6 +1,6 @@
 /** The dialogs for the user's own profile and notification settings. */
 
-import { MAX_PROFILE_UNITS } from '../../chat/display-names';
+import { MAX_PROFILE_UNITS } from '../../chat/people/display-names';
 import { formatPauseEnd } from '../../client/model/settings';
 import { localTimeZone } from '../../client/text/dates';
 import type { Chat } from '../chat';

@@ -9,7 +9,7 @@ import { signIn } from './attempt';
 
 const MAX_CHARS = 64;
 
-/** `maria-lopez` for "Maria Lopez". Importing chat/usernames.ts instead would add its Unicode tables to the web app's first load. */
+/** `maria-lopez` for "Maria Lopez". Importing chat/people/usernames.ts instead would add its Unicode tables to the web app's first load. */
 function suggestUsername(name: string): string {
   const words = name.toLowerCase().match(/[\p{L}\p{M}\p{N}]+/gu);
   return words?.join('-') ?? '';

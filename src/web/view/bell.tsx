@@ -1,6 +1,6 @@
 /** The room's bell with its menu, and the banner that offers notifications. */
 
-import type { Level } from '../../chat/notification-levels';
+import type { Level } from '../../chat/notifications/notification-levels';
 import type { ChatModel } from '../../client/model/model';
 import { formatPauseEnd, isFavourite } from '../../client/model/settings';
 import type { Chat } from '../chat';

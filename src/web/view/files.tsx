@@ -1,7 +1,7 @@
 /** Renders a message's file, the files that wait in an input, and the progress of uploads. */
 
 import { useEffect, useRef } from 'preact/hooks';
-import type { Attachment } from '../../chat/attachments';
+import type { Attachment } from '../../chat/messages/attachments';
 import { formatUpload } from '../../client/model/uploads';
 import type { MessageEvent } from '../../client/session/events';
 import { formatBytes } from '../../lib/format';

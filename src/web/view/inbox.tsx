@@ -2,7 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
-import { rootOf } from '../../chat/replies';
+import { rootOf } from '../../chat/messages/replies';
 import { sendQuery } from '../../client/commands/actions';
 import { countsOf } from '../../client/model/attention';
 import { markEverythingRead } from '../../client/model/read-markers';

@@ -1,7 +1,7 @@
 /** The frame of a side panel, and the components that the panels' lists share. */
 
 import type { ComponentChildren } from 'preact';
-import { formatUnreadReplies } from '../../chat/replies';
+import { formatUnreadReplies } from '../../chat/messages/replies';
 import { shownNick } from '../../client/model/messages';
 import { findRoom } from '../../client/model/rooms';
 import { openFound } from '../../client/model/search';

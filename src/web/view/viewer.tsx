@@ -1,7 +1,7 @@
 /** The full-screen image viewer. The arrow keys or a swipe move through the images of the room's loaded messages. */
 
 import { useRef, useState } from 'preact/hooks';
-import type { Attachment } from '../../chat/attachments';
+import type { Attachment } from '../../chat/messages/attachments';
 import { shownNick } from '../../client/model/messages';
 import type { MessageEvent } from '../../client/session/events';
 import { clockOf } from '../../client/text/dates';

@@ -5,7 +5,7 @@ import { withBackup } from '../../../src/backup/folder';
 import { importFiles } from '../../../src/backup/import/import';
 import { ImportReport } from '../../../src/backup/import/report';
 import { type DownloadOptions, Downloads } from '../../../src/backup/import/slack/downloads';
-import { OPEN_TO_ALL } from '../../../src/chat/access';
+import { OPEN_TO_ALL } from '../../../src/chat/access/access';
 import { FIRST_LIMITS } from '../../../src/chat/limits';
 import { thisMachine } from '../../../src/lib/machine';
 import { ALICE } from '../../chat/world';

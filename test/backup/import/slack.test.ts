@@ -1,6 +1,6 @@
 import fc from 'fast-check';
+import { mayRead } from '../../../src/chat/access/visibility';
 import { Pins } from '../../../src/chat/features/pins';
-import { mayRead } from '../../../src/chat/visibility';
 import { exported, newFolder } from '../folders';
 import { downloadsWith, imported } from './imported';
 

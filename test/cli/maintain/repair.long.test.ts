@@ -11,8 +11,8 @@ import {
 } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { type ChatEvent, eventsOf } from '../../../src/chat/events';
 import { ChatMachine } from '../../../src/chat/machine';
+import { type ChatEvent, eventsOf } from '../../../src/chat/messages/events';
 import { verify } from '../../../src/cli/maintain/verify';
 import { EXIT } from '../../../src/lib/exit';
 import { seededRandom } from '../../../src/lib/prng';

@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { OPEN_TO_ALL } from '../../../src/chat/access';
+import { OPEN_TO_ALL } from '../../../src/chat/access/access';
 import { verify } from '../../../src/cli/maintain/verify';
 import { EXIT } from '../../../src/lib/exit';
 import type { DurableWrite } from '../../../src/paxos/effects';

@@ -1,4 +1,4 @@
-import { OPEN_TO_ALL } from '../../../src/chat/access';
+import { OPEN_TO_ALL } from '../../../src/chat/access/access';
 import type { Entry } from '../../../src/chat/commands';
 import { ClusterWatch } from '../../../src/cli/run/watch-cluster';
 import type { Logger } from '../../../src/lib/log';

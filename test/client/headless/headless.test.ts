@@ -1,6 +1,6 @@
 /** Lines in, lines out, and how it ends: the shell of the line modes on a model of a cluster. */
 import { PassThrough, Readable, Writable } from 'node:stream';
-import { OPEN_TO_ALL } from '../../../src/chat/access';
+import { OPEN_TO_ALL } from '../../../src/chat/access/access';
 import { jsonFormat, plainFormat } from '../../../src/client/headless/formats';
 import { type HeadlessOptions, runHeadless } from '../../../src/client/headless/headless';
 import type { ErrorEvent } from '../../../src/client/session/events';

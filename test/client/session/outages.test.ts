@@ -1,5 +1,5 @@
 /** What a session says of itself when it goes on after a loss: computed from what really came and was sent. */
-import { runOf } from '../../../src/chat/events';
+import { runOf } from '../../../src/chat/messages/events';
 import { missingText, outageText } from '../../../src/client/text/events';
 import { MAX_PAGE_MESSAGES, MAX_QUERIES } from '../../../src/config/client-limits';
 import type { WireEvent } from '../../../src/protocol/wire/client';

@@ -1,5 +1,5 @@
-import { runOf } from '../../../src/chat/events';
 import { DEFAULT_SETTINGS } from '../../../src/chat/features/settings';
+import { runOf } from '../../../src/chat/messages/events';
 import { eventsIn, message, ownJoin, requestsIn, Script, SESSION } from './script';
 
 describe('reading', () => {

@@ -1,5 +1,5 @@
 /** Rooms in which the person is already, because another of their clients has joined them. */
-import { runOf } from '../../../src/chat/events';
+import { runOf } from '../../../src/chat/messages/events';
 import type { SessionEffect } from '../../../src/client/session/effects';
 import type { WireEvent } from '../../../src/protocol/wire/client';
 import { sessionId } from '../../people';

@@ -1,7 +1,7 @@
 /** A session with a scripted balancer and server: a test says what they say, and looks at what the session sends. */
 
 import type { Command } from '../../../src/chat/commands';
-import { runOf } from '../../../src/chat/events';
+import { runOf } from '../../../src/chat/messages/events';
 import type { SessionEffect } from '../../../src/client/session/effects';
 import type { ClientEvent } from '../../../src/client/session/events';
 import type { Query } from '../../../src/client/session/queries';

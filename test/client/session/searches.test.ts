@@ -1,5 +1,5 @@
-import { runOf } from '../../../src/chat/events';
-import { ANYTHING } from '../../../src/chat/search-query';
+import { runOf } from '../../../src/chat/messages/events';
+import { ANYTHING } from '../../../src/chat/messages/search-query';
 import { eventsIn, message, requestsIn, Script } from './script';
 
 const PIPELINED = { type: 'search', ...ANYTHING, room: 'lobby', text: 'tea', limit: 3 } as const;

@@ -1,4 +1,4 @@
-import { runOf } from '../../../src/chat/events';
+import { runOf } from '../../../src/chat/messages/events';
 import { decodeGroup } from '../../../src/protocol/wire/batch';
 import type { WireEvent } from '../../../src/protocol/wire/client';
 import { person, salt, sessionId } from '../../people';

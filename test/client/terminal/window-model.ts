@@ -1,9 +1,9 @@
 /** For tests: a window's state after a story of events. */
 
 import { DEFAULT_SETTINGS, type OwnSettings } from '../../../src/chat/features/settings';
-import { findMentions } from '../../../src/chat/mentions';
-import { usualLevel } from '../../../src/chat/notification-levels';
-import type { SidebarRow } from '../../../src/chat/sidebar-row';
+import { findMentions } from '../../../src/chat/notifications/mentions';
+import { usualLevel } from '../../../src/chat/notifications/notification-levels';
+import type { SidebarRow } from '../../../src/chat/rooms/sidebar-row';
 import type { ChatModel } from '../../../src/client/model/model';
 import type { RoomModel } from '../../../src/client/model/room';
 import { roomsOf } from '../../../src/client/model/rooms';

@@ -1,7 +1,7 @@
 /** Lines of IRC as they are read and written, whatever they contain. */
 import { PassThrough } from 'node:stream';
 import fc from 'fast-check';
-import { shorten } from '../../../src/chat/text';
+import { shorten } from '../../../src/chat/messages/text';
 import { IRC_LINE_BYTES } from '../../../src/gateway/connections';
 import { formatMessage, LINE_BYTES, parseMessage, parseTags, TAG_BYTES } from '../../../src/gateway/irc/message';
 import { LineReader } from '../../../src/gateway/irc/sockets';

@@ -1,7 +1,7 @@
 /** How a push leaves the gateway: its signature and encryption, and where it may go. Only loopback is ever connected to. */
 import { createPublicKey, verify } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
-import { runOf } from '../../../src/chat/events';
+import { runOf } from '../../../src/chat/messages/events';
 import { vapidKeysOf } from '../../../src/config/keys/gateway-secret';
 import { ircMessage } from '../../../src/gateway/irc/push-message';
 import { deliver } from '../../../src/gateway/push/deliver';

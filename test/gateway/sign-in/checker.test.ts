@@ -1,7 +1,7 @@
 /** The periodic check: the real gateway logic and state machine, against a model of a provider, minute by minute. */
 import { randomBytes } from 'node:crypto';
-import { Identities } from '../../../src/chat/identity-state';
-import { hasAccess } from '../../../src/chat/visibility';
+import { Identities } from '../../../src/chat/access/identity-state';
+import { hasAccess } from '../../../src/chat/access/visibility';
 import { Sealer } from '../../../src/gateway/sealer';
 import { type CheckerOptions, checkBatch, sealGrant } from '../../../src/gateway/sign-in/checker';
 import type { Checked, Grant } from '../../../src/gateway/sign-in/provider';

@@ -1,4 +1,4 @@
-import { findMentions } from '../../../src/chat/mentions';
+import { findMentions } from '../../../src/chat/notifications/mentions';
 import { emojiNamed, emojiOf } from '../../../src/client/text/emoji';
 import { emojiName, mrkdwnOf } from '../../../src/gateway/slack/mrkdwn';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { findMentions } from '../../../src/chat/mentions';
-import { refuseText } from '../../../src/chat/text';
+import { refuseText } from '../../../src/chat/messages/text';
+import { findMentions } from '../../../src/chat/notifications/mentions';
 import { linksIn } from '../../../src/client/text/links';
 import { type Block, blocksOf, type Span } from '../../../src/client/text/markdown';
 import { hostEventOf } from '../../../src/gateway/webhooks/code-hosts';

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
-import { findMentions } from '../../../src/chat/mentions';
-import { refuseText } from '../../../src/chat/text';
+import { refuseText } from '../../../src/chat/messages/text';
+import { findMentions } from '../../../src/chat/notifications/mentions';
 import { folded } from '../../../src/client/text/folding';
 import { HttpError } from '../../../src/gateway/http-error';
 import { readForm, readWebhook } from '../../../src/gateway/webhooks/parse';

@@ -1,4 +1,4 @@
-import { runOf } from '../../../src/chat/events';
+import { runOf } from '../../../src/chat/messages/events';
 import { createClientCodec, type ServerMessage, type WireEvent } from '../../../src/protocol/wire/client';
 import { PROTOCOL_VERSION } from '../../../src/protocol/wire/frames';
 import { MAX_REQUEST_BYTES, MAX_REQUEST_VALUES } from '../../../src/protocol/wire/limits';

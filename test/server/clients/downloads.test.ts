@@ -1,7 +1,7 @@
 /** Who gets a file or a picture from a server. */
-import { OPEN_TO_ALL } from '../../../src/chat/access';
-import { idOfSecret } from '../../../src/chat/attachments';
+import { OPEN_TO_ALL } from '../../../src/chat/access/access';
 import type { Command } from '../../../src/chat/commands';
+import { idOfSecret } from '../../../src/chat/messages/attachments';
 import { ticketBytes, ticketForAllFiles, ticketForFile } from '../../../src/protocol/wire/ticket';
 import { code } from '../../chat/world';
 import { person, personKey } from '../../people';

@@ -1,6 +1,6 @@
 /** Who is told that somebody comes or goes, and what a cluster does while nobody does. */
 
-import { OPEN_TO_ALL } from '../../../src/chat/access';
+import { OPEN_TO_ALL } from '../../../src/chat/access/access';
 import { encodeEntry } from '../../../src/protocol/wire/batch';
 import { personKey, sessionId } from '../../people';
 import { LIMITS, ServerHarness } from '../harness';

@@ -1,6 +1,6 @@
 /** What a server tells bots and webhooks, and how it confirms the answers of a consumer. */
 import type { AnswerCommand, Command } from '../../../src/chat/commands';
-import { eventsOf } from '../../../src/chat/events';
+import { eventsOf } from '../../../src/chat/messages/events';
 import type { ClientRequest } from '../../../src/protocol/wire/client';
 import { hashOfCode } from '../../../src/protocol/wire/proof';
 import { searchRequest } from '../../store/search/in-memory';

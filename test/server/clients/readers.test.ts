@@ -1,8 +1,8 @@
 /** Whatever a client asks, it gets only messages that it may read and that the room still keeps. */
 
-import { OPEN_TO_ALL } from '../../../src/chat/access';
+import { OPEN_TO_ALL } from '../../../src/chat/access/access';
 import type { Command } from '../../../src/chat/commands';
-import { eventsOf } from '../../../src/chat/events';
+import { eventsOf } from '../../../src/chat/messages/events';
 import type { ClientRequest } from '../../../src/protocol/wire/client';
 import { personKey } from '../../people';
 import { searchRequest } from '../../store/search/in-memory';

@@ -1,5 +1,5 @@
 /** Chunks of files at a server. */
-import { idOfSecret } from '../../../src/chat/attachments';
+import { idOfSecret } from '../../../src/chat/messages/attachments';
 import { UPLOAD_BURST_MS, UPLOAD_MS_PER_SEC } from '../../../src/server/clients/uploads';
 import { LIMITS, ServerHarness, say } from '../harness';
 

@@ -1,8 +1,8 @@
 /** Snapshots and segments follow from the log alone, however late a server writes them. */
 
 import fc from 'fast-check';
-import { OPEN_TO_ALL } from '../../../src/chat/access';
-import { SnapshotReader } from '../../../src/chat/snapshot';
+import { OPEN_TO_ALL } from '../../../src/chat/access/access';
+import { SnapshotReader } from '../../../src/chat/state/snapshot';
 import type { ServerLimits } from '../../../src/config/server-limits';
 import { SchemaError } from '../../../src/lib/schema';
 import { encodeEntry } from '../../../src/protocol/wire/batch';

@@ -1,5 +1,5 @@
 /** The only server of a cluster goes on when a file of its history is damaged. It refuses only what is in that file. */
-import { eventsOf } from '../../../src/chat/events';
+import { eventsOf } from '../../../src/chat/messages/events';
 import { ServerHarness, say } from '../harness';
 
 const MESSAGES = 400;

@@ -1,7 +1,7 @@
 /** Restores, and servers that are left over from an earlier log. */
 import { keepSnapshot } from '../../../src/backup/folder';
 import { restoreInto } from '../../../src/backup/restore';
-import { areSameLog, hasLogId } from '../../../src/chat/log-id';
+import { areSameLog, hasLogId } from '../../../src/chat/log/log-id';
 import { ChatMachine } from '../../../src/chat/machine';
 import { History } from '../../../src/store/history/history';
 import { type Events, writeSegment } from '../../../src/store/history/segment';

@@ -3,7 +3,7 @@
  * that late ones can be ignored.
  */
 
-import { OPEN_TO_ALL } from '../../../src/chat/access';
+import { OPEN_TO_ALL } from '../../../src/chat/access/access';
 import { defaultLimits } from '../../../src/config/limits';
 import type { ClusterConfig } from '../../../src/config/schema';
 import { createLogger } from '../../../src/lib/log';

@@ -1,6 +1,6 @@
 /** Servers that were away, or lost everything or a file, get what they lack from peers that have cut their logs. */
 
-import { eventsOf } from '../../../src/chat/events';
+import { eventsOf } from '../../../src/chat/messages/events';
 import { DEFAULT_LIMITS, DEFAULT_TIMEOUTS, limitsOf } from '../../../src/config/limits';
 import { seededRandom } from '../../../src/lib/prng';
 import { loadStored } from '../../../src/store/data-folder/load';

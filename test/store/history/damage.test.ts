@@ -1,6 +1,6 @@
 /** Whatever is damaged in the segments: all that is left stays where it was, and nothing takes the place of what is lost. */
 import fc from 'fast-check';
-import { type ChatEvent, eventsOf } from '../../../src/chat/events';
+import { type ChatEvent, eventsOf } from '../../../src/chat/messages/events';
 import { checkHistory, type RoomMessages } from '../../../src/store/history/check';
 import { readBlocks, withoutDamage } from '../../../src/store/history/damage';
 import { History } from '../../../src/store/history/history';

@@ -1,8 +1,8 @@
 /** Events as the chat would number them, at random. */
 import fc from 'fast-check';
-import { ALL_MESSAGE_KINDS, type EventKind } from '../../../src/chat/event-kinds';
-import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, runOf } from '../../../src/chat/events';
-import { Texts } from '../../../src/chat/text';
+import { ALL_MESSAGE_KINDS, type EventKind } from '../../../src/chat/messages/event-kinds';
+import { type ChatEvent, type EventRun, eventsOf, lastPositionOf, runOf } from '../../../src/chat/messages/events';
+import { Texts } from '../../../src/chat/messages/text';
 import type { Page } from '../../../src/store/history/reading';
 
 const ALICE = '00000000000000aa';

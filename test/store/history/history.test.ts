@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import { type ChatEvent, runOf } from '../../../src/chat/events';
+import { type ChatEvent, runOf } from '../../../src/chat/messages/events';
 import { History } from '../../../src/store/history/history';
 import { eventAt, type Interval, lastMessages, readMissed, readPage } from '../../../src/store/history/reading';
 import { type Events, writeSegment } from '../../../src/store/history/segment';

@@ -1,7 +1,7 @@
 /** Places of a room, wherever its messages lie. */
 import fc from 'fast-check';
-import { ALL_MESSAGE_KINDS } from '../../../src/chat/event-kinds';
-import type { ChatEvent } from '../../../src/chat/events';
+import { ALL_MESSAGE_KINDS } from '../../../src/chat/messages/event-kinds';
+import type { ChatEvent } from '../../../src/chat/messages/events';
 import { firstMessage, positionOf, type RoomSpan } from '../../../src/store/history/message-lookup';
 import { eventsFrom, happenings } from './events';
 import { filled, forget } from './store';

@@ -1,6 +1,7 @@
 /** Erasing the earlier text of an edited message: what it may cost, and how it survives restarts and damage. */
-import { runOf } from '../../../src/chat/events';
+
 import { MAX_EDITED_STRETCHES, STRETCH_EVENTS } from '../../../src/chat/limits';
+import { runOf } from '../../../src/chat/messages/events';
 import { openSnapshot, type Snapshot, snapshotChunks } from '../../../src/store/data-folder/snapshot-file';
 import { MAX_GROWN_BYTES, rewrite } from '../../../src/store/history/erasing';
 import { History } from '../../../src/store/history/history';

@@ -1,7 +1,7 @@
 /** Segments are the same on every server, whatever it went through, and retention takes nothing that is kept. */
 import fc from 'fast-check';
-import type { Floor } from '../../../src/chat/erasure';
-import { type ChatEvent, runOf } from '../../../src/chat/events';
+import type { Floor } from '../../../src/chat/messages/erasure';
+import { type ChatEvent, runOf } from '../../../src/chat/messages/events';
 import { blocksIn, runsOf } from '../../../src/store/history/block';
 import { HistoryError } from '../../../src/store/history/bytes';
 import { checkHistory } from '../../../src/store/history/check';

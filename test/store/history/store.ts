@@ -1,8 +1,8 @@
 /** Files that never change, in memory, and work on them that is done at once. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { Erasure, type Floor, type StoredErasure } from '../../../src/chat/erasure';
-import type { ChatEvent } from '../../../src/chat/events';
+import { Erasure, type Floor, type StoredErasure } from '../../../src/chat/messages/erasure';
+import type { ChatEvent } from '../../../src/chat/messages/events';
 import { rewrite } from '../../../src/store/history/erasing';
 import { History } from '../../../src/store/history/history';
 import { writeSegment } from '../../../src/store/history/segment';

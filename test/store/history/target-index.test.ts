@@ -1,7 +1,7 @@
 /** A page comes with the later events that have its messages as their target. */
 
 import fc from 'fast-check';
-import { type ChatEvent, eventsOf, runOf } from '../../../src/chat/events';
+import { type ChatEvent, eventsOf, runOf } from '../../../src/chat/messages/events';
 import { startOfMerge } from '../../../src/store/history/erasing';
 import { History } from '../../../src/store/history/history';
 import {

@@ -1,6 +1,6 @@
 /** The real index of the search, in memory and in this thread. Its parts are small, so that a few messages fill several. */
 
-import { ANYTHING } from '../../../src/chat/search-query';
+import { ANYTHING } from '../../../src/chat/messages/search-query';
 import type { ClientRequest } from '../../../src/protocol/wire/client';
 import { IndexDatabase } from '../../../src/store/search/database';
 import type { SearchIndex } from '../../../src/store/search/tasks';

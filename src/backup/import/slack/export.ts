@@ -5,9 +5,9 @@
 
 import path from 'node:path';
 import * as z from 'zod';
-import { typeOf } from '../../../chat/attachments';
 import { MAX_PICTURE_BYTES, refusePicture } from '../../../chat/features/pictures';
 import { MAX_IN_CONVERSATION } from '../../../chat/limits';
+import { typeOf } from '../../../chat/messages/attachments';
 import { plainMessage, type Workspace } from '../../../gateway/webhooks/slack-message';
 import { addTo, pushTo } from '../../../lib/multimap';
 import { badInput, type ChatRecord, clean, type RecordOf, shown } from '../../export/records';

@@ -1,10 +1,10 @@
 /** Converts the messages of one Slack channel, with their threads, files, reactions and pins. They may come in any order. */
 import { crc32 } from 'node:zlib';
 import * as z from 'zod';
-import { safeName } from '../../../chat/attachments';
 import type { MessageKind } from '../../../chat/features/messages';
 import { MAX_PINS_IN_ROOM } from '../../../chat/features/pins';
 import { MAX_EMOJI_UNITS, MAX_REACTIONS_OF_PERSON } from '../../../chat/features/reactions';
+import { safeName } from '../../../chat/messages/attachments';
 import { emojiOf } from '../../../client/text/emoji';
 import { plainMessage, type Workspace } from '../../../gateway/webhooks/slack-message';
 import { addCount } from '../../../lib/multimap';

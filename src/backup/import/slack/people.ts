@@ -1,6 +1,6 @@
 /** Converts the users of a Slack export to people, with no more rights than they had there. Pure. */
-import { EMAIL_ADDRESS } from '../../../chat/identity-state';
-import { isTimeZone } from '../../../chat/quiet-hours';
+import { EMAIL_ADDRESS } from '../../../chat/access/identity-state';
+import { isTimeZone } from '../../../chat/notifications/quiet-hours';
 import { addCount } from '../../../lib/multimap';
 import { type RecordOf, shown } from '../../export/records';
 import type { ImportReport } from '../report';

@@ -1,6 +1,6 @@
 /** The actions that the switcher offers, so that nobody has to know their keys or commands. Pure. */
 
-import { usualLevel } from '../../../chat/notification-levels';
+import { usualLevel } from '../../../chat/notifications/notification-levels';
 import { type Action, post, sendQuery } from '../../commands/actions';
 import { linkTo } from '../../commands/history-location';
 import { MESSAGE_COMMANDS } from '../../commands/table';

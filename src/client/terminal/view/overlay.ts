@@ -1,7 +1,7 @@
 /** Rendering and key handling for the panes that cover the messages: help, cluster, inbox, search results and switcher. Pure. */
 
+import { formatReplyCount, MAX_UNREAD_REPLIES } from '../../../chat/messages/replies';
 import { roomLabel } from '../../../chat/names';
-import { formatReplyCount, MAX_UNREAD_REPLIES } from '../../../chat/replies';
 import { formatDuration } from '../../../lib/format';
 import { isCommand } from '../../commands/input';
 import { type InboxItem, inboxItems, openItem } from '../../model/attention';

@@ -3,7 +3,7 @@
  * as many as the pane can show. Pure.
  */
 
-import { formatReplyCount, formatUnreadReplies } from '../../../chat/replies';
+import { formatReplyCount, formatUnreadReplies } from '../../../chat/messages/replies';
 import type { Preferences, ThemeName } from '../../../config/preferences';
 import { counted } from '../../../lib/format';
 import { formatUnread } from '../../model/attention';

@@ -4,7 +4,7 @@
  */
 import { type AnswerCommand, type PlainCommand, PUBLIC_COMMANDS } from '../../../chat/commands';
 import { MAX_ANSWERS } from '../../../chat/limits';
-import { ConsumerName } from '../../../chat/people';
+import { ConsumerName } from '../../../chat/people/people';
 import { QUERIES } from '../../../chat/queries';
 import { type Action, invite } from '../../../client/commands/actions';
 import type { JsonForm } from '../../../client/commands/entry';

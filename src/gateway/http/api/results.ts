@@ -3,11 +3,11 @@
  * of client/session/events.ts, and the compiler fails if one is missing here.
  */
 
-import { Attachment } from '../../../chat/attachments';
-import { KINDS } from '../../../chat/event-kinds';
-import { MENTION_DETAILS } from '../../../chat/notified';
-import { THREAD_SUMMARY } from '../../../chat/replies';
-import { SidebarRow } from '../../../chat/sidebar-row';
+import { Attachment } from '../../../chat/messages/attachments';
+import { KINDS } from '../../../chat/messages/event-kinds';
+import { THREAD_SUMMARY } from '../../../chat/messages/replies';
+import { MENTION_DETAILS } from '../../../chat/notifications/notified';
+import { SidebarRow } from '../../../chat/rooms/sidebar-row';
 import type * as events from '../../../client/session/events';
 import { count, type Fields, flag, listOf, oneOf, optional, record, text } from '../../../lib/schema';
 import { ServerSummary } from '../../../protocol/wire/client';

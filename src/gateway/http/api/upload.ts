@@ -1,8 +1,8 @@
 /** `POST /api/upload`: stores the body as a file, and then posts its message. An Idempotency-Key covers that message. */
 
 import { createHash } from 'node:crypto';
-import { safeName, urlOfFile } from '../../../chat/attachments';
 import type { PictureUse } from '../../../chat/features/pictures';
+import { safeName, urlOfFile } from '../../../chat/messages/attachments';
 import { SchemaError, type ValuesOf } from '../../../lib/schema';
 import { fail, HttpError } from '../../http-error';
 import { type FileContent, inMemory, storeFile, streamedBody } from '../files';

@@ -3,8 +3,8 @@
  * deduplicated only by Idempotency-Key or GitHub's delivery ID: two equal bodies are two messages.
  */
 
-import { safeName } from '../../../chat/attachments';
 import type { CommandOf, PlainCommand } from '../../../chat/commands';
+import { safeName } from '../../../chat/messages/attachments';
 import type { AckEvent } from '../../../client/session/events';
 import { toDate } from '../../../lib/format';
 import { fail, HttpError, type Problem } from '../../http-error';

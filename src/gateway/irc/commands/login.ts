@@ -1,8 +1,8 @@
 /** The IRC commands for registration, login and leaving: CAP, NICK, USER, PASS, AUTHENTICATE and QUIT. */
 
+import { shorten } from '../../../chat/messages/text';
 import { badNick, fold, nickName } from '../../../chat/names';
 import { explain } from '../../../chat/refusals';
-import { shorten } from '../../../chat/text';
 import { userName } from '../cache';
 import { capabilitiesOf } from '../capabilities';
 import type { Connection } from '../connection';

@@ -1,8 +1,8 @@
 /** The IRC commands that send and delete messages: PRIVMSG, NOTICE, TAGMSG, multiline BATCH and REDACT. */
 
-import { safeName } from '../../../chat/attachments';
 import type { Command } from '../../../chat/commands';
 import { type MessageKind, refuseTags } from '../../../chat/features/messages';
+import { safeName } from '../../../chat/messages/attachments';
 import { fold, isConversation, isService } from '../../../chat/names';
 import { explain } from '../../../chat/refusals';
 import type { ErrorEvent } from '../../../client/session/events';

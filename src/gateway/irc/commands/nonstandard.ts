@@ -1,6 +1,6 @@
 /** Commands for features that standard IRC lacks: devices, notifications and locks. All but WEBPUSH answer with notices. */
 
-import { LEVELS } from '../../../chat/notification-levels';
+import { LEVELS } from '../../../chat/notifications/notification-levels';
 import type { QueryKind } from '../../../chat/queries';
 import { devices as parseDevices } from '../../../client/commands/devices';
 import { parseInput } from '../../../client/commands/input';

@@ -1,9 +1,9 @@
 /** The IRC commands about people and presence, such as WHO, WHOIS, AWAY and MONITOR. */
 
-import { cleanProfileText } from '../../../chat/display-names';
 import type { MemberRow, PersonRow } from '../../../chat/features/membership';
 import { MAX_NAME_UNITS, MAX_WATCHED } from '../../../chat/limits';
 import { fold, isConversation } from '../../../chat/names';
+import { cleanProfileText } from '../../../chat/people/display-names';
 import type { RowOf } from '../../../chat/queries';
 import { hostOf, whoOf } from '../cache';
 import type { Connection } from '../connection';

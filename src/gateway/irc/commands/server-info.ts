@@ -1,8 +1,8 @@
 /** The welcome messages, and the IRC commands about the server itself, such as PING, MOTD and VERSION. */
 
-import { MAX_PROFILE_UNITS } from '../../../chat/display-names';
 import { MAX_WATCHED } from '../../../chat/limits';
 import { matches } from '../../../chat/names';
+import { MAX_PROFILE_UNITS } from '../../../chat/people/display-names';
 import { hexOf, toDate } from '../../../lib/format';
 import { whoOf } from '../cache';
 import type { Connection } from '../connection';

@@ -1,0 +1,231 @@
+/** Preconditions shared by many commands: whether a person is in a room, may enter or create it, and may post there. */
+
+import { excerpt } from '../../lib/format';
+import type { Request } from '../application';
+import type { QueryContext } from '../feature';
+import { CODE_HASH, type PersonKey } from '../ids';
+import type { CheckedMessage } from '../messages/events';
+import { fold, isConversation } from '../names';
+import { isBot, type Person } from '../people/people';
+import { accountsOf, BOTS_FACTOR, botsInBudget, isExempt, payerOf, totalOf } from '../quotas/budgets';
+import type { Action, Budget } from '../refusal-texts';
+import { type Refusal, refuse } from '../refusals';
+import { type EditableRoom, type Room, shareOf } from '../rooms/rooms';
+import type { ChatState } from '../state/state';
+import { JoinLinks } from './join-link-table';
+import { mayRead } from './visibility';
+
+/** The room with this name, if the person is in it. For a webhook, any name resolves to its only room. */
+export function roomOf(state: ChatState, { rooms, role }: Person, name: string): EditableRoom | undefined {
+  const key = (role === 'webhook' ? rooms.keys().next().value : state.roomNamed(name)?.key) ?? '';
+  return rooms.has(key) ? state.editRoom(key) : undefined;
+}
+
+/** The room with this name if the person is in it, or their existing conversation named `@nick`. */
+export function roomOrConversation(state: ChatState, person: Person, name: string): Room | undefined {
+  const room = state.roomsByKey.get(state.resolveRoom(person.key, name) ?? '');
+  return room && (isConversation(room.key) || person.rooms.has(room.key)) ? room : undefined;
+}
+
+/** Resolves the message index in a command, where 0 means the latest. Refuses if the room has no such message, or no longer keeps it. */
+export function messageIn(room: Room, name: string, index: number): number | Refusal {
+  const found = index || room.messages;
+  if (found === 0 || found > room.messages) return refuse('no-such-message', name, room.messages, found || 1);
+  if (found > room.floor.index) return found;
+  return refuse('message-deleted', found, name);
+}
+
+/** Returns the facts that the server read from the history about a command's target message, or a refusal if the message is gone. */
+export function checkedMessage(
+  { state, checked }: Request,
+  room: Room,
+  name: string,
+  index: number,
+): CheckedMessage | Refusal {
+  if (index === 0) return refuse('message-number-needed');
+  const kept = messageIn(room, name, index);
+  if (typeof kept !== 'number') return kept;
+  const found = checked.find((one) => one.room === room.key && one.index === index);
+  if (!found) return refuse('message-unreadable', index, name);
+  const isGone = found.isDeleted || state.unerased.hasMessage(room.key, index);
+  return isGone ? refuse('message-deleted', index, name) : found;
+}
+
+/** The room that a query names, if the sender may read it. */
+export function readableRoom({ state, person, name }: QueryContext): Room | undefined {
+  const key = state.resolveRoom(person, name);
+  return key !== undefined && mayRead(state, person, key) ? state.roomsByKey.get(key) : undefined;
+}
+
+export function noSuchRoom(name: string): string {
+  return `there is no room ${excerpt(name)}`;
+}
+
+export function notInRoom(name: string): Refusal {
+  return isConversation(name) ? refuse('not-in-conversation', name.slice(1)) : refuse('not-in-room', name);
+}
+
+/**
+ * Only somebody who may rename the room `holder` may give its former name to another room, as scripts may still use that
+ * name.
+ */
+export function refuseTakeover(state: ChatState, holder: Room, key: PersonKey, name: string): Refusal | undefined {
+  return requireLifecycleRight(state, holder, key, 'rename-room') && refuse('room-exists', name);
+}
+
+/** The key for a new room: its case-folded name, plus the log position if a renamed or deleted room already has that key. */
+export function newRoomKey({ roomsByKey, position }: ChatState, name: string): string {
+  return roomsByKey.has(fold(name)) ? `${fold(name)}#${position}` : fold(name);
+}
+
+/** Refuses a new room or conversation if its creator has used up their quota, or the cluster is full. */
+export function refuseRoom(state: ChatState, key: string, founder: Person): Refusal | undefined {
+  const { roomsByKey, limits } = state;
+  if (roomsByKey.has(key)) return undefined;
+  const share = shareOf(founder, key);
+  const usedBy = (account: PersonKey) => state.foundedBy(account);
+  if (totalOf(accountsOf(state, share), usedBy) >= limits.foundedPerPerson && !isExempt(state, founder.key)) {
+    const budget = share === founder.key ? budgetOf(state, share) : ANONYMOUS_BUDGET;
+    return refuse('created-too-many-rooms', limits.foundedPerPerson, ...budget);
+  }
+  // Anonymous users may fill only half the room limit, as anybody can become one. Admins can always start a direct conversation.
+  const max = founder.role === 'anonymous' ? Math.floor(limits.rooms / 2) : limits.rooms;
+  if (roomsByKey.size >= max && !state.isAdmin(founder.key)) return refuse('cluster-full-of-rooms', max);
+}
+
+export const ANONYMOUS_BUDGET: Budget = ['anonymous'];
+
+/** The budget that an account uses, as the arguments of a refusal. */
+export function budgetOf(state: ChatState, key: PersonKey): Budget {
+  if (accountsOf(state, key).length === 1) return ['own'];
+  const payer = payerOf(state, key);
+  return payer === key ? ['with-bots'] : ['owner', state.nickOf(payer)];
+}
+
+/** Refuses a join if an owner's bots are at their shared room limit. @param key the bot's key, or for a new bot its owner's */
+export function refuseBotMembership(state: ChatState, key: PersonKey): Refusal | undefined {
+  const max = BOTS_FACTOR * state.limits.roomsPerPerson;
+  const memberships = totalOf(botsInBudget(state, key), (bot) => state.people.get(bot)?.rooms.size ?? 0);
+  if (memberships < max || isExempt(state, key)) return undefined;
+  return refuse('bots-in-too-many-rooms', state.nickOf(payerOf(state, key)), max);
+}
+
+/** The people who may join an invite-only room and are not in it yet: its moderators first, then its invitees. */
+export function invitedTo({ people }: ChatState, { key, options, moderators, invited }: Room): readonly PersonKey[] {
+  if (!options.includes('invite-only')) return [];
+  return [...new Set([...moderators, ...invited])].filter((one) => {
+    const person = people.get(one);
+    return person !== undefined && person.state !== 'removed' && person.role !== 'guest' && !person.rooms.has(key);
+  });
+}
+
+/** Whether a person who is not in a room may join it. Admins always may. */
+export function mayEnter(state: ChatState, room: Room, key: PersonKey): boolean {
+  if (!room.options.includes('invite-only') || state.isAdmin(key)) return true;
+  return invitedTo(state, room).includes(key);
+}
+
+/** The moderators of a room who still have an account in the chat, and have not become guests. */
+function moderatorsOf(state: ChatState, { moderators }: Room): readonly PersonKey[] {
+  return moderators.filter((one) => (state.people.get(one)?.state ?? 'removed') !== 'removed' && !state.isGuest(one));
+}
+
+/** Requires a moderator or an admin, for irreversible actions. In a room without moderators, only an admin passes. */
+export function requireStrictModerator(
+  state: ChatState,
+  room: Room,
+  key: PersonKey,
+  what: Action,
+): Refusal | undefined {
+  if (moderatorsOf(state, room).length > 0) return requireModerator(state, room, key, what);
+  return state.isAdmin(key) ? undefined : refuse('no-moderator', what, room.name);
+}
+
+/** Checks the right to rename, archive or delete a room: moderators and admins have it, but only admins for an auto-join room. */
+export function requireLifecycleRight(state: ChatState, room: Room, key: PersonKey, what: Action): Refusal | undefined {
+  return room.options.includes('auto-join')
+    ? requireAdmin(state, key, what)
+    : requireStrictModerator(state, room, key, what);
+}
+
+/** Requires a moderator or an admin, unless the room has no moderators. */
+export function requireModerator(state: ChatState, room: Room, key: PersonKey, what: Action): Refusal | undefined {
+  if (state.isGuest(key)) return refuse('guests-may-not', what);
+  const present = moderatorsOf(state, room);
+  // Otherwise any member could turn the option off.
+  if (present.length === 0 && room.options.includes('announcements')) return requireAdmin(state, key, what);
+  if (present.length === 0 || present.includes(key) || state.isAdmin(key)) return undefined;
+  const nicks = present.map((one) => state.nickOf(one));
+  return refuse('only-moderators', what, room.name, nicks);
+}
+
+/** Returns why a person cannot add a message or another event to this room's timeline, or undefined if they can. */
+export function refuseInRoom(state: ChatState, room: Room, key: PersonKey): Refusal | undefined {
+  const refusal = refuseResponse(state, room, key);
+  if (refusal || mayStartMessages(state, room, key)) return refusal;
+  return refuse('announcements', room.name);
+}
+
+/**
+ * In an announcements room, only moderators, admins and their webhooks start messages. A bot does not get that right from its
+ * owner, because any member can make it answer.
+ */
+export function mayStartMessages(state: ChatState, { options, moderators }: Room, key: PersonKey): boolean {
+  const moderates = (one: PersonKey) => (moderators.includes(one) && !state.isGuest(one)) || state.isAdmin(one);
+  if (!options.includes('announcements') || moderates(key)) return true;
+  const owner = ownerOf(state, key);
+  return owner !== undefined && state.isWebhook(key) && moderates(owner.key);
+}
+
+/** Like `refuseInRoom`, for what everybody may do in an announcements room: react, reply in a thread, and edit. */
+export function refuseResponse(state: ChatState, room: Room, key: PersonKey): Refusal | undefined {
+  const { name, quiet, options } = room;
+  if (options.includes('archived')) return refuse('archived', name);
+  if (state.isAdmin(key)) return refuseMuted(state, key);
+  if (quiet.includes(key)) return refuse('muted-in-room', name);
+  const owner = ownerOf(state, key);
+  if (owner && quiet.includes(owner.key) && !state.isAdmin(owner.key))
+    return refuse('owner-muted-in-room', name, owner.nick);
+  return refuseMuted(state, key);
+}
+
+/** Refuses everybody who is not an admin. */
+export function requireAdmin(state: ChatState, key: PersonKey, what: Action): Refusal | undefined {
+  if (state.isAdmin(key)) return undefined;
+  return refuse('only-admins', what);
+}
+
+/** Whether the person may manage this bot or webhook: its owner and admins may. */
+export function mayManageBot(state: ChatState, { key }: Person, bot: Person): boolean {
+  return isBot(bot) && (bot.inviter === key || state.isAdmin(key));
+}
+
+/** Refuses a new account if the cluster is full. Anonymous accounts are free to create, so they are refused at half capacity. */
+export function refuseNewPerson({ people, limits }: ChatState, isAnonymous: boolean): Refusal | undefined {
+  if (people.size < (isAnonymous ? limits.people / 2 : limits.people)) return undefined;
+  return isAnonymous ? refuse('no-anonymous-accounts') : refuse('cluster-full-of-people', limits.people);
+}
+
+/** Refuses the hash of a new one-time code if it is malformed or already in use. */
+export function refuseCode(state: ChatState, code: string): Refusal | undefined {
+  return CODE_HASH.test(code) && !state.hasCode(code) && !state.table(JoinLinks).get(code)
+    ? undefined
+    : refuse('unusable-code');
+}
+
+/** Refuses a post if the person, or the owner of this bot, is muted in the whole chat. */
+export function refuseMuted(state: ChatState, key: PersonKey): Refusal | undefined {
+  const muted = state.people.get(key)?.muted;
+  if (muted) {
+    const [by = '', note = ''] = muted.split(/: (.*)/s);
+    return { ...refuse('muted', by), note };
+  }
+  const owner = ownerOf(state, key);
+  return owner?.muted ? refuse('owner-muted', owner.nick) : undefined;
+}
+
+/** The owner of a bot or webhook; undefined for any other account. */
+function ownerOf({ people }: ChatState, key: PersonKey): Person | undefined {
+  const person = people.get(key);
+  return person && isBot(person) ? people.get(person.inviter) : undefined;
+}

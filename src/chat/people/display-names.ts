@@ -1,0 +1,45 @@
+/** Display names (ADR 57). Unlike nicks, they may use any characters and need not be unique. */
+
+import { clipped } from '../messages/text';
+import { NAME_CHARACTERS, skeletonsOf } from '../names';
+
+/** The longest display name or title, in UTF-16 units. */
+export const MAX_PROFILE_UNITS = 80;
+
+/**
+ * Matches controls, invisible characters and changes of writing direction. Joiners stay, because Persian, Indic scripts and emoji
+ * need them. The ranges are spelled out, so that the result does not depend on a server's Unicode version.
+ */
+const HIDDEN =
+  /[\p{Cc}\p{Cs}\u00ad\u061c\u115f\u1160\u180e\u200b\u200e\u200f\u202a-\u202e\u2060-\u206f\u2800\u3164\uffa0\ufff9-\ufffb]/gu;
+
+/** Matches the forms of `@`. A name cannot contain one, so that it cannot imitate the username that may be shown after it. */
+export const AT_SIGN = /[@\ufe6b\uff20]/;
+
+/** Puts a name or title on one line, without hidden characters, and shortens it if necessary. */
+export function cleanProfileText(text: string): string {
+  const visible = text
+    .slice(0, 4 * MAX_PROFILE_UNITS)
+    .replace(/\s/g, ' ')
+    .replace(HIDDEN, '');
+  return clipped(visible.replace(/ +/g, ' ').trim(), MAX_PROFILE_UNITS);
+}
+
+/** A text as a search for people compares it: without case and accents. Applying a round must not use it. */
+export function simplify(text: string): string {
+  return text.normalize('NFKD').replace(/\p{M}/gu, '').toLowerCase().trim();
+}
+
+/**
+ * The comparison forms of a display name, with and without accents, each as a list of words. Applying a round must not use them.
+ * @returns none if the name has no letters, a wide gap, or characters whose lookalikes are unknown, such as symbols
+ */
+export function skeletonsOfName(name: string): readonly (readonly string[])[] {
+  const spaced = name.normalize('NFKC').replace(/[,.'’·・_-]|\u200c|\u200d/g, ' ');
+  // A narrow column would show "Ann Lee", many spaces and "x" as just "Ann Lee", so such a name never counts as distinct.
+  if (/ {4}/.test(spaced)) return [];
+  const plain = spaced.replace(/ +/g, ' ').trim();
+  const bare = plain.normalize('NFD').replace(/\p{M}/gu, '').normalize('NFC');
+  if (bare.trim() === '' || !NAME_CHARACTERS.test(plain.replaceAll(' ', ''))) return [];
+  return [...new Set([plain, bare])].flatMap(skeletonsOf).map((skeleton) => skeleton.split(' '));
+}

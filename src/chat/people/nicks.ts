@@ -1,0 +1,32 @@
+/** Nicks. Each person keeps theirs even after being removed. Nobody else can take it, or one that looks like it. */
+
+import { isKeyText } from '../../lib/signer';
+import { HOST_ADMIN, type PersonKey } from '../ids';
+import { badNick, fold, nickName } from '../names';
+import { type Refusal, refuse } from '../refusals';
+import type { ChatState } from '../state/state';
+import type { Person } from './people';
+
+/** Finds a person by their nick, or by the key of one of their devices; undefined: nobody. */
+export function findPerson(state: ChatState, who: string): Person | undefined {
+  const key = isKeyText(who) ? state.personOf(who) : state.nicks.holderOf(who);
+  return key === HOST_ADMIN ? undefined : state.people.get(key ?? '');
+}
+
+/** Refuses a nick that is invalid or taken. @param key of the person who wants the nick; '' for a new person */
+export function refuseNick(state: ChatState, requested: string, key: PersonKey): Refusal | undefined {
+  const nick = nickName(requested, state.limits);
+  if (nick === undefined) return badNick(requested, state.limits);
+  if (isKeyText(nick)) return refuse('nick-like-key');
+  const conflict = state.nicks.conflictFor(nick, key);
+  if (!conflict) return undefined;
+  if (fold(conflict.nick) === fold(nick)) return refuse('nick-in-use', conflict.nick);
+  return refuse('nick-lookalike', nick, conflict.nick);
+}
+
+/** Finds a person who was not removed. */
+export function findPresent(state: ChatState, who: string): Person | Refusal {
+  const person = findPerson(state, who);
+  if (!person) return refuse('no-such-person', who);
+  return person.state === 'removed' ? refuse('person-gone', person.nick) : person;
+}

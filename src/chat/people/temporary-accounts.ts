@@ -1,0 +1,98 @@
+/**
+ * Forgetting a person deletes them from the state. It happens to anonymous users who have left and to invitees who never joined,
+ * never to members. Both kinds have a generated key that is never reused, so nobody can inherit their leftover data.
+ */
+
+import { JoinLinks } from '../access/join-link-table';
+import type { Application } from '../application';
+import { ALERT_SENDER, HOST_ADMIN, type PersonKey } from '../ids';
+import type { Refusal } from '../refusals';
+import { partnersIn } from '../rooms/rooms';
+import type { ChatState } from '../state/state';
+import { expiredHostTokens, revokeHostTokens } from './host-admin';
+import type { EditablePerson, Person } from './people';
+
+/** How many direct conversations a person keeps whose other participants have all been deleted. The oldest are removed first. */
+export const MAX_ORPHANED = 256;
+/** The maximum number of expired accounts that one periodic clean-up deletes. */
+const MAX_FORGOTTEN = 2000;
+
+/** Whether the person's temporary account or one-time code has expired. @param monotonicTime now, on the log's monotonic clock */
+export function isOverdue(state: ChatState, person: Person, monotonicTime: number): boolean {
+  if (person.key === HOST_ADMIN) return expiredHostTokens(state, monotonicTime).length > 0;
+  if (person.until > 0) return person.until < monotonicTime && !state.isOnline(person.key);
+  return person.code !== '' && person.codeUntil < monotonicTime;
+}
+
+export function forgetOverdue(application: Application): void {
+  const { state, monotonicTime, work } = application;
+  revokeHostTokens(application, expiredHostTokens(state, monotonicTime));
+  const overdue = [...state.people.values()].filter((person) => isOverdue(state, person, monotonicTime));
+  for (const { key, role } of overdue.slice(0, MAX_FORGOTTEN)) {
+    if (work.isSpent) return;
+    if (role === 'anonymous') forget(application, state.editPerson(key), 'was away for too long');
+    else cancelLink(application, state.editPerson(key));
+  }
+}
+
+/**
+ * Cancels the person's invitation link or one-time code. If that unused invitation created the account, the account is
+ * deleted.
+ */
+export function cancelLink(application: Application, person: EditablePerson): void {
+  if (person.until > 0) forget(application, person, '');
+  else application.state.endCode(person);
+}
+
+/** Cancels all outstanding invitation links, join links and one-time codes that a person has created. */
+export function cancelLinksOf(application: Application, maker: PersonKey): void {
+  const { state } = application;
+  for (const key of state.linksOf(maker)) cancelLink(application, state.editPerson(key));
+  state.table(JoinLinks).revokeAll(maker);
+}
+
+/** Cancels unused admin invitation links made with a server's key. `synod run` prints such a link, so others may have seen it. */
+export function cancelRescueLinks(application: Application): void {
+  const { state } = application;
+  for (const { key, role, state: now, code, codeBy } of [...state.people.values()]) {
+    if (role === 'admin' && now === 'invited' && code !== '' && codeBy === '')
+      cancelLink(application, state.editPerson(key));
+  }
+}
+
+/** Deletes a temporary account. @param text the reason shown to other people @param refusal the reason sent to the person's clients */
+export function forget(application: Application, person: EditablePerson, text: string, refusal?: Refusal): void {
+  const { state } = application;
+  const { key } = person;
+  for (const { id } of state.sessionsOf(key)) application.end(state.edit(id), refusal);
+  application.removeEverywhere(person, text);
+  state.removePerson(key);
+  for (const { room } of person.past) dropForgotten(state, room);
+  for (const room of [...state.conversations(key)]) {
+    // An earlier iteration may have evicted this conversation to stay within `MAX_ORPHANED`.
+    if (state.roomsByKey.has(room)) endOrphaned(state, room, partnersIn(room, key));
+  }
+}
+
+/** Removes deleted accounts from a room's lists of moderators, muted people and invitees. */
+export function dropForgotten(state: ChatState, key: string): void {
+  const room = state.roomsByKey.get(key);
+  const isKnown = (one: PersonKey) => state.people.has(one);
+  for (const list of ['moderators', 'quiet', 'invited'] as const) {
+    if (room && !room[list].every(isKnown)) state.editRoom(key)[list] = room[list].filter(isKnown);
+  }
+}
+
+/**
+ * Cleans up a conversation after a participant's account was deleted. The remaining participants keep the conversation, as they
+ * may not have read it yet. A person keeps at most `MAX_ORPHANED` conversations in which nobody else is left.
+ */
+function endOrphaned(state: ChatState, room: string, partners: readonly PersonKey[]): void {
+  const isKnown = (one: PersonKey) => state.people.has(one);
+  const [partner, third] = partners.filter(isKnown);
+  if (partner === undefined) return state.removeRoom(room);
+  const all = state.conversations(partner);
+  if (third !== undefined || all.length <= MAX_ORPHANED) return;
+  const orphaned = all.filter((one) => !partnersIn(one, partner).some((key) => key === ALERT_SENDER || isKnown(key)));
+  for (const oldest of orphaned.slice(0, -MAX_ORPHANED)) state.removeRoom(oldest);
+}

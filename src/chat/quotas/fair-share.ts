@@ -1,0 +1,18 @@
+/** Eviction from a person's list that other people fill, such as an inbox. */
+
+import { pushTo } from '../../lib/multimap';
+
+/**
+ * Chooses `count` items to evict, each from the sender who then has the most, so that a flood displaces only itself.
+ * @param items in the order in which one sender's items are evicted
+ */
+export function evictFairly<Item>(items: readonly Item[], count: number, senderOf: (item: Item) => number): Item[] {
+  if (count <= 0) return [];
+  const bySender = new Map<number, Item[]>();
+  for (const item of items) pushTo(bySender, senderOf(item), item);
+  return [...bySender.values()]
+    .flatMap((own) => own.map((item, at) => ({ item, left: own.length - at })))
+    .sort((a, b) => b.left - a.left)
+    .slice(0, count)
+    .map(({ item }) => item);
+}

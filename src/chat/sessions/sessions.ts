@@ -1,0 +1,76 @@
+/**
+ * A session is one client of a person. It survives reconnects, and records which of its commands are in the log. (This is the
+ * session table of Ongaro's dissertation, Consensus: Bridging Theory and Practice, section 6.3.)
+ */
+import { converted, count, flag, type Of, record, text } from '../../lib/schema';
+import { PersonKey, SessionId } from '../ids';
+import type { Editable } from '../state/editable';
+import { OutcomeList, Outcomes } from './outcomes';
+
+const facts = {
+  id: SessionId,
+  person: PersonKey,
+  /** The key of the device that opened it. */
+  device: PersonKey,
+  /** The log's last position when the session was opened. */
+  since: count,
+  /** The position up to which the client had read when it last connected. */
+  read: count,
+  server: count,
+  assignment: text,
+  online: flag,
+  /** The highest sequence number that was applied. */
+  lastSeq: count,
+  /** The time of the session's last command, connect or disconnect, on the log's monotonic clock. */
+  lastActive: count,
+  /** How many messages the session has posted. They are added to the person's count when the session ends. */
+  messages: count,
+};
+
+/** The fields of a session that are not lists. */
+export const SessionFacts = record(facts);
+
+const SessionFields = record({
+  ...facts,
+  /** The outcomes of the latest commands. */
+  outcomes: Outcomes,
+});
+export type Session = Of<typeof SessionFields>;
+export const Session = converted(
+  SessionFields,
+  (session): Session => editableSession(session, 0),
+  (session) => session,
+);
+
+/** A session that may be changed. `ChatState.edit` returns it. */
+export interface EditableSession extends Editable<Omit<Session, 'outcomes'>> {
+  outcomes: OutcomeList;
+}
+
+export function newSession(
+  opened: Pick<Session, 'id' | 'person' | 'device' | 'since' | 'read' | 'lastActive'>,
+): Session {
+  // Keep the spread last, or V8 creates a separate hidden class for each session (findings/node-spread-classes.sh).
+  return { server: 0, assignment: '', online: false, lastSeq: 0, messages: 0, outcomes: new OutcomeList(), ...opened };
+}
+
+/** A copy that can be changed without changing the original. */
+export function editableSession(session: Session, edition: number): EditableSession {
+  // Field by field: walking over objects that were made by spreading takes ten times as long.
+  const { id, person, device, since, read, server, assignment, online, lastSeq, lastActive, outcomes } = session;
+  return {
+    id,
+    person,
+    device,
+    since,
+    read,
+    server,
+    assignment,
+    online,
+    lastSeq,
+    lastActive,
+    messages: session.messages,
+    outcomes: new OutcomeList(outcomes, outcomes.droppedThrough),
+    edition,
+  };
+}

@@ -1,0 +1,306 @@
+/**
+ * The state that commands work on. This file adds rooms and conversations to people and sessions (people-state.ts). Features keep
+ * their own state in tables (table.ts), which are opaque to the core. The messages themselves are in src/store/history.
+ */
+
+import { invariant } from '../../lib/assert';
+import { addCount, pushTo } from '../../lib/multimap';
+import type { PersonKey } from '../ids';
+import { AUDIT_ROOM, conversationName, fold, isConversation, nicksIn, numberIn, roomName } from '../names';
+import { type Membership, ONGOING } from '../people/people';
+import { type Mark, unpackMarks } from '../rooms/retention';
+import {
+  conversationKey,
+  conversationNumber,
+  conversationOf,
+  type EditableRoom,
+  editableRoom,
+  listenersOf,
+  namesOf,
+  partnersIn,
+  type Room,
+  type RoomOption,
+  withNameEnded,
+} from '../rooms/rooms';
+import { PeopleState, placeholderOf } from './people-state';
+import type { Table, TableFormat } from './table';
+
+/** The class of a table, as a feature lists it. */
+export interface TableClass<One extends Table = Table> {
+  new (state: ChatState): One;
+  readonly format: TableFormat;
+}
+
+export class ChatState extends PeopleState {
+  readonly tables: readonly Table[];
+  private readonly tablesByClass: ReadonlyMap<TableClass, Table>;
+
+  private readonly roomTable = new Map<string, EditableRoom>();
+  private readonly namedRoomTable = new Set<string>();
+  /** Room keys by case-folded name, both current and former names (`namesOf`). */
+  private readonly nameTable = new Map<string, string>();
+  /** The keys of the rooms that new people start in. */
+  private readonly autoJoinTable = new Set<string>();
+  /** The conversations of each person, in the order of creation. An index of `roomTable`. */
+  private readonly conversationTable = new Map<PersonKey, string[]>();
+  /** A cache of each person's conversations by number. Numbers are hashes, and a collision maps to undefined. */
+  private readonly numberedTable = new Map<PersonKey, Map<number, string | undefined>>();
+  /** A cache of `partnersOf`. */
+  private readonly partnerTable = new Map<PersonKey, Map<PersonKey, string>>();
+  /** How many of the existing rooms and conversations each person has created. */
+  private readonly foundedTable = new Map<PersonKey, number>();
+  /** A cache for `roomsActiveAfter`: the keys of at least all rooms that have an event after `position`. */
+  private active: { readonly position: number; readonly keys: Set<string> } | undefined;
+
+  /** All rooms and conversations by key, in the order of creation. */
+  readonly roomsByKey: ReadonlyMap<string, Room> = this.roomTable;
+  /** The keys of all rooms that are not conversations. */
+  readonly namedRooms: ReadonlySet<string> = this.namedRoomTable;
+
+  constructor(tables: readonly TableClass[]) {
+    super();
+    this.tablesByClass = new Map(tables.map((Class) => [Class, new Class(this)]));
+    this.tables = [...this.tablesByClass.values()];
+  }
+
+  /** The table of a feature. */
+  table<One extends Table>(Class: TableClass<One>): One {
+    const table = this.tablesByClass.get(Class);
+    invariant(table, 'a state table must be listed in feature({ tables }) before it is used');
+    return table as One;
+  }
+
+  // ---- Changes -------------------------------------------------------------------------------------------------------
+
+  /** Returns the room for modification in this batch (copy-on-write). References taken from `roomsByKey` earlier may be stale. */
+  editRoom(key: string): EditableRoom {
+    this.active?.keys.add(key);
+    return this.copyOnWrite(this.roomTable, key, editableRoom, this.edited.rooms);
+  }
+
+  addRoom(room: Room): void {
+    const added = editableRoom(room, this.edition);
+    this.insertRoom(added);
+    this.edited.rooms.push(added);
+  }
+
+  protected insertRoom(room: EditableRoom): void {
+    this.roomTable.set(room.key, room);
+    addCount(this.foundedTable, room.founder, 1);
+    this.indexRoom(room);
+    if (!isConversation(room.key)) return void this.namedRoomTable.add(room.key);
+    for (const person of listenersOf(room)) {
+      pushTo(this.conversationTable, person, room.key);
+      this.cacheConversationNumber(person, room.key);
+      for (const one of listenersOf(room)) this.partnerTable.get(person)?.set(one, placeholderOf(one));
+    }
+  }
+
+  private cacheConversationNumber(person: PersonKey, key: string): void {
+    const numbered = this.numberedTable.get(person);
+    if (!numbered) return;
+    const number = conversationNumber(key);
+    numbered.set(number, numbered.has(number) ? undefined : key);
+  }
+
+  /** Removes a room from the state. It must have no members. */
+  removeRoom(key: string): void {
+    const room = this.roomTable.get(key);
+    invariant(room?.members.length === 0, 'a room must exist and have no members before it is removed');
+    this.roomTable.delete(key);
+    this.namedRoomTable.delete(key);
+    this.active?.keys.delete(key);
+    this.note(`no room ${key}`);
+    for (const table of this.tables) table.onRoomRemoved?.(key);
+    addCount(this.foundedTable, room.founder, -1);
+    this.unindexRoom(room);
+    if (!isConversation(key)) return;
+    for (const person of conversationOf(key)) {
+      this.numberedTable.delete(person);
+      this.partnerTable.delete(person);
+      const others = this.conversations(person).filter((one) => one !== key);
+      if (others.length > 0) this.conversationTable.set(person, others);
+      else this.conversationTable.delete(person);
+    }
+  }
+
+  /** Deletes all events of a room up to `floor`, and queues them for erasure from disk. */
+  moveFloor(room: EditableRoom, floor: Mark): void {
+    this.unerased.addFloor({ room: room.key, from: room.floor, to: floor });
+    for (const table of this.tables) table.onFloorMoved?.(room.key, floor);
+    room.floor = floor;
+    room.marks = unpackMarks(room.marks).filter(({ position }) => position > floor.position);
+  }
+
+  /** The old name remains an alias of the room. The new name may be a former name of any room, which then loses that alias. */
+  renameRoom(room: EditableRoom, name: string): void {
+    this.releaseName(name);
+    this.unindexRoom(room);
+    room.formerNames = withNameEnded(room, this.position, fold(room.name) !== fold(name));
+    room.name = name;
+    this.indexRoom(room);
+  }
+
+  /** If `name` is a former name of a room, drops that alias so that the name can be reused. */
+  releaseName(name: string): void {
+    const holder = this.holderOfName(name);
+    if (!holder || (fold(holder.name) === fold(name) && !holder.isDeleted)) return;
+    this.editRoom(holder.key).formerNames = holder.formerNames.map((one) =>
+      fold(one.name) === fold(name) ? { ...one, isHeld: false } : one,
+    );
+    this.nameTable.delete(fold(name));
+  }
+
+  setRoomOptions(room: EditableRoom, options: readonly RoomOption[]): void {
+    this.unindexRoom(room);
+    room.options = options;
+    this.indexRoom(room);
+  }
+
+  /**
+   * Marks a room as deleted. Its record stays, so that no new room gets the key under which its events were stored. The
+   * names of a private room stay reserved until somebody explicitly asks to reuse them.
+   */
+  markDeleted(room: EditableRoom): void {
+    this.unindexRoom(room);
+    const names = withNameEnded(room, this.position, true);
+    room.formerNames = room.options.includes('invite-only') ? names : names.map((one) => ({ ...one, isHeld: false }));
+    room.isDeleted = true;
+    for (const table of this.tables) table.onRoomDeleted?.(room.key);
+    this.indexRoom(room);
+  }
+
+  private indexRoom(room: Room): void {
+    for (const name of namesOf(room)) this.nameTable.set(name, room.key);
+    if (room.options.includes('auto-join') && !room.isDeleted) this.autoJoinTable.add(room.key);
+  }
+
+  private unindexRoom(room: Room): void {
+    for (const name of namesOf(room)) this.nameTable.delete(name);
+    this.autoJoinTable.delete(room.key);
+  }
+
+  // ---- Queries -------------------------------------------------------------------------------------------------------
+
+  /** How many of the existing rooms and conversations a person has created. */
+  foundedBy(person: PersonKey): number {
+    return this.foundedTable.get(person) ?? 0;
+  }
+
+  /** The rooms with an event after this position, unordered. Scans all rooms only at first, and when the position goes back. */
+  roomsActiveAfter(position: number): { readonly rooms: readonly Room[]; readonly scanned: number } {
+    const candidates = this.active && this.active.position <= position ? this.active.keys : this.roomTable;
+    const rooms = Array.from(candidates.keys(), (key) => this.roomTable.get(key) as Room).filter(
+      ({ lastPosition }) => lastPosition > position,
+    );
+    this.active = { position, keys: new Set(rooms.map(({ key }) => key)) };
+    return { rooms, scanned: candidates.size };
+  }
+
+  /** The keys of a person's conversations, in the order of creation. */
+  conversations(person: PersonKey): readonly string[] {
+    return this.conversationTable.get(person) ?? [];
+  }
+
+  /** Everybody in the person's conversations, each with their `placeholderOf`. One request may ask for this many times. */
+  partnersOf(person: PersonKey): ReadonlyMap<PersonKey, string> {
+    const partners =
+      this.partnerTable.get(person) ??
+      new Map(
+        Array.from(new Set(this.conversations(person).flatMap(conversationOf)), (one) => [one, placeholderOf(one)]),
+      );
+    if (partners.size > 0) this.partnerTable.set(person, partners);
+    return partners;
+  }
+
+  /** The person's current and past memberships in rooms and conversations, each as a range of event positions. */
+  memberships(key: PersonKey): readonly Membership[] {
+    const { rooms = [], past = [] } = this.people.get(key) ?? {};
+    const present = Array.from(rooms, ([room, from]) => ({ room, from, to: ONGOING }));
+    const always = this.conversations(key).map((room) => ({ room, from: 0, to: ONGOING }));
+    return [...present, ...past, ...always];
+  }
+
+  /** The position up to which a room's events are unreadable: they are deleted, or belong to an earlier room with the same name. */
+  floorOf(key: string): number {
+    const room = this.roomsByKey.get(key);
+    return room ? Math.max(room.floor.position, room.since) : 0;
+  }
+
+  /**
+   * The key of the person's conversation with these nicks (`bob,carol`), whether or not it exists yet; undefined if a nick is
+   * unknown. `named` may also be `#` plus the number of one of the person's conversations (`numberedName`).
+   */
+  conversationWith(person: PersonKey, named: string): string | undefined {
+    const number = numberIn(`@${named}`);
+    if (number !== undefined) {
+      if (!this.numberedTable.has(person) && this.conversationTable.has(person)) {
+        this.numberedTable.set(person, new Map());
+        for (const key of this.conversations(person)) this.cacheConversationNumber(person, key);
+      }
+      return this.numberedTable.get(person)?.get(number);
+    }
+    const nicks = nicksIn(`@${named}`);
+    const others = nicks.flatMap((nick) => this.nicks.holderOf(nick) ?? []);
+    if (others.length === nicks.length) return conversationKey(person, ...others);
+    // A name that is nobody's nick is valid only if it is a placeholder, such as `_1a2b3c4d` for a deleted account.
+    const unknown = nicks.filter((nick) => nick.startsWith('_'));
+    if (others.length + unknown.length < nicks.length) return undefined;
+    const missing = new Set(unknown);
+    for (const [one, nick] of this.partnersOf(person))
+      if (!this.people.has(one) && missing.delete(nick)) others.push(one);
+    const key = conversationKey(person, ...others);
+    return missing.size === 0 && this.roomsByKey.has(key) ? key : undefined;
+  }
+
+  /** The room with this current or former name, unless it was deleted. */
+  roomNamed(name: string): Room | undefined {
+    const room = this.holderOfName(name);
+    return room?.isDeleted ? undefined : room;
+  }
+
+  /** Like `roomNamed`, but also finds a deleted private room that still reserves the name. */
+  holderOfName(name: string): Room | undefined {
+    // Most clients send a name that needs no normalization.
+    const key = this.nameTable.get(name) ?? this.nameTable.get(fold(roomName(name, this.limits) ?? ''));
+    return key === undefined ? undefined : this.roomTable.get(key);
+  }
+
+  /** The rooms whose current name, or a former name that is still an alias, contains this case-folded text. Unordered. */
+  roomsNamedWith(part: string): readonly Room[] {
+    const found = new Set<Room>();
+    for (const [name, key] of this.nameTable) if (name.includes(part)) found.add(this.roomTable.get(key) as Room);
+    return [...found].filter(({ isDeleted }) => !isDeleted);
+  }
+
+  /** The rooms that new people start in. Sorted, so that the order is the same on every server. */
+  get autoJoinRooms(): readonly string[] {
+    return [...this.autoJoinTable].sort();
+  }
+
+  /** Resolves `lobby`, `#lobby` or `@bob`, as typed by this person, to a room key; undefined if there is no such room. */
+  resolveRoom(person: PersonKey, name: string): string | undefined {
+    if (name !== AUDIT_ROOM && !isConversation(name)) {
+      const key = this.roomNamed(name)?.key;
+      // For a guest no other room exists, so that not even the cost of a lookup reveals one.
+      return this.isGuest(person) && !this.people.get(person)?.rooms.has(key ?? '') ? undefined : key;
+    }
+    const key = name === AUDIT_ROOM ? name : this.conversationWith(person, name.slice(1));
+    return key !== undefined && this.roomsByKey.has(key) ? key : undefined;
+  }
+
+  /** The name under which a person sees the room with this key. A conversation is named after its other participants. @see nameOf */
+  nameFor(person: PersonKey, key: string, position?: number): string {
+    return isConversation(key)
+      ? conversationName(partnersIn(key, person).map((one) => this.nickOf(one)))
+      : this.nameOf(key, position);
+  }
+
+  /** The name of the room with this key. @param position of an event, to get the name that the room had at that time */
+  nameOf(key: string, position = Number.POSITIVE_INFINITY): string {
+    const room = this.roomsByKey.get(key);
+    if (!room) return key;
+    for (const former of room.formerNames) if (position <= former.until) return former.name;
+    return room.name;
+  }
+}
